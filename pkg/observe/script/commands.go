@@ -82,7 +82,17 @@ func execute(sim *simulation, s *shell, args []string) exitStatus {
 
 // eval imitates the shell command eval, whose arguments are the text of a script.
 func eval(sim *simulation, s *shell, args []string) exitStatus {
-	result, _ := sim.script(s, strings.Join(args, " "))
+	text := strings.Join(args, " ")
+	return sim.scriptInSameShell(s, text, text)
+}
+
+// scriptInSameShell simulates the text that eval or source runs. If it cannot read the text, it records a call
+// with this name, because the text may do anything.
+func (sim *simulation) scriptInSameShell(s *shell, name, text string) exitStatus {
+	result, isScript := sim.script(s, text)
+	if !isScript {
+		sim.calls = append(sim.calls, s.newCall([]string{"source", name}))
+	}
 	return result
 }
 
@@ -258,18 +268,19 @@ func partOfPath(part func(string) string) command {
 	}
 }
 
-// source imitates the shell command source, which runs another script in the same shell. If the text of
-// this script is not known, source records the call, because the script may do anything.
+// source imitates the shell command source, which runs another script in the same shell. A return ends
+// only that script.
 func source(sim *simulation, s *shell, args []string) exitStatus {
 	if len(args) == 0 {
 		return failure
 	}
 	text, known := sim.file(s, args[0])
 	if !known {
-		sim.calls = append(sim.calls, s.newCall([]string{"source", args[0]}))
-		return uncertain
+		text = UnknownValue("source")
 	}
-	result, _ := sim.script(s, text)
+	maySkipBefore := s.maySkip
+	result := sim.scriptInSameShell(s, args[0], text)
+	s.continueAfter(restOfFunction, maySkipBefore)
 	return result
 }
 

@@ -19,6 +19,10 @@ func TestAScriptThatMayRemoveTheMemberIsNotOverlooked(t *testing.T) {
 		"the script looks for the program etcd, but does not start it": `command -v etcd >/dev/null || exit 1` + remove,
 		"etcd is only the name of a user":                              `gosu etcd mkdir -p /x` + remove,
 		"the removal may be in a file of the image":                    `. /opt/lib.sh; leave_cluster`,
+		"a return ends only the file that source reads":                `echo 'return 0' >/lib; . /lib` + remove,
+		"source reads a file with unknown syntax":                      `echo 'if (' >/lib; . /lib`,
+		"eval runs a file of the image":                                `eval "$(cat /opt/leave)"`,
+		"the command is an unknown value":                              `$SECRET`,
 		"curl removes the member":                                      `curl -XDELETE http://localhost:2379/v2/members/$ID`,
 	} {
 		found := false

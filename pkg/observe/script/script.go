@@ -227,7 +227,7 @@ func (c Call) UnreadProgram() string {
 	if strings.HasPrefix(path.Base(words[0]), "python") {
 		return words[0]
 	}
-	if !isOrdinary(words[0]) && !IsUnknown(words[0]) {
+	if !isOrdinary(words[0]) {
 		return words[0]
 	}
 	hasOperand := slices.ContainsFunc(words[1:], func(word string) bool { return !strings.HasPrefix(word, "-") })
