@@ -4,13 +4,16 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"time"
 )
 
 // Health says whether the trigger can do its work. The zero value is not ready.
 type Health struct {
 	mu          sync.Mutex
-	synced      bool   // the cache is filled
-	sinkProblem string // why the last event was not delivered; "" if it was
+	synced      bool      // the cache is filled
+	sinkProblem string    // why no event can be delivered; "" if the last one was
+	failedSet   string    // the StatefulSet of the last event that was not delivered
+	readyUntil  time.Time // until then, sinkProblem does not count
 }
 
 // SetSynced records that the cache is filled.
@@ -20,11 +23,31 @@ func (h *Health) SetSynced() {
 	h.synced = true
 }
 
-// SetSinkProblem records why the last event was not delivered, or "" if it was.
+// SetSinkProblem records why no event can be delivered, or "" after a delivery.
 func (h *Health) SetSinkProblem(problem string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sinkProblem = problem
+}
+
+// notDelivered records that an event about a StatefulSet did not arrive. The trigger stays ready for outageLimit,
+// because Kubernetes asks only ready pods about evictions.
+func (h *Health) notDelivered(key, problem string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.sinkProblem == "" {
+		h.readyUntil = time.Now().Add(outageLimit)
+	}
+	h.sinkProblem, h.failedSet = problem, key
+}
+
+// needsNoEvent forgets a failed event about this StatefulSet. No further event would show that the problem is over.
+func (h *Health) needsNoEvent(key string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.failedSet == key {
+		h.sinkProblem = ""
+	}
 }
 
 // WhyNotReady returns "" if the trigger can do its work, or else the reason why not.
@@ -32,7 +55,7 @@ func (h *Health) WhyNotReady() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	switch {
-	case h.sinkProblem != "":
+	case h.sinkProblem != "" && time.Now().After(h.readyUntil):
 		return "no event can be delivered: " + h.sinkProblem
 	case !h.synced:
 		return "the cache is not filled yet"

@@ -2,7 +2,6 @@ package trigger
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -93,9 +92,6 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 			if got := metricValue(t, sim.Metrics.Registry, c.name, c.labels...); got != c.want {
 				t.Errorf("%s%v is %v, want %v", c.name, c.labels, got, c.want)
 			}
-		}
-		if problem := sim.Health.WhyNotReady(); !strings.Contains(problem, errConnectionRefused.Error()) {
-			t.Errorf("no event can be delivered, but /readyz says %q", problem)
 		}
 	})
 }

@@ -45,7 +45,7 @@ func (t *Trigger) report(observed roll.Observed, e event.Event, response events.
 		t.Metrics.Replied(response.Reply.Type())
 	}
 	if result == failed {
-		t.Health.SetSinkProblem(detail)
+		t.Health.notDelivered(targetOf(observed).String(), detail)
 	} else {
 		t.Health.SetSinkProblem("")
 	}

@@ -92,7 +92,10 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 	}
 	health.SetSynced()
 	debug.FreeOSMemory() // filling the caches needs much more memory than keeping them
-	log.Info("watching", "version", options.Version, "sets", len(t.states), "sink", sender.URL(), "namespaces", options.Scope.Namespaces)
+	t.mu.Lock()
+	sets := len(t.states)
+	t.mu.Unlock()
+	log.Info("watching", "version", options.Version, "sets", sets, "sink", sender.URL(), "namespaces", options.Scope.Namespaces)
 	go func() { // end the process if a permission was removed
 		for range store.permissionErrors {
 			time.Sleep(refusalGrace)
