@@ -47,7 +47,8 @@ data:
         end
         return verdict("Healthy", "converged at " .. target)
       end
-      if notes["etcdroll.dev/paused"] == "true" or notes["etcdroll.dev/reason"] == "NotApproved" then
+      local paused = notes["etcdroll.dev/paused"] or ""
+      if (paused ~= "" and paused ~= "false") or notes["etcdroll.dev/reason"] == "NotApproved" then
         return verdict("Suspended", why)
       end
       return verdict("Progressing", why)

@@ -37,6 +37,9 @@ func otherStates(t *testing.T) []state {
 		v("converged, and a pod was evicted", "converged", "Progressing", status.InProgressStatus, setField(int64(2), "status", "readyReplicas")),
 		v("converged, but the status is old", "converged", "Progressing", status.InProgressStatus, setField(int64(0), "status", "observedGeneration")),
 		v("converged although paused", "converged", "Healthy", status.CurrentStatus, setAnnotation("etcdroll.dev/paused", "true")),
+		v("paused with a reason", "paused", "Suspended", status.InProgressStatus, setAnnotation("etcdroll.dev/paused", "until Monday")),
+		v("no longer paused", "paused", "Progressing", status.InProgressStatus, setAnnotation("etcdroll.dev/paused", "false")),
+		v("not approved", "blocked", "Suspended", status.InProgressStatus, setAnnotation("etcdroll.dev/reason", "NotApproved")),
 		v("no annotations", "unmarked", "Progressing", status.InProgressStatus, func(set *unstructured.Unstructured) { set.SetAnnotations(nil) }),
 		v("no release", "converged", "Healthy", status.CurrentStatus, func(set *unstructured.Unstructured) {
 			annotations := set.GetAnnotations()
