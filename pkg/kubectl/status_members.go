@@ -27,8 +27,8 @@ type memberStatus struct {
 
 func newMemberStatuses(observed roll.Observed) []memberStatus {
 	leader := observed.LeaderIndex()
-	list := make([]memberStatus, 0, observed.Set.Replicas)
-	for i := range observed.Set.Replicas {
+	list := make([]memberStatus, 0, observed.Set.PodCount())
+	for i := range observed.Set.PodCount() {
 		m := podStatus(observed, i)
 		if observed.Probed && observed.Pod(i).Exists {
 			m.addAnswer(observed.Snapshot, i, leader)

@@ -38,6 +38,21 @@ func TestStatusShowsTheMembers(t *testing.T) {
 	}
 }
 
+func TestStatusSeesTheSettingsInAConfigMap(t *testing.T) {
+	set := newStatefulSet(changeTemplate)
+	set.Annotations[events.AnnotationPhase] = "Blocked"
+	container := &set.Spec.Template.Spec.Containers[0]
+	container.Args = nil
+	container.EnvFrom = []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "settings"}}}}
+	settings := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "settings"},
+		Data: map[string]string{"ETCD_DATA_DIR": "/tmp/data", "ETCD_LISTEN_CLIENT_URLS": "http://0.0.0.0:2379"}}
+	cluster := newTestCluster(append(withPods(set, oldRevision), settings)...)
+	cluster.run(t, "status", "etcd", "-o", "json")
+	if out := cluster.out.String(); !strings.Contains(out, "/tmp/data is on no volume") {
+		t.Errorf("status does not give the true reason:\n%s", out)
+	}
+}
+
 func TestStatusWithoutTheRightToReadSecrets(t *testing.T) {
 	set := newStatefulSet(markConverged, withConfigMap)
 	cluster := newTestCluster(append(withPods(set, oldRevision), configMap("auth: {secretName: root}\n"))...)

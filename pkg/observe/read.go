@@ -40,6 +40,7 @@ func (o *Observer) Measure(ctx context.Context, target events.Target) (*Observat
 	if !s.Set.Managed || s.Set.Deleting { // readSetAndPods has read neither pods nor settings
 		return s, roll.Next(s.Observed), nil
 	}
+	s.Unauthenticated = s.Status.Unauthenticated // as in Read
 	if err := o.readMembersAndBudgets(ctx, s); err != nil {
 		return nil, roll.Decision{}, err
 	}
