@@ -29,6 +29,9 @@ type adoptFacts struct {
 	fromManifest   bool   // the StatefulSet comes from a file, so pods, members and the installation are unknown
 	installation   *installation
 	usedObjects
+
+	// The files of etcd's --cert-file and --trusted-ca-file. Only adopt -f reads them, because it cannot ask the members.
+	memberCertificate, clientCA []byte
 }
 
 // etcdrollConfig is the config.yaml of the StatefulSet.

@@ -46,7 +46,8 @@ func judge(facts adoptFacts) []finding {
 	}
 	findings := []finding{}
 	for _, check := range []func(adoptFacts) []finding{
-		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkCertificate, checkDowntime, checkGates, checkRunningUpdate, checkPause, checkProbes, checkImages, checkBudget,
+		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
+		checkPeers, checkDowntime, checkRestart, checkGates, checkRunningUpdate, checkPause, checkProbes, checkImages, checkBudget,
 	} {
 		findings = append(findings, check(facts)...)
 	}
@@ -200,11 +201,32 @@ func checkSupported(facts adoptFacts) []finding {
 // given with -f.
 func (f adoptFacts) lacksFiles() bool { return f.fromManifest && len(f.missing) > 0 }
 
-// checkMissingFiles names the objects that adopt needs for some checks. This is only a note, because
+// missingConfigMaps names the ConfigMaps that the StatefulSet uses, and that are not in the files given with -f.
+func (f adoptFacts) missingConfigMaps() []string {
+	var names []string
+	for _, object := range f.missing {
+		if name, isConfigMap := strings.CutPrefix(object, "ConfigMap "); isConfigMap && f.fromManifest {
+			names = append(names, shellQuoted(name))
+		}
+	}
+	return names
+}
+
+// lacksDataDir reports whether only a ConfigMap that is not in the files can say where etcd has its data.
+func (f adoptFacts) lacksDataDir() bool {
+	return len(f.missingConfigMaps()) > 0 && f.observed.Template.Data == guard.StorageUnknown && !f.observed.Limits.AllowEphemeral
+}
+
+// checkMissingFiles names the objects that adopt needs for some checks. Usually this is only a note, because
 // Secrets are often not stored with the manifests.
 func checkMissingFiles(facts adoptFacts) []finding {
 	if !facts.lacksFiles() {
 		return nil
+	}
+	if facts.lacksDataDir() {
+		return []finding{{Severity: stop, What: "the data directory and other settings of etcd are not known, because the files lack " + strings.Join(facts.missing, ", "),
+			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt,
+			Commands: []string{facts.kubectl("get configmap %s -o yaml", strings.Join(facts.missingConfigMaps(), " "))}}}
 	}
 	return []finding{{Severity: note, What: "not checked, because the files do not have it, or it is encrypted: " + strings.Join(facts.missing, ", "),
 		Remedy: "pass the ConfigMaps and Secrets of the StatefulSet as well. Or check the StatefulSet in the cluster: " + facts.commandToAdopt}}
@@ -396,9 +418,9 @@ func checkGates(facts adoptFacts) []finding {
 // only, that cannot be checked yet, or whose problem another check reports with a better remedy.
 func (f adoptFacts) gatesToReport() guard.Verdict {
 	o := f.observed.Observed
-	configMapMissing := f.lacksFiles() && strings.Contains(strings.Join(f.missing, " "), "ConfigMap")
-	if configMapMissing && o.Template.Data == guard.StorageUnknown {
-		o.Limits.AllowEphemeral = true // the ConfigMap may say where the data is; checkMissingFiles reports it
+	o.Template.RestartRisk = "" // checkRestart reports this
+	if f.lacksDataDir() {       // checkMissingFiles reports this
+		o.Limits.AllowEphemeral = true
 	}
 	verdict := verdictOnNextPod(o).Without(guard.StatefulSetSupported, guard.ReadyLongEnough, guard.StatusCurrent)
 	switch {
@@ -418,19 +440,19 @@ func (f adoptFacts) gatesToReport() guard.Verdict {
 func (f adoptFacts) templateRemedy() string {
 	t, limits := f.observed.Template, f.observed.Limits
 	var steps []string
-	if t.Data != guard.Persistent && !limits.AllowEphemeral {
+	if t.Data != guard.Persistent && !limits.AllowEphemeral && !f.lacksDataDir() {
 		steps = append(steps, "put etcd's data directory (--data-dir or ETCD_DATA_DIR, and --wal-dir if you set it) at a fixed path on a volume of volumeClaimTemplates")
 		if t.Data == guard.StorageUnknown {
-			steps = append(steps, "if Kubernetes keeps the data when the pod is deleted, allow this with gates: {templateSafe: {allowEphemeral: true}} in "+observe.ConfigKey)
+			steps = append(steps, "if each new pod finds the data of the old one, allow this with gates: {templateSafe: {allowEphemeral: true}} in "+observe.ConfigKey)
 		}
 	}
 	if t.Grace < limits.MinGrace {
 		steps = append(steps, fmt.Sprintf("set terminationGracePeriodSeconds to %d or more, so that etcd can stop cleanly", int(limits.MinGrace.Seconds())))
 	}
-	if len(steps) == 0 && t.RestartRisk == "" { // then the problem is flags that the new version of etcd does not know
+	if len(steps) == 0 { // then the problem is flags that the new version of etcd does not know
 		return "remove these flags from the pod template"
 	}
-	return strings.Join(steps, "; ") // the text of RestartRisk itself says what to do
+	return strings.Join(steps, "; ")
 }
 
 // verdictOnNextPod checks every gate for the pod that is replaced next. If no pod is

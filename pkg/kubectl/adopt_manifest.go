@@ -3,7 +3,6 @@ package kubectl
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"regexp"
@@ -94,9 +93,14 @@ func (o *adoptOptions) manifestFacts(ctx context.Context, api manifestAPI) (adop
 	}
 	c := &cluster{namespace: api.set.Namespace, api: api, clock: time.Now, members: func(guard.Limits) observe.EtcdAPI { return noMembers{} }}
 	facts, err := options.gatherFacts(ctx, c, api.set, change)
+	if err != nil {
+		return adoptFacts{}, nil, err
+	}
 	facts.fromManifest = true
+	facts.memberCertificate = facts.observed.EtcdFile(ctx, api, "cert-file")
+	facts.clientCA = facts.observed.EtcdFile(ctx, api, "trusted-ca-file")
 	facts.config.chosen = userChoseConfig
-	return facts, change, err
+	return facts, change, nil
 }
 
 // newManifestReport returns the report on a StatefulSet in a file.
@@ -127,35 +131,19 @@ func (f adoptFacts) isForEtcdroll() bool {
 	return container.Name == "etcd" || strings.Contains(container.Image, "etcd") || hasEtcdFlags || hasEtcdPort
 }
 
-// checkCertificate reports a certificate in a manifest that the members or etcdroll would
-// refuse. In a cluster, connecting to the members shows the same problem.
-func checkCertificate(facts adoptFacts) []finding {
-	config := facts.observed.TLSConfig()
-	if !facts.fromManifest || config == nil {
+// checkPeers reports a manifest whose pods do not form one cluster. Without -f, the members themselves show this.
+func checkPeers(facts adoptFacts) []finding {
+	o := facts.observed
+	isSet := func(flag string) bool { return o.EtcdSetting(flag) != "" }
+	findsPeers := slices.ContainsFunc([]string{"initial-cluster", "discovery", "discovery-srv", "discovery-endpoints"}, isSet)
+	if !facts.fromManifest || o.Set.Replicas < 2 || findsPeers {
 		return nil
 	}
-	var list []finding
-	certificate := config.Certificates[0].Leaf // the one with which etcdroll connects
-	source := facts.observed.Certificates().Certificate
-	settings := facts.observed.Settings
-	membersUseIt := settings.TLSSecret == "" && settings.CertFile == facts.observed.EtcdSetting("cert-file")
-	err := certificate.VerifyHostname(config.ServerName)
-	if membersUseIt && err != nil {
-		level := stop
-		podName := fmt.Sprintf("%s-0.%s.%s.svc", facts.set.Name, settings.Service, facts.set.Namespace)
-		if certificate.VerifyHostname(podName) == nil {
-			level = warn // clients are not affected, only etcdroll needs a setting
-		}
-		list = append(list, finding{Severity: level, What: fmt.Sprintf("etcdroll would refuse the members' certificate (%s): %v", source, err),
-			Remedy: "add this name to the certificate. Or write a name that it has into " + observe.ConfigKey + `, such as tls: {serverName: "{pod}.{service}.{namespace}.svc"}`})
+	if o.KnowsAllEtcdSettings() && !isSet("listen-peer-urls") { // etcd then accepts other members only from localhost
+		return []finding{{Severity: stop, What: "each pod runs a separate etcd with its own data, because etcd has neither --initial-cluster nor --listen-peer-urls",
+			Remedy: "create a new cluster with these two flags and --initial-advertise-peer-urls. Then copy your data into it"}}
 	}
-	usages := certificate.ExtKeyUsage // if there are none, every usage is allowed
-	forClients := len(usages) == 0 || slices.Contains(usages, x509.ExtKeyUsageClientAuth) || slices.Contains(usages, x509.ExtKeyUsageAny)
-	if facts.observed.EtcdSetting("client-cert-auth") == "true" && !forClients {
-		list = append(list, finding{Severity: stop, What: fmt.Sprintf("etcd requires a client certificate (--client-cert-auth), but the one that etcdroll would use (%s) is only for servers", source),
-			Remedy: "issue the certificate with the usage \"client auth\" as well. Or write the Secret of a client certificate as tls.secretName into " + observe.ConfigKey})
-	}
-	return list
+	return []finding{{Severity: note, What: "not checked whether the pods form one cluster, because the files show no --initial-cluster"}}
 }
 
 // readManifests returns the objects in the files given with -f, as far as adopt needs their kinds. The

@@ -29,8 +29,9 @@ spec:
       - name: etcd
         image: registry.example/etcd:v3.6.16
         command: [etcd, --data-dir=/data, "--listen-client-urls=http://0.0.0.0:2379"]
-        volumeMounts: [{name: data, mountPath: /data}, {name: tls, mountPath: /tls}]
-      volumes: [{name: tls, secret: {secretName: tls}}]
+        env: [{name: ETCD_LISTEN_PEER_URLS, value: "http://0.0.0.0:2380"}, {name: ETCD_DISCOVERY_SRV, value: etcd.db.svc}]
+        volumeMounts: [{name: data, mountPath: /data}, {name: tls, mountPath: /tls}, {name: other, mountPath: /other}]
+      volumes: [{name: tls, secret: {secretName: tls}}, {name: other, secret: {secretName: other}}]
   volumeClaimTemplates: [{metadata: {name: data}}]
 `
 
@@ -81,6 +82,11 @@ func TestAdoptChecksManifests(t *testing.T) {
 	change := func(old, changed string) string { return strings.Replace(etcdManifest, old, changed, 1) }
 	withTLS := change(`"--listen-client-urls=http://0.0.0.0:2379"`,
 		`"--listen-client-urls=https://0.0.0.0:2379", --cert-file=/tls/tls.crt, --key-file=/tls/tls.key, --trusted-ca-file=/tls/ca.crt, --client-cert-auth`)
+	withHook := func(program string) string {
+		return change("env: [", "lifecycle: {preStop: {exec: {command: ["+program+"]}}}\n        env: [")
+	}
+	certificate := certificateManifest(t, "*.etcd.db.svc", x509.ExtKeyUsageClientAuth)
+	ofAnotherCA := strings.Replace(certificateManifest(t, "other", x509.ExtKeyUsageClientAuth), "name: tls", "name: other", 1)
 	oneMember := change("replicas: 3", "replicas: 1")
 	const variablesFromMissingConfigMap = "envFrom: [{configMapRef: {name: missing}}]\n        "
 	for name, c := range map[string]struct {
@@ -107,13 +113,24 @@ func TestAdoptChecksManifests(t *testing.T) {
 		"codes for the terminal":           {[]string{change("- name: etcd", `- name: "etcd\e[2J"`)}, exitDone, "ready", "\x1b"},
 		"a selector that is invalid":       {[]string{change("matchLabels: {app: etcd}", "matchLabels: {app: 'a b'}")}, exitDone, "create one with maxUnavailable: 1", "<error>"},
 		"the data does not last":           {[]string{change("--data-dir=/data", "--data-dir=/tmp")}, exitStop, "problem  the data directory is not known to be on a persistent volume (/tmp is on no volume)\n           What to do: put", "gate"},
-		"a missing ConfigMap may help":     {[]string{change("command: [etcd, --data-dir=/data", variablesFromMissingConfigMap+"command: [etcd")}, exitDone, "not checked, because the files do not have it, or it is encrypted: ConfigMap missing", "  problem  "},
+		"a missing ConfigMap may help":     {[]string{change("command: [etcd, --data-dir=/data", variablesFromMissingConfigMap+"command: [etcd")}, exitCommands, "the files lack ConfigMap missing", "put etcd's data directory"},
 		"a missing ConfigMap cannot help":  {[]string{change("command: [etcd, --data-dir=/data", variablesFromMissingConfigMap+"command: [etcd, --data-dir=/tmp")}, exitStop, "What to do: put etcd's data directory", "gate"},
-		"the certificate fits":             {[]string{withTLS, certificateManifest(t, "*.etcd.db.svc", x509.ExtKeyUsageClientAuth)}, exitDone, "ready", "  problem  "},
+		"the certificate fits":             {[]string{withTLS, certificate}, exitDone, "ready", "  problem  "},
 		"a certificate for another name":   {[]string{withTLS, certificateManifest(t, "etcd.example", x509.ExtKeyUsageClientAuth)}, exitStop, "valid for etcd.example, not etcd-0.etcd.db.svc", "client auth"},
 		"a certificate without the advertised name": {[]string{strings.Replace(withTLS, "--client-cert-auth", `--client-cert-auth, "--advertise-client-urls=https://etcd.db.svc:2379"`, 1),
-			certificateManifest(t, "*.etcd.db.svc", x509.ExtKeyUsageClientAuth)}, exitDone, "warning  etcdroll would refuse the members' certificate", "  problem  "},
-		"a certificate for servers only": {[]string{withTLS, certificateManifest(t, "*.etcd.db.svc", x509.ExtKeyUsageServerAuth)}, exitStop, `the usage "client auth"`, "refuse"},
+			certificate}, exitStop, `tls: {serverName: "{pod}.etcd.db.svc"}`, "client certificate"},
+		"a certificate for servers only": {[]string{withTLS, certificateManifest(t, "*.etcd.db.svc", x509.ExtKeyUsageServerAuth)}, exitStop, `the usage "client auth"`, "members' certificate"},
+		"etcd trusts another CA": {[]string{strings.Replace(withTLS, "/tls/ca.crt", "/other/ca.crt", 1), certificate, ofAnotherCA},
+			exitStop, "the CA in --trusted-ca-file has not signed it", "members' certificate"},
+		"etcdroll trusts another CA": {[]string{withTLS, certificate, ofAnotherCA, "{apiVersion: v1, kind: ConfigMap, metadata: {name: etcd-etcdroll, namespace: db}, data: {config.yaml: 'tls: {caFile: /other/ca.crt}'}}"},
+			exitStop, "another CA has signed it", "client certificate"},
+		"three pods without peers":      {[]string{change("env: [", "# env: [")}, exitStop, "each pod runs a separate etcd", "not checked"},
+		"peers that were added by hand": {[]string{change("ETCD_DISCOVERY_SRV", "UNUSED")}, exitDone, "not checked whether the pods form one cluster", "  problem  "},
+		"a restore at each start": {[]string{change("command: [etcd,", `command: [sh, -c, 'if [ -f /data/snapshot.db ]; then rm -rf /data/member; fi; exec etcd "$@"', sh,`)},
+			exitDone, "warning  container etcd may delete the data of etcd when it starts (rm -rf /data/member)", "  problem  "},
+		"the hook of bitnami": {[]string{withHook("/opt/bitnami/scripts/etcd/prestop.sh")}, exitStop, "removeMemberOnContainerTermination: false", "another -f"},
+		"a hook in a missing ConfigMap": {[]string{strings.Replace(withHook("/other/stop.sh"), "secret: {secretName: other}", "configMap: {name: hooks}", 1)},
+			exitStop, "What to do: if the script depends on ConfigMap 'hooks', pass it", "bitnami"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster := newTestCluster()

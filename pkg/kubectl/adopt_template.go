@@ -11,6 +11,25 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
+// checkRestart reports scripts and settings because of which a member may lose its data or leave the cluster
+// when its pod restarts.
+func checkRestart(facts adoptFacts) []finding {
+	if risk, remedy, _ := strings.Cut(facts.observed.Template.RestartRisk, "; "); risk != "" {
+		if missing := facts.missingConfigMaps(); len(missing) > 0 {
+			remedy = "if the script depends on ConfigMap " + strings.Join(missing, " or ") + ", pass it with another -f. Otherwise " + remedy
+		}
+		if strings.Contains(risk, "/opt/bitnami/scripts/etcd/prestop.sh") {
+			remedy += ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
+		}
+		return []finding{{Severity: stop, What: risk, Remedy: remedy}}
+	}
+	if loss := facts.observed.PossibleDataLoss(); loss != "" {
+		return []finding{{Severity: warn, What: loss + ". This depends on a condition that etcdroll cannot check",
+			Remedy: "before each rollout, make sure that the condition is false. For example, move a snapshot away after you have restored it"}}
+	}
+	return nil
+}
+
 // checkProbes reports probes that do not notice a broken member, or that let Kubernetes
 // restart a healthy member because others are down.
 func checkProbes(facts adoptFacts) []finding {

@@ -193,7 +193,7 @@ func (r objectReader) trustedCAs(refs certificateRefs, s Settings, pair tls.Cert
 	// If etcdroll has the certificate of a member, it sees the difference, and searches for the right CA.
 	memberCert, _ := s.etcd.setting("cert-file")
 	hasMemberCert := s.TLSSecret == "" && s.CertFile == memberCert
-	if hasMemberCert && !s.isConfigured("tls.caFile") && !isSignedBy(pair, cas, now) {
+	if hasMemberCert && !s.isConfigured("tls.caFile") && !IsSignedBy(pair, cas, now) {
 		return r.findSigner(refs.cert, pair, now)
 	}
 	return cas, refs.ca, nil
@@ -209,16 +209,16 @@ func (r objectReader) findSigner(cert keyRef, pair tls.Certificate, now time.Tim
 	others := slices.DeleteFunc(sortedKeys(data), func(key string) bool { return key == cert.key })
 	for _, key := range append(others, cert.key) { // the certificate itself is last; it may be self-signed
 		cas := x509.NewCertPool()
-		if cas.AppendCertsFromPEM(data[key]) && isSignedBy(pair, cas, now) {
+		if cas.AppendCertsFromPEM(data[key]) && IsSignedBy(pair, cas, now) {
 			return cas, keyRef{cert.kind, cert.name, key}, nil
 		}
 	}
 	return nil, keyRef{}, credentialsInvalid("%s %s does not contain the CA that signed its key %s: give tls.caFile in %s", cert.kind, cert.name, cert.key, ConfigKey)
 }
 
-// isSignedBy reports whether one of the CAs signed the certificate, directly or through
+// IsSignedBy reports whether one of the CAs signed the certificate, directly or through
 // intermediate certificates.
-func isSignedBy(pair tls.Certificate, cas *x509.CertPool, now time.Time) bool {
+func IsSignedBy(pair tls.Certificate, cas *x509.CertPool, now time.Time) bool {
 	intermediates := x509.NewCertPool()
 	for _, der := range pair.Certificate[1:] {
 		if c, err := x509.ParseCertificate(der); err == nil {

@@ -23,7 +23,7 @@ import (
 func dataStorage(set *appsv1.StatefulSet, etcd process) (kind guard.Storage, where string) {
 	dir, _ := etcd.setting("data-dir")
 	switch {
-	case dir == "" && !mountsPersistentVolume(set, etcd.container):
+	case dir == "" && !mayKeepData(set, etcd.container):
 		return guard.Ephemeral, "container " + etcd.container.Name + " has no persistent volume"
 	case dir == "" && etcd.whySettingsIncomplete != "":
 		return guard.StorageUnknown, etcd.whySettingsIncomplete
@@ -121,8 +121,18 @@ func isPersistent(set *appsv1.StatefulSet, name string) bool {
 		slices.ContainsFunc(set.Spec.VolumeClaimTemplates, func(c corev1.PersistentVolumeClaim) bool { return c.Name == name })
 }
 
-func mountsPersistentVolume(set *appsv1.StatefulSet, c *corev1.Container) bool {
-	return slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return isPersistent(set, m.Name) })
+// mayKeepData reports whether the container mounts a persistent volume or a directory of the node.
+func mayKeepData(set *appsv1.StatefulSet, c *corev1.Container) bool {
+	return slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool {
+		return outlivesPod(&set.Spec.Template.Spec, m.Name) || isPersistent(set, m.Name)
+	})
+}
+
+// outlivesPod reports whether the files of a volume still exist after the pod is deleted. They may be on another node
+// than the next pod.
+func outlivesPod(spec *corev1.PodSpec, name string) bool {
+	volume := volumeNamed(spec, name) // nil for one of volumeClaimTemplates
+	return volume == nil || volume.PersistentVolumeClaim != nil || volume.HostPath != nil
 }
 
 // absolutePath adds the working directory of etcd to a relative path. isComplete is false if only the

@@ -1,6 +1,11 @@
 package observe
 
-import corev1 "k8s.io/api/core/v1"
+import (
+	"context"
+	"path"
+
+	corev1 "k8s.io/api/core/v1"
+)
 
 // Certificates describes the certificates that the function uses to connect to the
 // members, and the name that it expects in the certificate of the first member.
@@ -34,4 +39,26 @@ func (s *Observation) EtcdContainer() *corev1.Container { return s.Settings.etcd
 func (s *Observation) EtcdSetting(flag string) string {
 	value, _ := s.Settings.etcd.setting(flag)
 	return value
+}
+
+// KnowsAllEtcdSettings reports whether a setting that EtcdSetting does not find is really not set. This is certain
+// only if the container starts etcd directly, because a script may read files of the image.
+func (s *Observation) KnowsAllEtcdSettings() bool {
+	etcd := s.Settings.etcd
+	if etcd.container == nil || etcd.whySettingsIncomplete != "" {
+		return false
+	}
+	line := commandLine(etcd.container)
+	return len(line) == 0 || path.Base(line[0]) == "etcd" // without a command line, the official image starts etcd
+}
+
+// EtcdFile reads the file that a flag of etcd names, such as cert-file, from its Secret or ConfigMap. It returns nil
+// if that is not possible.
+func (s *Observation) EtcdFile(ctx context.Context, api API, flag string) []byte {
+	ref, err := s.Settings.certificateRef(flag, s.EtcdSetting(flag))
+	if err != nil {
+		return nil
+	}
+	data, _ := objectReader{ctx: ctx, api: api, set: s.Object}.fetch(ref)
+	return data[ref.key]
 }

@@ -186,8 +186,7 @@ func (pod podStart) simulate(c *corev1.Container, line []string) ([]script.Call,
 	host := script.Host{Env: env, Dir: workingDir(c), File: func(name string) (string, bool) { return pod.mountedFile(c, name) }}
 	host.OutlivesPod = func(file string) bool {
 		mount, _, mounted := mountOf(c, file)
-		volume := volumeNamed(pod.spec, mount.Name) // nil for one of volumeClaimTemplates
-		return mounted && (volume == nil || volume.PersistentVolumeClaim != nil || volume.HostPath != nil)
+		return mounted && outlivesPod(pod.spec, mount.Name)
 	}
 	if !pod.spec.HostNetwork {
 		host.Name, host.Domain = pod.meta.Name, fmt.Sprintf("%s.%s.svc.cluster.local", pod.service, pod.meta.Namespace)

@@ -2,6 +2,7 @@ package observe
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +16,7 @@ import (
 
 // The functions in this file find scripts and settings because of which a member may lose
 // its data or leave the cluster when its pod restarts. They return a text that explains the
-// risk, or "" if there is none.
+// risk, or "" if there is none. What the user can do follows after the first semicolon.
 
 // stopRisk says how a script of the pod template would remove a member from the cluster, or delete
 // its data, when its pod stops. It returns "" if none would. It checks the first and the last pod,
@@ -130,22 +131,45 @@ func callsAtStop(calls []script.Call) []script.Call {
 // It returns "" if none would. It ignores a command in an if whose condition etcdroll cannot know, because there may be
 // a good reason for it, such as a restore.
 func (pod podStart) riskAtStart(etcd process) string {
-	pod = pod.withExistingData(etcd.dataDir)
-	for _, c := range slices.Concat(pod.spec.InitContainers, pod.spec.Containers) {
-		calls := pod.calls(&c, commandLine(&c))
-		if c.Lifecycle != nil && c.Lifecycle.PostStart != nil && c.Lifecycle.PostStart.Exec != nil {
-			calls = append(calls, pod.calls(&c, c.Lifecycle.PostStart.Exec.Command)...)
-		}
-		for _, call := range calls {
-			if call.Conditional || call.AtStop { // riskAtStop checks what runs when the pod stops
-				continue
-			}
-			if risk := callRisk(call, &c, etcd.dataDir); risk != "" {
-				return fmt.Sprintf("container %s %s at every start; let it do this only if the data directory does not contain the directory member", c.Name, risk)
-			}
+	for c, call := range pod.callsAtRestart(etcd) {
+		if risk := callRisk(call, c, etcd.dataDir); risk != "" && !call.Conditional {
+			return fmt.Sprintf("container %s %s at every start; let it do this only if the data directory does not contain the directory member", c.Name, risk)
 		}
 	}
 	return ""
+}
+
+// PossibleDataLoss says which start script deletes existing data under a condition that etcdroll cannot know. This
+// blocks no rollout, so a person must check the condition.
+func (s *Observation) PossibleDataLoss() string {
+	etcd := s.Settings.etcd
+	if etcd.container == nil {
+		return ""
+	}
+	for c, call := range podFromTemplate(s.Object, 0, s.configMaps).callsAtRestart(etcd) {
+		if call.Conditional && deletesData(call, c, etcd.dataDir) {
+			return fmt.Sprintf("container %s may delete the data of etcd when it starts (%s)", c.Name, OneLine(strings.Join(call.Words, " "), 200))
+		}
+	}
+	return ""
+}
+
+// callsAtRestart lists the programs that each container starts if the data of etcd already exists.
+func (pod podStart) callsAtRestart(etcd process) iter.Seq2[*corev1.Container, script.Call] {
+	pod = pod.withExistingData(etcd.dataDir)
+	return func(yield func(*corev1.Container, script.Call) bool) {
+		for _, c := range slices.Concat(pod.spec.InitContainers, pod.spec.Containers) {
+			calls := pod.calls(&c, commandLine(&c))
+			if c.Lifecycle != nil && c.Lifecycle.PostStart != nil && c.Lifecycle.PostStart.Exec != nil {
+				calls = append(calls, pod.calls(&c, c.Lifecycle.PostStart.Exec.Command)...)
+			}
+			for _, call := range calls {
+				if !call.AtStop && !yield(&c, call) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // callRisk says whether a program that a script calls removes the member from the cluster, or
@@ -156,14 +180,14 @@ func callRisk(call script.Call, c *corev1.Container, dataDir func() volumePath) 
 	if call.RemovesMember() {
 		return "removes the member from the cluster"
 	}
-	deleted := call.DeletedPaths()
-	if call.Conditional || len(deleted) == 0 {
-		return ""
-	}
-	if slices.ContainsFunc(deleted, func(file string) bool { return holdsData(c, file, dataDir()) }) {
+	if !call.Conditional && deletesData(call, c, dataDir) {
 		return "deletes the data of etcd or moves it away (" + strings.Join(call.Words, " ") + ")"
 	}
 	return ""
+}
+
+func deletesData(call script.Call, c *corev1.Container, dataDir func() volumePath) bool {
+	return slices.ContainsFunc(call.DeletedPaths(), func(file string) bool { return holdsData(c, file, dataDir()) })
 }
 
 // membershipRisk finds settings that separate a member from the others when it restarts: it would form a new cluster,
@@ -189,12 +213,9 @@ func (pod podStart) membershipRisk(set *appsv1.StatefulSet, etcd process) string
 // updatesPeerAddress reports whether a script of the pod tells the other members the new address
 // when the pod restarts. Otherwise they would not find this member again.
 func (pod podStart) updatesPeerAddress(etcd process) bool {
-	pod = pod.withExistingData(etcd.dataDir)
-	for _, c := range slices.Concat(pod.spec.InitContainers, pod.spec.Containers) {
-		for _, call := range pod.calls(&c, commandLine(&c)) {
-			if strings.Contains(strings.Join(call.Words, " "), "member update") {
-				return true
-			}
+	for _, call := range pod.callsAtRestart(etcd) {
+		if strings.Contains(strings.Join(call.Words, " "), "member update") {
+			return true
 		}
 	}
 	return false

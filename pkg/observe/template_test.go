@@ -57,6 +57,10 @@ func TestDataThatARestartLosesIsNotPersistent(t *testing.T) {
 		"ephemeral claim":   {volume(corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{}}), guard.Ephemeral},
 		"host path":         {volume(corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{}}), guard.StorageUnknown},
 		"next to the mount": {args("--data-dir=/var/lib/etcd2"), guard.Ephemeral},
+		"host path, and a configuration file of the image": {func(s *appsv1.StatefulSet) {
+			volume(corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{}})(s)
+			args("--config-file=/etcd.conf")(s)
+		}, guard.StorageUnknown},
 		"in the working directory of an unknown image": {args("--name=x"), guard.StorageUnknown},
 		"in the working directory of the official image": {func(s *appsv1.StatefulSet) {
 			args("--name=x")(s)

@@ -19,6 +19,8 @@ spec:
         command: [etcd]
         args:
         - --data-dir=/data
+        - --discovery-srv=ready.prod.svc
+        - --listen-peer-urls=https://0.0.0.0:2380
         - --listen-client-urls=https://0.0.0.0:2379
         - --cert-file=/tls/tls.crt
         - --key-file=/tls/tls.key
