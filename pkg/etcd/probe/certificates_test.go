@@ -171,7 +171,7 @@ func TestRefusedCertificateIsReportedAlsoWhenAWriteFailsFirst(t *testing.T) {
 		handshake <- err
 	}()
 	state := &connectionState{}
-	raw, err := state.dial(t.Context(), listener.Addr().String())
+	raw, err := state.dialer(etcd.Endpoint{})(t.Context(), listener.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}

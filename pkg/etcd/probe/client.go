@@ -40,6 +40,9 @@ type memberClient struct {
 // newClient makes a client for one member, without clientv3.New, whose client may send a call to another
 // member or repeat it. The client connects at the first call.
 func newClient(e etcd.Endpoint, credentials etcd.Credentials, timeout time.Duration) (*memberClient, *Failure) {
+	if e.Absent {
+		return nil, &Failure{Problem: guard.Unreachable, Call: "connect", Text: "the pod has no address or has ended"}
+	}
 	if e.TLS != nil && e.TLS.InsecureSkipVerify {
 		return nil, &Failure{Problem: guard.CertificateRefused, Call: "connect", Text: "verification of certificates is switched off, which is not allowed"}
 	}
@@ -81,7 +84,7 @@ func call[R any](ctx context.Context, c *memberClient, name string, ask func(con
 	if c.token != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, c.token)
 	}
-	ctx, sent := watchSending(ctx) // if the call is never sent, it has certainly changed nothing
+	ctx, sent := watchSending(ctx) // if the call is never sent, the state of the connection explains why
 	start := time.Now()
 	answer, err := ask(ctx)
 	if sent.Load() {

@@ -39,23 +39,15 @@ func (s *connectionState) get() (tcpConnected bool, failure error) {
 	return s.tcpConnected, s.failure
 }
 
-// dial connects directly to the address. gRPC alone would use the HTTP proxy that an
+// dialer returns the function that connects to the endpoint. gRPC's own dialer would use the HTTP proxy that an
 // environment variable may name, but a proxy cannot reach pods.
-func (s *connectionState) dial(ctx context.Context, address string) (net.Conn, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", address)
-	s.record(err)
-	return conn, err
-}
-
-// dialer returns the function that connects to the endpoint: directly, or for kubectl through a tunnel that ends
-// in the pod.
 func (s *connectionState) dialer(e etcd.Endpoint) func(context.Context, string) (net.Conn, error) {
-	if e.Dial == nil {
-		return s.dial
-	}
-	return func(ctx context.Context, _ string) (net.Conn, error) {
-		conn, err := e.Dial(ctx)
+	return func(ctx context.Context, address string) (conn net.Conn, err error) {
+		if e.Dial != nil { // kubectl connects through a tunnel that ends in the pod
+			conn, err = e.Dial(ctx)
+		} else {
+			conn, err = new(net.Dialer).DialContext(ctx, "tcp", address)
+		}
 		s.record(err)
 		return conn, err
 	}

@@ -24,7 +24,6 @@ type Failure struct {
 	Problem guard.Problem
 	Call    string // name of the call in etcd's API
 	Text    string // what went wrong
-	Unsent  bool   // the call was never sent to the member
 	cause   error
 }
 
@@ -78,7 +77,7 @@ func (c *memberClient) explainError(call string, took time.Duration, sent bool, 
 	if call == authenticate && !errors.As(err, new(rpctypes.EtcdError)) {
 		text = "failed with code " + code.String() // another program may have answered, and its text may contain the password
 	}
-	f := &Failure{Problem: guard.OtherProblem, Call: call, Text: text, Unsent: !sent, cause: err}
+	f := &Failure{Problem: guard.OtherProblem, Call: call, Text: text, cause: err}
 	var noConnection connectionFailure
 	if !sent {
 		noConnection = c.explainNoConnection(code, took)
@@ -104,7 +103,7 @@ func (c *memberClient) explainError(call string, took time.Duration, sent bool, 
 
 // notAsked returns the Failure of a call that was not made because its context had ended.
 func (c *memberClient) notAsked(call string, err error) *Failure {
-	f := &Failure{Problem: guard.TimedOut, Call: call, Text: "not asked, because no time was left", Unsent: true, cause: err}
+	f := &Failure{Problem: guard.TimedOut, Call: call, Text: "not asked, because no time was left", cause: err}
 	if errors.Is(err, context.Canceled) {
 		f.Problem, f.Text = guard.OtherProblem, "cancelled by the caller"
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -183,9 +182,4 @@ func membersOf(sessions []*session) []guard.Member {
 		members[s.endpoint.Index] = s.result()
 	}
 	return members
-}
-
-// nameOf returns the name of the member for messages.
-func nameOf(e etcd.Endpoint) string {
-	return cmp.Or(e.PodName, "member "+strconv.Itoa(e.Index))
 }

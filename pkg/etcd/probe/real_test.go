@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"errors"
 	"os"
 	"runtime"
 	"slices"
@@ -87,11 +86,11 @@ func TestRealMoveLeaderIsSeenByEveryMember(t *testing.T) {
 	if leaderOf(t, after) != to || after.Members[0].Term != before.Members[0].Term+1 {
 		t.Errorf("member %d leads in term %d, want member %d in term %d", leaderOf(t, after), after.Members[0].Term, to, before.Members[0].Term+1)
 	}
-	if err := p.MoveLeader(t.Context(), c.endpoints[from], etcd.Credentials{}, before.Members[from].ID); !errors.Is(err, ErrNotLeader) {
-		t.Errorf("asking the old leader gives %v, want ErrNotLeader", err)
+	if err := p.MoveLeader(t.Context(), c.endpoints[from], etcd.Credentials{}, before.Members[from].ID); !says(err, "not leader") {
+		t.Errorf("asking the old leader gives %v", err)
 	}
-	if err := p.MoveLeader(t.Context(), c.endpoints[to], etcd.Credentials{}, 12345); !errors.Is(err, ErrBadTransferee) {
-		t.Errorf("an unknown member ID gives %v, want ErrBadTransferee", err)
+	if err := p.MoveLeader(t.Context(), c.endpoints[to], etcd.Credentials{}, 12345); !says(err, "bad leader transferee") {
+		t.Errorf("an unknown member ID gives %v", err)
 	}
 	if got := p.Leads(t.Context(), c.endpoints[from], etcd.Credentials{}); got != guard.No {
 		t.Errorf("the old leader says that it leads: %v", got)
@@ -110,8 +109,8 @@ func TestRealLeaderIsUncertainAfterAMoveTimesOut(t *testing.T) {
 	p := newPatientProber()
 	p.MoveTimeout = 2 * time.Second
 	err := p.MoveLeader(t.Context(), c.endpoints[from], etcd.Credentials{}, before.Members[to].ID)
-	if !errors.Is(err, ErrTransferTimeout) {
-		t.Errorf("error %v, want ErrTransferTimeout", err)
+	if !failedWith(err, guard.TimedOut) {
+		t.Errorf("error %v, want a timeout", err)
 	}
 	if got := p.Leads(t.Context(), c.endpoints[from], etcd.Credentials{}); got != guard.Yes {
 		t.Errorf("after the timeout, the old leader says that it leads: %v, want yes", got)

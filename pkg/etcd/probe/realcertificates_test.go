@@ -2,7 +2,6 @@ package probe
 
 import (
 	"crypto/tls"
-	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -65,8 +64,8 @@ func checkCommonNameIsTheUser(t *testing.T, c *realCluster, connectAs func(name 
 	if r := c.waitUntilHealthy(t, etcd.Credentials{}); r.Auth != guard.Yes {
 		t.Errorf("auth %v, want yes", r.Auth)
 	}
-	if err := p.MoveLeader(t.Context(), c.endpoints[leader], etcd.Credentials{}, r.Members[follower].ID); !errors.Is(err, ErrPermissionDenied) {
-		t.Errorf("a move by ops gives %v, want ErrPermissionDenied", err)
+	if err := p.MoveLeader(t.Context(), c.endpoints[leader], etcd.Credentials{}, r.Members[follower].ID); !failedWith(err, guard.PermissionDenied) {
+		t.Errorf("a move by ops gives %v", err)
 	}
 	connectAs("root")
 	if err := p.MoveLeader(t.Context(), c.endpoints[leader], etcd.Credentials{}, r.Members[follower].ID); err != nil {
@@ -76,8 +75,8 @@ func checkCommonNameIsTheUser(t *testing.T, c *realCluster, connectAs func(name 
 	if m := c.probe(t, etcd.Credentials{}).Members[0]; m.Read != guard.No || m.Problem != guard.Unauthenticated || !strings.HasPrefix(m.Detail, "UserList: user name not found") {
 		t.Errorf("with an unknown name, member 0: %+v", m)
 	}
-	if err := p.MoveLeader(t.Context(), c.endpoints[follower], etcd.Credentials{}, r.Members[leader].ID); !errors.Is(err, ErrUnauthenticated) {
-		t.Errorf("a move with an unknown name gives %v, want ErrUnauthenticated", err)
+	if err := p.MoveLeader(t.Context(), c.endpoints[follower], etcd.Credentials{}, r.Members[leader].ID); !failedWith(err, guard.Unauthenticated) {
+		t.Errorf("a move with an unknown name gives %v", err)
 	}
 	withPassword := c.probe(t, rootUser) // etcd then ignores the name in the certificate
 	wantAllPass(t, judge(withPassword, guard.Plan{Pod: leader}, withoutUpgrade(withPassword)))

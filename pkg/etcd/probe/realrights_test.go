@@ -2,7 +2,6 @@ package probe
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -37,7 +36,7 @@ var documentedCalls = []struct {
 		return f
 	}},
 	{"MoveLeader", func(ctx context.Context, client *memberClient, newLeader uint64) *Failure {
-		_, f := call(ctx, client, moveLeader, func(ctx context.Context) (*clientv3.MoveLeaderResponse, error) {
+		_, f := call(ctx, client, "MoveLeader", func(ctx context.Context) (*clientv3.MoveLeaderResponse, error) {
 			return client.maintenance.MoveLeader(ctx, newLeader)
 		})
 		return f
@@ -157,11 +156,11 @@ func (c *realCluster) checkMovesByUser(t *testing.T, r etcd.Reading) {
 	p := newPatientProber()
 	from := leaderOf(t, r)
 	to := (from + 1) % 3
-	if err := p.MoveLeader(t.Context(), c.endpoints[from], opsUser, r.Members[to].ID); !errors.Is(err, ErrPermissionDenied) {
-		t.Errorf("a move by ops gives %v, want ErrPermissionDenied", err)
+	if err := p.MoveLeader(t.Context(), c.endpoints[from], opsUser, r.Members[to].ID); !failedWith(err, guard.PermissionDenied) {
+		t.Errorf("a move by ops gives %v", err)
 	}
-	if err := p.MoveLeader(t.Context(), c.endpoints[from], wrongPassword, r.Members[to].ID); !errors.Is(err, ErrUnauthenticated) {
-		t.Errorf("a move with a wrong password gives %v, want ErrUnauthenticated", err)
+	if err := p.MoveLeader(t.Context(), c.endpoints[from], wrongPassword, r.Members[to].ID); !failedWith(err, guard.Unauthenticated) {
+		t.Errorf("a move with a wrong password gives %v", err)
 	}
 	if err := p.MoveLeader(t.Context(), c.endpoints[from], rootUser, r.Members[to].ID); err != nil {
 		t.Errorf("a move by root gives %v", err)

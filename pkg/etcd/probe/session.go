@@ -32,11 +32,7 @@ func newSessions(endpoints []etcd.Endpoint, credentials etcd.Credentials, timeou
 			continue // etcdroll does not support StatefulSets with so many replicas
 		}
 		s := &session{endpoint: e}
-		if e.Absent {
-			s.statusFailure = &Failure{Problem: guard.Unreachable, Call: "connect", Text: "the pod has no address or has ended"}
-		} else {
-			s.client, s.statusFailure = newClient(e, credentials, timeout)
-		}
+		s.client, s.statusFailure = newClient(e, credentials, timeout)
 		sessions = append(sessions, s)
 	}
 	return sessions

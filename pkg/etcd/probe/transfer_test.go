@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -27,8 +28,8 @@ func TestMoveLeaderAsksOnlyTheGivenMember(t *testing.T) {
 		t.Errorf("the leader was asked to hand over to %x", fakes[0].moveTargets)
 	}
 	err := newPatientProber().MoveLeader(t.Context(), e[1], etcd.Credentials{}, guard.ID(fakeMemberID(2)))
-	if !errors.Is(err, ErrNotLeader) {
-		t.Errorf("asking a follower gives %v, want ErrNotLeader", err)
+	if !says(err, "not leader") {
+		t.Errorf("asking a follower gives %v", err)
 	}
 	if fakes[0].countCalls("MoveLeader") != 1 || fakes[1].countCalls("MoveLeader") != 1 || fakes[2].acceptedConnections.Load() != 0 {
 		t.Error("a call was repeated, or another member was asked")
@@ -56,17 +57,17 @@ func TestEachFailureOfAMoveHasItsOwnError(t *testing.T) {
 	for name, c := range map[string]struct {
 		change      func(*fakeMember)
 		credentials etcd.Credentials
-		want        error
+		want        string
 	}{
-		"the move takes too long":     {failMoveWith(status.Error(codes.Unknown, "etcdserver: request timed out, leader transfer took too long")), etcd.Credentials{}, ErrTransferTimeout},
-		"the member times out":        {failMoveWith(rpctypes.ErrGRPCTimeout), etcd.Credentials{}, ErrTransferTimeout},
-		"the member does not answer":  {func(f *fakeMember) { f.hangs["MoveLeader"] = true }, etcd.Credentials{}, ErrTransferTimeout},
-		"the new leader cannot vote":  {failMoveWith(rpctypes.ErrGRPCBadLeaderTransferee), etcd.Credentials{}, ErrBadTransferee},
-		"the member does not lead":    {failMoveWith(rpctypes.ErrGRPCNotLeader), etcd.Credentials{}, ErrNotLeader},
-		"the user may not do it":      {failMoveWith(errDenied), etcd.Credentials{}, ErrPermissionDenied},
-		"there is no user":            {failMoveWith(rpctypes.ErrGRPCUserEmpty), etcd.Credentials{}, ErrUnauthenticated},
-		"the password is wrong":       {func(f *fakeMember) { f.auth = true }, wrongFakePassword, ErrUnauthenticated},
-		"the login is never answered": {func(f *fakeMember) { f.auth = true; f.hangs["Authenticate"] = true }, fakeUser, ErrUnreachable}, // so the leader was certainly not asked to move
+		"the move takes too long":     {failMoveWith(status.Error(codes.Unknown, "etcdserver: request timed out, leader transfer took too long")), etcd.Credentials{}, "MoveLeader: request timed out, leader transfer took too long"},
+		"the member times out":        {failMoveWith(rpctypes.ErrGRPCTimeout), etcd.Credentials{}, "MoveLeader: request timed out"},
+		"the member does not answer":  {func(f *fakeMember) { f.hangs["MoveLeader"] = true }, etcd.Credentials{}, "MoveLeader: no answer within"},
+		"the new leader cannot vote":  {failMoveWith(rpctypes.ErrGRPCBadLeaderTransferee), etcd.Credentials{}, "MoveLeader: bad leader transferee"},
+		"the member does not lead":    {failMoveWith(rpctypes.ErrGRPCNotLeader), etcd.Credentials{}, "MoveLeader: not leader"},
+		"the user may not do it":      {failMoveWith(errDenied), etcd.Credentials{}, "MoveLeader: permission denied"},
+		"there is no user":            {failMoveWith(rpctypes.ErrGRPCUserEmpty), etcd.Credentials{}, "MoveLeader: user name is empty"},
+		"the password is wrong":       {func(f *fakeMember) { f.auth = true }, wrongFakePassword, "Authenticate: authentication failed"},
+		"the login is never answered": {func(f *fakeMember) { f.auth = true; f.hangs["Authenticate"] = true }, fakeUser, "Authenticate: no answer within"}, // so the leader was certainly not asked to move
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -75,13 +76,8 @@ func TestEachFailureOfAMoveHasItsOwnError(t *testing.T) {
 			p := newQuickProber()
 			p.MoveTimeout = 4 * time.Second
 			err := p.MoveLeader(t.Context(), endpointsOf(fakes)[0], c.credentials, newLeader)
-			if !errors.Is(err, c.want) {
+			if !says(err, c.want) {
 				t.Fatalf("error %v, want %v", err, c.want)
-			}
-			for _, other := range []error{ErrNotLeader, ErrTransferTimeout, ErrBadTransferee, ErrPermissionDenied, ErrUnauthenticated, ErrUnreachable, ErrCertificate} {
-				if other != c.want && errors.Is(err, other) {
-					t.Errorf("error %v also wraps %v", err, other)
-				}
 			}
 			if n := fakes[0].countCalls("MoveLeader"); n > 1 {
 				t.Errorf("MoveLeader was called %d times", n)
@@ -98,8 +94,17 @@ func failMoveWith(err error) func(*fakeMember) {
 	return func(f *fakeMember) { f.errors["MoveLeader"] = err }
 }
 
-// ErrUnreachable means that the leader was certainly not asked to move. If the connection
-// breaks during the call, it may have been asked, so the error must be ErrTransferTimeout.
+// says reports whether the message of the error contains the text.
+func says(err error, text string) bool { return err != nil && strings.Contains(err.Error(), text) }
+
+// failedWith reports whether the error is a Failure with this problem.
+func failedWith(err error, problem guard.Problem) bool {
+	var failure *Failure
+	return errors.As(err, &failure) && failure.Problem == problem
+}
+
+// The message "no connection" means that the leader was certainly not asked to move. If the connection
+// breaks during the call, the leader may have been asked, so the message must be different.
 // Case ET-03 in test/cases.
 func TestAfterABrokenConnectionTheMoveMayHaveHappened(t *testing.T) {
 	fakes := newFakeMembers(t, 1)
@@ -111,19 +116,19 @@ func TestAfterABrokenConnectionTheMoveMayHaveHappened(t *testing.T) {
 	}()
 	eventually(t, func() bool { return fakes[0].countCalls("MoveLeader") == 1 }, "MoveLeader was not called")
 	fakes[0].stop() // breaks the connection, and refuses new ones
-	if err := <-ended; !errors.Is(err, ErrTransferTimeout) || errors.Is(err, ErrUnreachable) {
-		t.Errorf("a broken connection gives %v, want ErrTransferTimeout", err)
+	if err := <-ended; !failedWith(err, guard.Unreachable) || says(err, "no connection") {
+		t.Errorf("a broken connection gives %v", err)
 	}
-	if err := newPatientProber().MoveLeader(t.Context(), e, etcd.Credentials{}, newLeader); !errors.Is(err, ErrUnreachable) {
-		t.Errorf("a refused connection gives %v, want ErrUnreachable", err)
+	if err := newPatientProber().MoveLeader(t.Context(), e, etcd.Credentials{}, newLeader); !says(err, "no connection") {
+		t.Errorf("a refused connection gives %v", err)
 	}
 	p := newPatientProber()
 	p.MoveTimeout = 200 * time.Millisecond
-	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Address: silentAddress(t)}, etcd.Credentials{}, newLeader); !errors.Is(err, ErrUnreachable) {
-		t.Errorf("a silent address gives %v, want ErrUnreachable", err)
+	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Address: silentAddress(t)}, etcd.Credentials{}, newLeader); !failedWith(err, guard.TimedOut) || says(err, "no answer within") {
+		t.Errorf("a silent address gives %v", err)
 	}
-	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Absent: true}, etcd.Credentials{}, newLeader); !errors.Is(err, ErrUnreachable) {
-		t.Errorf("a pod without an address gives %v, want ErrUnreachable", err)
+	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Absent: true}, etcd.Credentials{}, newLeader); !says(err, "no address") {
+		t.Errorf("a pod without an address gives %v", err)
 	}
 }
 
@@ -133,7 +138,7 @@ func TestLeaderMayHaveMovedDespiteAnError(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	e := endpointsOf(fakes)
 	fakes[0].errors["MoveLeader"] = rpctypes.ErrGRPCTimeout
-	if err := newPatientProber().MoveLeader(t.Context(), e[0], etcd.Credentials{}, guard.ID(fakeMemberID(1))); !errors.Is(err, ErrTransferTimeout) {
+	if err := newPatientProber().MoveLeader(t.Context(), e[0], etcd.Credentials{}, guard.ID(fakeMemberID(1))); !failedWith(err, guard.TimedOut) {
 		t.Fatalf("error %v", err)
 	}
 	for _, f := range fakes {
