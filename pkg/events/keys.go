@@ -111,16 +111,6 @@ const (
 	TypeConverged = "dev.etcdroll.rollout.converged.v1"
 )
 
-// Event types of Knative's ApiServerSource. The function accepts them, so that this source can replace the trigger.
-const (
-	TypeAPIServerAdd       = "dev.knative.apiserver.resource.add"
-	TypeAPIServerUpdate    = "dev.knative.apiserver.resource.update"
-	TypeAPIServerDelete    = "dev.knative.apiserver.resource.delete"
-	TypeAPIServerRefAdd    = "dev.knative.apiserver.ref.add"
-	TypeAPIServerRefUpdate = "dev.knative.apiserver.ref.update"
-	TypeAPIServerRefDelete = "dev.knative.apiserver.ref.delete"
-)
-
 // CloudEvents extension attributes.
 const (
 	// ExtPartitionKey repeats the subject, for brokers that keep events with the same key in order.

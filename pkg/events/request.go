@@ -25,9 +25,6 @@ const (
 	KindContinue
 	// KindResume is a person's request to clear one halt.
 	KindResume
-	// KindAPIServer is an event of Knative's ApiServerSource: a StatefulSet has changed. It is treated like
-	// KindDiverged.
-	KindAPIServer
 )
 
 // String is the name of the kind in logs.
@@ -39,8 +36,6 @@ func (k RequestKind) String() string {
 		return "continue"
 	case KindResume:
 		return "resume"
-	case KindAPIServer:
-		return "apiserver"
 	default:
 		return "unknown"
 	}
@@ -93,15 +88,9 @@ func malformed(field, format string, args ...any) error {
 
 // kinds has the event types that ask the function to do something.
 var kinds = map[string]RequestKind{
-	TypeDiverged:           KindDiverged,
-	TypeContinue:           KindContinue,
-	TypeResume:             KindResume,
-	TypeAPIServerAdd:       KindAPIServer,
-	TypeAPIServerUpdate:    KindAPIServer,
-	TypeAPIServerDelete:    KindAPIServer,
-	TypeAPIServerRefAdd:    KindAPIServer,
-	TypeAPIServerRefUpdate: KindAPIServer,
-	TypeAPIServerRefDelete: KindAPIServer,
+	TypeDiverged: KindDiverged,
+	TypeContinue: KindContinue,
+	TypeResume:   KindResume,
 }
 
 // reports has the event types that only report what has happened.
@@ -121,7 +110,7 @@ func Parse(e event.Event) (Request, error) {
 	if !known {
 		return Request{}, fmt.Errorf("%s: %w", quote(e.Type()), ErrUnknownType)
 	}
-	if err := checkAttributes(e, kind); err != nil {
+	if err := checkAttributes(e); err != nil {
 		return Request{}, err
 	}
 	r := Request{Kind: kind, Type: e.Type(), Source: e.Source(), ID: e.ID(), Trace: TraceOf(&e)}
@@ -133,9 +122,8 @@ func Parse(e event.Event) (Request, error) {
 	return r, nil
 }
 
-// checkAttributes checks what every event must have, and the size of its data. Events of the ApiServerSource are
-// larger, because they contain the whole object.
-func checkAttributes(e event.Event, kind RequestKind) error {
+// checkAttributes checks what every event must have, and the size of its data.
+func checkAttributes(e event.Event) error {
 	if v := e.SpecVersion(); v != event.CloudEventsVersionV1 {
 		return malformed("specversion", "is %s, only %s is understood", quote(v), event.CloudEventsVersionV1)
 	}
@@ -145,28 +133,17 @@ func checkAttributes(e event.Event, kind RequestKind) error {
 	if e.Source() == "" {
 		return malformed("source", "is missing")
 	}
-	if size := len(e.Data()); kind != KindAPIServer && size > MaxData {
+	if size := len(e.Data()); size > MaxData {
 		return malformed("data", "has %d bytes, at most %d are allowed", size, MaxData)
 	}
 	return nil
 }
 
-// readTarget reads which StatefulSet the event is about. Knative's ApiServerSource gives its path in the API.
+// readTarget reads which StatefulSet the event is about.
 func readTarget(e event.Event, r *Request) error {
-	if r.Kind != KindAPIServer {
-		t, err := ParseSubject(e.Subject())
-		if err != nil {
-			return malformed("subject", "%v", err)
-		}
-		r.Target = t
-		return nil
-	}
-	t, isStatefulSet, err := parseAPIPath(e.Subject())
+	t, err := ParseSubject(e.Subject())
 	if err != nil {
 		return malformed("subject", "%v", err)
-	}
-	if !isStatefulSet {
-		return fmt.Errorf("%s about %s, which is no StatefulSet: %w", e.Type(), quote(e.Subject()), ErrUnknownType)
 	}
 	r.Target = t
 	return nil
@@ -176,10 +153,6 @@ var decimal = regexp.MustCompile(`^[0-9]{1,19}$`)
 
 // readSequence reads the sequence number of the rollout record. Only the function's own requests must have one.
 func readSequence(e event.Event, r *Request) error {
-	// The ApiServerSource numbers its events, but not with the sequence numbers of a rollout.
-	if r.Kind == KindAPIServer {
-		return nil
-	}
 	text, given := Extension(e, ExtSequence)
 	if !given {
 		if r.Kind == KindContinue {
@@ -198,7 +171,7 @@ func readSequence(e event.Event, r *Request) error {
 // readNotBefore reads the time until which the trigger must wait before it sends the event to the function.
 func readNotBefore(e event.Event, r *Request) error {
 	text, given := Extension(e, ExtNotBefore)
-	if !given || r.Kind == KindAPIServer { // in an event of Knative, this attribute would mean something else
+	if !given {
 		return nil
 	}
 	at, err := time.Parse(time.RFC3339Nano, text)

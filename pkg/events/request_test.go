@@ -58,7 +58,7 @@ func TestParseReadsWhatTheConstructorsBuild(t *testing.T) {
 // Case KN-02 in test/cases.
 func TestEventsOfUnknownTypesAndReportsAreNoRequests(t *testing.T) {
 	foreign := event.New()
-	foreign.SetType("com.example.something")
+	foreign.SetType("dev.knative.apiserver.resource.update") // as a request, it would start a rollout before its wave
 	if _, err := Parse(foreign); !errors.Is(err, ErrUnknownType) {
 		t.Errorf("foreign type: %v", err)
 	}
@@ -70,44 +70,6 @@ func TestEventsOfUnknownTypesAndReportsAreNoRequests(t *testing.T) {
 		if _, err := Parse(e); !errors.Is(err, ErrNotRequest) {
 			t.Errorf("%s: %v", report.Type(), err)
 		}
-	}
-}
-
-// apiServerEvent is an event of Knative's ApiServerSource. It contains the whole object,
-// so the limit MaxData does not apply to it.
-func apiServerEvent(eventType, subject string) event.Event {
-	e := event.New()
-	e.SetType(eventType)
-	e.SetID("1")
-	e.SetSource("https://10.0.0.1:443")
-	e.SetSubject(subject)
-	_ = e.SetData(event.ApplicationJSON, json.RawMessage(`{"spec":"`+strings.Repeat("x", 9000)+`"}`))
-	return e
-}
-
-// Knative's ApiServerSource can replace the trigger. It may also report objects of other kinds, which the function
-// ignores.
-func TestEventsOfTheApiServerSourceAreAccepted(t *testing.T) {
-	for _, eventType := range []string{
-		TypeAPIServerAdd, TypeAPIServerUpdate, TypeAPIServerDelete,
-		TypeAPIServerRefAdd, TypeAPIServerRefUpdate, TypeAPIServerRefDelete,
-	} {
-		got, err := Parse(apiServerEvent(eventType, "/apis/apps/v1/namespaces/prod/statefulsets/etcd"))
-		if err != nil || got.Target != etcd || got.Kind != KindAPIServer || got.HasSeq {
-			t.Errorf("%s: %+v, %v", eventType, got, err)
-		}
-	}
-	for _, subject := range []string{
-		"/apis/v1/namespaces/prod/pods/etcd-0", "/apis/apps/v1/namespaces/prod/deployments/etcd", "prod/etcd", "",
-	} {
-		if _, err := Parse(apiServerEvent(TypeAPIServerUpdate, subject)); !errors.Is(err, ErrUnknownType) {
-			t.Errorf("%q: %v, want ErrUnknownType", subject, err)
-		}
-	}
-	var field *FieldError
-	_, err := Parse(apiServerEvent(TypeAPIServerUpdate, "/apis/apps/v1/namespaces/prod/statefulsets/ET"))
-	if !errors.As(err, &field) || field.Field != "subject" {
-		t.Errorf("bad name: %v", err)
 	}
 }
 
@@ -183,7 +145,7 @@ func TestSequencesSortAsText(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	for _, e := range []event.Event{
 		NewDiverged(etcd, diverged(), noon), NewContinue(etcd, 3, noon, noon, nil), NewResume(etcd, "h-1", noon),
-		NewReport(etcd, Stepped{Seq: 1}, noon, nil), apiServerEvent(TypeAPIServerRefUpdate, "/apis/apps/v1/namespaces/a/statefulsets/b"),
+		NewReport(etcd, Stepped{Seq: 1}, noon, nil),
 	} {
 		raw, err := json.Marshal(e)
 		if err != nil {

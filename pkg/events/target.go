@@ -43,18 +43,6 @@ func ParseSubject(subject string) (Target, error) {
 	return t, t.Validate()
 }
 
-// parseAPIPath reads the subject that Knative's ApiServerSource gives to events about a StatefulSet,
-// "/apis/apps/v1/namespaces/NS/statefulsets/NAME". The second result is false for any other resource.
-func parseAPIPath(subject string) (t Target, isStatefulSet bool, err error) {
-	parts := strings.Split(subject, "/")
-	if len(parts) != 8 || parts[0] != "" || parts[1] != "apis" || parts[2] != "apps" ||
-		parts[4] != "namespaces" || parts[6] != "statefulsets" {
-		return Target{}, false, nil
-	}
-	t = Target{Namespace: parts[5], Name: parts[7]}
-	return t, true, t.Validate()
-}
-
 // checkName returns an error if the value is not a valid name. what says whose name it is, for the error.
 func checkName(what, value string) error {
 	switch {
