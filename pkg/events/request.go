@@ -14,41 +14,22 @@ import (
 )
 
 // RequestKind says what an event asks for.
-type RequestKind int
+type RequestKind string
 
+// The kinds, as the logs show them.
 const (
-	// KindUnknown is the zero value and asks for nothing.
-	KindUnknown RequestKind = iota
-	// KindDiverged is the trigger's request to check a StatefulSet.
-	KindDiverged
-	// KindContinue is the function's own request for the next step.
-	KindContinue
-	// KindResume is a person's request to clear one halt.
-	KindResume
+	KindDiverged RequestKind = "diverged" // the trigger's request to check a StatefulSet
+	KindContinue RequestKind = "continue" // the function's own request for the next step
+	KindResume   RequestKind = "resume"   // a person's request to clear one halt
 )
-
-// String is the name of the kind in logs.
-func (k RequestKind) String() string {
-	switch k {
-	case KindDiverged:
-		return "diverged"
-	case KindContinue:
-		return "continue"
-	case KindResume:
-		return "resume"
-	default:
-		return "unknown"
-	}
-}
 
 // Request is the part of an event that the function uses.
 type Request struct {
 	Target Target
 	Kind   RequestKind
-	// Seq is the sequence number of the rollout record when the event was made, if HasSeq is true. KindContinue always
+	// Seq is the sequence number of the rollout record when the event was made, or 0. KindContinue always
 	// has it: the function ignores the event if another step was taken since.
-	Seq    int64
-	HasSeq bool
+	Seq int64
 	// HaltID is the halt that KindResume clears; empty for every other kind.
 	HaltID string
 	// Eviction names the pod that a tool, such as kubectl drain, wants to evict; zero if there is none. Only
@@ -56,34 +37,15 @@ type Request struct {
 	Eviction Eviction
 	// NotBefore is the earliest time at which the sender wanted the event delivered; zero if it named none.
 	NotBefore time.Time
-	// Type, Source and ID are those of the event, for logs only.
-	Type, Source, ID string
-	// Trace is the trace context of the event. Answers continue it.
-	Trace Trace
 }
 
-var (
-	// ErrUnknownType says that the function does not handle this type. The function then does nothing and answers with
-	// success, without a reply event.
-	ErrUnknownType = errors.New("event type is not handled")
-	// ErrNotRequest says that an event only reports what has happened. The function treats it like ErrUnknownType.
-	ErrNotRequest = errors.New("event only reports what has happened")
-)
+// ErrUnknownType says that an event asks for nothing: it is a report, or its type belongs to another program. The
+// function then does nothing and answers with success, without a reply event.
+var ErrUnknownType = errors.New("event type is not handled")
 
-// FieldError says which attribute of an event is malformed.
-type FieldError struct {
-	// Field is the CloudEvents attribute, or "data".
-	Field string
-	// Problem completes a sentence that begins with Field.
-	Problem string
-}
-
-// Error names the attribute first.
-func (e *FieldError) Error() string { return e.Field + ": " + e.Problem }
-
-// malformed makes a FieldError.
+// malformed returns an error that begins with the name of the malformed attribute.
 func malformed(field, format string, args ...any) error {
-	return &FieldError{Field: field, Problem: fmt.Sprintf(format, args...)}
+	return fmt.Errorf("%s: %s", field, fmt.Sprintf(format, args...))
 }
 
 // kinds has the event types that ask the function to do something.
@@ -93,18 +55,11 @@ var kinds = map[string]RequestKind{
 	TypeResume:   KindResume,
 }
 
-// reports has the event types that only report what has happened.
-var reports = map[string]bool{TypeStepped: true, TypeBlocked: true, TypeHalted: true, TypeConverged: true}
-
-// Parse reads the request from an event. It returns ErrUnknownType or ErrNotRequest (wrapped) for an event that asks for
-// nothing, and a *FieldError for a malformed one. It checks the type first, because mistakes in events of other types
-// do not matter.
+// Parse reads the request from an event. It returns ErrUnknownType (wrapped) for an event that asks for nothing. It
+// checks the type first, because mistakes in events of other types do not matter.
 func Parse(e event.Event) (Request, error) {
 	if e.Context == nil {
 		return Request{}, malformed("specversion", "is missing")
-	}
-	if reports[e.Type()] {
-		return Request{}, fmt.Errorf("%s: %w", e.Type(), ErrNotRequest)
 	}
 	kind, known := kinds[e.Type()]
 	if !known {
@@ -113,7 +68,7 @@ func Parse(e event.Event) (Request, error) {
 	if err := checkAttributes(e); err != nil {
 		return Request{}, err
 	}
-	r := Request{Kind: kind, Type: e.Type(), Source: e.Source(), ID: e.ID(), Trace: TraceOf(&e)}
+	r := Request{Kind: kind}
 	for _, read := range []func(event.Event, *Request) error{readTarget, readSequence, readNotBefore, readHaltID, readEviction} {
 		if err := read(e, &r); err != nil {
 			return Request{}, err
@@ -164,7 +119,7 @@ func readSequence(e event.Event, r *Request) error {
 	if err != nil || !decimal.MatchString(text) {
 		return malformed(ExtSequence, "%s is not a decimal number from 0 to 2^63-1", quote(text))
 	}
-	r.Seq, r.HasSeq = seq, true
+	r.Seq = seq
 	return nil
 }
 

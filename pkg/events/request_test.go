@@ -31,10 +31,10 @@ func TestParseReadsWhatTheConstructorsBuild(t *testing.T) {
 		event event.Event
 		want  Request
 	}{
-		"diverged": {first, Request{Target: etcd, Kind: KindDiverged, Seq: 7, HasSeq: true, Source: SourceTrigger}},
-		"eviction": {NewDiverged(etcd, withEviction, noon), Request{Target: etcd, Kind: KindDiverged, Seq: 7, HasSeq: true, Source: SourceTrigger, Eviction: Eviction{PodUID: "pod-2", Request: "review-1"}}},
-		"continue": {next, Request{Target: etcd, Kind: KindContinue, Seq: 8, HasSeq: true, NotBefore: later, Source: SourceFunction}},
-		"resume":   {NewResume(etcd, "etcd-b-7", noon), Request{Target: etcd, Kind: KindResume, HaltID: "etcd-b-7", Source: SourcePerson}},
+		"diverged": {first, Request{Target: etcd, Kind: KindDiverged, Seq: 7}},
+		"eviction": {NewDiverged(etcd, withEviction, noon), Request{Target: etcd, Kind: KindDiverged, Seq: 7, Eviction: Eviction{PodUID: "pod-2", Request: "review-1"}}},
+		"continue": {next, Request{Target: etcd, Kind: KindContinue, Seq: 8, NotBefore: later}},
+		"resume":   {NewResume(etcd, "etcd-b-7", noon), Request{Target: etcd, Kind: KindResume, HaltID: "etcd-b-7"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := c.event.Validate(); err != nil {
@@ -44,11 +44,10 @@ func TestParseReadsWhatTheConstructorsBuild(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			c.want.Type, c.want.ID, c.want.Trace = c.event.Type(), c.event.ID(), got.Trace // these may have any value
 			if got != c.want {
 				t.Errorf("got  %+v\nwant %+v", got, c.want)
 			}
-			if got.Trace.Parent == "" {
+			if TraceOf(&c.event).Parent == "" {
 				t.Error("no trace context")
 			}
 		})
@@ -67,7 +66,7 @@ func TestEventsOfUnknownTypesAndReportsAreNoRequests(t *testing.T) {
 		if err := e.Validate(); err != nil {
 			t.Errorf("%s: %v", report.Type(), err)
 		}
-		if _, err := Parse(e); !errors.Is(err, ErrNotRequest) {
+		if _, err := Parse(e); !errors.Is(err, ErrUnknownType) {
 			t.Errorf("%s: %v", report.Type(), err)
 		}
 	}
@@ -110,8 +109,7 @@ func TestTheErrorNamesTheFieldThatMakesAnEventInvalid(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := Parse(c.event)
-			var field *FieldError
-			if !errors.As(err, &field) || field.Field != c.field {
+			if err == nil || !strings.HasPrefix(err.Error(), c.field+": ") {
 				t.Fatalf("got %+v, %v; want an error about %q", got, err, c.field)
 			}
 			if got != (Request{}) {
@@ -175,10 +173,11 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
-		if r.Target.Validate() != nil || r.Kind == KindUnknown || r.Seq < 0 {
+		if r.Target.Validate() != nil || r.Kind == "" || r.Seq < 0 {
 			t.Fatalf("accepted a malformed request: %+v", r)
 		}
-		if (r.HaltID != "") != (r.Kind == KindResume) || (r.Kind == KindContinue && !r.HasSeq) {
+		_, hasSeq := Extension(*e, ExtSequence)
+		if (r.HaltID != "") != (r.Kind == KindResume) || (r.Kind == KindContinue && !hasSeq) {
 			t.Fatalf("accepted a malformed request: %+v", r)
 		}
 	})

@@ -29,11 +29,8 @@ type Response struct {
 	Status int
 	// RetryAfter is how long the sender should wait before it tries again; zero if the sink did not say.
 	RetryAfter time.Duration
-	// Reply is the event in the response; nil if there is none.
+	// Reply is the event in the response; nil if there is none, or if it cannot be read.
 	Reply *event.Event
-	// ReplyErr says why the event in the response could not be read. The sink may have accepted the sent event anyway;
-	// see Status.
-	ReplyErr error
 	// Text is the beginning of a body that is not an event, on one line.
 	Text string
 }
@@ -149,7 +146,6 @@ func readResponse(resp *http.Response) Response {
 	r := Response{Status: resp.StatusCode, RetryAfter: retryAfter(resp.Header)}
 	raw, err := readLimited(resp.Body, maxResponse)
 	if err != nil {
-		r.ReplyErr = err
 		return r
 	}
 	if !r.Accepted() {
@@ -162,8 +158,6 @@ func readResponse(resp *http.Response) Response {
 		r.Reply = e
 	case errors.Is(err, ErrNotEvent):
 		r.Text = oneLine(raw)
-	default:
-		r.ReplyErr = err
 	}
 	return r
 }

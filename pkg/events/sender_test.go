@@ -44,7 +44,7 @@ func TestSendIsABinaryModePost(t *testing.T) {
 		body, _ = io.ReadAll(r.Body)
 		w.WriteHeader(http.StatusAccepted)
 	})
-	if err != nil || response.Status != http.StatusAccepted || response.Reply != nil || response.ReplyErr != nil {
+	if err != nil || response.Status != http.StatusAccepted || response.Reply != nil {
 		t.Fatalf("%+v, %v", response, err)
 	}
 	for name, want := range map[string]string{
@@ -120,7 +120,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	}
 }
 
-func TestOversizedAndBrokenRepliesAreReported(t *testing.T) {
+func TestOversizedAndBrokenRepliesAreIgnored(t *testing.T) {
 	for name, write := range map[string]func(w http.ResponseWriter){
 		"oversized": func(w http.ResponseWriter) { _, _ = w.Write(bytes.Repeat([]byte("x"), maxResponse+1)) },
 		"broken": func(w http.ResponseWriter) {
@@ -134,7 +134,7 @@ func TestOversizedAndBrokenRepliesAreReported(t *testing.T) {
 		},
 	} {
 		response, err := send(t, SinkConfig{}, func(w http.ResponseWriter, _ *http.Request) { write(w) })
-		if err != nil || response.Reply != nil || response.ReplyErr == nil || !response.Accepted() {
+		if err != nil || response.Reply != nil || !response.Accepted() {
 			t.Errorf("%s: %+v, %v", name, response, err)
 		}
 	}

@@ -127,7 +127,7 @@ func (h *Handler) readRequest(r *http.Request) (*event.Event, events.Request, *R
 	}
 	request, err := events.Parse(*e)
 	switch {
-	case errors.Is(err, events.ErrUnknownType), errors.Is(err, events.ErrNotRequest):
+	case errors.Is(err, events.ErrUnknownType):
 		return nil, events.Request{}, &Response{Status: http.StatusOK, Type: e.Type()}
 	case err != nil:
 		return nil, events.Request{}, &Response{Status: http.StatusBadRequest, Text: err.Error()}

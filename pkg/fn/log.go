@@ -18,7 +18,7 @@ import (
 func (v *Reconciliation) span(r events.Request, parent, next *event.Event, start, end time.Time) events.Span {
 	s := events.Span{
 		Name: "reconciliation", Parent: events.TraceOf(parent), Produced: events.TraceOf(next), Start: start, End: end,
-		Attrs: []slog.Attr{slog.String("set", r.Target.String()), slog.String("event", r.Kind.String())},
+		Attrs: []slog.Attr{slog.String("set", r.Target.String()), slog.String("event", string(r.Kind))},
 	}
 	if v.Observation != nil {
 		s.Attrs = append(s.Attrs, decisionAttrs(v)...)
@@ -36,7 +36,7 @@ func (v *Reconciliation) span(r events.Request, parent, next *event.Event, start
 func logReconciliation(log *slog.Logger, r events.Request, v *Reconciliation, status int, took time.Duration) {
 	attrs := []slog.Attr{
 		slog.String("set", r.Target.String()),
-		slog.String("event", r.Kind.String()),
+		slog.String("event", string(r.Kind)),
 		slog.Int("status", status),
 		slog.Int64("durationMs", took.Milliseconds()),
 	}
