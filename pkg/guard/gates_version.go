@@ -72,7 +72,7 @@ func targetVersion(s Snapshot) Version {
 	var highest Version
 	for i := range s.Set.PodCount() {
 		v := ParseVersion(s.Member(i).Version)
-		if s.Pod(i).Revision == s.Set.UpdateRevision && s.Member(i).Reached && v.AtLeast(highest) {
+		if s.Pod(i).Exists && !s.Set.Outdated(s.Pod(i)) && s.Member(i).Reached && v.AtLeast(highest) {
 			highest = v
 		}
 	}

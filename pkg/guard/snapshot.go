@@ -76,6 +76,15 @@ type Set struct {
 	CurrentRevision, UpdateRevision string
 }
 
+// Outdated says that the pod exists and does not run the new revision.
+func (s Set) Outdated(p Pod) bool { return p.Exists && p.Revision != s.UpdateRevision }
+
+// LockedByPartition says that the partition prevents Kubernetes from replacing any pod. A StatefulSet with
+// the strategy OnDelete has no partition.
+func (s Set) LockedByPartition() bool {
+	return s.Strategy == RollingUpdate && s.Partition > 0 && !s.Unlocked()
+}
+
 // Unlocked says that Kubernetes may replace outdated pods by itself. Otherwise the
 // StatefulSet is locked.
 func (s Set) Unlocked() bool { return s.Strategy == RollingUpdate && s.Partition < s.Replicas }

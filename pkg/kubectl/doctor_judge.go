@@ -264,10 +264,9 @@ func checkForgotten(facts doctorFacts) []finding {
 	for i := range facts.sets {
 		set := &facts.sets[i]
 		s := readSet(set)
-		locked := s.Strategy == guard.RollingUpdate && s.Partition > 0 && !s.Unlocked()
 		runsEtcd := slices.ContainsFunc(set.Spec.Template.Spec.Containers, func(c corev1.Container) bool { return strings.Contains(c.Image, "etcd") })
 		forEtcdroll := isMarked(set) || runsEtcd // a StatefulSet of another program may have a partition for its own reasons
-		if locked && forEtcdroll && !s.Managed {
+		if s.LockedByPartition() && forEtcdroll && !s.Managed {
 			list = append(list, finding{Severity: stop, What: fmt.Sprintf("changes of the template of %s/%s do not reach its pods, because it is still locked, and etcdroll does not manage it", s.Namespace, s.Name),
 				Remedy: "let Kubernetes update the StatefulSet by itself, with the command", Commands: []string{facts.flags.pluginCommand("remove", s.Namespace, s.Name)}})
 		}

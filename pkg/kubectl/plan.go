@@ -180,9 +180,9 @@ func planNotes(observed *observe.Observation, decision roll.Decision, s status) 
 
 func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep {
 	n := nextStep{Outcome: decision.Outcome.String(), Rule: decision.Rule, Reason: string(decision.Reason), Message: decision.Message, Step: string(decision.Step)}
-	needsPerson := decision.Outcome == roll.Blocked || decision.Outcome == roll.Halted ||
+	showRemedy := decision.Outcome == roll.Blocked || decision.Outcome == roll.Halted ||
 		decision.Reason == roll.ReasonPaused || decision.Reason == roll.ReasonNotApproved || observed.Halted()
-	if needsPerson {
+	if showRemedy {
 		n.Remedy = roll.Explain(decision.Reason).Remedy
 	}
 	if decision.Pod >= 0 {

@@ -35,7 +35,7 @@ func newRemoveFacts(live *liveSet) removeFacts {
 		if !pod.Usable() && f.notReady == "" {
 			f.notReady = name
 		}
-		if !pod.Missing() && pod.Revision != f.observed.Set.UpdateRevision {
+		if !pod.Missing() && f.observed.Set.Outdated(pod) {
 			f.outdated = append(f.outdated, name)
 		}
 	}
@@ -134,8 +134,8 @@ func (f removeFacts) change() removeChange {
 	}}
 	// Without the label, a partition that does not lock the StatefulSet belongs to its owner.
 	s := f.observed.Set
-	ownedByEtcdroll := s.Managed || !s.Unlocked()
-	if s.Strategy == guard.RollingUpdate && s.Partition > 0 && ownedByEtcdroll {
+	hasPartition := s.Strategy == guard.RollingUpdate && s.Partition > 0
+	if s.LockedByPartition() || s.Managed && hasPartition {
 		c.patch["spec"] = fn.SpecWithPartition(0)
 		c.lines = append(c.lines, fmt.Sprintf("spec.updateStrategy.rollingUpdate.partition: %d -> 0 (unlocked)", s.Partition))
 	}

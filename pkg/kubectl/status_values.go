@@ -130,8 +130,7 @@ func (s status) installationAdvice() string {
 func isRolling(observed roll.Observed) bool {
 	r := observed.Record
 	hasBegun := r.Seq > 0 && !r.Started.IsZero()
-	isAboutThisSet := r.UID == observed.Set.UID // and was not copied from another one with its annotations
-	return observed.Set.Managed && isAboutThisSet && hasBegun && !r.Done
+	return observed.Set.Managed && hasBegun && observed.RecordUnfinished()
 }
 
 func isConverged(observed roll.Observed) bool { return observed.Converged() && !observed.Set.Deleting }
@@ -198,7 +197,7 @@ func (s *status) countPods(observed roll.Observed) {
 		if p.Usable() {
 			s.Ready++
 		}
-		if p.Exists && !p.Terminating && !observed.OutdatedAt(i) {
+		if !p.Missing() && !observed.OutdatedAt(i) {
 			s.Updated++
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -113,7 +113,7 @@ func isPermanent(err error) bool {
 // if the user has already resumed the rollout, and etcdroll has not reacted yet.
 func (w *waiter) outcome(set *appsv1.StatefulSet) (done bool, result error) {
 	s := w.cluster.status(set)
-	isResumed := set.Annotations[events.AnnotationResume] == s.HaltID
+	isResumed := observe.Read(set, nil, w.cluster.clock()).ResumedByAnnotation()
 	switch {
 	case s.Converged:
 		w.printf("%s/%s has converged: all pods run revision %s, and all members are healthy", s.Namespace, s.Name, s.UpdateRevision)

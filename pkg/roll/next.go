@@ -110,7 +110,7 @@ func (v *view) electionsWritten() int {
 
 // inProgress says that this rollout has begun, has not finished, and waits for no person.
 func (v *view) inProgress() bool {
-	return v.o.Set.Managed && !v.o.Set.Deleting && v.o.Record.UID == v.o.Set.UID &&
+	return v.o.Set.Managed && !v.o.Set.Deleting && v.o.ownsRecord() &&
 		v.o.Record.Seq > 0 && !v.rec.Done && !v.o.NeedsPerson()
 }
 
@@ -184,9 +184,8 @@ func haltedRollout(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	id := v.o.Status.HaltID
-	resumedByAnnotation := v.o.ResumeToken == id
 	resumedByEvent := v.o.Intent.Kind == Resume && v.o.Intent.HaltID == id
-	if !resumedByAnnotation && !resumedByEvent {
+	if !v.o.ResumedByAnnotation() && !resumedByEvent {
 		return v.done(v.o.Status.Reason, "halted as "+id), true
 	}
 	d := v.step(StepResume, ReasonResumed, noPod, "the rollout continues after halt "+id+"; etcdroll checks all gates again")

@@ -223,7 +223,7 @@ func (r *Record) endReplacement(o Observed) {
 		if deleteUnderWay {
 			return
 		}
-	case pod.Revision != r.Target: // the StatefulSet was locked too early, or the template changed
+	case o.Set.Outdated(pod): // the StatefulSet was locked too early, or the template changed
 		mayStillStart := !pod.Ready && pod.Trouble == guard.NoTrouble && elapsed < o.Limits.ReadyTimeout
 		if mayStillStart {
 			return

@@ -107,7 +107,7 @@ func replacedPod(v *view) (Decision, bool) {
 		return v.waitForPod(*step, inASecond), true
 	case step.isOldPod(pod):
 		return v.wait(ReasonPodMissing, step.Index, soon, "the pod is being deleted"), true
-	case pod.Revision != v.target():
+	case v.o.Set.Outdated(pod):
 		return v.wait(ReasonNotReady, step.Index, inASecond, name+" is starting on another revision"), true
 	case !pod.Ready:
 		return v.notReady(*step, pod), true

@@ -8,10 +8,20 @@ import "github.com/etcdroll/etcdroll/pkg/guard"
 // Halted says that the rollout to the present revision is halted. A new template ends a
 // halt. Annotations that were copied from another StatefulSet do not count.
 func (o Observed) Halted() bool {
-	s, recordedUID := o.Status, o.Record.UID
-	copied := recordedUID != "" && recordedUID != o.Set.UID // without a record, the halt still counts
+	s := o.Status
+	copied := o.Record.UID != "" && !o.ownsRecord() // without a record, the halt still counts
 	return s.HaltID != "" && s.HaltedRevision == o.Set.UpdateRevision && !copied
 }
+
+// ResumedByAnnotation says that the annotation etcdroll.dev/resume names the present halt.
+func (o Observed) ResumedByAnnotation() bool { return o.Halted() && o.ResumeToken == o.Status.HaltID }
+
+// ownsRecord says that the record is about this StatefulSet, and was not copied from another one.
+func (o Observed) ownsRecord() bool { return o.Record.UID == o.Set.UID }
+
+// RecordUnfinished says that the record is about a rollout of this StatefulSet that has not ended. The rollout
+// may be blocked, halted or paused.
+func (o Observed) RecordUnfinished() bool { return o.ownsRecord() && !o.Record.Done }
 
 // NeedsApproval says that pods must be replaced, but the approval names another revision.
 func (o Observed) NeedsApproval() bool {
@@ -25,10 +35,7 @@ func (o Observed) NeedsPerson() bool { return o.Halted() || o.Paused || o.NeedsA
 func (o Observed) Blocked() bool { return o.Status.Phase == PhaseBlocked }
 
 // OutdatedAt says that the pod at index i exists and does not run the new revision.
-func (o Observed) OutdatedAt(i int) bool {
-	p := o.Pod(i)
-	return p.Exists && p.Revision != o.Set.UpdateRevision
-}
+func (o Observed) OutdatedAt(i int) bool { return o.Set.Outdated(o.Pod(i)) }
 
 // Outdated lists the indexes of the outdated pods, the lowest first.
 func (o Observed) Outdated() []int {
@@ -56,7 +63,7 @@ func (o Observed) RecreatesWithNewTemplate() bool {
 func (o Observed) Converged() bool {
 	s, r := o.Status, o.Record
 	reported := s.Phase == PhaseConverged && s.ConvergedRevision == o.Set.UpdateRevision && s.ConvergedRelease == o.Release
-	recorded := r.Done && r.UID == o.Set.UID && r.Target == o.Set.UpdateRevision && !r.scaled(o.Set)
+	recorded := r.Done && o.ownsRecord() && r.Target == o.Set.UpdateRevision && !r.scaled(o.Set)
 	return reported && recorded && o.Set.StatusCurrent() && !o.Set.Unlocked() && o.RecreatesWithNewTemplate() && len(o.Outdated()) == 0
 }
 
@@ -64,6 +71,6 @@ func (o Observed) Converged() bool {
 // still be starting for the first time.
 func (o Observed) HasFormed() bool {
 	r := o.Record
-	recorded := r.UID == o.Set.UID && (r.Cluster != 0 || r.EverConverged)
+	recorded := o.ownsRecord() && (r.Cluster != 0 || r.EverConverged)
 	return recorded || o.Status.ConvergedRevision != ""
 }

@@ -50,10 +50,9 @@ func (r *rollout) update(key string, annotations map[string]string, observed rol
 	r.replacesPods = len(observed.Outdated()) > 0 || !observed.Set.StatusCurrent()
 	// A rollout can be halted or paused for days. Once its StatefulSet is locked, another rollout may run instead.
 	standsStill := (observed.NeedsPerson() || r.replacesPods && r.lacksApproval(limits)) && !observed.Set.Unlocked()
-	recordIsCurrent := observed.Record.UID == observed.Set.UID && !observed.Record.Done
 	movedForEviction := observed.Record.Eviction != nil && len(observed.Record.Pods) == 0 // this begins no rollout
 	madeAStep := (observed.Record.Step != nil || len(observed.Record.Pods) > 0) && !movedForEviction
-	r.started = r.unfinished && !standsStill && recordIsCurrent && madeAStep
+	r.started = r.unfinished && !standsStill && observed.RecordUnfinished() && madeAStep
 	r.stuck = observed.Blocked() || observed.NeedsPerson() || r.lacksApproval(limits)
 	r.updateStartAllowed(observed.Now)
 }

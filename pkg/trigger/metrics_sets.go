@@ -7,20 +7,20 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // setMetrics has the values of the metrics about one StatefulSet.
 type setMetrics struct {
-	phase, reason, gate     string
-	outdated                int // pods
-	moves, elections        int // leader moves by etcdroll, and other elections
-	halted, unauthenticated bool
-	divergedSince           time.Time // zero if the StatefulSet has converged
-	unlockedSince           time.Time // zero if it is locked
-	seq                     int64     // sequence number of the rollout record
-	lastProgressAt          time.Time // when seq or outdated last changed
+	phase, reason, gate string
+	outdated            int // pods
+	moves, elections    int // leader moves by etcdroll, and other elections
+	halted, blocked     bool
+	unauthenticated     bool
+	divergedSince       time.Time // zero if the StatefulSet has converged
+	unlockedSince       time.Time // zero if it is locked
+	seq                 int64     // sequence number of the rollout record
+	lastProgressAt      time.Time // when seq or outdated last changed
 }
 
 // update takes the values from the current state of the StatefulSet.
@@ -34,7 +34,7 @@ func (s *setMetrics) update(observed roll.Observed) {
 		s.outdated, s.seq, s.lastProgressAt = outdated, observed.Record.Seq, observed.Now
 	}
 	s.moves, s.elections, s.halted = observed.Record.LeaderMoves, observed.Record.UnplannedElections, observed.Halted()
-	s.unauthenticated = observed.Status.Unauthenticated
+	s.blocked, s.unauthenticated = observed.Blocked(), observed.Status.Unauthenticated
 	s.unlockedSince = trueSince(observed.Set.Unlocked(), s.unlockedSince, observed.Now)
 	s.divergedSince = trueSince(!observed.Converged(), s.divergedSince, observed.Now)
 }
@@ -122,7 +122,7 @@ func (t *Trigger) Collect(metrics chan<- prometheus.Metric) {
 		show(openGauge, secondsSince(state.metrics.unlockedSince, now))
 		show(divergedGauge, secondsSince(state.metrics.divergedSince, now))
 		show(haltedGauge, boolValue(state.metrics.halted))
-		show(blockedGauge, boolValue(state.metrics.phase == events.PhaseBlocked))
+		show(blockedGauge, boolValue(state.metrics.blocked))
 		show(waitingGauge, boolValue(t.whyWaiting[key] != ""))
 		show(progressGauge, float64(state.metrics.lastProgressAt.UnixMilli())/1000)
 		show(movesGauge, float64(state.metrics.moves))
