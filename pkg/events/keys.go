@@ -39,7 +39,7 @@ const AnnotationStatefulSet = Prefix + "statefulset"
 
 // What the function writes on the StatefulSet.
 const (
-	// AnnotationPhase is one of the phases below.
+	// AnnotationPhase is the phase of the rollout, such as "Rolling". The package roll defines the phases.
 	AnnotationPhase = Prefix + "phase"
 	// AnnotationConvergedRevision is the update revision whose rollout has finished, with the StatefulSet locked again.
 	AnnotationConvergedRevision = Prefix + "converged-revision"
@@ -68,15 +68,6 @@ const (
 // PodRevisionLabel is set on each pod by the StatefulSet controller. It names the revision from which the pod was
 // created.
 const PodRevisionLabel = "controller-revision-hash"
-
-// Values of AnnotationPhase.
-const (
-	PhaseConverged = "Converged"
-	PhaseRolling   = "Rolling"
-	PhaseBlocked   = "Blocked"
-	PhaseHalted    = "Halted"
-	PhasePaused    = "Paused"
-)
 
 // Values of the setting --authentication of the trigger and the function.
 const (

@@ -13,6 +13,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // After most of these responses, a broker drops the event. So they are right only for requests
@@ -208,7 +209,7 @@ func TestEachChangeIsReportedOnce(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	*cluster.Members[1] = unreachable()
 	got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply)
-	if got.eventType() != events.TypeBlocked || cluster.Annotation(t, events.AnnotationPhase) != events.PhaseBlocked {
+	if got.eventType() != events.TypeBlocked || cluster.Annotation(t, events.AnnotationPhase) != string(roll.PhaseBlocked) {
 		t.Fatalf("status %d, event %q", got.status, got.eventType())
 	}
 	if got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply); got.status != http.StatusAccepted || got.event != nil || len(cluster.patches) != 1 {
@@ -228,7 +229,7 @@ func TestOneRequestMarksConvergedAndGivesUpThePartitionField(t *testing.T) {
 	if observed := observe.Read(cluster.StatefulSet, nil, noon); observed.OwnsPartitionField || len(observed.OtherManagers) != 1 || len(cluster.patches) != 1 {
 		t.Errorf("etcdroll still owns the partition field: %t; other owners: %v; %d patches", observed.OwnsPartitionField, observed.OtherManagers, len(cluster.patches))
 	}
-	if cluster.Annotation(t, events.AnnotationConvergedRevision) != cluster.StatefulSet.Status.UpdateRevision || cluster.Annotation(t, events.AnnotationPhase) != events.PhaseConverged {
+	if cluster.Annotation(t, events.AnnotationConvergedRevision) != cluster.StatefulSet.Status.UpdateRevision || cluster.Annotation(t, events.AnnotationPhase) != string(roll.PhaseConverged) {
 		t.Errorf("annotations %v", cluster.StatefulSet.Annotations)
 	}
 }
@@ -254,7 +255,7 @@ func TestLockingAStatefulSetBeginsNoRollout(t *testing.T) {
 func TestAResumeThatFinishesTheRolloutSucceeds(t *testing.T) {
 	cluster := newFakeCluster(3)
 	annotations := cluster.StatefulSet.Annotations
-	annotations[events.AnnotationPhase], annotations[events.AnnotationHaltID] = events.PhaseHalted, "halt-7"
+	annotations[events.AnnotationPhase], annotations[events.AnnotationHaltID] = string(roll.PhaseHalted), "halt-7"
 	annotations[events.AnnotationHaltedRevision] = cluster.StatefulSet.Status.UpdateRevision
 	got := sendEvent(t, newHandler(cluster), events.NewResume(target, "halt-7", noon), preferReply)
 	if got.eventType() != events.TypeConverged {

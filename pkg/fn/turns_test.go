@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // startReconciliation sends an event, and returns while etcdroll handles this event. The test must call
@@ -98,7 +99,7 @@ func TestResumeIsCarriedOutAmongAThousandOtherEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(3).withNewTemplate()
 		for key, value := range map[string]string{
-			events.AnnotationPhase: events.PhaseHalted, events.AnnotationReason: "NotReady",
+			events.AnnotationPhase: string(roll.PhaseHalted), events.AnnotationReason: "NotReady",
 			events.AnnotationHaltID: "halt-7", events.AnnotationHaltedRevision: observetest.NewRevision,
 		} {
 			cluster.StatefulSet.Annotations[key] = value

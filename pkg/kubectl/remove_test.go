@@ -13,6 +13,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // patches returns the bodies of the patches that the command has sent.
@@ -33,7 +34,7 @@ func isMarkedOrLocked(set *appsv1.StatefulSet) bool {
 // markRolling marks a rollout to oldRevision as not finished. If all pods run oldRevision, this means that
 // etcdroll still checks the last one.
 func markRolling(s *appsv1.StatefulSet) {
-	s.Annotations[events.AnnotationPhase] = events.PhaseRolling
+	s.Annotations[events.AnnotationPhase] = string(roll.PhaseRolling)
 	s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `","started":"2026-11-30T11:55:48Z"}`
 }
 

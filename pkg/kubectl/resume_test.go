@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 func changeTemplateAndPause(s *appsv1.StatefulSet) {
@@ -19,7 +20,7 @@ func changeTemplateAndPause(s *appsv1.StatefulSet) {
 func TestPauseNamesTheStepThatEtcdrollCompletes(t *testing.T) {
 	set := newStatefulSet(func(s *appsv1.StatefulSet) {
 		changeTemplate(s)
-		s.Annotations[events.AnnotationPhase] = events.PhaseRolling
+		s.Annotations[events.AnnotationPhase] = string(roll.PhaseRolling)
 		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","started":"2026-11-30T11:55:48Z","step":{"kind":"replace","index":2,"podUID":"x","partition":2,"started":"2026-11-30T11:59:20Z"}}`
 	})
 	cluster := newTestCluster(withPods(set, oldRevision)...)
@@ -79,7 +80,7 @@ func TestResumeFailsIfThereIsNothingToResume(t *testing.T) {
 			changeTemplateAndPause(s)
 			delete(s.Annotations, events.AnnotationPaused)
 			s.Annotations[events.AnnotationApproved] = oldRevision
-			s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = events.PhasePaused, "NotApproved"
+			s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = string(roll.PhasePaused), "NotApproved"
 		}), nil, "--overwrite etcdroll.dev/approved="},
 		"another halt":              {newStatefulSet(markHalted), []string{"--halt-id=other"}, "has the id " + newRevision + "-7"},
 		"a halt that has ended":     {newStatefulSet(changeTemplateAndPause), []string{"--halt-id=other"}, "is not halted"},

@@ -13,6 +13,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // exampleStatefulSet is a StatefulSet with its pods and its members.
@@ -58,7 +59,7 @@ func (s exampleStatefulSet) status() status {
 func rolling(step string) func(*appsv1.StatefulSet) {
 	return func(set *appsv1.StatefulSet) {
 		changeTemplate(set)
-		set.Annotations[events.AnnotationPhase] = events.PhaseRolling
+		set.Annotations[events.AnnotationPhase] = string(roll.PhaseRolling)
 		set.Annotations[events.AnnotationReason] = "Relocked"
 		set.Annotations[events.AnnotationMessage] = "the new pod object exists; the set is locked while it starts"
 		set.Annotations[events.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":7,"target":%q,"started":"2026-11-30T11:55:48Z","moves":1,"step":%s}`, newRevision, step)
@@ -95,7 +96,7 @@ func exampleStatefulSets() map[string]exampleStatefulSet {
 	broken := append(testPods(oldRevision, oldRevision), newPod(2, newRevision, imageMissing))
 	blocked := func(set *appsv1.StatefulSet) {
 		changeTemplate(set)
-		set.Annotations[events.AnnotationPhase] = events.PhaseBlocked
+		set.Annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
 		set.Annotations[events.AnnotationReason] = "GatesFailed"
 		set.Annotations[events.AnnotationMessage] = "CaughtUp: etcd-1 is 6231 entries behind"
 		set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":3,"target":"` + newRevision + `","started":"2026-11-30T10:40:00Z","blockedBy":["CaughtUp"]}`
@@ -159,7 +160,7 @@ func TestOldOrMissingAnnotationsAreNotConverged(t *testing.T) {
 		"no status":                func(s *appsv1.StatefulSet) { s.Status = appsv1.StatefulSetStatus{} },
 		"another release":          func(s *appsv1.StatefulSet) { s.Annotations[events.AnnotationRelease] = "v2" },
 		"no annotations":           func(s *appsv1.StatefulSet) { s.Annotations = nil },
-		"the phase Halted":         func(s *appsv1.StatefulSet) { s.Annotations[events.AnnotationPhase] = events.PhaseHalted },
+		"the phase Halted":         func(s *appsv1.StatefulSet) { s.Annotations[events.AnnotationPhase] = string(roll.PhaseHalted) },
 		"the set is being deleted": func(s *appsv1.StatefulSet) { now := metav1.Now(); s.DeletionTimestamp = &now },
 	} {
 		set := newStatefulSet(markConverged)

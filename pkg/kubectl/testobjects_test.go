@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // Revisions of the StatefulSet.
@@ -90,7 +91,7 @@ func withPods(set *appsv1.StatefulSet, revision string) []runtime.Object {
 // markConverged marks the StatefulSet as converged at its update revision.
 func markConverged(set *appsv1.StatefulSet) {
 	set.Status.CurrentRevision = set.Status.UpdateRevision
-	set.Annotations[events.AnnotationPhase] = events.PhaseConverged
+	set.Annotations[events.AnnotationPhase] = string(roll.PhaseConverged)
 	set.Annotations[events.AnnotationConvergedRevision] = set.Status.UpdateRevision
 	set.Annotations[events.AnnotationReason] = ""
 	set.Annotations[events.AnnotationRollout] = fmt.Sprintf(`{"uid":"uid-set","seq":9,"target":%q,"done":true,"moves":2,"members":{"0":%q,"1":%q,"2":%q}}`,
@@ -114,7 +115,7 @@ func configMap(settings string) *corev1.ConfigMap {
 // markHalted marks the rollout as halted, because the first new pod does not start.
 func markHalted(set *appsv1.StatefulSet) {
 	changeTemplate(set)
-	set.Annotations[events.AnnotationPhase] = events.PhaseHalted
+	set.Annotations[events.AnnotationPhase] = string(roll.PhaseHalted)
 	set.Annotations[events.AnnotationHaltedRevision] = set.Status.UpdateRevision
 	set.Annotations[events.AnnotationHaltID] = set.Status.UpdateRevision + "-7"
 	set.Annotations[events.AnnotationReason] = "PodBroken"

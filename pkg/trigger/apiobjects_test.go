@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // newStatefulSet returns a StatefulSet in the namespace prod. Its latest revision is "new", and its rollout has finished.
@@ -20,7 +21,7 @@ func newStatefulSet(name string, changes ...func(*appsv1.StatefulSet)) *appsv1.S
 			Namespace: "prod", Name: name, UID: types.UID("uid-" + name), Generation: 1,
 			Labels: map[string]string{events.LabelManaged: "true", "app": "etcd"},
 			Annotations: map[string]string{
-				events.AnnotationPhase: events.PhaseConverged, events.AnnotationConvergedRevision: "new", "other": "thing",
+				events.AnnotationPhase: string(roll.PhaseConverged), events.AnnotationConvergedRevision: "new", "other": "thing",
 				events.AnnotationRollout: `{"uid":"uid-` + name + `","seq":4,"target":"new","done":true,"members":{"0":"a0","1":"a1","2":"a2"}}`,
 			},
 		},

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 var noon = time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
@@ -138,7 +139,7 @@ func TestAHaltedRolloutGivesItsPlaceToTheNext(t *testing.T) {
 		time.Sleep(time.Minute)
 		sim.wantSendTimes(t, "prod/b")                               // no event yet
 		sim.changeByRollFn("prod/a", func(set *appsv1.StatefulSet) { // halts the rollout
-			setPhaseAndRecord(set, events.PhaseHalted, `{"uid":"prod/a","seq":2,"target":"template2","pods":{"2":{"began":"2026-12-17T12:00:00Z"}}}`)
+			setPhaseAndRecord(set, roll.PhaseHalted, `{"uid":"prod/a","seq":2,"target":"template2","pods":{"2":{"began":"2026-12-17T12:00:00Z"}}}`)
 			set.Annotations[events.AnnotationHaltID], set.Annotations[events.AnnotationHaltedRevision] = "template2-2", "template2"
 		})
 		sim.wantSendTimes(t, "prod/b", time.Minute)

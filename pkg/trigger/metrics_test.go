@@ -12,6 +12,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // noSuchMetric is the result of metricValue if no metric has these labels.
@@ -54,14 +55,14 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 		}
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, events.PhaseHalted, `{"uid":"prod/etcd","seq":7,"target":"template2","unplannedElections":1,"moves":2}`)
+			setPhaseAndRecord(set, roll.PhaseHalted, `{"uid":"prod/etcd","seq":7,"target":"template2","unplannedElections":1,"moves":2}`)
 			set.Annotations[events.AnnotationHaltID], set.Annotations[events.AnnotationHaltedRevision] = "template2-7", "template2"
 			set.Annotations[events.AnnotationReason] = "PodBroken"
 			*set.Spec.UpdateStrategy.RollingUpdate.Partition = 2
 		})
 		sim.changeByUser("prod/blocked", func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, events.PhaseBlocked, `{"uid":"prod/blocked","seq":3,"target":"template2","blockedBy":["CaughtUp","ReadyLongEnough"]}`)
+			setPhaseAndRecord(set, roll.PhaseBlocked, `{"uid":"prod/blocked","seq":3,"target":"template2","blockedBy":["CaughtUp","ReadyLongEnough"]}`)
 		})
 		sim.changeByUser("prod/strange", func(set *appsv1.StatefulSet) { setPhaseAndRecord(set, "not a phase\n", `{}`) })
 		time.Sleep(90 * time.Second)
@@ -70,8 +71,8 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 			labels []string
 			want   float64
 		}{
-			{"etcdroll_set_phase", []string{"etcd", events.PhaseHalted}, 1},
-			{"etcdroll_set_phase", []string{"idle", events.PhaseConverged}, 1},
+			{"etcdroll_set_phase", []string{"etcd", string(roll.PhaseHalted)}, 1},
+			{"etcdroll_set_phase", []string{"idle", string(roll.PhaseConverged)}, 1},
 			{"etcdroll_set_phase", []string{"strange", "Other"}, 1},
 			{"etcdroll_set_outdated_pods", []string{"etcd"}, 3},
 			{"etcdroll_set_outdated_pods", []string{"idle"}, noSuchMetric},

@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // etcdSet is the StatefulSet in most tests.
@@ -20,12 +21,12 @@ func TestNoEventIsSentWhileThereIsNothingToDo(t *testing.T) {
 		"converged": func(*appsv1.StatefulSet) {},
 		"halted": func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, events.PhaseHalted, `{"uid":"prod/etcd","seq":4,"target":"template2"}`)
+			setPhaseAndRecord(set, roll.PhaseHalted, `{"uid":"prod/etcd","seq":4,"target":"template2"}`)
 			set.Annotations[events.AnnotationHaltID], set.Annotations[events.AnnotationHaltedRevision] = "template2-4", "template2"
 		},
 		"paused": func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, events.PhasePaused, `{"uid":"prod/etcd","seq":4,"target":"template2"}`)
+			setPhaseAndRecord(set, roll.PhasePaused, `{"uid":"prod/etcd","seq":4,"target":"template2"}`)
 			delete(set.Annotations, events.AnnotationConvergedRevision)
 			set.Annotations[events.AnnotationPaused], set.Annotations[events.AnnotationReason] = "true", "Paused"
 		},

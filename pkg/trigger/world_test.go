@@ -148,7 +148,7 @@ func (sim *simulation) finishRollout(key string) {
 		for i := range 3 {
 			sim.pods[fmt.Sprintf("%s-%d", key, i)] = set.Status.UpdateRevision
 		}
-		setPhaseAndRecord(set, events.PhaseConverged, fmt.Sprintf(`{"uid":%q,"seq":%d,"target":%q,"done":true,"members":{"0":"a0","1":"a1","2":"a2"}}`,
+		setPhaseAndRecord(set, roll.PhaseConverged, fmt.Sprintf(`{"uid":%q,"seq":%d,"target":%q,"done":true,"members":{"0":"a0","1":"a1","2":"a2"}}`,
 			key, len(sim.sent), set.Status.UpdateRevision))
 		set.Annotations[events.AnnotationConvergedRevision] = set.Status.UpdateRevision
 	})
@@ -157,13 +157,13 @@ func (sim *simulation) finishRollout(key string) {
 // startRollout writes the annotations that roll-fn writes when it lets Kubernetes replace the first pod.
 func (sim *simulation) startRollout(key string) {
 	sim.changeByRollFn(key, func(set *appsv1.StatefulSet) {
-		setPhaseAndRecord(set, events.PhaseRolling, fmt.Sprintf(`{"uid":%q,"seq":1,"target":%q,"pods":{"2":{"began":"2026-12-17T12:00:00Z"}}}`, key, set.Status.UpdateRevision))
+		setPhaseAndRecord(set, roll.PhaseRolling, fmt.Sprintf(`{"uid":%q,"seq":1,"target":%q,"pods":{"2":{"began":"2026-12-17T12:00:00Z"}}}`, key, set.Status.UpdateRevision))
 	})
 }
 
 // setPhaseAndRecord writes the annotations with the phase and the rollout record.
-func setPhaseAndRecord(set *appsv1.StatefulSet, phase, record string) {
-	set.Annotations[events.AnnotationPhase], set.Annotations[events.AnnotationRollout] = phase, record
+func setPhaseAndRecord(set *appsv1.StatefulSet, phase roll.Phase, record string) {
+	set.Annotations[events.AnnotationPhase], set.Annotations[events.AnnotationRollout] = string(phase), record
 }
 
 // changeByRollFn changes a StatefulSet as roll-fn.

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 const (
@@ -110,7 +111,7 @@ func set(name string, managed bool) *appsv1.StatefulSet {
 			Namespace: "db", Name: name, UID: "uid", ResourceVersion: "10", Generation: 3,
 			Annotations: map[string]string{
 				events.AnnotationAuthentication: events.AuthenticationNone,
-				events.AnnotationConfig:         "etcd-settings", events.AnnotationPhase: events.PhaseHalted, events.AnnotationReason: "NotReady",
+				events.AnnotationConfig:         "etcd-settings", events.AnnotationPhase: string(roll.PhaseHalted), events.AnnotationReason: "NotReady",
 				events.AnnotationHaltID: haltID, events.AnnotationHaltedRevision: "etcd-b",
 				events.AnnotationRollout: `{"uid":"uid","seq":9,"target":"etcd-b","generation":3}`,
 			},

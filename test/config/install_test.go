@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
@@ -129,7 +130,7 @@ func (s *session) readCommands() {
 func createForgottenSet(t *testing.T, ns string) {
 	t.Helper()
 	set := plainSet("forgotten", 1, 1)
-	set.Annotations = map[string]string{events.AnnotationPhase: events.PhaseConverged}
+	set.Annotations = map[string]string{events.AnnotationPhase: string(roll.PhaseConverged)}
 	_, err := shared.Client.AppsV1().StatefulSets(ns).Create(t.Context(), set, metav1.CreateOptions{})
 	must(t, err)
 }

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -97,7 +98,7 @@ func checkSetIsBlocked(reason, text string) func(*testing.T, *product.Installati
 	return func(t *testing.T, p *product.Installation, _ right) {
 		answer, _ := reconcileFakeSet(t, p)
 		written := annotations(t, p)
-		isBlocked := written[events.AnnotationPhase] == events.PhaseBlocked && written[events.AnnotationReason] == reason
+		isBlocked := written[events.AnnotationPhase] == string(roll.PhaseBlocked) && written[events.AnnotationReason] == reason
 		if !answer.Accepted() || !isBlocked || !strings.Contains(written[events.AnnotationMessage], text) {
 			t.Errorf("answered %d; %v", answer.Status, written)
 		}
@@ -116,7 +117,7 @@ func TestWithAllRightsNoneIsMissing(t *testing.T) {
 		t.Errorf("answered %d %s; log:\n%s", answer.Status, answer.Text, log)
 	}
 	written := annotations(t, p)
-	if written[events.AnnotationPhase] != events.PhaseBlocked || strings.Contains(written[events.AnnotationMessage], "right") {
+	if written[events.AnnotationPhase] != string(roll.PhaseBlocked) || strings.Contains(written[events.AnnotationMessage], "right") {
 		t.Errorf("want a rollout that is blocked, but not by a missing right: %v", written)
 	}
 	list, err := shared.Client.EventsV1().Events(ns).List(t.Context(), metav1.ListOptions{FieldSelector: "reason=Blocked"})
@@ -156,7 +157,7 @@ func manageOneMember(t *testing.T, p *product.Installation, config map[string]an
 	trigger, err := p.StartTrigger(function.URL, "--leader-elect=false")
 	must(t, err)
 	t.Cleanup(trigger.Stop)
-	eventually(t, "etcdroll has not marked the StatefulSet as converged", func() bool { return annotations(t, p)[events.AnnotationPhase] == events.PhaseConverged })
+	eventually(t, "etcdroll has not marked the StatefulSet as converged", func() bool { return annotations(t, p)[events.AnnotationPhase] == string(roll.PhaseConverged) })
 	return set
 }
 

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -43,7 +44,7 @@ func (s *testbed) haltOnMissingImage() {
 
 // isHalted says whether etcdroll has halted the rollout of the latest template.
 func isHalted(v observer.View) bool {
-	return v.Set.Annotations[events.AnnotationPhase] == events.PhaseHalted && v.Set.Annotations[events.AnnotationHaltedRevision] == v.Set.UpdateRevision
+	return v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted) && v.Set.Annotations[events.AnnotationHaltedRevision] == v.Set.UpdateRevision
 }
 
 // optionsWithQuickHalt are for a rollout that halts soon, because a new pod does not become Ready.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -150,7 +151,7 @@ func TestThePluginShowsPausesAndResumesARollout(t *testing.T) {
 	s.must(s.set.Edit(s.ctx, etcdset.ToVersion("3.7.3")))
 	s.waitNewRevision()
 	s.must(s.observer.Until(s.ctx, startTimeout, "the StatefulSet is not marked as paused", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationPhase] == events.PhasePaused
+		return v.Set.Annotations[events.AnnotationPhase] == string(roll.PhasePaused)
 	}))
 	s.checkContains(s.plugin("status", "etcd"), "Paused", "0 of 3 pods updated", "etcd-2  old", "leader", "2 to come")
 	s.checkPlan()

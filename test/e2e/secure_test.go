@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -119,7 +120,7 @@ func (s *testbed) waitBlocked(texts ...string) {
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the rollout is not blocked with "+strings.Join(texts, ", "), func(v observer.View) bool {
 		shown := v.Set.Annotations[events.AnnotationReason] + ": " + v.Set.Annotations[events.AnnotationMessage]
 		missing := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(shown, text) })
-		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.Annotations[events.AnnotationPhase] == events.PhaseBlocked && !missing
+		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseBlocked) && !missing
 	}))
 	s.Log(s.observer.Set().Annotations[events.AnnotationMessage])
 	r := s.report()

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/child"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -35,7 +36,7 @@ func TestPrometheusAnswersEveryQueryOfTheDashboard(t *testing.T) {
 	s.startRollout(etcdset.Template(etcdset.WithEnv("GENERATION", "2")))
 	s.waitCleanRollout()
 	s.startRollout(etcdset.Template(etcdset.ToVersion("3.5.35"))) // etcd does not allow this downgrade yet
-	s.waitPhase(events.PhaseBlocked)
+	s.waitPhase(roll.PhaseBlocked)
 	sendDeadLetter(t, trigger)
 	for _, query := range dashboardQueries(t) {
 		query = strings.NewReplacer("$namespace", s.namespace, "$name", "etcd", "$__rate_interval", "1m").Replace(query)

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -26,18 +27,18 @@ func TestRecordedStates(t *testing.T) {
 		s.checkRecorded("converged")
 		s.annotate(events.AnnotationPaused + "=true")
 		s.startRollout(etcdset.Template(etcdset.WithEnv("GENERATION", "2")))
-		s.waitPhase(events.PhasePaused)
+		s.waitPhase(roll.PhasePaused)
 		s.checkRecorded("paused")
 		s.startRollout(etcdset.Template(etcdset.ToVersion("3.5.35"))) // etcd does not allow this downgrade yet
 		s.annotate(events.AnnotationPaused + "-")
-		s.waitPhase(events.PhaseBlocked)
+		s.waitPhase(roll.PhaseBlocked)
 		s.checkRecorded("blocked")
 		s.startRollout(func(set *appsv1.StatefulSet) {
 			etcdset.Template(etcdset.ToVersion("3.7.3"))(set)
 			set.Annotations[events.AnnotationRelease] = "v2"
 		})
 		s.waitUntil(rolloutTimeout, "the second member has not been replaced", func(v observer.View) bool {
-			return v.Pods[1].Revision == v.Set.UpdateRevision && v.Pods[1].Ready && v.Set.Annotations[events.AnnotationPhase] == events.PhaseRolling
+			return v.Pods[1].Revision == v.Set.UpdateRevision && v.Pods[1].Ready && v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseRolling)
 		})
 		s.checkRecorded("rolling")
 		s.waitConverged()
@@ -50,7 +51,7 @@ func TestRecordedStates(t *testing.T) {
 		s := newTestbed(t, o)
 		s.startEtcdrollAndWait()
 		s.startRollout(etcdset.Template(etcdset.ToImage("registry.local/etcd:broken")))
-		s.waitPhase(events.PhaseHalted)
+		s.waitPhase(roll.PhaseHalted)
 		s.checkRecorded("halted")
 	})
 	t.Run("unmanaged", func(t *testing.T) {
@@ -94,7 +95,7 @@ func (s *testbed) checkRecorded(name string) {
 func summary(set *appsv1.StatefulSet) string {
 	a, status := set.Annotations, set.Status
 	reason := a[events.AnnotationReason]
-	if a[events.AnnotationPhase] == events.PhaseRolling {
+	if a[events.AnnotationPhase] == string(roll.PhaseRolling) {
 		reason = "" // it changes with every step
 	}
 	return fmt.Sprintf("phase %q reason %q managed %q halted here %t converged here %t token %t promoted %t observed %t",

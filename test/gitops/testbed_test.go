@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -98,10 +99,10 @@ func (s *testbed) waitConverged() {
 	s.waitUntil(rolloutTimeout, "not converged", observer.View.Converged)
 }
 
-func (s *testbed) waitPhase(phase string) {
+func (s *testbed) waitPhase(phase roll.Phase) {
 	s.Helper()
-	s.waitUntil(rolloutTimeout, "the phase is not "+phase, func(v observer.View) bool {
-		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.Annotations[events.AnnotationPhase] == phase
+	s.waitUntil(rolloutTimeout, "the phase is not "+string(phase), func(v observer.View) bool {
+		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.Annotations[events.AnnotationPhase] == string(phase)
 	})
 }
 

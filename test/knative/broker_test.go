@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
@@ -92,7 +93,7 @@ func (s *testbed) resume() {
 	must(s.T, s.set.MoveLeader(s.ctx, 0))
 	s.startRollout(etcdset.ToImage(lateImage))
 	must(s.T, s.observer.Until(s.ctx, rolloutTimeout, "not halted", func(v observer.View) bool {
-		return v.Set.Annotations[events.AnnotationPhase] == events.PhaseHalted && v.Set.Annotations[events.AnnotationHaltedRevision] == v.Set.UpdateRevision
+		return v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted) && v.Set.Annotations[events.AnnotationHaltedRevision] == v.Set.UpdateRevision
 	}))
 	if !s.observer.Set().Locked() {
 		s.Error("halted, but not locked")
@@ -101,7 +102,7 @@ func (s *testbed) resume() {
 	must(s.T, err)
 	must(s.T, shared.NodesCommand(s.ctx, "load", lateImage+"=etcd:"+program))
 	must(s.T, s.observer.Until(s.ctx, startTimeout, "the pod does not start with the loaded image", observer.View.AllUp))
-	if got := s.observer.Set().Annotations[events.AnnotationPhase]; got != events.PhaseHalted {
+	if got := s.observer.Set().Annotations[events.AnnotationPhase]; got != string(roll.PhaseHalted) {
 		s.Errorf("the rollout continued without a resume: phase %s", got)
 	}
 	s.runDocumented("curl ")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 
@@ -35,7 +36,9 @@ func TestPulumiFailsWithTheReasonOfAHalt(t *testing.T) {
 		p.image = "registry.example/etcd:missing"
 		p.writeProgram("broken")
 		up := p.up()
-		p.waitUntil("the rollout was not halted", func(s observer.SetState) bool { return s.Annotations[events.AnnotationPhase] == events.PhaseHalted })
+		p.waitUntil("the rollout was not halted", func(s observer.SetState) bool {
+			return s.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted)
+		})
 		up.mustFail(10*time.Second, "Halted: PodBroken")
 
 		p.Log("nothing has changed, so the next `pulumi up` fails too")

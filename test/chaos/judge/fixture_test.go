@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -157,7 +158,7 @@ func (b *historyBuilder) replace(second float64, index int) {
 func (b *historyBuilder) converge(second float64) Record {
 	b.write(second, func(s *observer.SetState) {
 		s.CurrentRevision = newRevision
-		s.Annotations[events.AnnotationPhase] = events.PhaseConverged
+		s.Annotations[events.AnnotationPhase] = string(roll.PhaseConverged)
 		s.Annotations[events.AnnotationConvergedRevision] = newRevision
 	})
 	b.Converged = b.at(second)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/chaos/fault"
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -52,7 +53,7 @@ func (r *Round) waitForEnd(ctx context.Context) {
 }
 
 func isHalted(v observer.View) bool {
-	return v.Set.Annotations[events.AnnotationPhase] == events.PhaseHalted
+	return v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted)
 }
 
 // resume resumes the rollout, as a person does who has read the reason of the halt.
@@ -82,7 +83,7 @@ func haltsIn(r judge.Record) (found []judge.Halt) {
 	last := ""
 	for _, s := range r.History.Sets {
 		id := s.Annotations[events.AnnotationHaltID]
-		halted := s.Annotations[events.AnnotationPhase] == events.PhaseHalted
+		halted := s.Annotations[events.AnnotationPhase] == string(roll.PhaseHalted)
 		if halted && id != last && s.At.After(r.Started) {
 			found = append(found, judge.Halt{At: s.At, ID: id, Reason: s.Annotations[events.AnnotationReason], Message: s.Annotations[events.AnnotationMessage]})
 		}

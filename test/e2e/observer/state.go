@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // SetState is the StatefulSet at one resourceVersion.
@@ -37,7 +38,7 @@ func (s SetState) Unlocked() bool { return !s.Locked() }
 
 // MarkedConverged says whether etcdroll has marked the current revision as converged.
 func (s SetState) MarkedConverged() bool {
-	return s.ObservedGeneration == s.Generation && s.Annotations[events.AnnotationPhase] == events.PhaseConverged &&
+	return s.ObservedGeneration == s.Generation && s.Annotations[events.AnnotationPhase] == string(roll.PhaseConverged) &&
 		s.Annotations[events.AnnotationConvergedRevision] == s.UpdateRevision
 }
 

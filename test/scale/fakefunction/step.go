@@ -51,7 +51,7 @@ func (s *Function) step(ctx context.Context, request events.Request) (answer, er
 		return nothingToDo, nil
 	case set.Annotations[events.AnnotationHaltedRevision] != "", events.IsPaused(set.Annotations):
 		return nothingToDo, nil
-	case set.Annotations[events.AnnotationPhase] == events.PhaseBlocked:
+	case set.Annotations[events.AnnotationPhase] == string(roll.PhaseBlocked):
 		return tryAgain, nil
 	case set.Generation != set.Status.ObservedGeneration:
 		return poll(request, record, shortPollInterval), nil
@@ -88,11 +88,11 @@ func (s *Function) change(ctx context.Context, set *appsv1.StatefulSet, record r
 	next.Pods = record.Pods // between two steps, they show the trigger that the rollout has begun
 	switch {
 	case isOpen:
-		return s.write(ctx, set, next, fleet.Replicas, events.PhaseRolling, nil)
+		return s.write(ctx, set, next, fleet.Replicas, string(roll.PhaseRolling), nil)
 	case index >= 0:
 		next.Pods = map[int]roll.PodRecord{index: {Began: time.Now()}}
 		next.Step = &roll.Step{Kind: roll.StepReplace, Index: index, Target: target, Partition: index, Started: time.Now()}
-		a, err := s.write(ctx, set, next, index, events.PhaseRolling, nil)
+		a, err := s.write(ctx, set, next, index, string(roll.PhaseRolling), nil)
 		if err == nil {
 			s.replacing.Go(func() { s.replacePod(set.Name, index) })
 			a.delay = shortPollInterval
@@ -102,7 +102,7 @@ func (s *Function) change(ctx context.Context, set *appsv1.StatefulSet, record r
 		// This must come before the write, because the trigger starts the next rollout right after the write.
 		s.setRolling(set.Name, false)
 		next.Done = true
-		return s.write(ctx, set, next, fleet.Replicas, events.PhaseConverged, map[string]any{events.AnnotationConvergedRevision: target})
+		return s.write(ctx, set, next, fleet.Replicas, string(roll.PhaseConverged), map[string]any{events.AnnotationConvergedRevision: target})
 	case fleet.OwnsPartition(set):
 		if err := s.fleet.DisownPartition(ctx, set); err != nil {
 			return answer{}, err

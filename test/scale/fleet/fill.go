@@ -137,7 +137,7 @@ func (f *Fleet) annotate(ctx context.Context, set *appsv1.StatefulSet, condition
 	}
 	annotations := map[string]string{
 		events.AnnotationRollout: string(text),
-		events.AnnotationPhase:   events.PhaseConverged, events.AnnotationReason: "Converged",
+		events.AnnotationPhase:   string(roll.PhaseConverged), events.AnnotationReason: "Converged",
 		events.AnnotationMessage: "every pod is at the target revision, and the set is locked",
 	}
 	switch condition {
@@ -145,11 +145,11 @@ func (f *Fleet) annotate(ctx context.Context, set *appsv1.StatefulSet, condition
 		annotations[events.AnnotationConvergedRevision] = target
 	case Outdated:
 	case Halted:
-		annotations[events.AnnotationPhase], annotations[events.AnnotationHaltedRevision], annotations[events.AnnotationHaltID] = events.PhaseHalted, target, "halt-1"
+		annotations[events.AnnotationPhase], annotations[events.AnnotationHaltedRevision], annotations[events.AnnotationHaltID] = string(roll.PhaseHalted), target, "halt-1"
 	case Paused:
-		annotations[events.AnnotationPhase], annotations[events.AnnotationPaused] = events.PhasePaused, "true"
+		annotations[events.AnnotationPhase], annotations[events.AnnotationPaused] = string(roll.PhasePaused), "true"
 	case Blocked:
-		annotations[events.AnnotationPhase] = events.PhaseBlocked
+		annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
 	}
 	return f.patch(ctx, set.Name, map[string]any{"metadata": map[string]any{"annotations": annotations}}, events.FieldManager)
 }
