@@ -96,6 +96,12 @@ func (v Verdict) where(wanted func(Finding) bool) Verdict {
 // Objections are the findings that block the step.
 func (v Verdict) Objections() Verdict { return v.where(Finding.Blocks) }
 
+// Causes are the objections that messages show. They leave out the gates that fail only because a member does
+// not answer. The gate MembersReachable already names that member.
+func (v Verdict) Causes() Verdict {
+	return v.where(func(f Finding) bool { return f.Blocks() && !f.BecauseUnreachable })
+}
+
 // Overridden are the findings that would block the step if the user had not overridden
 // them.
 func (v Verdict) Overridden() Verdict {
@@ -130,19 +136,18 @@ func (v Verdict) Get(g Gate) Finding {
 // notEvaluated is the finding of a gate that was not evaluated. Such a gate does not pass.
 func notEvaluated(g Gate) Finding { return Finding{Gate: g, Measured: "not evaluated"} }
 
-// check is one gate and the function that evaluates it.
-type check struct {
-	gate Gate
-	kind GateKind
-	test func(Snapshot, Plan) Finding
-	// passes completes the sentence "passes when ...". remedy says what to do if the gate does not pass; a command
-	// is at its end. docs/gates.md shows both.
-	passes, remedy string
+// GateInfo says what one gate demands, and whether a user can override it. docs/gates.md shows its texts.
+type GateInfo struct {
+	Gate   Gate
+	Kind   GateKind // of NoAlarms: Hard, although a user can override it for the alarm NOSPACE
+	test   func(Snapshot, Plan) Finding
+	Passes string // completes "passes when ..."
+	Remedy string // what to do if the gate does not pass; a command is at its end
 }
 
 // checks has every gate, in the order in which Judge evaluates them. A user can override a Soft gate that fails,
 // but not a Hard one. Only noAlarms decides itself whether its failure is Soft.
-var checks = []check{
+var checks = []GateInfo{
 	{StatusCurrent, Hard, statusCurrent, "Kubernetes has processed the latest change of the StatefulSet",
 		"Wait. If this takes minutes, check whether kube-controller-manager runs."},
 	{StatefulSetSupported, Hard, statefulSetSupported, "the StatefulSet has 1 to 9 replicas, is not being scaled down, and uses either OnDelete or RollingUpdate with maxUnavailable 1",
@@ -186,23 +191,9 @@ var checks = []check{
 var HealthGates = []Gate{PodsReady, MembersReachable, LinearizableRead, MembershipMatches,
 	NoLearners, LeaderAgreed, CaughtUp, RevisionsConsistent, NoAlarms}
 
-// GateInfo says what one check before the replacement of a pod demands, and whether a user can override it.
-type GateInfo struct {
-	Gate   Gate
-	Kind   GateKind // of NoAlarms: Hard, although a user can override it for the alarm NOSPACE
-	Passes string   // completes "passes when ..."
-	Remedy string   // what to do if it does not pass
-}
-
 // Gates lists every check that can forbid the replacement of a pod. The documentation is generated from
 // this list, and the gates that a user wants to override must be in it.
-func Gates() []GateInfo {
-	list := make([]GateInfo, 0, len(checks))
-	for _, c := range checks {
-		list = append(list, GateInfo{c.gate, c.kind, c.passes, c.remedy})
-	}
-	return list
-}
+func Gates() []GateInfo { return slices.Clone(checks) }
 
 // Judge evaluates every gate, to find out whether the planned step is safe.
 func Judge(s Snapshot, p Plan) Verdict {
@@ -221,14 +212,14 @@ func Judge(s Snapshot, p Plan) Verdict {
 func (v Verdict) markUnreachable(s Snapshot, p Plan) {
 	p.ignoreUnreachable = true
 	for i, c := range checks {
-		v[i].BecauseUnreachable = !v[i].Passed && c.gate != MembersReachable && c.judge(s, p).Passed
+		v[i].BecauseUnreachable = !v[i].Passed && c.Gate != MembersReachable && c.judge(s, p).Passed
 	}
 }
 
 // JudgeGate evaluates one gate, for decisions that depend only on that gate.
 func JudgeGate(g Gate, s Snapshot, p Plan) Finding {
 	for _, c := range checks {
-		if c.gate == g {
+		if c.Gate == g {
 			return c.judge(s, p)
 		}
 	}
@@ -236,10 +227,10 @@ func JudgeGate(g Gate, s Snapshot, p Plan) Finding {
 }
 
 // judge evaluates the gate. If it fails but is soft, the user's override can still allow the step.
-func (c check) judge(s Snapshot, p Plan) Finding {
+func (c GateInfo) judge(s Snapshot, p Plan) Finding {
 	f := c.test(s, p)
-	f.Gate = c.gate
-	if c.kind == Soft { // otherwise noAlarms may have made this finding soft itself
+	f.Gate = c.Gate
+	if c.Kind == Soft { // otherwise noAlarms may have made this finding soft itself
 		f.Kind = Soft
 	}
 	f.Override = overrideReason(s, f)

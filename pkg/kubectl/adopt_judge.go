@@ -370,7 +370,7 @@ func checkGates(facts adoptFacts) []finding {
 	// If a pod is not Ready, the PodDisruptionBudget allows no disruption because of this pod, and need not change.
 	budgetIsWrong := facts.fromManifest || verdict.Get(guard.PodsReady).Passed
 	var list []finding
-	for _, g := range failedGates(verdict) {
+	for _, g := range verdict.Causes() {
 		found := finding{Severity: stop, What: fmt.Sprintf("a rollout could not begin, because %s (gate %s, needed: %s)", g.Measured, g.Gate, g.Threshold),
 			Remedy: "repair this, and then run: " + facts.commandToAdopt}
 		switch {

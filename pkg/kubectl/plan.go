@@ -29,10 +29,10 @@ type plan struct {
 	PodsToReplace []string       `json:"podsToReplace"` // in this order
 	MovesToCome   *int           `json:"leaderMovesToCome,omitempty"`
 
-	GatesFor      string          `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
-	Gates         []gateResult    `json:"gates"`
-	Configuration []configSetting `json:"configuration"`
-	Notes         []string        `json:"notes,omitempty"`
+	GatesFor      string                     `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
+	Gates         []gateResult               `json:"gates"`
+	Configuration []observe.ExplainedSetting `json:"configuration"`
+	Notes         []string                   `json:"notes,omitempty"`
 }
 
 // nextStep is the next step of the rollout, and why.
@@ -62,14 +62,6 @@ type gateResult struct {
 	Measured  string `json:"measured"`
 	Threshold string `json:"threshold"`
 	Note      string `json:"note,omitempty"`
-}
-
-// configSetting is one setting of etcdroll for the StatefulSet.
-type configSetting struct {
-	Key     string `json:"key"`
-	Value   string `json:"value"`
-	Source  string `json:"from"` // where the value comes from, such as "config.yaml" or "default"
-	Meaning string `json:"about,omitempty"`
 }
 
 func planCommand(c *cli) *cobra.Command {
@@ -126,7 +118,7 @@ func (c *cli) plan(ctx context.Context, name string) error {
 func newPlan(observed *observe.Observation, decision roll.Decision, s status) plan {
 	p := plan{
 		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Updated: s.Updated, Replicas: s.Replicas,
-		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []configSetting{},
+		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []observe.ExplainedSetting{},
 	}
 	p.Next.Message, p.Next.Remedy = s.flags.addTo(p.Next.Message), s.withNames(p.Next.Remedy)
 	if !observed.Set.Managed {
@@ -152,9 +144,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status) pl
 			p.Gates = append(p.Gates, newGateResult(f))
 		}
 	}
-	for _, l := range observed.Settings.Explain() {
-		p.Configuration = append(p.Configuration, configSetting{l.Key, l.Value, string(l.Origin), l.About})
-	}
+	p.Configuration = observed.Settings.Explain()
 	p.Notes = planNotes(observed, decision, s)
 	return p
 }

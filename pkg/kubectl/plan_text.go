@@ -98,11 +98,11 @@ func (p plan) gateLines(style style, all bool) []string {
 func (p plan) configurationTable(style style) []string {
 	t := &table{indent: "    ", columns: []column{{"KEY", neverLeftOut}, {"VALUE", neverLeftOut}, {"FROM", neverLeftOut}, {"MEANING", neverLeftOut}}}
 	for _, s := range p.Configuration {
-		source := cell{s.Source, plain}
-		if s.Source == "default" {
+		source := cell{string(s.Origin), plain}
+		if s.Origin == "default" {
 			source.colour = faint
 		}
-		t.rows = append(t.rows, []cell{{s.Key, plain}, {cmp.Or(s.Value, "-"), plain}, source, {s.Meaning, faint}})
+		t.rows = append(t.rows, []cell{{s.Key, plain}, {cmp.Or(s.Value, "-"), plain}, source, {s.About, faint}})
 	}
 	const allColumns = true
 	return t.lines(style, allColumns)

@@ -87,7 +87,7 @@ func predictNext(ctx context.Context, c *cluster, name string) string {
 	o := observed.Observed
 	prediction := roll.Predict(o)
 	pod := o.Set.PodName(prediction.Plan.Pod)
-	failed := failedGates(prediction.Verdict)
+	failed := prediction.Verdict.Causes()
 	membersUnknown := len(o.Members) == 0 // for example because of a mistake in config.yaml
 	switch {
 	case isConverged(o):

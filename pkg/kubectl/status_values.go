@@ -1,7 +1,6 @@
 package kubectl
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -220,14 +219,8 @@ func (s *status) addPrediction(observed roll.Observed) {
 		s.MovesToCome = &prediction.Moves
 	}
 	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted {
-		for _, f := range failedGates(prediction.Verdict) {
+		for _, f := range prediction.Verdict.Causes() {
 			s.Gates = append(s.Gates, failedGate{Name: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, CanBeOverridden: f.Kind == guard.Soft})
 		}
 	}
-}
-
-// failedGates leaves out the gates that fail only because a member does not answer. The
-// gate MembersReachable already names that member.
-func failedGates(verdict guard.Verdict) []guard.Finding {
-	return slices.DeleteFunc(verdict.Objections(), func(f guard.Finding) bool { return f.BecauseUnreachable })
 }

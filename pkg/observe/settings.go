@@ -45,9 +45,10 @@ type Settings struct {
 
 // ExplainedSetting is the value of one setting, where it comes from, and what it means.
 type ExplainedSetting struct {
-	Key, Value string
-	Origin     Origin
-	About      string
+	Key    string `json:"key"`
+	Value  string `json:"value"`
+	Origin Origin `json:"from"`
+	About  string `json:"about,omitempty"`
 }
 
 // Explain lists all settings, for kubectl etcdroll plan.

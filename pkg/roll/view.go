@@ -75,14 +75,10 @@ func failedGateNames(verdict guard.Verdict) []string {
 	return names
 }
 
-// explain describes the gates that block the step. It leaves out those that fail only
-// because a member does not answer, because MembersReachable says so already.
+// explain describes the gates that block the step.
 func explain(verdict guard.Verdict) string {
 	var parts []string
-	for _, f := range verdict.Objections() {
-		if f.BecauseUnreachable {
-			continue
-		}
+	for _, f := range verdict.Causes() {
 		note := ""
 		if f.Note != "" {
 			note = "; " + f.Note
