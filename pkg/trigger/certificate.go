@@ -46,7 +46,7 @@ func newCertificate(host string) (tls.Certificate, error) {
 }
 
 // publishWebhook makes the API server trust this process, and send it the evictions in these namespaces. It changes nothing
-// if that is so already.
+// if that is so already. It edits the object as a map, because a Go type would drop the fields of newer Kubernetes versions.
 func publishWebhook(ctx context.Context, client dynamic.Interface, name string, certificate tls.Certificate, namespaces []string) error {
 	api := client.Resource(webhookResource)
 	config, err := api.Get(ctx, name, metav1.GetOptions{})

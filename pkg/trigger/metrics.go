@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
@@ -25,31 +26,32 @@ type Metrics struct {
 
 // NewMetrics registers the counters in a new registry.
 func NewMetrics() *Metrics {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	factory := promauto.With(registry)
 	m := &Metrics{
-		Registry: prometheus.NewRegistry(),
-		eventsSent: prometheus.NewCounterVec(prometheus.CounterOpts{
+		Registry: registry,
+		eventsSent: factory.NewCounterVec(prometheus.CounterOpts{
 			Name: "etcdroll_events_sent_total", Help: "Events posted to the sink, by type and result.",
 		}, []string{"type", "result"}),
-		eventsReceived: prometheus.NewCounterVec(prometheus.CounterOpts{
+		eventsReceived: factory.NewCounterVec(prometheus.CounterOpts{
 			Name: "etcdroll_events_received_total", Help: "Events in the function's answers, by type.",
 		}, []string{"type"}),
-		deadLetters: prometheus.NewCounterVec(prometheus.CounterOpts{
+		deadLetters: factory.NewCounterVec(prometheus.CounterOpts{
 			Name: "etcdroll_dead_letters_total", Help: "Events that a broker could not deliver, by type.",
 		}, []string{"type"}),
-		evictions: prometheus.NewCounterVec(prometheus.CounterOpts{
+		evictions: factory.NewCounterVec(prometheus.CounterOpts{
 			Name: "etcdroll_evictions_total", Help: "Requests to evict a pod of a managed StatefulSet, by result. One is unreviewed if the function did not answer.",
 		}, []string{"result"}),
-		deliveryTime: prometheus.NewHistogram(prometheus.HistogramOpts{
+		deliveryTime: factory.NewHistogram(prometheus.HistogramOpts{
 			Name: "etcdroll_delivery_seconds", Help: "Time from posting an event to the answer.",
 			Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
 		}),
-		isSending: prometheus.NewGauge(prometheus.GaugeOpts{
+		isSending: factory.NewGauge(prometheus.GaugeOpts{
 			Name: "etcdroll_leading", Help: "1 if this replica sends events.",
 		}),
 	}
 	m.evictions.WithLabelValues(evictionUnreviewed) // starts at 0, so that an alert notices the first one
-	m.Registry.MustRegister(m.eventsSent, m.eventsReceived, m.deadLetters, m.evictions, m.deliveryTime, m.isSending,
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
 
