@@ -33,6 +33,12 @@ const (
 	AnnotationApproved = Prefix + "approved"
 )
 
+// ManagedSelector is the label selector for the StatefulSets that etcdroll manages.
+const ManagedSelector = LabelManaged + "=true"
+
+// IsManaged says that etcdroll manages a StatefulSet with these labels.
+func IsManaged(labels map[string]string) bool { return labels[LabelManaged] == "true" }
+
 // AnnotationStatefulSet is what a user writes on a Secret: the names of the StatefulSets that may use it, separated by
 // commas. A Secret that the pod template uses needs no annotation.
 const AnnotationStatefulSet = Prefix + "statefulset"

@@ -54,8 +54,8 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 		}
 		describe("ConfigMap %s with key %s", configName, observe.ConfigKey)
 	}
-	if label := set.Labels[events.LabelManaged]; label != "true" { // write always sets the label, so c has no field for it
-		describe("label %s: %q -> \"true\"", events.LabelManaged, label)
+	if !events.IsManaged(set.Labels) { // write always sets the label, so c has no field for it
+		describe("label %s: %q -> \"true\"", events.LabelManaged, set.Labels[events.LabelManaged])
 	}
 	if configName != "" {
 		annotate(events.AnnotationConfig, configName)

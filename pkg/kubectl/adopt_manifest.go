@@ -114,7 +114,7 @@ func newManifestReport(facts adoptFacts, change *adoptChange) adoptReport {
 // isForEtcdroll reports whether the StatefulSet is marked for etcdroll or runs etcd. The
 // files may also have StatefulSets of other programs, such as Redis.
 func (f adoptFacts) isForEtcdroll() bool {
-	if f.set.Labels[events.LabelManaged] == "true" || f.set.Annotations[events.AnnotationConfig] != "" {
+	if events.IsManaged(f.set.Labels) || f.set.Annotations[events.AnnotationConfig] != "" {
 		return true
 	}
 	container := f.observed.EtcdContainer()

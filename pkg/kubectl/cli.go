@@ -15,8 +15,6 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"sigs.k8s.io/yaml"
-
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // cli has what all commands share: flags, streams and the connection to a cluster.
@@ -105,9 +103,6 @@ func oneName(command *cobra.Command, args []string) error {
 	}
 	return fmt.Errorf("%s needs the name of one StatefulSet, but got %d arguments: use %s", command.CommandPath(), len(args), command.UseLine())
 }
-
-// managedOnly is the label selector for the StatefulSets that etcdroll manages.
-const managedOnly = events.LabelManaged + "=true"
 
 // lister lists the objects whose names the shell can complete.
 type lister func(context.Context, *cluster, metav1.ListOptions) (runtime.Object, error)

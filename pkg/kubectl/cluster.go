@@ -89,7 +89,7 @@ var errUnmanaged = errors.New("not managed by etcdroll")
 // not have the label of etcdroll.
 func (c *cluster) managedStatefulSet(ctx context.Context, name string) (*appsv1.StatefulSet, error) {
 	set, err := c.statefulSet(ctx, name)
-	if err == nil && set.Labels[events.LabelManaged] != "true" {
+	if err == nil && !events.IsManaged(set.Labels) {
 		err = fmt.Errorf("StatefulSet %s/%s is %w, because it does not have the label %s=true. To let etcdroll manage it, run: %s",
 			c.namespace, name, errUnmanaged, events.LabelManaged, c.flags.pluginCommand("adopt", c.namespace, name))
 	}

@@ -118,7 +118,7 @@ func (f *doctorFacts) readStatefulSets(ctx context.Context, c *cluster) error {
 	f.sets = list.Items
 	for _, set := range list.Items {
 		_, done := f.served[set.Namespace]
-		if done || set.Labels[events.LabelManaged] != "true" {
+		if done || !events.IsManaged(set.Labels) {
 			continue
 		}
 		f.served[set.Namespace], err = isServed(ctx, c, set.Namespace)

@@ -240,7 +240,7 @@ func checkServed(facts doctorFacts) []finding {
 	for _, set := range facts.sets {
 		name := set.Namespace + "/" + set.Name
 		served := facts.served[set.Namespace]
-		if set.Labels[events.LabelManaged] != "true" || served == guard.Yes {
+		if !events.IsManaged(set.Labels) || served == guard.Yes {
 			continue
 		}
 		switch {

@@ -51,7 +51,7 @@ deletes Events after about an hour.
 
 Exit codes: 0 shown, 1 error.`,
 		Example: "  kubectl etcdroll history etcd -n prod",
-		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(managedOnly),
+		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			return c.history(command.Context(), args[0], maxEvents)
 		},

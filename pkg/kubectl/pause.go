@@ -16,7 +16,7 @@ you run kubectl etcdroll resume. If there is no rollout, the next one does not b
 
 Exit codes: 0 paused, 1 error.`,
 		Example: "  kubectl etcdroll pause etcd -n prod",
-		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(managedOnly),
+		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error { return c.pause(command.Context(), args[0]) },
 	}
 }

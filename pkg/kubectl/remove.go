@@ -41,7 +41,7 @@ Exit codes:
   1  error
   2  a StatefulSet stays as it is, for example during a rollout`,
 		Example: "  kubectl etcdroll remove etcd -n prod\n  kubectl etcdroll remove -A --dry-run=server",
-		Args:    o.checkArguments, ValidArgsFunction: c.completeStatefulSet(managedOnly),
+		Args:    o.checkArguments, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error { return o.run(command.Context(), args) },
 	}
 	command.Flags().BoolVar(&o.all, "all", false, "remove etcdroll from all StatefulSets of the namespace")

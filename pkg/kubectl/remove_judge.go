@@ -109,15 +109,11 @@ func (f removeFacts) change() removeChange {
 		removedLabels[key] = nil
 		c.lines = append(c.lines, fmt.Sprintf("label %s: %q -> removed", key, f.set.Labels[key]))
 	}
-	writtenByEtcdroll := observe.StatusAnnotations(roll.Status{})
-	writtenByEtcdroll[events.AnnotationRollout] = ""
-	writtenByEtcdroll[events.AnnotationHistory] = ""
-	writtenByEtcdroll[events.AnnotationEvictionRefused] = ""
 	removedAnnotations := map[string]any{}
 	count := 0 // of those that etcdroll wrote
 	for _, key := range keysOfEtcdroll(f.set.Annotations) {
 		removedAnnotations[key] = nil
-		if _, isWritten := writtenByEtcdroll[key]; isWritten {
+		if fn.WritesAnnotation(key) {
 			count++
 		} else { // a person wrote this one, and may want to set it again
 			c.lines = append(c.lines, fmt.Sprintf("annotation %s: %q -> removed", key, oneLine(f.set.Annotations[key])))

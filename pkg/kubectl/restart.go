@@ -31,7 +31,7 @@ You need the right to create pods/eviction.
 
 Exit codes: 0 restarted, 1 error.`,
 		Example: "  kubectl etcdroll restart etcd etcd-2 -n prod",
-		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: c.completeStatefulSet(managedOnly),
+		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			return c.restart(command.Context(), args[0], args[1:])
 		},

@@ -20,7 +20,7 @@ cause first. Otherwise it halts again.
 
 Exit codes: 0 resumed; 1 error, or neither halted nor paused.`,
 		Example: "  kubectl etcdroll resume etcd -n prod",
-		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(managedOnly),
+		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			return c.resume(command.Context(), args[0], haltID)
 		},

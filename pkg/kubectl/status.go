@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // statusOptions are the argument and the flags of kubectl etcdroll status.
@@ -28,7 +30,7 @@ command could not ask the member, and silent that the member did not answer.
 
 Exit codes: 0 shown, 1 error.`,
 		Example: "  kubectl etcdroll status -A\n  kubectl etcdroll status etcd -n prod -w",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: c.completeStatefulSet(managedOnly),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				o.name = args[0]
@@ -67,7 +69,7 @@ func (o statusOptions) run(ctx context.Context) error {
 }
 
 func (o statusOptions) showAll(ctx context.Context, c *cluster, namespace string) error {
-	list, err := c.client.AppsV1().StatefulSets(namespace).List(ctx, metav1.ListOptions{LabelSelector: managedOnly})
+	list, err := c.client.AppsV1().StatefulSets(namespace).List(ctx, metav1.ListOptions{LabelSelector: events.ManagedSelector})
 	if err != nil {
 		return withRemedy("list statefulsets in "+namespaceText(namespace), err)
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 const (
@@ -90,7 +92,7 @@ func keepAsking(ctx context.Context, c *cluster, name string, newAddresses <-cha
 // watchAll shows the table of all managed StatefulSets again after each change of one of them,
 // and at least once a second.
 func (o statusOptions) watchAll(ctx context.Context, c *cluster, namespace string) error {
-	watch := watchSets(ctx, c, namespace, metav1.ListOptions{LabelSelector: managedOnly})
+	watch := watchSets(ctx, c, namespace, metav1.ListOptions{LabelSelector: events.ManagedSelector})
 	printer := o.changePrinter()
 	redraw := time.NewTicker(redrawEvery)
 	defer redraw.Stop()

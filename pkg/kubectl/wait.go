@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -37,7 +38,7 @@ Exit codes:
   2  it has halted; the error says why and what to do
   3  the command cannot wait, for example because the StatefulSet does not exist`,
 		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m",
-		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(managedOnly),
+		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error { return w.run(command.Context(), args[0]) },
 	}
 	command.Flags().DurationVar(&w.timeout, "timeout", 30*time.Minute, "how long to wait; 0 checks once")

@@ -18,7 +18,7 @@ import (
 func toSet(set *appsv1.StatefulSet) guard.Set {
 	s := guard.Set{
 		Namespace: set.Namespace, Name: set.Name, UID: string(set.UID),
-		Managed:            set.Labels[events.LabelManaged] == "true",
+		Managed:            events.IsManaged(set.Labels),
 		Deleting:           set.DeletionTimestamp != nil,
 		Generation:         set.Generation,
 		ObservedGeneration: set.Status.ObservedGeneration,

@@ -12,6 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/metadata"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // permissionError returns an error that names the missing permission if the API server has refused a request. It returns
@@ -38,7 +40,7 @@ var forbiddenMessage = regexp.MustCompile(`cannot ([a-z]+) resource "([^"]+)"`)
 func Preflight(ctx context.Context, meta metadata.Interface, scope Scope, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	selectors := map[schema.GroupVersionResource]string{setsResource: managedSelector, podsResource: scope.PodSelector}
+	selectors := map[schema.GroupVersionResource]string{setsResource: events.ManagedSelector, podsResource: scope.PodSelector}
 	for _, namespace := range scope.namespaces() {
 		for _, resource := range []schema.GroupVersionResource{setsResource, podsResource} {
 			err := listAndWatch(ctx, meta.Resource(resource).Namespace(namespace), selectors[resource])

@@ -29,9 +29,6 @@ var (
 	podsResource = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
 )
 
-// managedSelector selects the StatefulSets that etcdroll manages.
-const managedSelector = events.LabelManaged + "=true"
-
 // Scope is what the trigger watches.
 type Scope struct {
 	// Namespaces to watch; empty: all.
@@ -59,7 +56,7 @@ func newCache(ctx context.Context, clients apiClients, scope Scope) (*Cache, err
 	c := &Cache{permissionErrors: make(chan error, 1)}
 	for _, namespace := range scope.namespaces() {
 		sets := dynamicinformer.NewFilteredDynamicInformer(clients.dynamic, setsResource, namespace, 0, nil,
-			func(o *metav1.ListOptions) { o.LabelSelector = managedSelector }).Informer()
+			func(o *metav1.ListOptions) { o.LabelSelector = events.ManagedSelector }).Informer()
 		pods := metadatainformer.NewFilteredMetadataInformer(clients.metadata, podsResource, namespace, 0, nil,
 			func(o *metav1.ListOptions) { o.LabelSelector = scope.PodSelector }).Informer()
 		if err := errors.Join(
