@@ -11,6 +11,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -190,7 +191,7 @@ func checkSink(facts doctorFacts) []finding {
 
 // isHeld reports whether a program holds the Lease and has renewed it in time.
 func isHeld(lease coordinationv1.LeaseSpec, now time.Time) bool {
-	if lease.HolderIdentity == nil || *lease.HolderIdentity == "" || lease.RenewTime == nil || lease.LeaseDurationSeconds == nil {
+	if ptr.Deref(lease.HolderIdentity, "") == "" || lease.RenewTime == nil || lease.LeaseDurationSeconds == nil {
 		return false
 	}
 	const clockTolerance = time.Minute // the clock of this machine may be ahead of the trigger's clock

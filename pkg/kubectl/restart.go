@@ -13,6 +13,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -80,22 +81,21 @@ func (c *cli) restartPod(ctx context.Context, cluster *cluster, set *appsv1.Stat
 		return err
 	}
 	c.printf("%s: stopping", name)
-	for printed := ""; ; {
-		if err := waitToRetry(ctx); err != nil {
-			return err
-		}
+	printed := ""
+	const immediate = false
+	return wait.PollUntilContextCancel(ctx, restartRetry, immediate, func(ctx context.Context) (done bool, err error) {
 		current, err := pods.Get(ctx, name, metav1.GetOptions{})
 		reason := ""
 		switch {
 		case apierrors.IsNotFound(err):
 			reason = whyNotReady("pod", guard.Pod{})
 		case isPermanent(err):
-			return withRemedy("get pod "+name, err)
+			return false, withRemedy("get pod "+name, err)
 		case err != nil:
 			reason = withRemedy("get pod "+name, err).Error()
 		case current.UID != pod.UID && observe.Pod(current, set.UID).Usable():
 			c.printf("%s: restarted", name)
-			return nil
+			return true, nil
 		default:
 			reason = whyNotReady("pod", observe.Pod(current, set.UID))
 		}
@@ -103,7 +103,8 @@ func (c *cli) restartPod(ctx context.Context, cluster *cluster, set *appsv1.Stat
 			c.printf("%s: %s", name, oneLine(reason))
 			printed = reason
 		}
-	}
+		return false, nil
+	})
 }
 
 // Values for cluster.evict.
@@ -128,13 +129,14 @@ func (c *cluster) requireEvictionWebhook(ctx context.Context, pod *corev1.Pod) e
 // nor a PodDisruptionBudget refuses it. It prints each new reason for a refusal.
 func (c *cli) evictOnceAllowed(ctx context.Context, cluster *cluster, pod *corev1.Pod) error {
 	printed := ""
-	for {
-		_, err := cluster.evict(ctx, pod, forReal)
+	const immediate = true
+	return wait.PollUntilContextCancel(ctx, restartRetry, immediate, func(ctx context.Context) (done bool, err error) {
+		_, err = cluster.evict(ctx, pod, forReal)
 		if err == nil || apierrors.IsNotFound(err) {
-			return nil
+			return true, nil
 		}
 		if !apierrors.IsTooManyRequests(err) {
-			return withRemedy("evict pod "+pod.Name, err)
+			return false, withRemedy("evict pod "+pod.Name, err)
 		}
 		_, reason, byWebhook := strings.Cut(err.Error(), "denied the request: ")
 		if !byWebhook {
@@ -144,23 +146,12 @@ func (c *cli) evictOnceAllowed(ctx context.Context, cluster *cluster, pod *corev
 			c.printf("%s: not stopped yet: %s", pod.Name, oneLine(reason))
 			printed = reason
 		}
-		if err := waitToRetry(ctx); err != nil {
-			return err
-		}
-	}
+		return false, nil
+	})
 }
 
-// restartRetry is the pause between two requests. Tests shorten it.
+// restartRetry is the time from one request to the next. Tests shorten it.
 var restartRetry = 2 * time.Second
-
-func waitToRetry(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(restartRetry):
-		return nil
-	}
-}
 
 // evictor implements cluster.evict for a real cluster.
 type evictor struct{ client kubernetes.Interface }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -224,7 +225,7 @@ func (pod podStart) whyVariablesUnknown(c *corev1.Container) string {
 		if s := from.SecretRef; s != nil {
 			return "container " + c.Name + " gets variables from Secret " + s.Name + ", which may set ETCD_DATA_DIR: set --data-dir or ETCD_DATA_DIR in the container itself"
 		}
-		if m := from.ConfigMapRef; m != nil && (m.Optional == nil || !*m.Optional) {
+		if m := from.ConfigMapRef; m != nil && !ptr.Deref(m.Optional, false) {
 			if _, found := pod.configMaps[m.Name]; !found {
 				return dataDirMayBeIn(m.Name)
 			}

@@ -7,6 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -62,12 +63,7 @@ func toManagement(p appsv1.PodManagementPolicyType) guard.Management {
 }
 
 // replicas is the wanted number of pods. Kubernetes uses 1 if it is not set.
-func replicas(set *appsv1.StatefulSet) int {
-	if set.Spec.Replicas == nil {
-		return 1
-	}
-	return int(*set.Spec.Replicas)
-}
+func replicas(set *appsv1.StatefulSet) int { return int(ptr.Deref(set.Spec.Replicas, 1)) }
 
 // partition returns the lowest index that Kubernetes may replace in a rolling update. By default,
 // it may replace all pods.

@@ -14,6 +14,7 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -99,7 +100,7 @@ func (v *evictionReviewer) guardedPod(namespace, name string) (roll.Observed, *g
 
 // isDryRun says that the pod would not be evicted. kubectl drain --dry-run=server says so only in the object.
 func isDryRun(r *admissionv1.AdmissionRequest, eviction policyv1.Eviction) bool {
-	return r.DryRun != nil && *r.DryRun || eviction.DeleteOptions != nil && len(eviction.DeleteOptions.DryRun) > 0
+	return ptr.Deref(r.DryRun, false) || eviction.DeleteOptions != nil && len(eviction.DeleteOptions.DryRun) > 0
 }
 
 // waitForPermission asks roll-fn again and again, until it gives its permission or ctx ends. Most evictions need
