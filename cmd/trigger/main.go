@@ -5,14 +5,13 @@ package main
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"strings"
 
-	"k8s.io/klog/v2"
 	"knative.dev/pkg/signals"
 
 	"github.com/etcdroll/etcdroll/pkg/otlp"
+	"github.com/etcdroll/etcdroll/pkg/server"
 	"github.com/etcdroll/etcdroll/pkg/trigger"
 )
 
@@ -39,9 +38,7 @@ func run() int {
 		return fail(err, exitWrongSettings)
 	}
 	options.Version = version + " " + commit
-	log := slog.New(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: options.LogLevel}))
-	// The Kubernetes libraries log with klog. Write their lines in the same format.
-	klog.SetSlogLogger(log.With("from", "client-go"))
+	log := server.SetUpLogging(os.Stderr, options.LogLevel)
 	ctx := signals.NewContext()
 	spans, err := otlp.New(ctx, os.Getenv, "trigger", options.Version, log)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package server serves HTTP for the trigger and roll-fn, with the same
-// limits for both.
+// Package server has what the trigger and roll-fn both need: an HTTP server with limits, the logger, and the
+// namespace of their pod.
 package server
 
 import (

@@ -1,12 +1,12 @@
 package trigger
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/server"
 )
 
 // Options are all settings of the process.
@@ -190,16 +191,7 @@ func writeHelp(flags *flag.FlagSet, out io.Writer) {
 	})
 }
 
-// podNamespaceFile contains the namespace of the pod in which this process runs.
-const podNamespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace"
-
 // leaseNamespace returns the namespace of the lease: from the flag, or the pod's own, or "default".
 func (o Options) leaseNamespace() string {
-	if o.LeaseNamespace != "" {
-		return o.LeaseNamespace
-	}
-	if raw, err := os.ReadFile(podNamespaceFile); err == nil && len(raw) > 0 {
-		return strings.TrimSpace(string(raw))
-	}
-	return "default"
+	return cmp.Or(o.LeaseNamespace, server.PodNamespace(), "default")
 }

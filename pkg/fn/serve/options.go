@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"strings"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
+	"github.com/etcdroll/etcdroll/pkg/server"
 )
 
 // Options are the settings from the command line and the environment. The text of each flag
@@ -30,9 +30,6 @@ type Options struct {
 	LogLevel   slog.Level
 	Getenv     func(string) string // for settings that other packages read from the environment
 }
-
-// podNamespaceFile contains the namespace of the pod in which this process runs.
-const podNamespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace"
 
 const intro = `roll-fn takes one guarded step of an etcd rolling restart for each CloudEvent posted to it.
 
@@ -147,12 +144,10 @@ func parseAccounts(flag, list string) ([]string, error) {
 	for name := range strings.SplitSeq(list, ",") {
 		namespace, account, hasNamespace := strings.Cut(strings.TrimSpace(name), "/")
 		if !hasNamespace {
-			podNamespace, err := os.ReadFile(podNamespaceFile)
-			if err != nil {
+			account = namespace // Cut returns the whole text as its first part
+			if namespace = server.PodNamespace(); namespace == "" {
 				return nil, fmt.Errorf("--%s %q: not running in a pod, so write NAMESPACE/NAME", flag, name)
 			}
-			account = namespace // Cut returns the whole text as its first part
-			namespace = strings.TrimSpace(string(podNamespace))
 		}
 		if len(validation.IsDNS1123Label(namespace)) > 0 || len(validation.IsDNS1123Subdomain(account)) > 0 {
 			return nil, fmt.Errorf("--%s %q: write the names of ServiceAccounts, separated by commas", flag, name)
@@ -166,11 +161,9 @@ func parseAccounts(flag, list string) ([]string, error) {
 // means only the namespace of the pod.
 func parseNamespaces(list string) (fn.Namespaces, error) {
 	if strings.TrimSpace(list) == "" {
-		podNamespace, err := os.ReadFile(podNamespaceFile)
-		if err != nil {
+		if list = server.PodNamespace(); list == "" {
 			return fn.Namespaces{}, errors.New("--namespaces is empty and this process does not run in a pod: name the namespaces, or * for all")
 		}
-		list = string(podNamespace)
 	}
 	n := fn.Namespaces{Named: map[string]bool{}}
 	for name := range strings.SplitSeq(list, ",") {

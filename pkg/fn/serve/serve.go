@@ -19,7 +19,6 @@ import (
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
-	"k8s.io/klog/v2"
 	"knative.dev/pkg/network/handlers"
 
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
@@ -60,8 +59,7 @@ func Main(args []string, getenv func(string) string, stdout, stderr io.Writer, c
 	case err != nil:
 		return fail(stderr, err, exitWrongSettings)
 	}
-	log := slog.New(slog.NewJSONHandler(stderr, &slog.HandlerOptions{Level: options.LogLevel}))
-	klog.SetSlogLogger(log.With("from", "client-go"))
+	log := server.SetUpLogging(stderr, options.LogLevel)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	if err := run(ctx, options, log, checkpoint); err != nil {
