@@ -60,13 +60,10 @@ type Execution struct {
 // Act carries out a decision: at most one write to the StatefulSet, and then at most one
 // call, which moves the leader or deletes a pod. The write announces the call to the other
 // instances of roll-fn. ctx must not end when the caller hangs up, because the call must
-// follow.
+// follow. The decision must have a write or a call.
 //
 // Invariant: only the process whose announcement was accepted makes the call.
 func (a *Actor) Act(ctx context.Context, observed *observe.Observation, decision roll.Decision) (Execution, error) {
-	if decision.Write == nil && decision.Effect.Kind == roll.NoEffect {
-		return Execution{}, nil
-	}
 	if !a.safeToReplace(ctx, observed, decision) {
 		return Execution{Result: Declined}, nil
 	}

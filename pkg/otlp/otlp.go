@@ -85,23 +85,18 @@ func (e *Exporter) Export(s events.Span) {
 	span.End(trace.WithTimestamp(s.End))
 }
 
-// Close sends the remaining spans, until the deadline of ctx.
-func (e *Exporter) Close(ctx context.Context) error {
-	if e == nil {
-		return nil
-	}
-	return e.provider.Shutdown(ctx)
-}
-
 // closeTimeout limits how long the last spans may delay the end of the process.
 const closeTimeout = 2 * time.Second
 
 // CloseAndLog must be called before the process ends. Otherwise the last spans would be lost.
 // If the collector is down, it only logs a warning.
 func (e *Exporter) CloseAndLog(log *slog.Logger) {
+	if e == nil {
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	if err := e.Close(ctx); err != nil {
+	if err := e.provider.Shutdown(ctx); err != nil {
 		log.Warn("last traces not sent", "error", err.Error())
 	}
 }

@@ -2,7 +2,6 @@ package otlp
 
 import (
 	"bytes"
-	"context"
 	"log/slog"
 	"strings"
 	"testing"
@@ -37,9 +36,7 @@ func TestNothingIsSentUnlessACollectorIsNamed(t *testing.T) {
 				t.Errorf("exporter %v, error %v", e, err)
 			}
 			e.Export(events.Span{Name: "reconciliation"}) // a nil exporter must not panic
-			if err := e.Close(t.Context()); err != nil {
-				t.Error(err)
-			}
+			e.CloseAndLog(slog.Default())
 		})
 	}
 }
@@ -70,9 +67,7 @@ func TestEachSpanIsTheChildOfTheSpanBefore(t *testing.T) {
 	e.Export(events.Span{Name: "reconciliation", Parent: events.TraceOf(&first), Produced: events.TraceOf(&second), Start: at, End: at.Add(time.Second),
 		Attrs: []slog.Attr{slog.String("set", "ns/etcd"), slog.String("reason", "")}, Failure: "it broke"})
 	e.Export(events.Span{Name: "reconciliation", Parent: events.TraceOf(&second), Start: at, End: at.Add(time.Second)})
-	if err := e.Close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	e.CloseAndLog(slog.Default())
 	spans := c.Spans()
 	if len(spans) != 4 {
 		t.Fatalf("%d spans: %+v", len(spans), spans)
@@ -110,9 +105,7 @@ func TestUnreachableCollectorCausesNoDelay(t *testing.T) {
 	if took := time.Since(start); took > time.Second {
 		t.Errorf("sending 5000 spans took %s", took)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-	defer cancel()
-	_ = e.Close(ctx) // it fails, but must return in time
+	e.CloseAndLog(slog.New(slog.DiscardHandler)) // it fails, but must return in time
 	if took := time.Since(start); took > 4*time.Second {
 		t.Errorf("closing took %s", took)
 	}
