@@ -33,13 +33,19 @@ const (
 	AnnotationApproved = Prefix + "approved"
 )
 
+// ManagedSelector is the label selector for the StatefulSets that etcdroll manages.
+const ManagedSelector = LabelManaged + "=true"
+
+// IsManaged says that etcdroll manages a StatefulSet with these labels.
+func IsManaged(labels map[string]string) bool { return labels[LabelManaged] == "true" }
+
 // AnnotationStatefulSet is what a user writes on a Secret: the names of the StatefulSets that may use it, separated by
 // commas. A Secret that the pod template uses needs no annotation.
 const AnnotationStatefulSet = Prefix + "statefulset"
 
 // What the function writes on the StatefulSet.
 const (
-	// AnnotationPhase is one of the phases below.
+	// AnnotationPhase is the phase of the rollout, such as "Rolling". The package roll defines the phases.
 	AnnotationPhase = Prefix + "phase"
 	// AnnotationConvergedRevision is the update revision whose rollout has finished, with the StatefulSet locked again.
 	AnnotationConvergedRevision = Prefix + "converged-revision"
@@ -68,15 +74,6 @@ const (
 // PodRevisionLabel is set on each pod by the StatefulSet controller. It names the revision from which the pod was
 // created.
 const PodRevisionLabel = "controller-revision-hash"
-
-// Values of AnnotationPhase.
-const (
-	PhaseConverged = "Converged"
-	PhaseRolling   = "Rolling"
-	PhaseBlocked   = "Blocked"
-	PhaseHalted    = "Halted"
-	PhasePaused    = "Paused"
-)
 
 // Values of the setting --authentication of the trigger and the function.
 const (
@@ -109,16 +106,6 @@ const (
 	TypeBlocked   = "dev.etcdroll.rollout.blocked.v1"
 	TypeHalted    = "dev.etcdroll.rollout.halted.v1"
 	TypeConverged = "dev.etcdroll.rollout.converged.v1"
-)
-
-// Event types of Knative's ApiServerSource. The function accepts them, so that this source can replace the trigger.
-const (
-	TypeAPIServerAdd       = "dev.knative.apiserver.resource.add"
-	TypeAPIServerUpdate    = "dev.knative.apiserver.resource.update"
-	TypeAPIServerDelete    = "dev.knative.apiserver.resource.delete"
-	TypeAPIServerRefAdd    = "dev.knative.apiserver.ref.add"
-	TypeAPIServerRefUpdate = "dev.knative.apiserver.ref.update"
-	TypeAPIServerRefDelete = "dev.knative.apiserver.ref.delete"
 )
 
 // CloudEvents extension attributes.

@@ -14,46 +14,22 @@ import (
 )
 
 // RequestKind says what an event asks for.
-type RequestKind int
+type RequestKind string
 
+// The kinds, as the logs show them.
 const (
-	// KindUnknown is the zero value and asks for nothing.
-	KindUnknown RequestKind = iota
-	// KindDiverged is the trigger's request to check a StatefulSet.
-	KindDiverged
-	// KindContinue is the function's own request for the next step.
-	KindContinue
-	// KindResume is a person's request to clear one halt.
-	KindResume
-	// KindAPIServer is an event of Knative's ApiServerSource: a StatefulSet has changed. It is treated like
-	// KindDiverged.
-	KindAPIServer
+	KindDiverged RequestKind = "diverged" // the trigger's request to check a StatefulSet
+	KindContinue RequestKind = "continue" // the function's own request for the next step
+	KindResume   RequestKind = "resume"   // a person's request to clear one halt
 )
-
-// String is the name of the kind in logs.
-func (k RequestKind) String() string {
-	switch k {
-	case KindDiverged:
-		return "diverged"
-	case KindContinue:
-		return "continue"
-	case KindResume:
-		return "resume"
-	case KindAPIServer:
-		return "apiserver"
-	default:
-		return "unknown"
-	}
-}
 
 // Request is the part of an event that the function uses.
 type Request struct {
 	Target Target
 	Kind   RequestKind
-	// Seq is the sequence number of the rollout record when the event was made, if HasSeq is true. KindContinue always
+	// Seq is the sequence number of the rollout record when the event was made, or 0. KindContinue always
 	// has it: the function ignores the event if another step was taken since.
-	Seq    int64
-	HasSeq bool
+	Seq int64
 	// HaltID is the halt that KindResume clears; empty for every other kind.
 	HaltID string
 	// Eviction names the pod that a tool, such as kubectl drain, wants to evict; zero if there is none. Only
@@ -61,70 +37,38 @@ type Request struct {
 	Eviction Eviction
 	// NotBefore is the earliest time at which the sender wanted the event delivered; zero if it named none.
 	NotBefore time.Time
-	// Type, Source and ID are those of the event, for logs only.
-	Type, Source, ID string
-	// Trace is the trace context of the event. Answers continue it.
-	Trace Trace
 }
 
-var (
-	// ErrUnknownType says that the function does not handle this type. The function then does nothing and answers with
-	// success, without a reply event.
-	ErrUnknownType = errors.New("event type is not handled")
-	// ErrNotRequest says that an event only reports what has happened. The function treats it like ErrUnknownType.
-	ErrNotRequest = errors.New("event only reports what has happened")
-)
+// ErrUnknownType says that an event asks for nothing: it is a report, or its type belongs to another program. The
+// function then does nothing and answers with success, without a reply event.
+var ErrUnknownType = errors.New("event type is not handled")
 
-// FieldError says which attribute of an event is malformed.
-type FieldError struct {
-	// Field is the CloudEvents attribute, or "data".
-	Field string
-	// Problem completes a sentence that begins with Field.
-	Problem string
-}
-
-// Error names the attribute first.
-func (e *FieldError) Error() string { return e.Field + ": " + e.Problem }
-
-// malformed makes a FieldError.
+// malformed returns an error that begins with the name of the malformed attribute.
 func malformed(field, format string, args ...any) error {
-	return &FieldError{Field: field, Problem: fmt.Sprintf(format, args...)}
+	return fmt.Errorf("%s: %s", field, fmt.Sprintf(format, args...))
 }
 
 // kinds has the event types that ask the function to do something.
 var kinds = map[string]RequestKind{
-	TypeDiverged:           KindDiverged,
-	TypeContinue:           KindContinue,
-	TypeResume:             KindResume,
-	TypeAPIServerAdd:       KindAPIServer,
-	TypeAPIServerUpdate:    KindAPIServer,
-	TypeAPIServerDelete:    KindAPIServer,
-	TypeAPIServerRefAdd:    KindAPIServer,
-	TypeAPIServerRefUpdate: KindAPIServer,
-	TypeAPIServerRefDelete: KindAPIServer,
+	TypeDiverged: KindDiverged,
+	TypeContinue: KindContinue,
+	TypeResume:   KindResume,
 }
 
-// reports has the event types that only report what has happened.
-var reports = map[string]bool{TypeStepped: true, TypeBlocked: true, TypeHalted: true, TypeConverged: true}
-
-// Parse reads the request from an event. It returns ErrUnknownType or ErrNotRequest (wrapped) for an event that asks for
-// nothing, and a *FieldError for a malformed one. It checks the type first, because mistakes in events of other types
-// do not matter.
+// Parse reads the request from an event. It returns ErrUnknownType (wrapped) for an event that asks for nothing. It
+// checks the type first, because mistakes in events of other types do not matter.
 func Parse(e event.Event) (Request, error) {
 	if e.Context == nil {
 		return Request{}, malformed("specversion", "is missing")
-	}
-	if reports[e.Type()] {
-		return Request{}, fmt.Errorf("%s: %w", e.Type(), ErrNotRequest)
 	}
 	kind, known := kinds[e.Type()]
 	if !known {
 		return Request{}, fmt.Errorf("%s: %w", quote(e.Type()), ErrUnknownType)
 	}
-	if err := checkAttributes(e, kind); err != nil {
+	if err := checkAttributes(e); err != nil {
 		return Request{}, err
 	}
-	r := Request{Kind: kind, Type: e.Type(), Source: e.Source(), ID: e.ID(), Trace: TraceOf(&e)}
+	r := Request{Kind: kind}
 	for _, read := range []func(event.Event, *Request) error{readTarget, readSequence, readNotBefore, readHaltID, readEviction} {
 		if err := read(e, &r); err != nil {
 			return Request{}, err
@@ -133,9 +77,8 @@ func Parse(e event.Event) (Request, error) {
 	return r, nil
 }
 
-// checkAttributes checks what every event must have, and the size of its data. Events of the ApiServerSource are
-// larger, because they contain the whole object.
-func checkAttributes(e event.Event, kind RequestKind) error {
+// checkAttributes checks what every event must have, and the size of its data.
+func checkAttributes(e event.Event) error {
 	if v := e.SpecVersion(); v != event.CloudEventsVersionV1 {
 		return malformed("specversion", "is %s, only %s is understood", quote(v), event.CloudEventsVersionV1)
 	}
@@ -145,28 +88,17 @@ func checkAttributes(e event.Event, kind RequestKind) error {
 	if e.Source() == "" {
 		return malformed("source", "is missing")
 	}
-	if size := len(e.Data()); kind != KindAPIServer && size > MaxData {
+	if size := len(e.Data()); size > MaxData {
 		return malformed("data", "has %d bytes, at most %d are allowed", size, MaxData)
 	}
 	return nil
 }
 
-// readTarget reads which StatefulSet the event is about. Knative's ApiServerSource gives its path in the API.
+// readTarget reads which StatefulSet the event is about.
 func readTarget(e event.Event, r *Request) error {
-	if r.Kind != KindAPIServer {
-		t, err := ParseSubject(e.Subject())
-		if err != nil {
-			return malformed("subject", "%v", err)
-		}
-		r.Target = t
-		return nil
-	}
-	t, isStatefulSet, err := parseAPIPath(e.Subject())
+	t, err := ParseSubject(e.Subject())
 	if err != nil {
 		return malformed("subject", "%v", err)
-	}
-	if !isStatefulSet {
-		return fmt.Errorf("%s about %s, which is no StatefulSet: %w", e.Type(), quote(e.Subject()), ErrUnknownType)
 	}
 	r.Target = t
 	return nil
@@ -176,10 +108,6 @@ var decimal = regexp.MustCompile(`^[0-9]{1,19}$`)
 
 // readSequence reads the sequence number of the rollout record. Only the function's own requests must have one.
 func readSequence(e event.Event, r *Request) error {
-	// The ApiServerSource numbers its events, but not with the sequence numbers of a rollout.
-	if r.Kind == KindAPIServer {
-		return nil
-	}
 	text, given := Extension(e, ExtSequence)
 	if !given {
 		if r.Kind == KindContinue {
@@ -191,14 +119,14 @@ func readSequence(e event.Event, r *Request) error {
 	if err != nil || !decimal.MatchString(text) {
 		return malformed(ExtSequence, "%s is not a decimal number from 0 to 2^63-1", quote(text))
 	}
-	r.Seq, r.HasSeq = seq, true
+	r.Seq = seq
 	return nil
 }
 
 // readNotBefore reads the time until which the trigger must wait before it sends the event to the function.
 func readNotBefore(e event.Event, r *Request) error {
 	text, given := Extension(e, ExtNotBefore)
-	if !given || r.Kind == KindAPIServer { // in an event of Knative, this attribute would mean something else
+	if !given {
 		return nil
 	}
 	at, err := time.Parse(time.RFC3339Nano, text)

@@ -31,10 +31,10 @@ func TestParseReadsWhatTheConstructorsBuild(t *testing.T) {
 		event event.Event
 		want  Request
 	}{
-		"diverged": {first, Request{Target: etcd, Kind: KindDiverged, Seq: 7, HasSeq: true, Source: SourceTrigger}},
-		"eviction": {NewDiverged(etcd, withEviction, noon), Request{Target: etcd, Kind: KindDiverged, Seq: 7, HasSeq: true, Source: SourceTrigger, Eviction: Eviction{PodUID: "pod-2", Request: "review-1"}}},
-		"continue": {next, Request{Target: etcd, Kind: KindContinue, Seq: 8, HasSeq: true, NotBefore: later, Source: SourceFunction}},
-		"resume":   {NewResume(etcd, "etcd-b-7", noon), Request{Target: etcd, Kind: KindResume, HaltID: "etcd-b-7", Source: SourcePerson}},
+		"diverged": {first, Request{Target: etcd, Kind: KindDiverged, Seq: 7}},
+		"eviction": {NewDiverged(etcd, withEviction, noon), Request{Target: etcd, Kind: KindDiverged, Seq: 7, Eviction: Eviction{PodUID: "pod-2", Request: "review-1"}}},
+		"continue": {next, Request{Target: etcd, Kind: KindContinue, Seq: 8, NotBefore: later}},
+		"resume":   {NewResume(etcd, "etcd-b-7", noon), Request{Target: etcd, Kind: KindResume, HaltID: "etcd-b-7"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := c.event.Validate(); err != nil {
@@ -44,11 +44,10 @@ func TestParseReadsWhatTheConstructorsBuild(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			c.want.Type, c.want.ID, c.want.Trace = c.event.Type(), c.event.ID(), got.Trace // these may have any value
 			if got != c.want {
 				t.Errorf("got  %+v\nwant %+v", got, c.want)
 			}
-			if got.Trace.Parent == "" {
+			if TraceOf(&c.event).Parent == "" {
 				t.Error("no trace context")
 			}
 		})
@@ -58,7 +57,7 @@ func TestParseReadsWhatTheConstructorsBuild(t *testing.T) {
 // Case KN-02 in test/cases.
 func TestEventsOfUnknownTypesAndReportsAreNoRequests(t *testing.T) {
 	foreign := event.New()
-	foreign.SetType("com.example.something")
+	foreign.SetType("dev.knative.apiserver.resource.update") // as a request, it would start a rollout before its wave
 	if _, err := Parse(foreign); !errors.Is(err, ErrUnknownType) {
 		t.Errorf("foreign type: %v", err)
 	}
@@ -67,47 +66,9 @@ func TestEventsOfUnknownTypesAndReportsAreNoRequests(t *testing.T) {
 		if err := e.Validate(); err != nil {
 			t.Errorf("%s: %v", report.Type(), err)
 		}
-		if _, err := Parse(e); !errors.Is(err, ErrNotRequest) {
+		if _, err := Parse(e); !errors.Is(err, ErrUnknownType) {
 			t.Errorf("%s: %v", report.Type(), err)
 		}
-	}
-}
-
-// apiServerEvent is an event of Knative's ApiServerSource. It contains the whole object,
-// so the limit MaxData does not apply to it.
-func apiServerEvent(eventType, subject string) event.Event {
-	e := event.New()
-	e.SetType(eventType)
-	e.SetID("1")
-	e.SetSource("https://10.0.0.1:443")
-	e.SetSubject(subject)
-	_ = e.SetData(event.ApplicationJSON, json.RawMessage(`{"spec":"`+strings.Repeat("x", 9000)+`"}`))
-	return e
-}
-
-// Knative's ApiServerSource can replace the trigger. It may also report objects of other kinds, which the function
-// ignores.
-func TestEventsOfTheApiServerSourceAreAccepted(t *testing.T) {
-	for _, eventType := range []string{
-		TypeAPIServerAdd, TypeAPIServerUpdate, TypeAPIServerDelete,
-		TypeAPIServerRefAdd, TypeAPIServerRefUpdate, TypeAPIServerRefDelete,
-	} {
-		got, err := Parse(apiServerEvent(eventType, "/apis/apps/v1/namespaces/prod/statefulsets/etcd"))
-		if err != nil || got.Target != etcd || got.Kind != KindAPIServer || got.HasSeq {
-			t.Errorf("%s: %+v, %v", eventType, got, err)
-		}
-	}
-	for _, subject := range []string{
-		"/apis/v1/namespaces/prod/pods/etcd-0", "/apis/apps/v1/namespaces/prod/deployments/etcd", "prod/etcd", "",
-	} {
-		if _, err := Parse(apiServerEvent(TypeAPIServerUpdate, subject)); !errors.Is(err, ErrUnknownType) {
-			t.Errorf("%q: %v, want ErrUnknownType", subject, err)
-		}
-	}
-	var field *FieldError
-	_, err := Parse(apiServerEvent(TypeAPIServerUpdate, "/apis/apps/v1/namespaces/prod/statefulsets/ET"))
-	if !errors.As(err, &field) || field.Field != "subject" {
-		t.Errorf("bad name: %v", err)
 	}
 }
 
@@ -148,8 +109,7 @@ func TestTheErrorNamesTheFieldThatMakesAnEventInvalid(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := Parse(c.event)
-			var field *FieldError
-			if !errors.As(err, &field) || field.Field != c.field {
+			if err == nil || !strings.HasPrefix(err.Error(), c.field+": ") {
 				t.Fatalf("got %+v, %v; want an error about %q", got, err, c.field)
 			}
 			if got != (Request{}) {
@@ -183,7 +143,7 @@ func TestSequencesSortAsText(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	for _, e := range []event.Event{
 		NewDiverged(etcd, diverged(), noon), NewContinue(etcd, 3, noon, noon, nil), NewResume(etcd, "h-1", noon),
-		NewReport(etcd, Stepped{Seq: 1}, noon, nil), apiServerEvent(TypeAPIServerRefUpdate, "/apis/apps/v1/namespaces/a/statefulsets/b"),
+		NewReport(etcd, Stepped{Seq: 1}, noon, nil),
 	} {
 		raw, err := json.Marshal(e)
 		if err != nil {
@@ -213,10 +173,11 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
-		if r.Target.Validate() != nil || r.Kind == KindUnknown || r.Seq < 0 {
+		if r.Target.Validate() != nil || r.Kind == "" || r.Seq < 0 {
 			t.Fatalf("accepted a malformed request: %+v", r)
 		}
-		if (r.HaltID != "") != (r.Kind == KindResume) || (r.Kind == KindContinue && !r.HasSeq) {
+		_, hasSeq := Extension(*e, ExtSequence)
+		if (r.HaltID != "") != (r.Kind == KindResume) || (r.Kind == KindContinue && !hasSeq) {
 			t.Fatalf("accepted a malformed request: %+v", r)
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -190,7 +191,7 @@ func checkSink(facts doctorFacts) []finding {
 
 // isHeld reports whether a program holds the Lease and has renewed it in time.
 func isHeld(lease coordinationv1.LeaseSpec, now time.Time) bool {
-	if lease.HolderIdentity == nil || *lease.HolderIdentity == "" || lease.RenewTime == nil || lease.LeaseDurationSeconds == nil {
+	if ptr.Deref(lease.HolderIdentity, "") == "" || lease.RenewTime == nil || lease.LeaseDurationSeconds == nil {
 		return false
 	}
 	const clockTolerance = time.Minute // the clock of this machine may be ahead of the trigger's clock
@@ -240,7 +241,7 @@ func checkServed(facts doctorFacts) []finding {
 	for _, set := range facts.sets {
 		name := set.Namespace + "/" + set.Name
 		served := facts.served[set.Namespace]
-		if set.Labels[events.LabelManaged] != "true" || served == guard.Yes {
+		if !events.IsManaged(set.Labels) || served == guard.Yes {
 			continue
 		}
 		switch {
@@ -264,10 +265,9 @@ func checkForgotten(facts doctorFacts) []finding {
 	for i := range facts.sets {
 		set := &facts.sets[i]
 		s := readSet(set)
-		locked := s.Strategy == guard.RollingUpdate && s.Partition > 0 && !s.Unlocked()
 		runsEtcd := slices.ContainsFunc(set.Spec.Template.Spec.Containers, func(c corev1.Container) bool { return strings.Contains(c.Image, "etcd") })
 		forEtcdroll := isMarked(set) || runsEtcd // a StatefulSet of another program may have a partition for its own reasons
-		if locked && forEtcdroll && !s.Managed {
+		if s.LockedByPartition() && forEtcdroll && !s.Managed {
 			list = append(list, finding{Severity: stop, What: fmt.Sprintf("changes of the template of %s/%s do not reach its pods, because it is still locked, and etcdroll does not manage it", s.Namespace, s.Name),
 				Remedy: "let Kubernetes update the StatefulSet by itself, with the command", Commands: []string{facts.flags.pluginCommand("remove", s.Namespace, s.Name)}})
 		}

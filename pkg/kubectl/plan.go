@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -29,10 +30,10 @@ type plan struct {
 	PodsToReplace []string       `json:"podsToReplace"` // in this order
 	MovesToCome   *int           `json:"leaderMovesToCome,omitempty"`
 
-	GatesFor      string          `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
-	Gates         []gateResult    `json:"gates"`
-	Configuration []configSetting `json:"configuration"`
-	Notes         []string        `json:"notes,omitempty"`
+	GatesFor      string                     `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
+	Gates         []gateResult               `json:"gates"`
+	Configuration []observe.ExplainedSetting `json:"configuration"`
+	Notes         []string                   `json:"notes,omitempty"`
 }
 
 // nextStep is the next step of the rollout, and why.
@@ -64,14 +65,6 @@ type gateResult struct {
 	Note      string `json:"note,omitempty"`
 }
 
-// configSetting is one setting of etcdroll for the StatefulSet.
-type configSetting struct {
-	Key     string `json:"key"`
-	Value   string `json:"value"`
-	Source  string `json:"from"` // where the value comes from, such as "config.yaml" or "default"
-	Meaning string `json:"about,omitempty"`
-}
-
 func planCommand(c *cli) *cobra.Command {
 	command := &cobra.Command{
 		Use: "plan NAME", Short: "Show what etcdroll does next, and what it waits for",
@@ -85,7 +78,7 @@ Exit codes:
   1  error
   2  the rollout cannot continue; the output says why`,
 		Example: "  kubectl etcdroll plan etcd -n prod",
-		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(managedOnly),
+		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error { return c.plan(command.Context(), args[0]) },
 	}
 	c.addOutputFlag(command, "wide", "json", "yaml")
@@ -126,7 +119,7 @@ func (c *cli) plan(ctx context.Context, name string) error {
 func newPlan(observed *observe.Observation, decision roll.Decision, s status) plan {
 	p := plan{
 		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Updated: s.Updated, Replicas: s.Replicas,
-		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []configSetting{},
+		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []observe.ExplainedSetting{},
 	}
 	p.Next.Message, p.Next.Remedy = s.flags.addTo(p.Next.Message), s.withNames(p.Next.Remedy)
 	if !observed.Set.Managed {
@@ -152,9 +145,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status) pl
 			p.Gates = append(p.Gates, newGateResult(f))
 		}
 	}
-	for _, l := range observed.Settings.Explain() {
-		p.Configuration = append(p.Configuration, configSetting{l.Key, l.Value, string(l.Origin), l.About})
-	}
+	p.Configuration = observed.Settings.Explain()
 	p.Notes = planNotes(observed, decision, s)
 	return p
 }
@@ -180,9 +171,9 @@ func planNotes(observed *observe.Observation, decision roll.Decision, s status) 
 
 func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep {
 	n := nextStep{Outcome: decision.Outcome.String(), Rule: decision.Rule, Reason: string(decision.Reason), Message: decision.Message, Step: string(decision.Step)}
-	needsPerson := decision.Outcome == roll.Blocked || decision.Outcome == roll.Halted ||
+	showRemedy := decision.Outcome == roll.Blocked || decision.Outcome == roll.Halted ||
 		decision.Reason == roll.ReasonPaused || decision.Reason == roll.ReasonNotApproved || observed.Halted()
-	if needsPerson {
+	if showRemedy {
 		n.Remedy = roll.Explain(decision.Reason).Remedy
 	}
 	if decision.Pod >= 0 {

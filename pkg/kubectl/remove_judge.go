@@ -35,7 +35,7 @@ func newRemoveFacts(live *liveSet) removeFacts {
 		if !pod.Usable() && f.notReady == "" {
 			f.notReady = name
 		}
-		if !pod.Missing() && pod.Revision != f.observed.Set.UpdateRevision {
+		if !pod.Missing() && f.observed.Set.Outdated(pod) {
 			f.outdated = append(f.outdated, name)
 		}
 	}
@@ -109,15 +109,11 @@ func (f removeFacts) change() removeChange {
 		removedLabels[key] = nil
 		c.lines = append(c.lines, fmt.Sprintf("label %s: %q -> removed", key, f.set.Labels[key]))
 	}
-	writtenByEtcdroll := observe.StatusAnnotations(roll.Status{})
-	writtenByEtcdroll[events.AnnotationRollout] = ""
-	writtenByEtcdroll[events.AnnotationHistory] = ""
-	writtenByEtcdroll[events.AnnotationEvictionRefused] = ""
 	removedAnnotations := map[string]any{}
 	count := 0 // of those that etcdroll wrote
 	for _, key := range keysOfEtcdroll(f.set.Annotations) {
 		removedAnnotations[key] = nil
-		if _, isWritten := writtenByEtcdroll[key]; isWritten {
+		if fn.WritesAnnotation(key) {
 			count++
 		} else { // a person wrote this one, and may want to set it again
 			c.lines = append(c.lines, fmt.Sprintf("annotation %s: %q -> removed", key, oneLine(f.set.Annotations[key])))
@@ -134,8 +130,8 @@ func (f removeFacts) change() removeChange {
 	}}
 	// Without the label, a partition that does not lock the StatefulSet belongs to its owner.
 	s := f.observed.Set
-	ownedByEtcdroll := s.Managed || !s.Unlocked()
-	if s.Strategy == guard.RollingUpdate && s.Partition > 0 && ownedByEtcdroll {
+	hasPartition := s.Strategy == guard.RollingUpdate && s.Partition > 0
+	if s.LockedByPartition() || s.Managed && hasPartition {
 		c.patch["spec"] = fn.SpecWithPartition(0)
 		c.lines = append(c.lines, fmt.Sprintf("spec.updateStrategy.rollingUpdate.partition: %d -> 0 (unlocked)", s.Partition))
 	}

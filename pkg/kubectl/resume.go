@@ -20,7 +20,7 @@ cause first. Otherwise it halts again.
 
 Exit codes: 0 resumed; 1 error, or neither halted nor paused.`,
 		Example: "  kubectl etcdroll resume etcd -n prod",
-		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(managedOnly),
+		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			return c.resume(command.Context(), args[0], haltID)
 		},
@@ -87,7 +87,7 @@ func predictNext(ctx context.Context, c *cluster, name string) string {
 	o := observed.Observed
 	prediction := roll.Predict(o)
 	pod := o.Set.PodName(prediction.Plan.Pod)
-	failed := failedGates(prediction.Verdict)
+	failed := prediction.Verdict.Causes()
 	membersUnknown := len(o.Members) == 0 // for example because of a mistake in config.yaml
 	switch {
 	case isConverged(o):

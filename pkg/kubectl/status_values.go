@@ -1,7 +1,6 @@
 package kubectl
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -130,8 +129,7 @@ func (s status) installationAdvice() string {
 func isRolling(observed roll.Observed) bool {
 	r := observed.Record
 	hasBegun := r.Seq > 0 && !r.Started.IsZero()
-	isAboutThisSet := r.UID == observed.Set.UID // and was not copied from another one with its annotations
-	return observed.Set.Managed && isAboutThisSet && hasBegun && !r.Done
+	return observed.Set.Managed && hasBegun && observed.RecordUnfinished()
 }
 
 func isConverged(observed roll.Observed) bool { return observed.Converged() && !observed.Set.Deleting }
@@ -198,7 +196,7 @@ func (s *status) countPods(observed roll.Observed) {
 		if p.Usable() {
 			s.Ready++
 		}
-		if p.Exists && !p.Terminating && !observed.OutdatedAt(i) {
+		if !p.Missing() && !observed.OutdatedAt(i) {
 			s.Updated++
 		}
 	}
@@ -221,14 +219,8 @@ func (s *status) addPrediction(observed roll.Observed) {
 		s.MovesToCome = &prediction.Moves
 	}
 	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted {
-		for _, f := range failedGates(prediction.Verdict) {
+		for _, f := range prediction.Verdict.Causes() {
 			s.Gates = append(s.Gates, failedGate{Name: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, CanBeOverridden: f.Kind == guard.Soft})
 		}
 	}
-}
-
-// failedGates leaves out the gates that fail only because a member does not answer. The
-// gate MembersReachable already names that member.
-func failedGates(verdict guard.Verdict) []guard.Finding {
-	return slices.DeleteFunc(verdict.Objections(), func(f guard.Finding) bool { return f.BecauseUnreachable })
 }

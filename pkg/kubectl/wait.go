@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -37,7 +38,7 @@ Exit codes:
   2  it has halted; the error says why and what to do
   3  the command cannot wait, for example because the StatefulSet does not exist`,
 		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m",
-		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(managedOnly),
+		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error { return w.run(command.Context(), args[0]) },
 	}
 	command.Flags().DurationVar(&w.timeout, "timeout", 30*time.Minute, "how long to wait; 0 checks once")
@@ -113,7 +114,7 @@ func isPermanent(err error) bool {
 // if the user has already resumed the rollout, and etcdroll has not reacted yet.
 func (w *waiter) outcome(set *appsv1.StatefulSet) (done bool, result error) {
 	s := w.cluster.status(set)
-	isResumed := set.Annotations[events.AnnotationResume] == s.HaltID
+	isResumed := observe.Read(set, nil, w.cluster.clock()).ResumedByAnnotation()
 	switch {
 	case s.Converged:
 		w.printf("%s/%s has converged: all pods run revision %s, and all members are healthy", s.Namespace, s.Name, s.UpdateRevision)
