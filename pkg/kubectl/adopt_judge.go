@@ -188,6 +188,11 @@ func checkSupported(facts adoptFacts) []finding {
 	if version.Known() && version.Major < 3 {
 		list = append(list, finding{Severity: stop, What: "etcd " + version.String() + " lacks the v3 API, which etcdroll uses", Remedy: "upgrade the cluster to etcd 3 first"})
 	}
+	newMember := guard.Member{Version: facts.observed.Template.Version}
+	if version.Major == 3 && newMember.CannotMoveLeadership() || slices.ContainsFunc(facts.observed.Members, guard.Member.CannotMoveLeadership) {
+		list = append(list, finding{Severity: warn, What: "etcdroll must restart the leader without moving the leadership first, because etcd has no call for this before version 3.3. Writes can pause for an election",
+			Remedy: "upgrade to etcd 3.3 or later"})
+	}
 	if set.Management == guard.Parallel {
 		list = append(list, finding{Severity: note, What: "never lower the partition by hand. Kubernetes could then replace several pods at once, because podManagementPolicy is Parallel"})
 	}
@@ -430,6 +435,8 @@ func (f adoptFacts) gatesToReport() guard.Verdict {
 		return verdict.Only(guard.TemplateSafe)
 	case o.ConfigProblem != nil || len(o.Members) == 0: // checkConfiguration reports why no member answers
 		return verdict.Only(guard.PodsReady, guard.DisruptionAllowed, guard.TemplateSafe)
+	case !slices.ContainsFunc(o.Members, func(m guard.Member) bool { return m.Reached }): // the other gates would only repeat this
+		return verdict.Only(guard.PodsReady, guard.DisruptionAllowed, guard.TemplateSafe, guard.MembersReachable)
 	case o.Set.Replicas <= 2 && !o.Limits.AllowDowntime: // checkDowntime reports this, and how to allow it
 		return verdict.Without(guard.QuorumRemains)
 	}

@@ -106,6 +106,7 @@ func TestAdoptChecksManifests(t *testing.T) {
 		"1 percent may be unavailable":     {[]string{etcdManifest, budget("maxUnavailable: 1%")}, exitDone, "ready", "PodDisruptionBudget"},
 		"one member":                       {[]string{oneMember}, exitCommands, "give the StatefulSet the annotation etcdroll.dev/config: etcd-etcdroll", "%!"},
 		"etcd 2":                           {[]string{change("etcd:v3.6.16", "etcd:2.2.5")}, exitStop, "etcd 2.2.5 lacks the v3 API", "ready"},
+		"etcd 3.2":                         {[]string{change("v3.6.16", "v3.2.9")}, exitDone, "warning  etcdroll must restart the leader", "  problem  "},
 		"one member and its configuration": {[]string{oneMember, "{apiVersion: v1, kind: ConfigMap, metadata: {name: etcd-etcdroll, namespace: db}, data: {config.yaml: 'cooldownSeconds: 60'}}"}, exitCommands, "patch configmap etcd-etcdroll", "create configmap"},
 		"encrypted by sops":                {[]string{withTLS, secret("data: {tls.crt: 'ENC[AES256_GCM,data:x]'}")}, exitDone, "encrypted: Secret tls", "cannot be read"},
 		"a reference to Vault":             {[]string{withTLS, secret("stringData: {ca.crt: '<path:etcd#ca>', tls.crt: '<path:etcd#cert>', tls.key: '<path:etcd#key>'}")}, exitDone, "encrypted: Secret tls", "CredentialsInvalid"},

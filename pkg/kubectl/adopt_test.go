@@ -209,6 +209,15 @@ func TestAdoptRefusesIfAPersonMustSolveTheProblem(t *testing.T) {
 	golden(t, "adopt-notpossible", oneSilent.out.String())
 }
 
+func TestAdoptReportsOneProblemIfNoMemberAnswers(t *testing.T) {
+	cluster := clusterWithEtcdroll(unmanagedStatefulSet())
+	cluster.members = slices.Repeat([]guard.Member{{Detail: "connection refused"}}, 3)
+	code, _ := cluster.run(t, "adopt", "etcd")
+	if text := cluster.out.String(); code != exitStop || strings.Count(text, "  problem  ") != 1 {
+		t.Errorf("exit code %d:\n%s", code, text)
+	}
+}
+
 // A cluster of one or two members can only be rolled with downtime. To allow it, adopt prints a command that
 // adds allowDowntime to config.yaml, in whatever form the user has written this file.
 func TestAllowDowntimeIsAddedToEveryFormOfConfiguration(t *testing.T) {
