@@ -95,7 +95,7 @@ test-e2e: nodes-programs ## All rollouts of real etcd, and the installation, on 
 	ETCDROLL_E2E_FEATURE_GATES=MaxUnavailableStatefulSet=false $(ON_NODES) $(E2E_FLAGS) ./test/e2e -run 'TestABrokenTemplateUnderParallel|TestMaxUnavailableTwo'
 
 .PHONY: test-charts
-test-charts: nodes-programs ## Rollouts for StatefulSets of well-known charts, on real nodes (root)
+test-charts: nodes-programs ## Rollouts for StatefulSets of well-known charts, on real nodes (root); writes docs/charts.md
 	$(ON_NODES) ./test/charts
 
 .PHONY: test-scale

@@ -5,8 +5,8 @@
 package charts
 
 import (
+	"cmp"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
+	"github.com/etcdroll/etcdroll/test/measure"
 )
 
 // chart is a kind of StatefulSet that well-known charts create. The manifests in testdata are templates,
@@ -25,10 +26,10 @@ type chart struct {
 	Replicas int
 	Scheme   string // http or https, for clients
 
-	upgrade    string // image of the first rollout; if it is empty, the one that adopt recommends
-	config     string // config.yaml, if adopt requires one
-	refused    string // part of the reason why etcdroll cannot roll it out; empty if it can
-	chartValue string // setting of the chart with which etcdroll could do it
+	upgrade string // image of the first rollout; if it is empty, the one that adopt recommends
+	config  string // config.yaml, if adopt requires one
+	refused string // part of the reason why etcdroll cannot roll it out; empty if it can
+	doFirst string // what docs/charts.md tells users of this chart to do, apart from writing config.yaml
 }
 
 // The images for the upgrades. The official one has no shell.
@@ -39,47 +40,58 @@ const (
 
 // charts has a StatefulSet for each pattern that well-known charts use.
 var charts = []chart{
-	{Name: "bitnami-12", Charts: "bitnami etcd 12", manifest: "bitnami", Replicas: 1, Scheme: "http"},
-	{Name: "bitnami-12-three", Charts: "bitnami etcd 12", manifest: "bitnami", Replicas: 3, Scheme: "http"},
+	{Name: "bitnami-12", Charts: "bitnami etcd 12 with default values", manifest: "bitnami", Replicas: 1, Scheme: "http", doFirst: allowDowntime},
+	{Name: "bitnami-12-three", Charts: "bitnami etcd 12 with three members", manifest: "bitnami", Replicas: 3, Scheme: "http"},
 	{Name: "bitnami-auto-tls", Charts: "bitnami etcd 12 with `useAutoTLS`", manifest: "bitnami", Replicas: 3, Scheme: "https", refused: "etcd makes its own certificates",
-		chartValue: "`auth.client.existingSecret`"},
+		doFirst: "Turn `useAutoTLS` off, and set `auth.client.existingSecret` to a Secret with a certificate. etcdroll cannot check the certificates that etcd creates itself"},
 	{Name: "bitnami-11", Charts: "bitnami etcd before version 12, and charts that contain it, for example APISIX", manifest: "bitnami", Replicas: 3, Scheme: "http", refused: "prestop.sh",
-		chartValue: "`removeMemberOnContainerTermination: false`"},
-	{Name: "piraeus", Charts: "piraeus, Google Cloud Marketplace", Replicas: 3, Scheme: "http", refused: "prestop-etcd.sh"},
-	{Name: "marketplace", Charts: "piraeus, Google Cloud Marketplace", Replicas: 3, Scheme: "http", refused: "preStop of container etcd removes the member"},
+		doFirst: "Set `removeMemberOnContainerTermination: false`. Without this setting, each member leaves the cluster when its pod stops"},
+	{Name: "piraeus", Charts: "piraeus", Replicas: 3, Scheme: "http", refused: "prestop-etcd.sh", doFirst: removeHook + ". Also move the data to a PersistentVolumeClaim"},
+	{Name: "marketplace", Charts: "Google Cloud Marketplace", Replicas: 3, Scheme: "http", refused: "preStop of container etcd removes the member", doFirst: removeHook},
 	{Name: "kamaji-etcd", Charts: "kamaji-etcd", Replicas: 3, Scheme: "https", upgrade: official, config: "tls: {secretName: etcd-root-client-certs}"},
-	{Name: "kcp", Charts: "other charts", Replicas: 3, Scheme: "https", upgrade: official},
-	{Name: "hypershift", Charts: "other charts", Replicas: 3, Scheme: "https", upgrade: withShell},
-	{Name: "variables", Charts: "other charts", Replicas: 3, Scheme: "http", upgrade: official},
-	{Name: "configuration-file", Charts: "other charts", Replicas: 1, Scheme: "http", upgrade: withShell},
-	{Name: "script", Charts: "other charts", Replicas: 3, Scheme: "http", upgrade: withShell},
+	{Name: "kcp", Charts: "kcp", Replicas: 3, Scheme: "https", upgrade: official},
+	{Name: "hypershift", Charts: "HyperShift", Replicas: 3, Scheme: "https", upgrade: withShell},
+	{Name: "configuration-file", Charts: "etcd-druid with one member", Replicas: 1, Scheme: "http", upgrade: withShell, doFirst: allowDowntime},
+	{Name: "variables", Charts: "a chart that configures etcd with variables", Replicas: 3, Scheme: "http", upgrade: official},
+	{Name: "script", Charts: "a chart that starts etcd with a shell script", Replicas: 3, Scheme: "http", upgrade: withShell},
 }
 
+const (
+	allowDowntime = "Each update interrupts etcd, because it has only one member. `kubectl etcdroll adopt` prints how to allow this"
+	removeHook    = "Remove the `preStop` hook, which removes the member from the cluster when its pod stops"
+)
+
+// This test also writes its results into docs/charts.md, if all charts have run and passed.
 func TestChartsAreRolledOrRefused(t *testing.T) {
 	prepare(t)
-	for _, c := range charts {
+	rows := make([]string, len(charts))
+	t.Cleanup(func() {
+		if !t.Failed() && !slices.Contains(rows, "") {
+			const heading = "| chart | what to do first | result of our test |\n|---|---|---|\n"
+			must(t, measure.ReplaceFigures("../../docs/charts.md", "charts", heading+strings.Join(rows, "")))
+		}
+	})
+	for i, c := range charts {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			checkDocument(t, c)
 			s := install(t, c)
 			if c.refused == "" {
 				s.rollOut(s.adopt(exitCommands))
 			} else {
 				s.checkRefused()
 			}
+			rows[i] = s.tableRow()
 		})
 	}
 }
 
-// checkDocument checks that docs/charts.md has a line for the chart, with the setting that it needs.
-func checkDocument(t *testing.T, c chart) {
-	text, err := os.ReadFile("../../docs/charts.md")
-	must(t, err)
-	_, line, found := strings.Cut(string(text), "\n| "+c.Charts+" |")
-	line, _, _ = strings.Cut(line, "\n")
-	if !found || !strings.Contains(line, c.config) || !strings.Contains(line, c.chartValue) {
-		t.Errorf("docs/charts.md lacks the chart %q, or the setting %s%s", c.Charts, c.config, c.chartValue)
+// tableRow returns the line of this chart in docs/charts.md.
+func (s *testbed) tableRow() string {
+	doFirst := cmp.Or(s.doFirst, "Nothing")
+	if s.config != "" {
+		doFirst = "Write `" + s.config + "` into a file `config.yaml`, with the name that this Secret has in your cluster. Add `--config-file=config.yaml` to `kubectl etcdroll adopt`"
 	}
+	return fmt.Sprintf("| %s | %s | %s |\n", s.Charts, doFirst, strings.Join(s.results, ". With the change: "))
 }
 
 // rollOut runs the commands that adopt has printed, and then changes the image while a client writes.
@@ -100,6 +112,7 @@ func (s *testbed) rollOut(answer answer) {
 	if r.MaxPodsDown > 1 || unplannedElections || len(r.MarkedTooEarly) > 0 || len(r.Deletions) != s.Replicas {
 		s.Errorf("%d pods were down at the same time, %d unplanned elections, marked too early: %q, deletions %v", r.MaxPodsDown, r.Unplanned, r.MarkedTooEarly, r.Deletions)
 	}
+	s.results = append(s.results, "updated, no write lost") // the writer checks this at the end of the test
 }
 
 // setImage finds this command in a text of adopt.
@@ -145,9 +158,10 @@ func (s *testbed) checkRefused() {
 	if len(r.Deletions) > 0 {
 		s.Errorf("pods were deleted: %v", r.Deletions)
 	}
-	if stop := answer.reasonToStop(); !strings.Contains(stop.What, s.refused) || !advice.MatchString(stop.What) {
+	if stop := answer.reasonToStop(); !strings.Contains(stop.What, s.refused) || !advice.MatchString(stop.What+stop.Remedy) {
 		s.Errorf("adopt does not say %q, or does not say what to do: %+v", s.refused, stop)
 	}
+	s.results = append(s.results, "without the change: refused, no pod restarted")
 	if s.Name == "bitnami-11" { // for one chart, the test also follows the advice
 		s.removeHookAndRollOut()
 	}

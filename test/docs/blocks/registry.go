@@ -49,7 +49,7 @@ var Registry = map[string]Proof{
 	"config/README.md | Let only etcdroll unlock the StatefulSet | kubectl apply -k config/components/admission": {
 		Test: "test/config/admission_test.go: TestAdmissionPolicy", MustContain: []string{`"admission"`}},
 
-	"docs/charts.md | Use etcdroll with your chart | kubectl etcdroll adopt NAME": {
+	"docs/charts.md | Your chart and etcdroll | kubectl etcdroll adopt NAME": {
 		Test: "test/charts/charts_test.go: TestChartsAreRolledOrRefused", MustContain: []string{"s.adopt(exitCommands)"}},
 	"docs/charts.md | Check a chart before you install it | helm template etcd ./chart | kubectl etcdroll adopt -f -": {
 		Test: "pkg/kubectl/adopt_test.go: TestManifestsAreJudgedWithoutACluster", MustContain: []string{`"-f", "-"`}},
