@@ -205,7 +205,7 @@ func TestTheTriggerSurvivesAnAPIServerThatRefusesEverythingForAMoment(t *testing
 	options := newOptions(t, api.kubeconfig(t), sink.URL)
 	_, ended := startProcess(t, options)
 	waitUntilReady(t, options.Listen)
-	eventually(t, "the trigger holds the lease", api.hasLease)
+	eventually(t, "the trigger knows that it holds the lease", func() bool { return api.count("update leases") > 0 })
 	everything := []string{"watch pods", "list pods", "watch statefulsets", "list statefulsets", "get leases", "update leases"}
 	api.forbid(everything...)
 	requestsBefore := api.count("watch pods") + api.count("list pods")
