@@ -135,15 +135,15 @@ func (f adoptFacts) isForEtcdroll() bool {
 func checkPeers(facts adoptFacts) []finding {
 	o := facts.observed
 	isSet := func(flag string) bool { return o.EtcdSetting(flag) != "" }
-	findsPeers := slices.ContainsFunc([]string{"initial-cluster", "discovery", "discovery-srv", "discovery-endpoints"}, isSet)
+	findsPeers := strings.Contains(o.EtcdSetting("initial-cluster"), ",") || slices.ContainsFunc([]string{"discovery", "discovery-srv", "discovery-endpoints"}, isSet)
 	if !facts.fromManifest || o.Set.Replicas < 2 || findsPeers {
 		return nil
 	}
 	if o.KnowsAllEtcdSettings() && !isSet("listen-peer-urls") { // etcd then accepts other members only from localhost
-		return []finding{{Severity: stop, What: "each pod runs a separate etcd with its own data, because etcd has neither --initial-cluster nor --listen-peer-urls",
+		return []finding{{Severity: stop, What: "each pod runs a separate etcd with its own data, because etcd has no --listen-peer-urls, and no other member in --initial-cluster",
 			Remedy: "create a new cluster with these two flags and --initial-advertise-peer-urls. Then copy your data into it"}}
 	}
-	return []finding{{Severity: note, What: "not checked whether the pods form one cluster, because the files show no --initial-cluster"}}
+	return []finding{{Severity: note, What: "not checked whether the pods form one cluster, because the files show no other member in --initial-cluster"}}
 }
 
 // readManifests returns the objects in the files given with -f, as far as adopt needs their kinds. The

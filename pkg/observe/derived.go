@@ -41,15 +41,20 @@ func (s *Observation) EtcdSetting(flag string) string {
 	return value
 }
 
-// KnowsAllEtcdSettings reports whether a setting that EtcdSetting does not find is really not set. This is certain
-// only if the container starts etcd directly, because a script may read files of the image.
+// KnowsAllEtcdSettings reports whether etcdroll sees every setting of etcd. It does not if the container has its own
+// start script, because the script may read files of the image.
 func (s *Observation) KnowsAllEtcdSettings() bool {
-	etcd := s.Settings.etcd
-	if etcd.container == nil || etcd.whySettingsIncomplete != "" {
+	etcd, c := s.Settings.etcd, s.EtcdContainer()
+	if c == nil {
 		return false
 	}
-	line := commandLine(etcd.container)
-	return len(line) == 0 || path.Base(line[0]) == "etcd" // without a command line, the official image starts etcd
+	line := commandLine(c)
+	if len(line) == 0 && bitnamiImage.MatchString(c.Image) { // this image reads only variables and one file
+		_, _, mayHaveFile := mountOf(c, "/opt/bitnami/etcd/conf/etcd.yaml")
+		return !mayHaveFile && s.EtcdSetting("config-file") == "" && s.Settings.firstPod.whyVariablesUnknown(c) == ""
+	}
+	startsDirectly := len(line) == 0 || path.Base(line[0]) == "etcd" // without a command line, the official image starts etcd
+	return startsDirectly && etcd.whySettingsIncomplete == ""
 }
 
 // EtcdFile reads the file that a flag of etcd names, such as cert-file, from its Secret or ConfigMap. It returns nil

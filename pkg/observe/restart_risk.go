@@ -3,6 +3,7 @@ package observe
 import (
 	"fmt"
 	"iter"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,16 +60,19 @@ func (pod podStart) riskAtStop() string {
 	etcd := sync.OnceValue(pod.findEtcd) // takes long and is seldom needed
 	dataDir := func() volumePath { return etcd().dataDir() }
 	for _, c := range pod.longRunningContainers() {
+		runsEtcd := func() bool { return c == etcd().container }
 		for _, call := range callsAtStop(pod.calls(c, commandLine(c))) {
 			if risk := callRisk(call, c, dataDir); risk != "" {
 				return fmt.Sprintf("container %s %s when it stops", c.Name, risk)
+			}
+			if file := call.UnreadProgram(); call.AtStop && path.IsAbs(file) && runsEtcd() {
+				return fmt.Sprintf("container %s runs %s when it stops, which cannot be read from here and may remove the member from the cluster", c.Name, file)
 			}
 		}
 		if c.Lifecycle == nil || c.Lifecycle.PreStop == nil {
 			continue
 		}
 		hook := c.Lifecycle.PreStop
-		runsEtcd := func() bool { return c == etcd().container }
 		if hook.HTTPGet != nil && runsEtcd() {
 			return fmt.Sprintf("preStop of container %s calls %s on port %s, and etcdroll cannot know whether this removes the member from the cluster", c.Name, hook.HTTPGet.Path, hook.HTTPGet.Port.String())
 		}

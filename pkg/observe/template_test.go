@@ -169,6 +169,7 @@ func TestRiskAtStopIsFound(t *testing.T) {
 		"the member and its data":    {[]string{"/bin/sh", "-c", remove + "; rm -rf /var/lib/etcd/data"}, "save a snapshot"},
 		"a move of the leader":       {[]string{"/bin/sh", "-c", "etcdctl move-leader $(etcdctl member list | grep -v $HOSTNAME | head -1 | cut -d, -f1); timeout 9 sleep 5"}, ""},
 		"a snapshot":                 {[]string{"etcdctl", "snapshot", "save", "/backup/pre-stop.db"}, ""},
+		"a request to etcd":          {[]string{"curl", "http://localhost:2379/health"}, ""},
 		"a pause":                    {[]string{"sleep", "5"}, ""},
 		"a list of the members":      {[]string{"etcdctl", "member", "list"}, ""},
 	} {
@@ -184,9 +185,10 @@ func TestRiskAtStopIsFound(t *testing.T) {
 		}
 	}
 	for name, script := range map[string]string{
-		"a trap":                          "trap 'etcdctl member remove $ID' TERM; etcd & wait",
-		"a function after the trap":       "trap leave TERM; leave() { etcdctl member remove $ID; }; etcd & wait",
-		"a command after the end of etcd": "trap 'kill $!' TERM; etcd & wait; if etcdctl endpoint health; then etcdctl member remove $ID; fi",
+		"a trap":                            "trap 'etcdctl member remove $ID' TERM; etcd & wait",
+		"a trap with a script of the image": "trap /opt/leave.sh TERM; etcd & wait",
+		"a function after the trap":         "trap leave TERM; leave() { etcdctl member remove $ID; }; etcd & wait",
+		"a command after the end of etcd":   "trap 'kill $!' TERM; etcd & wait; if etcdctl endpoint health; then etcdctl member remove $ID; fi",
 	} {
 		set := etcdSet(3)
 		set.Spec.Template.Spec.Containers[0].Command = []string{"sh", "-c", script}

@@ -23,6 +23,10 @@ func TestAScriptThatMayRemoveTheMemberIsNotOverlooked(t *testing.T) {
 		"source reads a file with unknown syntax":                      `echo 'if (' >/lib; . /lib`,
 		"eval runs a file of the image":                                `eval "$(cat /opt/leave)"`,
 		"the command is an unknown value":                              `$SECRET`,
+		"a shell runs its input":                                       `cat /opt/leave | sh`,
+		"an exit ends only one side of a pipe":                         `exit 0 | cat` + remove,
+		"the removal is in a process substitution":                     `cat <(etcdctl member remove $ID)`,
+		"curl asks another program":                                    `curl http://localhost:8080/leave`,
 		"curl removes the member":                                      `curl -XDELETE http://localhost:2379/v2/members/$ID`,
 	} {
 		found := false

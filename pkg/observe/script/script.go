@@ -192,7 +192,8 @@ func absolute(dir, name string) string {
 // remove the member from the cluster.
 var (
 	scriptFile     = regexp.MustCompile(`\.(sh|bash|py)$|(^|/)pre[-_]?stop[^/ ]*$`)
-	usualDirectory = regexp.MustCompile(`^((/usr(/local)?)?/s?bin/)?[^/]+$`) // of ordinary programs, such as /bin/ls or ls
+	knownRequest   = regexp.MustCompile(`[^/]/(health|livez|readyz|metrics|version|v2/|v3)`) // to etcd itself, where RemovesMember finds a removal
+	usualDirectory = regexp.MustCompile(`^((/usr(/local)?)?/s?bin/)?[^/]+$`)                 // of ordinary programs, such as /bin/ls or ls
 )
 
 // ordinaryPrograms are tools and shell commands whose arguments show what they do.
@@ -218,6 +219,9 @@ func (c Call) UnreadProgram() string {
 	if words[0] == "source" && len(words) > 1 { // the call is recorded only if the text of the script is not known
 		return words[1]
 	}
+	if slices.Contains([]string{"curl", "wget"}, path.Base(words[0])) && !slices.ContainsFunc(words, knownRequest.MatchString) {
+		return "a request with " + words[0] // without its arguments, which may have a password
+	}
 	if !runsArgument(path.Base(words[0])) {
 		words = words[:1] // the name of a script in the arguments is only a text
 	}
@@ -231,6 +235,9 @@ func (c Call) UnreadProgram() string {
 		return words[0]
 	}
 	hasOperand := slices.ContainsFunc(words[1:], func(word string) bool { return !strings.HasPrefix(word, "-") })
+	if !hasOperand && slices.Contains(shells, path.Base(words[0])) { // such as cat FILE | sh
+		return "the input of " + words[0]
+	}
 	if hasOperand && !slices.ContainsFunc(words[1:], isOrdinary) { // such as timeout 5 leave-cluster
 		return strings.Join(words, " ")
 	}

@@ -485,6 +485,7 @@ func (sim *simulation) binaryCommand(s *shell, c *syntax.BinaryCmd) exitStatus {
 	case syntax.OrStmt:
 		return sim.branch(s, sim.condition(s, left), func(*shell) exitStatus { return success }, right)
 	}
+	callsBefore := len(sim.calls)
 	writer := s.copy() // the left side of a pipe
 	writer.output = ""
 	sim.statement(writer, c.X)
@@ -492,7 +493,11 @@ func (sim *simulation) binaryCommand(s *shell, c *syntax.BinaryCmd) exitStatus {
 	reader.input = writer.output
 	result := right(reader)
 	s.output, s.files = reader.output, reader.files
-	s.skips = max(reader.skips, writer.skips) // if one side is etcd, nothing after the pipe runs
+	for _, call := range sim.calls[callsBefore:] {
+		if _, startsEtcd := call.EtcdArguments(); startsEtcd { // the script waits for etcd; an exit ends only its side of the pipe
+			s.skips = max(reader.skips, writer.skips)
+		}
+	}
 	return result
 }
 
@@ -702,7 +707,7 @@ func (sim *simulation) limited(text string, err error) string {
 }
 
 // expandConfig lets the package expand use the variables of a container's script, and simulate the commands in
-// $(...).
+// $(...) and <(...).
 func (sim *simulation) expandConfig(s *shell) *expand.Config {
 	return &expand.Config{Env: variables{s}, CmdSubst: func(w io.Writer, c *syntax.CmdSubst) error {
 		inner := s.copy()
@@ -713,6 +718,9 @@ func (sim *simulation) expandConfig(s *shell) *expand.Config {
 		sim.statements(inner, c.Stmts)
 		_, err := fmt.Fprint(w, inner.output)
 		return err
+	}, ProcSubst: func(p *syntax.ProcSubst) (string, error) {
+		sim.statements(s.copy(), p.Stmts)
+		return UnknownValue("pipe"), nil
 	}}
 }
 
