@@ -75,7 +75,7 @@ func annotationsFor(w *roll.Write) (map[string]any, error) {
 	return annotations, nil
 }
 
-// WritesAnnotation says that the function writes the annotation with this key, and not a user.
+// WritesAnnotation reports whether roll-fn writes the annotation with this key.
 func WritesAnnotation(key string) bool {
 	annotations, _ := annotationsFor(&roll.Write{}) // an empty record can always be encoded
 	_, found := annotations[key]

@@ -139,7 +139,7 @@ func notEvaluated(g Gate) Finding { return Finding{Gate: g, Measured: "not evalu
 // GateInfo says what one gate demands, and whether a user can override it. docs/gates.md shows its texts.
 type GateInfo struct {
 	Gate   Gate
-	Kind   GateKind // of NoAlarms: Hard, although a user can override it for the alarm NOSPACE
+	Kind   GateKind // NoAlarms is Hard, but a user can override it for the alarm NOSPACE
 	test   func(Snapshot, Plan) Finding
 	Passes string // completes "passes when ..."
 	Remedy string // what to do if the gate does not pass; a command is at its end

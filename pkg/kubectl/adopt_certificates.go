@@ -36,7 +36,7 @@ func checkMemberCertificate(facts adoptFacts) []finding {
 	}
 	if !observe.IsSignedBy(member, config.RootCAs, facts.observed.Now) {
 		return []finding{{Severity: stop, What: refused + "it has expired, or another CA has signed it",
-			Remedy: "renew the certificate. Or give etcdroll its CA: as ca.crt in the Secret of tls.secretName, or else as tls.caFile in " + observe.ConfigKey}}
+			Remedy: "renew the certificate. Or put its CA into ca.crt of the Secret in tls.secretName. Without that setting, set tls.caFile in " + observe.ConfigKey}}
 	}
 	return nil
 }
@@ -50,7 +50,7 @@ func checkClientCertificate(facts adoptFacts) []finding {
 	}
 	client := o.TLSConfig().Certificates[0]
 	refused := fmt.Sprintf("etcd would refuse the client certificate of etcdroll (%s), because ", o.Certificates().Certificate)
-	const useAnother = "write the Secret of a client certificate as tls.secretName into " + observe.ConfigKey
+	const useAnother = "set tls.secretName in " + observe.ConfigKey + " to the name of a Secret with a client certificate"
 	usages := client.Leaf.ExtKeyUsage // if there are none, every usage is allowed
 	if len(usages) > 0 && !slices.Contains(usages, x509.ExtKeyUsageClientAuth) && !slices.Contains(usages, x509.ExtKeyUsageAny) {
 		return []finding{{Severity: stop, What: refused + "it is only for servers", Remedy: `issue the certificate with the usage "client auth" as well. Or ` + useAnother}}

@@ -217,8 +217,8 @@ func (f adoptFacts) missingConfigMaps() []string {
 	return names
 }
 
-// lacksDataDir reports whether only a ConfigMap that is not in the files can say where etcd has its data.
-func (f adoptFacts) lacksDataDir() bool {
+// dataDirNeedsConfigMap reports whether only a ConfigMap that is not in the files can say where etcd has its data.
+func (f adoptFacts) dataDirNeedsConfigMap() bool {
 	return len(f.missingConfigMaps()) > 0 && f.observed.Template.Data == guard.StorageUnknown && !f.observed.Limits.AllowEphemeral
 }
 
@@ -228,7 +228,7 @@ func checkMissingFiles(facts adoptFacts) []finding {
 	if !facts.lacksFiles() {
 		return nil
 	}
-	if facts.lacksDataDir() {
+	if facts.dataDirNeedsConfigMap() {
 		return []finding{{Severity: stop, What: "the data directory and other settings of etcd are not known, because the files lack " + strings.Join(facts.missing, ", "),
 			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt,
 			Commands: []string{facts.kubectl("get configmap %s -o yaml", strings.Join(facts.missingConfigMaps(), " "))}}}
@@ -423,8 +423,8 @@ func checkGates(facts adoptFacts) []finding {
 // only, that cannot be checked yet, or whose problem another check reports with a better remedy.
 func (f adoptFacts) gatesToReport() guard.Verdict {
 	o := f.observed.Observed
-	o.Template.RestartRisk = "" // checkRestart reports this
-	if f.lacksDataDir() {       // checkMissingFiles reports this
+	o.Template.RestartRisk = ""    // checkRestart reports this
+	if f.dataDirNeedsConfigMap() { // checkMissingFiles reports this
 		o.Limits.AllowEphemeral = true
 	}
 	verdict := verdictOnNextPod(o).Without(guard.StatefulSetSupported, guard.ReadyLongEnough, guard.StatusCurrent)
@@ -447,7 +447,7 @@ func (f adoptFacts) gatesToReport() guard.Verdict {
 func (f adoptFacts) templateRemedy() string {
 	t, limits := f.observed.Template, f.observed.Limits
 	var steps []string
-	if t.Data != guard.Persistent && !limits.AllowEphemeral && !f.lacksDataDir() {
+	if t.Data != guard.Persistent && !limits.AllowEphemeral && !f.dataDirNeedsConfigMap() {
 		steps = append(steps, "put etcd's data directory (--data-dir or ETCD_DATA_DIR, and --wal-dir if you set it) at a fixed path on a volume of volumeClaimTemplates")
 		if t.Data == guard.StorageUnknown {
 			steps = append(steps, "if each new pod finds the data of the old one, allow this with gates: {templateSafe: {allowEphemeral: true}} in "+observe.ConfigKey)

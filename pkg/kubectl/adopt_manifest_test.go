@@ -133,7 +133,7 @@ func TestAdoptChecksManifests(t *testing.T) {
 			exitDone, "warning  container etcd may delete the data of etcd when it starts (rm -rf /data/member)", "  problem  "},
 		"the hook of bitnami": {[]string{withHook("/opt/bitnami/scripts/etcd/prestop.sh")}, exitStop, "removeMemberOnContainerTermination: false", "another -f"},
 		"a hook in a missing ConfigMap": {[]string{strings.Replace(withHook("/other/stop.sh"), "secret: {secretName: other}", "configMap: {name: hooks}", 1)},
-			exitStop, "What to do: if the script depends on ConfigMap 'hooks', pass it", "bitnami"},
+			exitStop, "What to do: if the script depends on ConfigMap 'hooks', pass", "bitnami"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster := newTestCluster()

@@ -16,7 +16,7 @@ import (
 func checkRestart(facts adoptFacts) []finding {
 	if risk, remedy, _ := strings.Cut(facts.observed.Template.RestartRisk, "; "); risk != "" {
 		if missing := facts.missingConfigMaps(); len(missing) > 0 {
-			remedy = "if the script depends on ConfigMap " + strings.Join(missing, " or ") + ", pass it with another -f. Otherwise " + remedy
+			remedy = "if the script depends on ConfigMap " + strings.Join(missing, " or ") + ", pass that ConfigMap with another -f. Otherwise " + remedy
 		}
 		if strings.Contains(risk, "/opt/bitnami/scripts/etcd/prestop.sh") {
 			remedy += ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
@@ -25,7 +25,7 @@ func checkRestart(facts adoptFacts) []finding {
 	}
 	if loss := facts.observed.PossibleDataLoss(); loss != "" {
 		return []finding{{Severity: warn, What: loss + ". This depends on a condition that etcdroll cannot check",
-			Remedy: "before each rollout, make sure that the condition is false. For example, move a snapshot away after you have restored it"}}
+			Remedy: "before each rollout, make sure that the script will not run this command. For example, move a snapshot away after you have restored it"}}
 	}
 	return nil
 }

@@ -128,8 +128,8 @@ func mayKeepData(set *appsv1.StatefulSet, c *corev1.Container) bool {
 	})
 }
 
-// outlivesPod reports whether the files of a volume still exist after the pod is deleted. They may be on another node
-// than the next pod.
+// outlivesPod reports whether the files of a volume still exist after the pod is deleted. With hostPath, the next pod may
+// start on a node without these files.
 func outlivesPod(spec *corev1.PodSpec, name string) bool {
 	volume := volumeNamed(spec, name) // nil for one of volumeClaimTemplates
 	return volume == nil || volume.PersistentVolumeClaim != nil || volume.HostPath != nil

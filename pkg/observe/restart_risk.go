@@ -3,7 +3,6 @@ package observe
 import (
 	"fmt"
 	"iter"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +16,7 @@ import (
 
 // The functions in this file find scripts and settings because of which a member may lose
 // its data or leave the cluster when its pod restarts. They return a text that explains the
-// risk, or "" if there is none. What the user can do follows after the first semicolon.
+// risk, or "" if there is none. In Template.RestartRisk, the remedy follows the first "; ".
 
 // stopRisk says how a script of the pod template would remove a member from the cluster, or delete
 // its data, when its pod stops. It returns "" if none would. It checks the first and the last pod,
@@ -65,8 +64,9 @@ func (pod podStart) riskAtStop() string {
 			if risk := callRisk(call, c, dataDir); risk != "" {
 				return fmt.Sprintf("container %s %s when it stops", c.Name, risk)
 			}
-			if file := call.UnreadProgram(); call.AtStop && path.IsAbs(file) && runsEtcd() {
-				return fmt.Sprintf("container %s runs %s when it stops, which cannot be read from here and may remove the member from the cluster", c.Name, file)
+			// A single word without a path is usually a function from a file of the image, which only stops etcd.
+			if file := call.UnreadProgram(); call.AtStop && strings.ContainsAny(file, "/ ") && runsEtcd() {
+				return fmt.Sprintf("container %s runs %s when it stops, and etcdroll cannot check whether this removes the member from the cluster", c.Name, file)
 			}
 		}
 		if c.Lifecycle == nil || c.Lifecycle.PreStop == nil {
@@ -84,7 +84,7 @@ func (pod podStart) riskAtStop() string {
 				return fmt.Sprintf("preStop of container %s %s", c.Name, risk)
 			}
 			if file := call.UnreadProgram(); file != "" && runsEtcd() {
-				return fmt.Sprintf("preStop of container %s runs %s, which cannot be read from here and may remove the member from the cluster", c.Name, file)
+				return fmt.Sprintf("preStop of container %s runs %s, and etcdroll cannot check whether this removes the member from the cluster", c.Name, file)
 			}
 		}
 	}
@@ -137,7 +137,7 @@ func callsAtStop(calls []script.Call) []script.Call {
 func (pod podStart) riskAtStart(etcd process) string {
 	for c, call := range pod.callsAtRestart(etcd) {
 		if risk := callRisk(call, c, etcd.dataDir); risk != "" && !call.Conditional {
-			return fmt.Sprintf("container %s %s at every start; let it do this only if the data directory does not contain the directory member", c.Name, risk)
+			return fmt.Sprintf("container %s %s at every start; let it do this only if the data directory does not contain the subdirectory member/", c.Name, risk)
 		}
 	}
 	return ""

@@ -187,6 +187,7 @@ func TestRiskAtStopIsFound(t *testing.T) {
 	for name, script := range map[string]string{
 		"a trap":                            "trap 'etcdctl member remove $ID' TERM; etcd & wait",
 		"a trap with a script of the image": "trap /opt/leave.sh TERM; etcd & wait",
+		"a trap with a request":             "trap 'curl localhost:8080/leave' TERM; etcd & wait",
 		"a function after the trap":         "trap leave TERM; leave() { etcdctl member remove $ID; }; etcd & wait",
 		"a command after the end of etcd":   "trap 'kill $!' TERM; etcd & wait; if etcdctl endpoint health; then etcdctl member remove $ID; fi",
 	} {

@@ -11,7 +11,7 @@ import (
 type Health struct {
 	mu          sync.Mutex
 	synced      bool      // the cache is filled
-	sinkProblem string    // why no event can be delivered; "" if the last one was
+	sinkProblem string    // why no event can be delivered; empty after a successful delivery
 	failedSet   string    // the StatefulSet of the last event that was not delivered
 	readyUntil  time.Time // until then, sinkProblem does not count
 }
@@ -31,7 +31,7 @@ func (h *Health) SetSinkProblem(problem string) {
 }
 
 // notDelivered records that an event about a StatefulSet did not arrive. The trigger stays ready for outageLimit,
-// because Kubernetes asks only ready pods about evictions.
+// because the API server calls the eviction webhook only on Ready pods.
 func (h *Health) notDelivered(key, problem string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -41,8 +41,8 @@ func (h *Health) notDelivered(key, problem string) {
 	h.sinkProblem, h.failedSet = problem, key
 }
 
-// needsNoEvent forgets a failed event about this StatefulSet. No further event would show that the problem is over.
-func (h *Health) needsNoEvent(key string) {
+// forgetFailure is for an idle StatefulSet. It gets no more events, so no delivery would clear its failure.
+func (h *Health) forgetFailure(key string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.failedSet == key {

@@ -152,7 +152,7 @@ func (t *Trigger) allRollouts() []*rollout {
 func (t *Trigger) sendIfDue(ctx context.Context, key string) {
 	observed, decision, idle := t.refresh(key)
 	if idle {
-		t.Health.needsNoEvent(key)
+		t.Health.forgetFailure(key)
 		return
 	}
 	e, wait := t.takeDueEvent(key, observed, decision)

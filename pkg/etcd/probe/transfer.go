@@ -31,7 +31,7 @@ func (p Prober) MoveLeader(ctx context.Context, leader etcd.Endpoint, credential
 	if failure != nil {
 		return failure
 	}
-	return nil // a nil *Failure would be an error that is not nil
+	return nil // returning a nil *Failure would make err != nil
 }
 
 // Leads asks one member whether it is the leader. The answer is Unknown if the call fails.

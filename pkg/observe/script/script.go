@@ -192,7 +192,7 @@ func absolute(dir, name string) string {
 // remove the member from the cluster.
 var (
 	scriptFile     = regexp.MustCompile(`\.(sh|bash|py)$|(^|/)pre[-_]?stop[^/ ]*$`)
-	knownRequest   = regexp.MustCompile(`[^/]/(health|livez|readyz|metrics|version|v2/|v3)`) // to etcd itself, where RemovesMember finds a removal
+	knownRequest   = regexp.MustCompile(`[^/]/(health|livez|readyz|metrics|version|v2/|v3)`) // URLs of etcd's own API; RemovesMember checks these requests
 	usualDirectory = regexp.MustCompile(`^((/usr(/local)?)?/s?bin/)?[^/]+$`)                 // of ordinary programs, such as /bin/ls or ls
 )
 

@@ -493,8 +493,9 @@ func (sim *simulation) binaryCommand(s *shell, c *syntax.BinaryCmd) exitStatus {
 	reader.input = writer.output
 	result := right(reader)
 	s.output, s.files = reader.output, reader.files
+	// If the pipe starts etcd, the script waits here. Otherwise the script continues, even after an exit in the pipe.
 	for _, call := range sim.calls[callsBefore:] {
-		if _, startsEtcd := call.EtcdArguments(); startsEtcd { // the script waits for etcd; an exit ends only its side of the pipe
+		if _, startsEtcd := call.EtcdArguments(); startsEtcd {
 			s.skips = max(reader.skips, writer.skips)
 		}
 	}
