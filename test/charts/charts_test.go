@@ -45,7 +45,7 @@ var charts = []chart{
 	{Name: "bitnami-auto-tls", Charts: "bitnami etcd 12 with `useAutoTLS`", manifest: "bitnami", Replicas: 3, Scheme: "https", refused: "etcd makes its own certificates",
 		doFirst: "Turn `useAutoTLS` off, and set `auth.client.existingSecret` to a Secret with a certificate. etcdroll cannot check the certificates that etcd creates itself"},
 	{Name: "bitnami-11", Charts: "bitnami etcd before version 12, and charts that contain it, for example APISIX", manifest: "bitnami", Replicas: 3, Scheme: "http", refused: "prestop.sh",
-		doFirst: "Set `removeMemberOnContainerTermination: false`. Without this setting, each member leaves the cluster when its pod stops"},
+		doFirst: "Remove the `preStop` hook with `removeMemberOnContainerTermination: false`. With the hook, each member leaves the cluster when its pod stops"},
 	{Name: "piraeus", Charts: "piraeus", Replicas: 3, Scheme: "http", refused: "prestop-etcd.sh", doFirst: removeHook + ". Also move the data to a PersistentVolumeClaim"},
 	{Name: "marketplace", Charts: "Google Cloud Marketplace", Replicas: 3, Scheme: "http", refused: "preStop of container etcd removes the member", doFirst: removeHook},
 	{Name: "kamaji-etcd", Charts: "kamaji-etcd", Replicas: 3, Scheme: "https", upgrade: official, config: "tls: {secretName: etcd-root-client-certs}"},
@@ -57,7 +57,7 @@ var charts = []chart{
 }
 
 const (
-	allowDowntime = "Each update interrupts etcd, because it has only one member. `kubectl etcdroll adopt` prints how to allow this"
+	allowDowntime = "Set `allowDowntime`, because a single member cannot restart without a pause. `kubectl etcdroll adopt` prints the command"
 	removeHook    = "Remove the `preStop` hook, which removes the member from the cluster when its pod stops"
 )
 
@@ -89,7 +89,7 @@ func TestChartsAreRolledOrRefused(t *testing.T) {
 func (s *testbed) tableRow() string {
 	doFirst := cmp.Or(s.doFirst, "Nothing")
 	if s.config != "" {
-		doFirst = "Write `" + s.config + "` into a file `config.yaml`, with the name that this Secret has in your cluster. Add `--config-file=config.yaml` to `kubectl etcdroll adopt`"
+		doFirst = "Write `" + s.config + "` into a file `config.yaml`, with the name of the Secret that has your client certificate. Add `--config-file=config.yaml` to `kubectl etcdroll adopt`"
 	}
 	return fmt.Sprintf("| %s | %s | %s |\n", s.Charts, doFirst, strings.Join(s.results, ". With the change: "))
 }
