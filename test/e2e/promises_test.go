@@ -21,7 +21,7 @@ var promises = []struct {
 	promise string // as in docs/evidence.md, in bold
 	rollout func(*testing.T)
 }{
-	{"etcdroll takes down only one member at a time.", TestAPowerCutInMidRollout},
+	{"etcdroll takes down only one member at a time.", TestANodeCrashInMidRollout},
 	{"etcdroll never takes down the leader.", TestARolloutMovesTheLeaderAsLittleAsPossible},
 	{"Kubernetes can replace only one pod at a time.", TestThreeTemplateChangesDuringOneRollout},
 	{"Lost, late and repeated events do no harm.", TestEventsComeLateOutOfOrderAndThreeTimes},

@@ -36,7 +36,7 @@ const usage = `nodes runs a Kubernetes cluster of real nodes on this machine. It
   nodes load ARCHIVE      copy an image to every node
   nodes load [--user ID] IMAGE=[NAME:]PROGRAM[,...]
                           make an image from programs and copy it to every node
-  nodes power-off N       stop a node like a power cut
+  nodes power-off N       stop a node like a crash
   nodes power-on N        start the node again, with its disk
   nodes build             download or build the programs, without starting a cluster
   nodes build PROGRAM...  build these programs of the package binaries, and print their paths

@@ -154,7 +154,7 @@ const pod = `{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "waits"}, 
 const claim = `{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": {
   "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}`
 
-func TestAPodSurvivesThePowerCutOfItsNode(t *testing.T) {
+func TestAPodSurvivesTheCrashOfItsNode(t *testing.T) {
 	n := newTestCluster(t)
 	up := n.up()
 	n.kubectl(claim, "apply", "-f", "-")

@@ -13,14 +13,14 @@ import (
 // In the middle of a rollout, the node of one member loses power. Until the member
 // is back, etcdroll restarts no other member. Then the rollout finishes. This test
 // is not parallel, because other tests have pods on that node.
-func TestAPowerCutInMidRollout(t *testing.T) {
+func TestANodeCrashInMidRollout(t *testing.T) {
 	if !shared.OnNodes() {
 		t.Skip("a test cannot cut the power of this cluster's nodes")
 	}
 	o := quickOptions()
 	const cooldown = 10 * time.Second // long enough to cut the power before the second pod is replaced
 	o.Config["cooldownSeconds"] = cooldown.Seconds()
-	o.Config["healthTimeoutSeconds"] = 180 // longer than the power cut, or the rollout halts
+	o.Config["healthTimeoutSeconds"] = 180 // longer than the outage of the node, or the rollout halts
 	o.Modify = etcdset.OnePodPerNode
 	s := newTestbed(t, o)
 	_, function := s.startEtcdroll()
@@ -37,7 +37,7 @@ func TestAPowerCutInMidRollout(t *testing.T) {
 	s.waitUntil(rolloutTimeout, "etcdroll does not notice that etcd-0 is down", func() bool {
 		text, err := os.ReadFile(function.Log())
 		s.must(err)
-		// Without the power cut, etcdroll would have replaced the next pod after the cooldown.
+		// Without the outage of the node, etcdroll would have replaced the next pod after the cooldown.
 		return time.Since(firstReplaced) > 2*cooldown && strings.Contains(string(text), `"reason":"NotHealthy"`)
 	})
 	checkDeletions(t, s.report(), map[int]int{2: 1})
