@@ -57,6 +57,8 @@ fi
 
 sums=$(cd "$out" && sha256sum -- *)
 printf '%s\n' "$sums" >"$out/SHA256SUMS"
+# GitHub signs the provenance of each file and image in this list.
+sed -E 's/(.+):[^:]+@sha256:(.+)/\2  \1/' "$out/images.txt" | cat "$out/SHA256SUMS" - >"$dist/subjects"
 
 # Everything is built. The registry now gets all parts, or none if one exists with other content.
 tool push "$dist"/*.oci

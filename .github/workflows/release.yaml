@@ -29,7 +29,6 @@ jobs:
     - run: |
         mapfile -t images < dist/release/images.txt
         cosign sign --yes "${images[@]}"
-        sed -E 's/(.+):[^:]+@sha256:(.+)/\2  \1/' dist/release/images.txt | cat dist/release/SHA256SUMS - > dist/subjects
     - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
       with: {subject-checksums: dist/subjects}
     - run: |

@@ -106,6 +106,17 @@ func TestARelease(t *testing.T) {
 		}
 	})
 
+	t.Run("the list for the provenance has all files and images", func(t *testing.T) {
+		want := r.read(t, "release/SHA256SUMS")
+		for _, image := range images {
+			tag, digest, _ := strings.Cut(image, "@sha256:")
+			want += digest + "  " + tag[:strings.LastIndexByte(tag, ':')] + "\n"
+		}
+		if got := r.read(t, "subjects"); got != want {
+			t.Errorf("got:\n%s\nwant:\n%s", got, want)
+		}
+	})
+
 	t.Run("Krew finds the archives", func(t *testing.T) {
 		manifest, sums := r.read(t, "release/etcdroll.yaml"), r.read(t, "release/SHA256SUMS")
 		for _, platform := range r.krewPlatforms {
