@@ -57,6 +57,7 @@ func TestTheReadmesCommands(t *testing.T) {
 		{"the rollout loses no write", (*session).finishRollout},
 		{"two commands remove everything", (*session).remove},
 		{"Kubernetes rolls out the next change by itself", (*session).restartNatively},
+		{"the same commands install and remove the present chart", (*session).installPresentChart},
 	} {
 		if !t.Run(step.name, func(t *testing.T) { s.T = t; step.does(s) }) {
 			return // the next steps need this one
@@ -353,6 +354,15 @@ func (s *session) restartNatively() {
 	if len(report.Deletions) != 3 {
 		s.Errorf("Kubernetes replaced these pods: %v, want all three", report.Deletions)
 	}
+}
+
+// installPresentChart makes a new installation, because the first one began with the earlier chart.
+func (s *session) installPresentChart() {
+	s.types(s.installs[1])
+	s.adopt()
+	s.types(s.follows[0])
+	s.waitNoProblem()
+	s.remove()
 }
 
 // readmeEtcd is the etcd cluster that the README creates.
