@@ -1,7 +1,6 @@
 package kubectl
 
 import (
-	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"slices"
@@ -12,33 +11,58 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
-// The checks in this file are for adopt -f. In a cluster, connecting to the members shows the same problems.
+// The checks in this file are for adopt -f. Without -f, adopt connects to the members instead.
 
 // checkMemberCertificate reports a certificate of the members that etcdroll would refuse.
 func checkMemberCertificate(facts adoptFacts) []finding {
 	config := facts.observed.TLSConfig()
-	chain, err := cert.ParseCertsPEM(facts.memberCertificate)
+	chain, err := cert.ParseCertsPEM(facts.etcdFiles["cert-file"])
 	if config == nil || err != nil { // no TLS, or the files lack the certificate
 		return nil
 	}
 	const refused = "etcdroll would refuse the members' certificate: "
 	if err := chain[0].VerifyHostname(config.ServerName); err != nil {
 		remedy := "add the name " + config.ServerName + " to the certificate"
-		if names := chain[0].DNSNames; len(names) > 0 {
+		names := slices.Clone(chain[0].DNSNames)
+		for _, address := range chain[0].IPAddresses {
+			names = append(names, address.String())
+		}
+		if len(names) > 0 {
 			forEachPod := strings.NewReplacer("*", "{pod}", facts.observed.Set.PodName(0), "{pod}").Replace(names[0])
 			remedy += fmt.Sprintf(". Or write tls: {serverName: %q} into %s", forEachPod, observe.ConfigKey)
 		}
 		return []finding{{Severity: stop, What: refused + err.Error(), Remedy: remedy}}
 	}
-	member := tls.Certificate{Leaf: chain[0]}
-	for _, c := range chain {
-		member.Certificate = append(member.Certificate, c.Raw)
-	}
-	if !observe.IsSignedBy(member, config.RootCAs, facts.observed.Now) {
-		return []finding{{Severity: stop, What: refused + "it has expired, or another CA has signed it",
-			Remedy: "renew the certificate. Or put its CA into ca.crt of the Secret in tls.secretName. Without that setting, set tls.caFile in " + observe.ConfigKey}}
+	if err := verifyServer(chain, config.RootCAs); err != nil {
+		return []finding{{Severity: stop, What: refused + err.Error(),
+			Remedy: "issue a new certificate. If only its authority is unknown, put the CA into ca.crt of the Secret in tls.secretName. Without that setting, set tls.caFile in " + observe.ConfigKey}}
 	}
 	return nil
+}
+
+// checkPeerCertificate reports a certificate with which a member could not connect to the others after its restart.
+func checkPeerCertificate(facts adoptFacts) []finding {
+	chain, chainErr := cert.ParseCertsPEM(facts.etcdFiles["peer-cert-file"])
+	trusted, caErr := cert.NewPoolFromBytes(facts.etcdFiles["peer-trusted-ca-file"])
+	usesTLS := strings.Contains(facts.observed.EtcdSetting("listen-peer-urls"), "https:")
+	if chainErr != nil || caErr != nil || !usesTLS || facts.observed.Set.Replicas < 2 {
+		return nil
+	}
+	if err := verifyServer(chain, trusted); err != nil {
+		return []finding{{Severity: stop, What: "the other members would refuse the certificate in --peer-cert-file: " + err.Error(),
+			Remedy: "issue a new certificate with the CA in --peer-trusted-ca-file"}}
+	}
+	return nil
+}
+
+// verifyServer checks the certificate of a server as a client would, except for its names.
+func verifyServer(chain []*x509.Certificate, trusted *x509.CertPool) error {
+	intermediates := x509.NewCertPool()
+	for _, c := range chain[1:] {
+		intermediates.AddCert(c)
+	}
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: trusted, Intermediates: intermediates})
+	return err
 }
 
 // checkClientCertificate reports a certificate of etcdroll that the members would refuse.
@@ -55,7 +79,7 @@ func checkClientCertificate(facts adoptFacts) []finding {
 	if len(usages) > 0 && !slices.Contains(usages, x509.ExtKeyUsageClientAuth) && !slices.Contains(usages, x509.ExtKeyUsageAny) {
 		return []finding{{Severity: stop, What: refused + "it is only for servers", Remedy: `issue the certificate with the usage "client auth" as well. Or ` + useAnother}}
 	}
-	if trusted, err := cert.NewPoolFromBytes(facts.clientCA); err == nil && !observe.IsSignedBy(client, trusted, o.Now) {
+	if trusted, err := cert.NewPoolFromBytes(facts.etcdFiles["trusted-ca-file"]); err == nil && !observe.IsSignedBy(client, trusted, o.Now) {
 		return []finding{{Severity: stop, What: refused + "the CA in --trusted-ca-file has not signed it", Remedy: useAnother}}
 	}
 	return nil

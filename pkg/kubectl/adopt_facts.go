@@ -30,8 +30,7 @@ type adoptFacts struct {
 	installation   *installation
 	usedObjects
 
-	// The files of etcd's --cert-file and --trusted-ca-file. Only adopt -f reads them, because it cannot ask the members.
-	memberCertificate, clientCA []byte
+	etcdFiles map[string][]byte // certificates of etcd, by the flag that names them; only with -f
 }
 
 // etcdrollConfig is the config.yaml of the StatefulSet.

@@ -47,7 +47,7 @@ func judge(facts adoptFacts) []finding {
 	findings := []finding{}
 	for _, check := range []func(adoptFacts) []finding{
 		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
-		checkPeers, checkDowntime, checkRestart, checkGates, checkRunningUpdate, checkPause, checkProbes, checkImages, checkBudget,
+		checkPeerCertificate, checkPeers, checkDowntime, checkRestart, checkGates, checkRunningUpdate, checkPause, checkProbes, checkImages, checkBudget,
 	} {
 		findings = append(findings, check(facts)...)
 	}
@@ -230,11 +230,11 @@ func checkMissingFiles(facts adoptFacts) []finding {
 	}
 	if facts.dataDirNeedsConfigMap() {
 		return []finding{{Severity: stop, What: "the data directory and other settings of etcd are not known, because the files lack " + strings.Join(facts.missing, ", "),
-			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt,
+			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run",
 			Commands: []string{facts.kubectl("get configmap %s -o yaml", strings.Join(facts.missingConfigMaps(), " "))}}}
 	}
 	return []finding{{Severity: note, What: "not checked, because the files do not have it, or it is encrypted: " + strings.Join(facts.missing, ", "),
-		Remedy: "pass the ConfigMaps and Secrets of the StatefulSet as well. Or check the StatefulSet in the cluster: " + facts.commandToAdopt}}
+		Remedy: "pass the ConfigMaps and Secrets of the StatefulSet as well. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run"}}
 }
 
 // lacksOwnConfig reports whether the files given with -f lack the ConfigMap with etcdroll's own settings,
@@ -448,9 +448,10 @@ func (f adoptFacts) templateRemedy() string {
 	t, limits := f.observed.Template, f.observed.Limits
 	var steps []string
 	if t.Data != guard.Persistent && !limits.AllowEphemeral && !f.dataDirNeedsConfigMap() {
-		steps = append(steps, "put etcd's data directory (--data-dir or ETCD_DATA_DIR, and --wal-dir if you set it) at a fixed path on a volume of volumeClaimTemplates")
+		steps = append(steps, "if etcd runs already, do not edit this StatefulSet, because the members would restart without their data. "+
+			"Save a snapshot, and restore it into a new StatefulSet. There, put the data directory (--data-dir or ETCD_DATA_DIR, and --wal-dir if you set it) at a fixed path on a volume of volumeClaimTemplates")
 		if t.Data == guard.StorageUnknown {
-			steps = append(steps, "if each new pod finds the data of the old one, allow this with gates: {templateSafe: {allowEphemeral: true}} in "+observe.ConfigKey)
+			steps = append(steps, "or, if each new pod already finds the data of the old one, allow this with gates: {templateSafe: {allowEphemeral: true}} in "+observe.ConfigKey)
 		}
 	}
 	if t.Grace < limits.MinGrace {

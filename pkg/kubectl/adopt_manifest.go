@@ -63,7 +63,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 		return fmt.Errorf("-f: there is no StatefulSet (apps/v1) in %v. Pass the manifest of the StatefulSet", o.files)
 	case len(reports) == 0:
 		return fail(exitStop, "-f: no StatefulSet in %v seems to run etcd (%s). Pass the manifests of etcd. Or check the StatefulSet in the cluster: %s",
-			o.files, strings.Join(others, ", "), o.clusterFlags().addTo("kubectl etcdroll adopt NAME"))
+			o.files, strings.Join(others, ", "), o.clusterFlags().addTo("kubectl etcdroll adopt NAME --dry-run"))
 	case len(others) > 0:
 		_, _ = fmt.Fprintf(o.ErrOut, "note: these StatefulSets were not checked, because they do not seem to run etcd: %s\n", strings.Join(others, ", "))
 	}
@@ -97,8 +97,10 @@ func (o *adoptOptions) manifestFacts(ctx context.Context, api manifestAPI) (adop
 		return adoptFacts{}, nil, err
 	}
 	facts.fromManifest = true
-	facts.memberCertificate = facts.observed.EtcdFile(ctx, api, "cert-file")
-	facts.clientCA = facts.observed.EtcdFile(ctx, api, "trusted-ca-file")
+	facts.etcdFiles = map[string][]byte{}
+	for _, flag := range []string{"cert-file", "trusted-ca-file", "peer-cert-file", "peer-trusted-ca-file"} {
+		facts.etcdFiles[flag] = facts.observed.EtcdFile(ctx, api, flag)
+	}
 	facts.config.chosen = userChoseConfig
 	return facts, change, nil
 }

@@ -23,8 +23,8 @@ func checkRestart(facts adoptFacts) []finding {
 		}
 		return []finding{{Severity: stop, What: risk, Remedy: remedy}}
 	}
-	if loss := facts.observed.PossibleDataLoss(); loss != "" {
-		return []finding{{Severity: warn, What: loss + ". This depends on a condition that etcdroll cannot check",
+	if risk := facts.observed.ConditionalRisk(); risk != "" {
+		return []finding{{Severity: warn, What: risk,
 			Remedy: "before each rollout, make sure that the script will not run this command. For example, move a snapshot away after you have restored it"}}
 	}
 	return nil
@@ -38,7 +38,10 @@ func checkProbes(facts adoptFacts) []finding {
 		return nil
 	}
 	var list []finding
-	const withoutQuorum = "/health?serializable=true on a port of --listen-metrics-urls" // see asksClientPort
+	withoutQuorum := "/health?serializable=true on an http port of --listen-metrics-urls"                        // see asksClientPort
+	if guard.ParseVersion(facts.observed.Template.Version).Before(guard.Version{Major: 3, Minor: 5, Patch: 3}) { // may ignore the parameter
+		withoutQuorum = "whether the client port is open (tcpSocket)"
+	}
 	if etcd.ReadinessProbe == nil {
 		list = append(list, finding{Severity: warn, What: fmt.Sprintf("container %s has no readinessProbe, so its pod is Ready before etcd answers", etcd.Name),
 			Remedy: "add one that asks " + withoutQuorum})
@@ -51,7 +54,7 @@ func checkProbes(facts adoptFacts) []finding {
 	}
 	if needsQuorum(etcd.LivenessProbe) {
 		list = append(list, finding{Severity: warn, What: fmt.Sprintf("if etcd loses its quorum, Kubernetes restarts the healthy members too, because the livenessProbe of container %s needs a quorum", etcd.Name),
-			Remedy: "let it ask /health?serializable=true or /livez"})
+			Remedy: "let it ask " + withoutQuorum})
 	}
 	return list
 }

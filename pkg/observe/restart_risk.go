@@ -143,16 +143,17 @@ func (pod podStart) riskAtStart(etcd process) string {
 	return ""
 }
 
-// PossibleDataLoss says which start script deletes existing data under a condition that etcdroll cannot know. This
-// blocks no rollout, so a person must check the condition.
-func (s *Observation) PossibleDataLoss() string {
+// ConditionalRisk says which start script removes the member or deletes its data under a condition that etcdroll
+// cannot know. This blocks no rollout, so a person must check the condition.
+func (s *Observation) ConditionalRisk() string {
 	etcd := s.Settings.etcd
 	if etcd.container == nil {
 		return ""
 	}
 	for c, call := range podFromTemplate(s.Object, 0, s.configMaps).callsAtRestart(etcd) {
-		if call.Conditional && deletesData(call, c, etcd.dataDir) {
-			return fmt.Sprintf("container %s may delete the data of etcd when it starts (%s)", c.Name, OneLine(strings.Join(call.Words, " "), 200))
+		call.Conditional = false // assume that the condition is true
+		if risk := callRisk(call, c, etcd.dataDir); risk != "" {
+			return fmt.Sprintf("under a condition that etcdroll cannot check, container %s %s when it restarts", c.Name, OneLine(risk, 300))
 		}
 	}
 	return ""

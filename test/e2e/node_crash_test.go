@@ -10,7 +10,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 
-// In the middle of a rollout, the node of one member loses power. Until the member
+// In the middle of a rollout, the node of one member crashes. Until the member
 // is back, etcdroll restarts no other member. Then the rollout finishes. This test
 // is not parallel, because other tests have pods on that node.
 func TestANodeCrashInMidRollout(t *testing.T) {

@@ -198,9 +198,9 @@ var (
 
 // ordinaryPrograms are tools and shell commands whose arguments show what they do.
 var ordinaryPrograms = strings.Fields(`
-	awk base64 basename bc cat chmod chown cp curl cut date df dig dirname du echo egrep expr false fgrep find getent getopts grep gzip
-	hash head host hostname id ip jq kill killall kubectl ln logger ls mapfile mkdir mktemp mv nc netstat nslookup paste pgrep pidof ping
-	pkill popd printenv printf ps pushd readarray readlink rev rm rmdir sed seq shopt shuf sleep sort ss stat sync tail tar tee test touch tr
+	awk base64 basename bc cat chmod chown cp curl cut date df dig dirname du echo egrep expr false fgrep find free fuser getent getopts grep gzip
+	hash head host hostname id ip jq kill killall kubectl ln logger ls lsof mapfile md5sum mkdir mktemp mv nc netstat nslookup paste pgrep pidof ping
+	pkill popd printenv printf ps pushd readarray readlink realpath rev rm rmdir sed seq sha256sum shopt shuf sleep sort ss stat sync tail tar tee test touch tr
 	true type uname uniq usleep wait wc wget which whoami`)
 
 // isOrdinary reports whether the program is a well-known tool, and not a program that only this image has.
