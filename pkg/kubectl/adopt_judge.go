@@ -47,7 +47,7 @@ func judge(facts adoptFacts) []finding {
 	findings := []finding{}
 	for _, check := range []func(adoptFacts) []finding{
 		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
-		checkPeerCertificate, checkPeers, checkDowntime, checkRestart, checkGates, checkRunningUpdate, checkPause, checkProbes, checkImages, checkBudget,
+		checkPeerCertificate, checkClientAddress, checkPeers, checkDowntime, checkRestart, checkGates, checkRunningUpdate, checkPause, checkProbes, checkImages, checkBudget,
 	} {
 		findings = append(findings, check(facts)...)
 	}

@@ -133,6 +133,16 @@ func (f adoptFacts) isForEtcdroll() bool {
 	return container.Name == "etcd" || strings.Contains(container.Image, "etcd") || hasEtcdFlags || hasEtcdPort
 }
 
+// checkClientAddress reports an etcd that listens only on its default address, which is localhost.
+func checkClientAddress(facts adoptFacts) []finding {
+	o := facts.observed
+	mayHaveProxy := len(facts.set.Spec.Template.Spec.Containers) > 1
+	if !facts.fromManifest || mayHaveProxy || !o.KnowsAllEtcdSettings() || len(o.Template.Flags) == 0 || o.EtcdSetting("listen-client-urls") != "" {
+		return nil // without flags, the image may have another default
+	}
+	return []finding{{Severity: stop, What: "etcd accepts clients from its own pod only, because it has no --listen-client-urls", Remedy: "add this flag, and --advertise-client-urls"}}
+}
+
 // checkPeers reports a manifest whose pods do not form one cluster. Without -f, the members themselves show this.
 func checkPeers(facts adoptFacts) []finding {
 	o := facts.observed

@@ -46,6 +46,9 @@ func checkProbes(facts adoptFacts) []finding {
 		list = append(list, finding{Severity: warn, What: fmt.Sprintf("container %s has no readinessProbe, so its pod is Ready before etcd answers", etcd.Name),
 			Remedy: "add one that asks " + withoutQuorum})
 	}
+	if facts.observed.Set.Replicas < 2 { // a single member is its own quorum
+		return list
+	}
 	readyOnlyWithQuorum := needsQuorum(etcd.ReadinessProbe) || asksClientPort(etcd, etcd.ReadinessProbe, facts.observed.Settings.Port)
 	if readyOnlyWithQuorum && facts.observed.Set.Management == guard.OrderedReady {
 		list = append(list, finding{Severity: warn,
@@ -122,10 +125,13 @@ func checkImages(facts adoptFacts) []finding {
 			continue
 		}
 		newImage := organisation + "legacy/" + image
-		list = append(list, finding{Severity: warn,
-			What: fmt.Sprintf("a new node cannot pull image %s of container %s, because Docker Hub removed bitnami's images in 2025", c.Image, c.Name),
-			Remedy: "copy the image into your own registry. Or use the old image, which gets no updates: " +
-				facts.kubectl("set image statefulset/%s %s", facts.set.Name, shellQuoted(c.Name+"="+newImage))})
+		remedy := "copy the image into your own registry. Or use the old image, which gets no updates. After etcdroll has adopted the StatefulSet, run: " +
+			facts.kubectl("set image statefulset/%s %s", facts.set.Name, shellQuoted(c.Name+"="+newImage))
+		if t := facts.observed.Template; t.Data != guard.Persistent || t.RestartRisk != "" {
+			remedy = "solve the other problems first, because a new image restarts all pods. Then use a copy of the image, such as " + newImage
+		}
+		list = append(list, finding{Severity: warn, Remedy: remedy,
+			What: fmt.Sprintf("a new node cannot pull image %s of container %s, because Docker Hub removed bitnami's images in 2025", c.Image, c.Name)})
 	}
 	return list
 }

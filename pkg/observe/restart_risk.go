@@ -18,15 +18,22 @@ import (
 // its data or leave the cluster when its pod restarts. They return a text that explains the
 // risk, or "" if there is none. In Template.RestartRisk, the remedy follows the first "; ".
 
-// stopRisk says how a script of the pod template would remove a member from the cluster, or delete
-// its data, when its pod stops. It returns "" if none would. It checks the first and the last pod,
-// because some scripts remove only members above a certain index.
-func stopRisk(set *appsv1.StatefulSet, maps configMaps) string {
-	risk := podFromTemplate(set, 0, maps).riskAtStop()
-	last := replicas(set) - 1
-	if risk == "" && last > 0 {
-		risk = podFromTemplate(set, last, maps).riskAtStop()
+// riskOfAnyPod checks the first, the second and the last pod of the template, because scripts often treat the first
+// member differently, or the members above a certain index.
+func riskOfAnyPod(set *appsv1.StatefulSet, maps configMaps, check func(podStart) string) string {
+	last := max(0, replicas(set)-1)
+	for _, index := range slices.Compact([]int{0, min(1, last), last}) {
+		if risk := check(podFromTemplate(set, index, maps)); risk != "" {
+			return risk
+		}
 	}
+	return ""
+}
+
+// stopRisk says how a script of the pod template would remove a member from the cluster, or delete
+// its data, when its pod stops. It returns "" if none would.
+func stopRisk(set *appsv1.StatefulSet, maps configMaps) string {
+	risk := riskOfAnyPod(set, maps, podStart.riskAtStop)
 	if risk == "" {
 		return ""
 	}
@@ -134,9 +141,10 @@ func callsAtStop(calls []script.Call) []script.Call {
 // riskAtStart says which script would remove the member from the cluster, or delete its data, whenever the pod restarts.
 // It returns "" if none would. It ignores a command in an if whose condition etcdroll cannot know, because there may be
 // a good reason for it, such as a restore.
-func (pod podStart) riskAtStart(etcd process) string {
-	for c, call := range pod.callsAtRestart(etcd) {
-		if risk := callRisk(call, c, etcd.dataDir); risk != "" && !call.Conditional {
+func (pod podStart) riskAtStart() string {
+	dataDir := pod.lazyDataDir()
+	for c, call := range pod.callsAtRestart(dataDir) {
+		if risk := callRisk(call, c, dataDir); risk != "" && !call.Conditional {
 			return fmt.Sprintf("container %s %s at every start; let it do this only if the data directory does not contain the subdirectory member/", c.Name, risk)
 		}
 	}
@@ -146,22 +154,26 @@ func (pod podStart) riskAtStart(etcd process) string {
 // ConditionalRisk says which start script removes the member or deletes its data under a condition that etcdroll
 // cannot know. This blocks no rollout, so a person must check the condition.
 func (s *Observation) ConditionalRisk() string {
-	etcd := s.Settings.etcd
-	if etcd.container == nil {
-		return ""
-	}
-	for c, call := range podFromTemplate(s.Object, 0, s.configMaps).callsAtRestart(etcd) {
-		call.Conditional = false // assume that the condition is true
-		if risk := callRisk(call, c, etcd.dataDir); risk != "" {
-			return fmt.Sprintf("under a condition that etcdroll cannot check, container %s %s when it restarts", c.Name, OneLine(risk, 300))
+	return riskOfAnyPod(s.Object, s.configMaps, func(pod podStart) string {
+		dataDir := pod.lazyDataDir()
+		for c, call := range pod.callsAtRestart(dataDir) {
+			call.Conditional = false // assume that the condition is true
+			if risk := callRisk(call, c, dataDir); risk != "" {
+				return fmt.Sprintf("under a condition that etcdroll cannot check, container %s %s when it restarts", c.Name, OneLine(risk, 300))
+			}
 		}
-	}
-	return ""
+		return ""
+	})
+}
+
+// lazyDataDir finds the data directory only when a script needs it, because this takes long.
+func (pod podStart) lazyDataDir() func() volumePath {
+	return sync.OnceValue(func() volumePath { return pod.findEtcd().dataDir() })
 }
 
 // callsAtRestart lists the programs that each container starts if the data of etcd already exists.
-func (pod podStart) callsAtRestart(etcd process) iter.Seq2[*corev1.Container, script.Call] {
-	pod = pod.withExistingData(etcd.dataDir)
+func (pod podStart) callsAtRestart(dataDir func() volumePath) iter.Seq2[*corev1.Container, script.Call] {
+	pod = pod.withExistingData(dataDir)
 	return func(yield func(*corev1.Container, script.Call) bool) {
 		for _, c := range slices.Concat(pod.spec.InitContainers, pod.spec.Containers) {
 			calls := pod.calls(&c, commandLine(&c))
@@ -218,7 +230,7 @@ func (pod podStart) membershipRisk(set *appsv1.StatefulSet, etcd process) string
 // updatesPeerAddress reports whether a script of the pod tells the other members the new address
 // when the pod restarts. Otherwise they would not find this member again.
 func (pod podStart) updatesPeerAddress(etcd process) bool {
-	for _, call := range pod.callsAtRestart(etcd) {
+	for _, call := range pod.callsAtRestart(etcd.dataDir) {
 		if strings.Contains(strings.Join(call.Words, " "), "member update") {
 			return true
 		}

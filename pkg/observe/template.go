@@ -29,7 +29,7 @@ func toTemplate(set *appsv1.StatefulSet, maps configMaps) guard.Template {
 		t.DataDetail = "no container runs etcd"
 		return t
 	}
-	t.RestartRisk = cmp.Or(t.RestartRisk, firstPod.membershipRisk(set, etcd), OneLine(firstPod.riskAtStart(etcd), 500))
+	t.RestartRisk = cmp.Or(t.RestartRisk, firstPod.membershipRisk(set, etcd), OneLine(riskOfAnyPod(set, maps, podStart.riskAtStart), 500))
 	t.Flags = etcd.flags
 	t.Version = imageVersion(etcd.container.Image)
 	t.QuotaBytes = quotaBytes(etcd)

@@ -243,6 +243,10 @@ func TestRiskAtStartIsFound(t *testing.T) {
 		"for f in $(ls /vol); do rm -rf /vol/$f; done":                    deletes,
 		"etcdctl member remove $ID":                                       removes,
 
+		// These conditions are true for some of the pods.
+		"[ $HOSTNAME = etcd-0 ] || rm -rf /vol/data":  deletes,
+		"[ $HOSTNAME != etcd-1 ] || rm -rf /vol/data": deletes,
+
 		// These conditions are usually true when a member restarts.
 		"if etcdctl --endpoints=etcd:2379 endpoint health; then etcdctl member remove $ID; fi":            removes,
 		"cd data; [ -d member ] && rm -rf member":                                                         deletes,

@@ -710,7 +710,7 @@ func (sim *simulation) limited(text string, err error) string {
 // expandConfig lets the package expand use the variables of a container's script, and simulate the commands in
 // $(...) and <(...).
 func (sim *simulation) expandConfig(s *shell) *expand.Config {
-	return &expand.Config{Env: variables{s}, CmdSubst: func(w io.Writer, c *syntax.CmdSubst) error {
+	return &expand.Config{Env: variables{s, sim}, CmdSubst: func(w io.Writer, c *syntax.CmdSubst) error {
 		inner := s.copy()
 		inner.output = ""
 		if len(c.Stmts) == 1 && c.Stmts[0].Cmd == nil && len(c.Stmts[0].Redirs) == 1 { // $(<file)
@@ -726,7 +726,10 @@ func (sim *simulation) expandConfig(s *shell) *expand.Config {
 }
 
 // variables gives the package expand access to the variables of the simulated shell.
-type variables struct{ *shell }
+type variables struct {
+	*shell
+	sim *simulation
+}
 
 // Get returns the value of a variable in a container's script, or of a special one such as $1 and $@. Values that
 // only a real run shows, such as $RANDOM, are unknown.
@@ -757,6 +760,10 @@ func (v variables) Get(name string) expand.Variable {
 	}
 	if strings.HasPrefix(name, "HOME ") {
 		return text("", true) // for ~user; otherwise the package expand would look up the user on this machine
+	}
+	v.sim.countWork(len(v.vars[name].Str) / bytesPerCommand)
+	if v.sim.workLeft < 0 { // one word can repeat a long value a thousand times
+		return text(UnknownValue(name), true)
 	}
 	return v.vars[name]
 }
