@@ -16,7 +16,7 @@
 //   - channel.go carries events from etcdroll's trigger to its function. It can lose, repeat,
 //     delay and reorder them.
 //   - drain.go drains nodes. etcdroll's webhook reviews each request to evict a pod.
-//   - people.go changes the template, pauses, resumes, and changes the partition.
+//   - people.go changes and approves the template, pauses, resumes, and changes the partition.
 //   - function.go runs up to three copies of etcdroll's function. Each can be paused or killed
 //     between any two of its requests. It can read old objects, and lose the answer to a write.
 //

@@ -36,6 +36,7 @@ type set struct {
 
 	// Annotations, except for claimsPartition.
 	paused          bool
+	approved        string // the only revision that may be rolled out; empty if every one may
 	release         string // the name that a person gave to this template
 	resume          string // the id of the halt that a person wants to end
 	claimsPartition bool   // whether etcdroll is the field manager of the partition

@@ -49,7 +49,7 @@ func (w *world) readPods(f *rollFn) {
 func (w *world) observe(f *rollFn) {
 	s := &f.set
 	o := &f.observed
-	*o = roll.Observed{Intent: f.intent, Status: s.status, Paused: s.paused, Release: s.release, ResumeToken: s.resume, OwnsPartitionField: s.claimsPartition}
+	*o = roll.Observed{Intent: f.intent, Status: s.status, Paused: s.paused, Approved: s.approved, Release: s.release, ResumeToken: s.resume, OwnsPartitionField: s.claimsPartition}
 	o.Now = w.serverTime(f.readAt)
 	if s.record != nil {
 		o.Record = w.throughAnnotation(*s.record)

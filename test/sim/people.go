@@ -23,6 +23,11 @@ func (w *world) peopleTurn() {
 		w.set.resourceVersion++
 		w.log("a person sets paused to " + strconv.FormatBool(w.set.paused))
 	}
+	if w.happens(approveTemplate) { // from now on, each new template needs an approval
+		w.set.approved = revisionName(w.set.template)
+		w.set.resourceVersion++
+		w.log("a person approves " + w.set.approved)
+	}
 	if w.set.status.HaltID != "" && w.chance(0.015) {
 		w.resume()
 	}

@@ -40,6 +40,7 @@ const (
 	// People and other programs.
 	changeTemplate
 	togglePause
+	approveTemplate
 	lockByOthers
 	unlockByOthers
 	loseRecord // a tool deletes the annotations of etcdroll
@@ -58,7 +59,7 @@ var defaultRates = [faultKinds]float64{
 	evictPod: 0.005, failPod: 0.002, loseNode: 0.001, containerRestart: 0.003,
 	driftLeader: 0.01, failMove: 0.35, lateMove: 0.2,
 	stopController: 0.004, lagController: 0.3, stallController: 0.05,
-	changeTemplate: 0.006, togglePause: 0.002, lockByOthers: 0.006, unlockByOthers: 0.001, loseRecord: 0.001,
+	changeTemplate: 0.006, togglePause: 0.002, approveTemplate: 0.002, lockByOthers: 0.006, unlockByOthers: 0.001, loseRecord: 0.001,
 	changeCondition: 0.003, drainNode: 0.01,
 }
 

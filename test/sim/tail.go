@@ -194,8 +194,8 @@ func (w *world) endFaults() {
 			w.functions[i].phase = idle // the sender no longer waits for the answer
 		}
 	}
-	if w.set.paused {
-		w.set.paused = false
+	if w.set.paused || w.set.approved != "" {
+		w.set.paused, w.set.approved = false, ""
 		w.set.resourceVersion++
 	}
 }
