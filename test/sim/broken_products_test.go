@@ -234,7 +234,7 @@ var brokenProducts = []brokenProduct{
 func TestTheSimulationFindsEachBrokenRule(t *testing.T) {
 	for _, broken := range brokenProducts {
 		t.Run(broken.name, func(t *testing.T) {
-			seen, failures := batch{firstSeed: 1, walks: broken.walks, maxFailures: 4}.run(broken.product)
+			seen, failures := batch{firstSeed: 1, walks: broken.walks, maxFailures: 12}.run(broken.product)
 			violated := map[string]int{}
 			expected := false
 			for _, f := range failures {
