@@ -200,7 +200,7 @@ image: ## Images as OCI layouts in dist/, with lists of their modules. Needs no 
 	    --created "$$(git log -1 --format=%ct 2>/dev/null || echo 0)" --out $(DIST)/$$name.oci "$${args[@]}"; done | tee $(DIST)/images.txt
 
 .PHONY: image-push
-image-push: image ## Build the images and push them to your registry (REGISTRY=registry.example/etcdroll)
+image-push: image ## Build the images and push them to your registry, also with the tag latest (REGISTRY=registry.example/etcdroll)
 	go run -C tools/release . push --replace $(IMAGES:%=$(DIST)/%.oci)
 
 .PHONY: release

@@ -16,7 +16,7 @@ const usage = `usage:
   release chart --registry REGISTRY --out DIR CHART.tgz
                       write a Helm chart to DIR, as an OCI layout
   release push [--replace] DIR...
-                      push OCI layouts to the registries in their names
+                      push OCI layouts to the registries in their names; --replace also sets the tag latest
   release sbom NAME VERSION PROGRAM
                       print the modules of a program in CycloneDX format
 `

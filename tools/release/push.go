@@ -17,7 +17,7 @@ import (
 // content, it pushes none.
 func push(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("push", flag.ContinueOnError)
-	replace := flags.Bool("replace", false, "replace tags that exist with other content")
+	replace := flags.Bool("replace", false, "replace tags that exist with other content, and the tag latest")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -35,11 +35,15 @@ func push(ctx context.Context, args []string) error {
 		}
 		all = append(all, a)
 	}
+	updateLatest := moveLatest
+	if *replace { // the chart in a clone of the repository asks for latest, whatever the version of the clone is
+		updateLatest = setLatest
+	}
 	for _, a := range all {
 		if err := remote.Push(a.tag, a.content, options...); err != nil {
 			return fmt.Errorf("push %s: %w", a.tag, err)
 		}
-		if err := moveLatest(a, options); err != nil {
+		if err := updateLatest(a, options); err != nil {
 			return fmt.Errorf("tag %s as latest: %w", a.tag, err)
 		}
 		fmt.Println("pushed", a.tag)
@@ -81,5 +85,9 @@ func moveLatest(a artifact, options []remote.Option) error {
 			return nil
 		}
 	}
+	return setLatest(a, options)
+}
+
+func setLatest(a artifact, options []remote.Option) error {
 	return remote.Tag(a.tag.Tag("latest"), a.content, options...)
 }

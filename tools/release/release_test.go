@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -166,6 +167,29 @@ func TestARelease(t *testing.T) {
 			t.Errorf("the same commit gave other files:\n%s\n%s", sums, again)
 		}
 	})
+}
+
+// The README tells users to push the images of their clone, and then to install the chart of that clone.
+func TestImagePushPushesTheImagesThatTheChartNames(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds all programs")
+	}
+	registry := startRegistry(t) + "/etcdroll"
+	out, err := exec.CommandContext(t.Context(), "make", "-C", "../..", "image-push", "REGISTRY="+registry, "PLATFORMS=linux/"+runtime.GOARCH, "DIST="+t.TempDir()).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	chart, err := exec.CommandContext(t.Context(), "go", "run", "-C", "../../test/gitops/engines", "./render", "../../../deploy/charts/etcdroll", "etcdroll", "etcd").Output()
+	must(t, err)
+	images := regexp.MustCompile(`image: ghcr.io/etcdroll(\S+)`).FindAllStringSubmatch(string(chart), -1)
+	if len(images) < 2 {
+		t.Fatalf("the chart names these images: %v", images)
+	}
+	for _, image := range images {
+		if digestOf(t, registry+image[1]) == "" {
+			t.Errorf("the registry lacks %s", image[1])
+		}
+	}
 }
 
 func TestAVersionNeedsNotes(t *testing.T) {
