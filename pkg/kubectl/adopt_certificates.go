@@ -11,13 +11,12 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
-// The checks in this file are for adopt -f. Without -f, adopt connects to the members instead.
-
-// checkMemberCertificate reports a certificate of the members that etcdroll would refuse.
+// checkMemberCertificate reports a certificate of the members that etcdroll would refuse. Without -f, the connection
+// to the members shows this.
 func checkMemberCertificate(facts adoptFacts) []finding {
 	config := facts.observed.TLSConfig()
 	chain, err := cert.ParseCertsPEM(facts.etcdFiles["cert-file"])
-	if config == nil || err != nil { // no TLS, or the files lack the certificate
+	if !facts.fromManifest || config == nil || err != nil {
 		return nil
 	}
 	const refused = "etcdroll would refuse the members' certificate: "
@@ -41,6 +40,7 @@ func checkMemberCertificate(facts adoptFacts) []finding {
 }
 
 // checkPeerCertificate reports a certificate with which a member could not connect to the others after its restart.
+// Running members do not show this, because they keep their connections.
 func checkPeerCertificate(facts adoptFacts) []finding {
 	chain, chainErr := cert.ParseCertsPEM(facts.etcdFiles["peer-cert-file"])
 	trusted, caErr := cert.NewPoolFromBytes(facts.etcdFiles["peer-trusted-ca-file"])
@@ -65,7 +65,8 @@ func verifyServer(chain []*x509.Certificate, trusted *x509.CertPool) error {
 	return err
 }
 
-// checkClientCertificate reports a certificate of etcdroll that the members would refuse.
+// checkClientCertificate reports a certificate of etcdroll that the members would refuse. Without -f, the connection
+// to the members shows this.
 func checkClientCertificate(facts adoptFacts) []finding {
 	o := facts.observed
 	isRequired := o.EtcdSetting("client-cert-auth") == "true" || o.EtcdSetting("trusted-ca-file") != "" // each flag alone has this effect

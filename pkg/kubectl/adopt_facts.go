@@ -30,7 +30,7 @@ type adoptFacts struct {
 	installation   *installation
 	usedObjects
 
-	etcdFiles map[string][]byte // certificates of etcd, by the flag that names them; only with -f
+	etcdFiles map[string][]byte // certificates of etcd, by the flag that names them
 }
 
 // etcdrollConfig is the config.yaml of the StatefulSet.
@@ -68,8 +68,12 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *cluster, set *appsv1.
 			config.text = m.Data[observe.ConfigKey]
 		}
 	}
+	etcdFiles := map[string][]byte{}
+	for _, flag := range []string{"cert-file", "trusted-ca-file", "peer-cert-file", "peer-trusted-ca-file"} {
+		etcdFiles[flag] = observed.EtcdFile(ctx, c.api, flag) // with api, adopt would give etcdroll the right to read these Secrets
+	}
 	return adoptFacts{
-		set: set, beforeAdopt: readSet(set), observed: observed, config: config,
+		set: set, beforeAdopt: readSet(set), observed: observed, config: config, etcdFiles: etcdFiles,
 		flags: o.clusterFlags(), commandToAdopt: o.commandToAdopt(set), adoptPaused: o.adoptPaused, usedObjects: api.usedObjects,
 	}, nil
 }

@@ -97,10 +97,6 @@ func (o *adoptOptions) manifestFacts(ctx context.Context, api manifestAPI) (adop
 		return adoptFacts{}, nil, err
 	}
 	facts.fromManifest = true
-	facts.etcdFiles = map[string][]byte{}
-	for _, flag := range []string{"cert-file", "trusted-ca-file", "peer-cert-file", "peer-trusted-ca-file"} {
-		facts.etcdFiles[flag] = facts.observed.EtcdFile(ctx, api, flag)
-	}
 	facts.config.chosen = userChoseConfig
 	return facts, change, nil
 }
