@@ -70,7 +70,7 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *cluster, set *appsv1.
 	}
 	etcdFiles := map[string][]byte{}
 	for _, flag := range []string{"cert-file", "trusted-ca-file", "peer-cert-file", "peer-trusted-ca-file"} {
-		etcdFiles[flag] = observed.EtcdFile(ctx, c.api, flag) // with api, adopt would give etcdroll the right to read these Secrets
+		etcdFiles[flag] = observed.EtcdFile(ctx, c.api, flag) // c.api does not record these Secrets, because the function does not need them
 	}
 	return adoptFacts{
 		set: set, beforeAdopt: readSet(set), observed: observed, config: config, etcdFiles: etcdFiles,

@@ -93,12 +93,9 @@ func (o *adoptOptions) manifestFacts(ctx context.Context, api manifestAPI) (adop
 	}
 	c := &cluster{namespace: api.set.Namespace, api: api, clock: time.Now, members: func(guard.Limits) observe.EtcdAPI { return noMembers{} }}
 	facts, err := options.gatherFacts(ctx, c, api.set, change)
-	if err != nil {
-		return adoptFacts{}, nil, err
-	}
 	facts.fromManifest = true
 	facts.config.chosen = userChoseConfig
-	return facts, change, nil
+	return facts, change, err
 }
 
 // newManifestReport returns the report on a StatefulSet in a file.
@@ -133,8 +130,9 @@ func (f adoptFacts) isForEtcdroll() bool {
 func checkClientAddress(facts adoptFacts) []finding {
 	o := facts.observed
 	mayHaveProxy := len(facts.set.Spec.Template.Spec.Containers) > 1
-	if !facts.fromManifest || mayHaveProxy || !o.KnowsAllEtcdSettings() || len(o.Template.Flags) == 0 || o.EtcdSetting("listen-client-urls") != "" {
-		return nil // without flags, the image may have another default
+	mayHaveOtherDefault := len(o.Template.Flags) == 0 // an image that starts etcd itself may choose the address
+	if !facts.fromManifest || mayHaveProxy || mayHaveOtherDefault || !o.KnowsAllEtcdSettings() || o.EtcdSetting("listen-client-urls") != "" {
+		return nil
 	}
 	return []finding{{Severity: stop, What: "etcd accepts clients from its own pod only, because it has no --listen-client-urls", Remedy: "add this flag, and --advertise-client-urls"}}
 }

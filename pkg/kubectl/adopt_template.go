@@ -39,7 +39,7 @@ func checkProbes(facts adoptFacts) []finding {
 	}
 	var list []finding
 	withoutQuorum := "/health?serializable=true on an http port of --listen-metrics-urls"                        // see asksClientPort
-	if guard.ParseVersion(facts.observed.Template.Version).Before(guard.Version{Major: 3, Minor: 5, Patch: 3}) { // may ignore the parameter
+	if guard.ParseVersion(facts.observed.Template.Version).Before(guard.Version{Major: 3, Minor: 5, Patch: 3}) { // older versions may ignore serializable=true
 		withoutQuorum = "whether the client port is open (tcpSocket)"
 	}
 	if etcd.ReadinessProbe == nil {

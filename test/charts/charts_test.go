@@ -46,7 +46,7 @@ var charts = []chart{
 		doFirst: "Turn `useAutoTLS` off, and set `auth.client.existingSecret` to a Secret with a certificate. etcdroll cannot check the certificates that etcd creates itself"},
 	{Name: "bitnami-11", Charts: "bitnami etcd before version 12, and charts that contain it, for example APISIX", manifest: "bitnami", Replicas: 3, Scheme: "http", refused: "prestop.sh",
 		doFirst: "Remove the `preStop` hook with `removeMemberOnContainerTermination: false`. With the hook, each member leaves the cluster when its pod stops"},
-	{Name: "piraeus", Charts: "piraeus", Replicas: 3, Scheme: "http", refused: "prestop-etcd.sh", doFirst: removeHook + ". Also move the data to a PersistentVolumeClaim"},
+	{Name: "piraeus", Charts: "piraeus", Replicas: 3, Scheme: "http", refused: "prestop-etcd.sh", doFirst: removeHook + ". The data is in a directory of the node, so restore a snapshot into a new StatefulSet with PersistentVolumeClaims"},
 	{Name: "marketplace", Charts: "Google Cloud Marketplace", Replicas: 3, Scheme: "http", refused: "preStop of container etcd removes the member", doFirst: removeHook},
 	{Name: "kamaji-etcd", Charts: "kamaji-etcd", Replicas: 3, Scheme: "https", upgrade: official, config: "tls: {secretName: etcd-root-client-certs}"},
 	{Name: "kcp", Charts: "kcp", Replicas: 3, Scheme: "https", upgrade: official},
