@@ -28,7 +28,7 @@ if [[ -z ${KUBECONFIG:-} ]]; then
   program=$(mktemp -d)
   trap 'rm -r "$program"' EXIT
   go build -C test/nodes -o "$program/nodes" .
-  "$program/nodes" up test/demo/run.sh
+  "$program/nodes" up --dns-cache "${DNS_CACHE:-5}" test/demo/run.sh
   exit
 fi
 
@@ -84,7 +84,8 @@ kubectl apply -k test/demo >/dev/null
 redraw=false own=false
 [[ -t 1 ]] && redraw=true
 [[ -n ${NODES_PROGRAM:-} ]] && own=true
-kubectl -n $namespace run demo --image=ghcr.io/etcdroll/demo:demo --restart=Never -- --from="$from" --to="$to" --redraw=$redraw --own-nodes=$own >/dev/null
+kubectl -n $namespace run demo --image=ghcr.io/etcdroll/demo:demo --restart=Never -- --from="$from" --to="$to" --redraw=$redraw --own-nodes=$own \
+  --dns-cache="${ETCDROLL_DNS_CACHE:-0}" >/dev/null
 kubectl -n $namespace wait pod/demo --for=jsonpath='{.status.containerStatuses[0].started}'=true --timeout=2m >/dev/null
 kubectl -n $namespace logs --follow demo
 kubectl -n $namespace wait pod/demo --for=jsonpath='{.status.phase}'=Succeeded --timeout=10s >/dev/null

@@ -30,7 +30,7 @@ import (
 
 const usage = `nodes runs a Kubernetes cluster of real nodes on this machine. It needs root.
 
-  nodes up [--nodes 3] [--apiserver FLAG]... [--feature-gates A=true] [COMMAND...]
+  nodes up [--nodes 3] [--dns-cache 30] [--apiserver FLAG]... [--feature-gates A=true] [COMMAND...]
                           start a cluster and run COMMAND in it; without COMMAND, until Ctrl-C
   nodes in COMMAND...     run a command with the cluster's network and DNS names
   nodes load ARCHIVE      copy an image to every node
@@ -181,12 +181,16 @@ func up(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("up", flag.ExitOnError)
 	var s settings
 	flags.IntVar(&s.Nodes, "nodes", 3, "how many nodes to start")
+	flags.IntVar(&s.DNSCache, "dns-cache", 30, "seconds for which the cluster's DNS caches a name, as in Kubernetes' add-on")
 	flags.Func("apiserver", "another flag for kube-apiserver; may be repeated", func(f string) error {
 		s.APIServer = append(s.APIServer, f)
 		return nil
 	})
 	flags.StringVar(&s.FeatureGates, "feature-gates", "", "feature gates of the control plane, such as A=true,B=false")
 	_ = flags.Parse(args) // ends the program itself
+	if s.DNSCache < 1 || s.DNSCache > 3600 { // CoreDNS accepts no higher TTL
+		return fmt.Errorf("--dns-cache %d: give a number of seconds from 1 to 3600", s.DNSCache)
+	}
 	var err error
 	if s.Home, err = clusterDir(); err != nil {
 		return err
@@ -446,7 +450,8 @@ func (s settings) runCluster(ctx context.Context, command []string) error {
 		return err
 	}
 	started = true
-	fmt.Fprintf(os.Stderr, "%d nodes with Kubernetes %s are ready after %.1f s\n", s.Nodes, binaries.KubernetesVersion, time.Since(began).Seconds())
+	fmt.Fprintf(os.Stderr, "%d nodes with Kubernetes %s and a DNS cache of %d s are ready after %.1f s\n",
+		s.Nodes, binaries.KubernetesVersion, s.DNSCache, time.Since(began).Seconds())
 	if len(command) > 0 {
 		return runInCluster(ctx, command...)
 	}

@@ -84,9 +84,9 @@ func (n testCluster) command(args ...string) *exec.Cmd {
 }
 
 // up starts a cluster in the background and waits until pods can be created.
-func (n testCluster) up() *exec.Cmd {
+func (n testCluster) up(flags ...string) *exec.Cmd {
 	n.Helper()
-	c := n.command("up", "--nodes=2")
+	c := n.command(append([]string{"up", "--nodes=2"}, flags...)...)
 	var stderr bytes.Buffer
 	c.Stderr = &stderr
 	if err := c.Start(); err != nil {

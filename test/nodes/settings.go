@@ -25,6 +25,7 @@ type settings struct {
 	Home         string   // the cluster's directory, with all its files
 	Nodes        int      // number of nodes
 	APIServer    []string // additional flags of kube-apiserver
+	DNSCache     int      // seconds for which the DNS server caches a name, and the TTL of its answers
 	FeatureGates string   // of the control plane, such as A=true,B=false
 }
 
