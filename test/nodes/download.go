@@ -2,6 +2,7 @@ package main
 
 import (
 	"archive/tar"
+	"archive/zip"
 	"compress/gzip"
 	"context"
 	"crypto/sha256"
@@ -22,10 +23,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/klauspost/compress/zstd"
+
 	"github.com/etcdroll/etcdroll/test/nodes/binaries"
 )
 
-// release is an official download with some of the programs.
+// release is a download with some of the programs.
 type release struct {
 	Arch     string            `json:"arch"`
 	URL      string            `json:"url"`
@@ -117,11 +120,26 @@ func (r release) fetch(ctx context.Context, dir string, progress io.Writer) erro
 	if err := r.unpack(file, unpacked); err != nil {
 		return err
 	}
-	return os.Rename(unpacked, dir)
+	return moveIntoCache(unpacked, dir)
 }
+
+// moveIntoCache gives a complete directory its name. Another process may have been faster.
+func moveIntoCache(unpacked, dir string) error {
+	if err := os.Rename(unpacked, dir); err != nil && !exists(dir) {
+		return err
+	}
+	return nil
+}
+
+// patience is how long a download may get no byte. Many firewalls drop packets without an answer.
+var patience = 15 * time.Second
 
 // downloadTo downloads the file and returns its checksum.
 func (r release) downloadTo(ctx context.Context, to io.Writer, progress io.Writer) (string, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stalled := time.AfterFunc(patience, func() { cancel(fmt.Errorf("no data for %s", patience)) })
+	defer stalled.Stop()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.URL, nil)
 	if err != nil {
 		return "", err
@@ -144,14 +162,14 @@ func (r release) downloadTo(ctx context.Context, to io.Writer, progress io.Write
 	default:
 		return "", fmt.Errorf("sum %q is neither sha256 nor sha512", r.Sum)
 	}
-	meter := &meter{to: progress, name: path.Base(r.URL), total: answer.ContentLength, began: time.Now()}
+	meter := &meter{to: progress, name: path.Base(r.URL), total: answer.ContentLength, began: time.Now(), stalled: stalled}
 	_, err = io.Copy(io.MultiWriter(to, sum, meter), answer.Body)
 	meter.end()
 	return kind + ":" + hex.EncodeToString(sum.Sum(nil)), err
 }
 
 // unpack writes the programs of the download into dir. The download is an archive, or a single program.
-func (r release) unpack(file io.Reader, dir string) error {
+func (r release) unpack(file *os.File, dir string) error {
 	if len(r.Programs) == 1 {
 		for program, inside := range r.Programs {
 			if inside == "" {
@@ -159,10 +177,11 @@ func (r release) unpack(file io.Reader, dir string) error {
 			}
 		}
 	}
-	plain, err := gzip.NewReader(file)
+	plain, err := r.openTar(file)
 	if err != nil {
 		return err
 	}
+	defer func() { _ = plain.Close() }()
 	found := 0
 	for archive := tar.NewReader(plain); ; {
 		header, err := archive.Next()
@@ -182,9 +201,33 @@ func (r release) unpack(file io.Reader, dir string) error {
 		}
 	}
 	if found < len(r.Programs) {
-		return fmt.Errorf("the archive has %d of %d programs: correct their paths in releases.json", found, len(r.Programs))
+		return fmt.Errorf("the archive has %d of %d programs: correct their paths in releases.json or packages.json", found, len(r.Programs))
 	}
 	return nil
+}
+
+// openTar returns the tar archive in the download. A package of conda is a zip file, which has it as pkg-*.tar.zst.
+func (r release) openTar(file *os.File) (io.ReadCloser, error) {
+	if path.Ext(r.URL) != ".conda" {
+		return gzip.NewReader(file)
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return nil, err
+	}
+	outer, err := zip.NewReader(file, info.Size())
+	if err != nil {
+		return nil, err
+	}
+	packed, err := outer.Open("pkg-" + strings.TrimSuffix(path.Base(r.URL), ".conda") + ".tar.zst")
+	if err != nil {
+		return nil, err
+	}
+	plain, err := zstd.NewReader(packed)
+	if err != nil {
+		return nil, err
+	}
+	return plain.IOReadCloser(), nil
 }
 
 func save(file string, from io.Reader) error {
@@ -206,9 +249,11 @@ type meter struct {
 	name        string
 	done, total int64
 	began, last time.Time
+	stalled     *time.Timer // starts again with each byte
 }
 
 func (m *meter) Write(p []byte) (int, error) {
+	m.stalled.Reset(patience)
 	m.done += int64(len(p))
 	if now := time.Now(); now.Sub(m.last) > time.Second && m.total > 0 {
 		m.last = now

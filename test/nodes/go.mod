@@ -3,6 +3,7 @@ module github.com/etcdroll/etcdroll/test/nodes
 go 1.26.0
 
 require (
+	github.com/klauspost/compress v1.18.7
 	golang.org/x/sys v0.50.0
 	k8s.io/api v0.37.2
 	k8s.io/apimachinery v0.37.2

@@ -114,7 +114,11 @@ func (n node) importImages() error {
 }
 
 func (s settings) importCommand(image string) []string {
-	return cmd(s.path("bin", "ctr"), "-a", containerdSocket, "-n", "k8s.io", "images", "import", "--local", image)
+	command := cmd(s.path("bin", "ctr"), "-a", containerdSocket, "-n", "k8s.io", "images", "import")
+	if s.Versions.oldContainerd() { // its imports are always local
+		return append(command, image)
+	}
+	return append(command, "--local", image)
 }
 
 // importIntoNodes loads an image into every running node.

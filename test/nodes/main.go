@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/rsa"
@@ -24,8 +23,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/etcdroll/etcdroll/test/nodes/binaries"
 )
 
 const usage = `nodes runs a Kubernetes cluster of real nodes on this machine. It needs root.
@@ -104,19 +101,6 @@ func run(args []string) error {
 	return fmt.Errorf("there is no command %q", args[0])
 }
 
-// build prepares the programs of a cluster, or only those with these names.
-func build(ctx context.Context, names []string) error {
-	if len(names) == 0 {
-		_, err := getPrograms(ctx)
-		return err
-	}
-	builder, err := binaries.NewBuilder(os.Stderr)
-	if err != nil {
-		return err
-	}
-	return builder.Print(ctx, names)
-}
-
 // runNodeCommand switches a node on or off, or runs the node itself. It is called inside the cluster's
 // namespaces.
 func runNodeCommand(command string, rest []string) error {
@@ -187,7 +171,7 @@ func up(ctx context.Context, args []string) error {
 		return nil
 	})
 	flags.StringVar(&s.FeatureGates, "feature-gates", "", "feature gates of the control plane, such as A=true,B=false")
-	_ = flags.Parse(args) // ends the program itself
+	_ = flags.Parse(args)                    // ends the program itself
 	if s.DNSCache < 1 || s.DNSCache > 3600 { // CoreDNS accepts no higher TTL
 		return fmt.Errorf("--dns-cache %d: give a number of seconds from 1 to 3600", s.DNSCache)
 	}
@@ -200,11 +184,14 @@ func up(ctx context.Context, args []string) error {
 		return err
 	}
 	defer unlock()
-	paths, err := getPrograms(ctx)
+	found, err := getPrograms(ctx)
 	if err != nil {
 		return err
 	}
-	if err := s.prepare(paths); err != nil {
+	if s.Versions, err = found.versions(ctx); err != nil {
+		return err
+	}
+	if err := s.prepare(found.paths); err != nil {
 		return err
 	}
 	return s.runCluster(ctx, flags.Args())
@@ -225,123 +212,6 @@ func (s settings) lock() (func(), error) {
 		return nil, fmt.Errorf("a cluster is running in %s: stop it, or set %s to another directory", s.Home, homeEnv)
 	}
 	return func() { _ = f.Close() }, nil
-}
-
-// program is a program that the cluster needs. Only the demo needs etcd-3.5, to upgrade it.
-type program struct {
-	name      string
-	buildName string  // its name in the package binaries; empty if it is the same
-	minutes   float64 // build time on two processors, if the programs above it are built already
-}
-
-// neededPrograms are in the order in which they are built.
-var neededPrograms = []program{
-	{"etcd", "etcd-v3.6.16", 5}, {"etcd-3.5", "etcd-v3.5.35", 1},
-	{"kube-apiserver", "", 12}, {"kube-controller-manager", "", 4}, {"kube-scheduler", "", 0.3}, {"kubectl", "", 0.5},
-	{"kubelet", "", 2}, {"kube-proxy", "", 0.5},
-	{"containerd", "", 4}, {"containerd-shim-runc-v2", "", 0.5}, {"ctr", "", 1},
-	{"bridge", "", 0.3}, {"loopback", "", 0.1}, {"host-local", "", 0.1}, {"pause", "", 0.1}, {"coredns", "", 0.5},
-}
-
-// notBuilt are programs that need C libraries. If they cannot be downloaded, they must be
-// installed on this machine.
-var notBuilt = []string{"runc", "nft"}
-
-// findPrograms returns the path of each program in the cache, and the programs that are
-// missing.
-func findPrograms(builder *binaries.Builder) (paths map[string]string, missing []program, err error) {
-	list, err := releases()
-	if err != nil {
-		return nil, nil, err
-	}
-	paths = programsInCache(list, builder.Cache)
-	for _, p := range neededPrograms {
-		built, err := builder.Path(cmp.Or(p.buildName, p.name))
-		if err != nil {
-			return nil, nil, err
-		}
-		if exists(built) {
-			paths[p.name] = built
-		} else if paths[p.name] == "" {
-			missing = append(missing, p)
-		}
-	}
-	return paths, missing, nil
-}
-
-// getPrograms returns the path of each program that a cluster needs. It takes them from the
-// cache, downloads the official programs, and builds the rest from source.
-func getPrograms(ctx context.Context) (map[string]string, error) {
-	builder, err := binaries.NewBuilder(os.Stderr)
-	if err != nil {
-		return nil, err
-	}
-	paths, missing, err := findPrograms(builder)
-	if err != nil {
-		return nil, err
-	}
-	if len(missing) > 0 {
-		// releases.json has no CoreDNS. This builds it during the download, and the loop below waits for it.
-		go func() { _, _ = builder.Build(ctx, "coredns") }()
-		if err := downloadReleases(ctx, builder.Cache); err != nil {
-			return nil, err
-		}
-		if paths, missing, err = findPrograms(builder); err != nil {
-			return nil, err
-		}
-	}
-	began := time.Now()
-	for i, p := range missing {
-		fmt.Fprintf(os.Stderr, "%d of %d, about %s left: ", i+1, len(missing), timeLeft(missing, i, time.Since(began)))
-		if paths[p.name], err = builder.Build(ctx, cmp.Or(p.buildName, p.name)); err != nil {
-			return nil, err
-		}
-	}
-	for _, name := range notBuilt {
-		if paths[name] != "" {
-			continue
-		}
-		if paths[name], err = exec.LookPath(name); err != nil {
-			return nil, errors.New("a node needs runc and nft: run apt-get install runc nftables")
-		}
-	}
-	return paths, nil
-}
-
-// downloadReleases downloads the official programs. A failed download is no error, because
-// the missing programs are built later.
-func downloadReleases(ctx context.Context, cache string) error {
-	list, err := releases()
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(cache, 0o755); err != nil {
-		return err
-	}
-	err = download(ctx, list, cache, os.Stderr)
-	if err != nil && !errors.Is(err, errWrongChecksum) {
-		fmt.Fprintf(os.Stderr, "nodes: the download failed (%v), so this machine builds the missing programs\n", err)
-		return nil
-	}
-	return err
-}
-
-// timeLeft estimates the remaining build time. After the first few programs, it knows how fast this
-// machine is.
-func timeLeft(all []program, done int, took time.Duration) time.Duration {
-	var doneMinutes, remainingMinutes float64 // as listed in neededPrograms
-	for i, p := range all {
-		if i < done {
-			doneMinutes += p.minutes
-		} else {
-			remainingMinutes += p.minutes
-		}
-	}
-	slowness := 1.0
-	if doneMinutes > 1 {
-		slowness = took.Minutes() / doneMinutes
-	}
-	return max(time.Minute, time.Duration(remainingMinutes*slowness*float64(time.Minute))).Round(time.Minute)
 }
 
 // prepare deletes the files of an earlier cluster and writes the files of the new one.
@@ -450,8 +320,8 @@ func (s settings) runCluster(ctx context.Context, command []string) error {
 		return err
 	}
 	started = true
-	fmt.Fprintf(os.Stderr, "%d nodes with Kubernetes %s and a DNS cache of %d s are ready after %.1f s\n",
-		s.Nodes, binaries.KubernetesVersion, s.DNSCache, time.Since(began).Seconds())
+	fmt.Fprintf(os.Stderr, "%d nodes with Kubernetes %s, containerd %s and a DNS cache of %d s are ready after %.1f s\n",
+		s.Nodes, s.Versions.Kubernetes, s.Versions.Containerd, s.DNSCache, time.Since(began).Seconds())
 	if len(command) > 0 {
 		return runInCluster(ctx, command...)
 	}

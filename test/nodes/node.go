@@ -77,7 +77,11 @@ func (n node) runInside() error {
 	if err := runAll(cmd("mount", "--bind", n.Dir()+"/kubelet", "/var/lib/kubelet")); err != nil {
 		return err
 	}
-	for name, dir := range map[string]string{"cni.conflist": "cni", "containerd.toml": ".", "kubelet.yaml": "."} {
+	config := "containerd.toml"
+	if n.Versions.oldContainerd() {
+		config = "containerd-1.toml"
+	}
+	for name, dir := range map[string]string{"cni.conflist": "cni", config: ".", "kubelet.yaml": "."} {
 		if err := writeTemplate(n.Dir()+"/"+dir, name, n); err != nil {
 			return err
 		}
@@ -86,7 +90,7 @@ func (n node) runInside() error {
 		return err
 	}
 	programs := &supervisor{bin: n.Bin(), logs: n.Dir()}
-	if err := programs.start("containerd", "-c", n.Dir()+"/containerd.toml"); err != nil {
+	if err := programs.start("containerd", "-c", n.Dir()+"/"+config); err != nil {
 		return err
 	}
 	if err := n.importImages(); err != nil {

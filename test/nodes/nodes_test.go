@@ -53,13 +53,13 @@ func newTestCluster(t *testing.T) testCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	paths, missing, err := findPrograms(builder)
+	set, err := findPrograms(builder)
 	switch {
 	case err != nil:
 		t.Fatal(err)
-	case len(missing) > 0:
-		t.Skipf("%v are missing: run make test-nodes", missing)
-	case !exists(paths["runc"]) && !onMachine("runc") || !onMachine("nft"):
+	case len(set.missing()) > 0:
+		t.Skipf("%v are missing: run make test-nodes", set.missing())
+	case !exists(set.paths["runc"]) && !onMachine("runc") || !onMachine("nft"):
 		t.Skip("runc or nft is missing: run apt-get install runc nftables")
 	case os.Geteuid() != 0:
 		t.Skip("nodes need root: sudo make test-nodes")

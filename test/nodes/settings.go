@@ -27,6 +27,7 @@ type settings struct {
 	APIServer    []string // additional flags of kube-apiserver
 	DNSCache     int      // seconds for which the DNS server caches a name, and the TTL of its answers
 	FeatureGates string   // of the control plane, such as A=true,B=false
+	Versions     versions
 }
 
 func (s settings) path(parts ...string) string {

@@ -1,0 +1,255 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcdroll/etcdroll/test/nodes/binaries"
+)
+
+// program is a program that the cluster needs. Only the demo needs etcd-3.5, to upgrade it.
+type program struct {
+	name      string
+	buildName string  // its name in the package binaries; empty if it is the same
+	minutes   float64 // build time on two processors, if the programs above it are built already
+}
+
+// neededPrograms are in the order in which they are built.
+var neededPrograms = []program{
+	{"etcd", "etcd-v3.6.16", 5}, {"etcd-3.5", "etcd-v3.5.35", 1},
+	{"kube-apiserver", "", 12}, {"kube-controller-manager", "", 4}, {"kube-scheduler", "", 0.3}, {"kubectl", "", 0.5},
+	{"kubelet", "", 2}, {"kube-proxy", "", 0.5},
+	{"containerd", "", 4}, {"containerd-shim-runc-v2", "", 0.5}, {"ctr", "", 1},
+	{"bridge", "", 0.3}, {"loopback", "", 0.1}, {"host-local", "", 0.1}, {"pause", "", 0.1}, {"coredns", "", 0.5},
+}
+
+// notBuilt are programs that need C libraries. If they cannot be downloaded, they must be
+// installed on this machine.
+var notBuilt = []string{"runc", "nft"}
+
+// programSet is what the cache has of the programs of a cluster.
+type programSet struct {
+	paths    map[string]string
+	packaged bool // Kubernetes is the one of packages.json
+}
+
+// missing returns the programs that would have to be built.
+func (set programSet) missing() []program {
+	return slices.DeleteFunc(slices.Clone(neededPrograms), func(p program) bool { return set.paths[p.name] != "" })
+}
+
+func (set programSet) lacksKubernetes() bool {
+	return slices.ContainsFunc(set.missing(), func(p program) bool { return isKubernetes(p.name) })
+}
+
+func isKubernetes(program string) bool { return strings.HasPrefix(program, "kube") }
+
+// withPackages replaces Kubernetes with the packaged one, if this leaves less to build. It replaces all of its
+// programs or none, so that a cluster never has two versions. The other packages only fill gaps, and only next to
+// that Kubernetes: newer kubelets may refuse an old containerd.
+func (set programSet) withPackages(packages map[string]string) programSet {
+	other := programSet{paths: maps.Clone(packages), packaged: true}
+	if other.lacksKubernetes() {
+		return set
+	}
+	for name, path := range set.paths {
+		// Half a build of containerd would pair it with a ctr of another version.
+		if !isKubernetes(name) && (packages[name] == "" || set.hasAllOf(debianPackageOf(name))) {
+			other.paths[name] = path
+		}
+	}
+	if len(other.missing()) < len(set.missing()) {
+		return other
+	}
+	return set
+}
+
+func (set programSet) hasAllOf(p debianPackage) bool {
+	return !slices.ContainsFunc(p.programs, func(name string) bool { return set.paths[name] == "" })
+}
+
+// findPrograms returns the programs in the cache.
+func findPrograms(builder *binaries.Builder) (programSet, error) {
+	list, err := releases()
+	if err != nil {
+		return programSet{}, err
+	}
+	set := programSet{paths: programsInCache(list, builder.Cache)}
+	for _, p := range neededPrograms {
+		built, err := builder.Path(cmp.Or(p.buildName, p.name))
+		if err != nil {
+			return programSet{}, err
+		}
+		if exists(built) {
+			set.paths[p.name] = built
+		}
+	}
+	if !mayUsePackages() {
+		return set, nil
+	}
+	packages, err := packagesInCache(builder.Cache)
+	return set.withPackages(packages), err
+}
+
+// getPrograms returns all programs that a cluster needs. It takes them from the cache, from the official
+// downloads or from packages, in this order, and builds the rest from source.
+func getPrograms(ctx context.Context) (programSet, error) {
+	builder, err := binaries.NewBuilder(os.Stderr)
+	if err != nil {
+		return programSet{}, err
+	}
+	set, err := findPrograms(builder)
+	if err == nil && len(set.missing()) > 0 {
+		// No download has CoreDNS. This builds it meanwhile, and the loop below waits for it.
+		go func() { _, _ = builder.Build(ctx, "coredns") }()
+		set, err = downloadPrograms(ctx, builder)
+	}
+	if err != nil {
+		return set, err
+	}
+	for _, name := range notBuilt {
+		if set.paths[name] != "" {
+			continue
+		}
+		if set.paths[name], err = exec.LookPath(name); err != nil {
+			return set, errors.New("a node needs runc and nft: run apt-get install runc nftables")
+		}
+	}
+	if set.packaged {
+		fmt.Fprintf(os.Stderr, "nodes: Kubernetes is the package from conda-forge. To download or build %s instead, set KUBERNETES=newest\n",
+			binaries.KubernetesVersion)
+	}
+	began, missing := time.Now(), set.missing()
+	for i, p := range missing {
+		fmt.Fprintf(os.Stderr, "%d of %d, about %s left: %s\n", i+1, len(missing), timeLeft(missing, i, time.Since(began)), p.name)
+		if set.paths[p.name], err = builder.Build(ctx, cmp.Or(p.buildName, p.name)); err != nil {
+			return set, err
+		}
+	}
+	return set, nil
+}
+
+// downloadPrograms downloads the official programs. If Kubernetes is still missing then, it downloads the packages.
+func downloadPrograms(ctx context.Context, builder *binaries.Builder) (programSet, error) {
+	list, err := releases()
+	if err != nil {
+		return programSet{}, err
+	}
+	if err := tryDownload(ctx, list, builder.Cache); err != nil {
+		return programSet{}, err
+	}
+	set, err := findPrograms(builder)
+	if err != nil || !mayUsePackages() || !set.packaged && !set.lacksKubernetes() {
+		return set, err
+	}
+	if err := downloadPackages(ctx, builder.Cache); err != nil {
+		return set, err
+	}
+	return findPrograms(builder)
+}
+
+// tryDownload downloads releases. A download that is out of reach is no error, because there are other sources.
+func tryDownload(ctx context.Context, list []release, cache string) error {
+	if err := os.MkdirAll(cache, 0o755); err != nil {
+		return err
+	}
+	err := download(ctx, list, cache, os.Stderr)
+	if err != nil && !errors.Is(err, errWrongChecksum) && ctx.Err() == nil {
+		fmt.Fprintf(os.Stderr, "nodes: trying another source, because this download failed: %v\n", err)
+		return nil
+	}
+	return err
+}
+
+// build prepares the programs of a cluster. With names, it prepares only these programs, and prints their paths.
+func build(ctx context.Context, names []string) error {
+	if len(names) == 0 {
+		_, err := getPrograms(ctx)
+		return err
+	}
+	builder, err := binaries.NewBuilder(os.Stderr)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		path, err := getTool(ctx, builder, name)
+		if err != nil {
+			return err
+		}
+		fmt.Println(path)
+	}
+	return nil
+}
+
+// getTool returns one program of the catalog: an earlier build, a package, or a new build. It takes no part of
+// Kubernetes from a package, because the caller expects binaries.KubernetesVersion.
+func getTool(ctx context.Context, builder *binaries.Builder, name string) (string, error) {
+	built, err := builder.Path(name)
+	if err != nil || exists(built) {
+		return built, err
+	}
+	list, err := condaPackages(func(program string) bool { return program == name && !isKubernetes(name) })
+	if err != nil {
+		return "", err
+	}
+	if err := tryDownload(ctx, list, builder.Cache); err != nil {
+		return "", err
+	}
+	if path := programsInCache(list, builder.Cache)[name]; path != "" {
+		return path, nil
+	}
+	return builder.Build(ctx, name)
+}
+
+// versions are those that the programs report themselves, such as v1.2.3.
+type versions struct{ Kubernetes, Containerd string }
+
+func (set programSet) versions(ctx context.Context) (v versions, err error) {
+	if v.Kubernetes, err = versionOf(ctx, set.paths["kubelet"]); err != nil {
+		return v, err
+	}
+	v.Containerd, err = versionOf(ctx, set.paths["containerd"])
+	return v, err
+}
+
+func versionOf(ctx context.Context, program string) (string, error) {
+	out, err := exec.CommandContext(ctx, program, "--version").CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("%s does not run on this machine: %w: %s", program, err, out)
+	}
+	version := regexp.MustCompile(`\d+\.\d+\.\d+`).Find(out)
+	if version == nil {
+		return "", fmt.Errorf("%s --version names no version: %s", program, out)
+	}
+	return "v" + string(version), nil
+}
+
+// oldContainerd says whether containerd has version 1, which has another configuration and other flags.
+func (v versions) oldContainerd() bool { return strings.HasPrefix(v.Containerd, "v1.") }
+
+// timeLeft estimates the remaining build time. After the first few programs, it knows how fast this
+// machine is.
+func timeLeft(all []program, done int, took time.Duration) time.Duration {
+	var doneMinutes, remainingMinutes float64 // as listed in neededPrograms
+	for i, p := range all {
+		if i < done {
+			doneMinutes += p.minutes
+		} else {
+			remainingMinutes += p.minutes
+		}
+	}
+	slowness := 1.0
+	if doneMinutes > 1 {
+		slowness = took.Minutes() / doneMinutes
+	}
+	return max(time.Minute, time.Duration(remainingMinutes*slowness*float64(time.Minute))).Round(time.Minute)
+}
