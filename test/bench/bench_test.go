@@ -2,10 +2,12 @@ package main
 
 import (
 	"flag"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/upgrade"
 )
 
 var update = flag.Bool("update", false, "write the table into docs/evidence.md")
@@ -20,36 +22,70 @@ func TestTheDocumentHasTheTableOfAllRuns(t *testing.T) {
 	}
 }
 
-func TestEachCellHasTheSmallestAndTheLargestValue(t *testing.T) {
-	native, guarded := rows[0].String(), rows[1].String()
-	text := table([]run{
-		{Row: guarded, Pause: 0.06, Took: 20.2, Minimum: 20},
-		{Row: native, Pause: 4.25, Elections: 2, MembersDown: 2, Took: 9, FailedWrites: 7, Machine: "other"},
-		{Row: guarded, Pause: 0.11, Took: 19.8, Minimum: 20},
-		{Row: native, Pause: 0.1, Elections: 1, MembersDown: 2, Took: 8, FailedWrites: 7},
-	})
-	for _, want := range []string{
-		"| upgrade, 1 MB of data | Kubernetes, readiness probe | 2 | 0.1 to 4.2 | 7 | 1 to 2 | 2 | 8 to 9 |\n",
-		"| upgrade, 1 MB of data | etcdroll | 2 | 0.1 | 0 | 0 | 0 | 20 |\n",
-		"took 0.99 to 1.01 times as long as its restarts and cool-downs, and had 0 unnecessary leader moves",
-	} {
+var (
+	tunedRow   = row{raced, upgrade.Tuned}.String()
+	fastestRow = row{raced, fastest}.String()
+)
+
+func checkContains(t *testing.T, text string, wanted ...string) {
+	t.Helper()
+	for _, want := range wanted {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in\n%s", want, text)
 		}
 	}
 }
 
-func TestARunOfEtcdrollMustMeetEachTarget(t *testing.T) {
-	if err := (run{Took: 21, Minimum: 20}).missedTargets(); err != nil {
+func TestEachCellHasTheSmallestAndTheLargestValue(t *testing.T) {
+	checkContains(t, table(runs{
+		{Row: fastestRow, Pause: 0.06, Took: 40.2, Moves: 2},
+		{Row: tunedRow, Pause: 4.25, Elections: 2, Took: 80, FailedWrites: 7, LostLeases: 1},
+		{Row: fastestRow, Number: 1, Pause: 0.12, Took: 39.9, Moves: 1, FailedWrites: 1},
+		{Row: tunedRow, Number: 1, Pause: 0.1, Elections: 1, Took: 70, FailedWrites: 7},
+		{Row: row{scenarios[2], byDefault}.String(), Unfinished: "not finished after 90 (Blocked, NotHealthy)"},
+	}),
+		"| healthy cluster, 5 s DNS cache | tuned native update | 2 | 0.1 to 4.2 | 7 | 1 to 2 | 0 | 0 to 1 | 70 to 80 |\n",
+		"| etcdroll, cool-down 0 s, recommended template | 2 | 0.1 | 0 to 1 | 0 | 0 | 0 | 40 |\n",
+		"| not finished after 90 (Blocked, NotHealthy); 0 of 3 pods replaced |\n",
+		"was 0.09 s. Failed writes: 1, in 3 leader moves", "took 0.50 to 0.57 times as long")
+}
+
+func TestTheTextSaysWhereTheNativeUpdateTiesOrWins(t *testing.T) {
+	ours := run{Row: fastestRow, Pause: 1, Took: 50}
+	checkContains(t, table(runs{ours, {Row: tunedRow, Pause: 0.1, Took: 40}}), "update wins against etcdroll", "faster than 1 of")
+	checkContains(t, table(runs{ours, {Row: tunedRow, Pause: 1.1, Took: 70}}), "update ties with etcdroll", "faster than 0 of")
+	checkContains(t, table(runs{ours, {Row: tunedRow, Pause: 21, Took: 70}}), "update loses against etcdroll")
+}
+
+func TestEtcdrollMustMeetEachTarget(t *testing.T) {
+	native := run{Row: tunedRow, Pause: 21, Elections: 3, LostLeases: 1, Took: 80}
+	plain := run{Row: row{raced, upgrade.Method{Etcdroll: true}}.String(), Pause: 1.2, FailedWrites: 9, Took: 200}
+	if err := missedTargets(runs{native, plain, {Row: fastestRow, Pause: 0.2, FailedWrites: 2, Moves: 2, Took: 60}}); err != nil {
 		t.Error(err)
 	}
 	for want, r := range map[string]run{
-		"1 unplanned elections": {Elections: 1},
-		"1 leader moves":        {NeedlessMoves: 1},
-		"took 21.1 s":           {Took: 21.1, Minimum: 20},
+		"paused for 1.21 s":            {Row: plain.Row, Pause: 1.21},
+		"1 lost watch events":          {Row: plain.Row, LostWatchEvents: 1},
+		"1 lost leases":                {Row: plain.Row, LostLeases: 1},
+		"1 unplanned elections":        {Row: plain.Row, Elections: 1},
+		"1 leader moves too many":      {Row: plain.Row, NeedlessMoves: 1},
+		"the median pause is 0.21 s":   {Row: fastestRow, Pause: 0.21},
+		"3 failed writes for 2 leader": {Row: fastestRow, FailedWrites: 3, Moves: 2},
+		"took 0.76 times as long":      {Row: fastestRow, Took: 61},
+		"replaced 2 pods":              {Row: row{scenarios[3], byDefault}.String(), Replaced: 2},
 	} {
-		if err := r.missedTargets(); err == nil || !strings.Contains(err.Error(), want) {
+		if err := missedTargets(runs{native, r}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
+	}
+}
+
+func TestAnInterruptedBenchmarkMakesOnlyTheMissingRuns(t *testing.T) {
+	saved := runs{{Row: tunedRow, Number: 1}}
+	if got := (row{raced, upgrade.Tuned}).missing(saved, 3); !slices.Equal(got, []int{0, 2}) {
+		t.Errorf("runs %v, want 0 and 2", got)
+	}
+	if got := (row{scenarios[3], upgrade.Tuned}).missing(saved, 3); !slices.Equal(got, []int{0}) {
+		t.Errorf("runs %v of a bad day, want only 0", got)
 	}
 }

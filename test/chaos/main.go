@@ -12,6 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/chaos/sabotage"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 )
 
 // options are the flags of the command line.
@@ -53,6 +54,8 @@ func (o options) execute() error {
 			fmt.Println(p)
 		}
 		return nil
+	case !cluster.Exists():
+		os.Exit(cluster.RunInNew(os.Stderr, dnscache.CoreDNS, nil))
 	}
 	c := &chaos{options: o, sabotages: sabotages}
 	os.Exit(cluster.RunOnNodes(c, os.Stderr, o.keep, func(started *cluster.Cluster) { c.Cluster = started }))

@@ -28,34 +28,39 @@ func TestBarsShowWhenNobodyCouldWrite(t *testing.T) {
 	}
 }
 
-func TestEveryOutcomeIsExplainedByItsMeasurements(t *testing.T) {
-	cost := func(native, probe bool, down int, pause time.Duration) result {
-		return result{update{native, probe}, upgrade.Result{
-			Report: observer.Report{MaxMembersDown: down}, Writes: writer.Stats{LongestPause: writer.Pause{Took: pause}}}}
+var withEtcdroll = upgrade.Method{Etcdroll: true, Recommended: true}
+
+func TestTheClosingWordsFollowFromTheFigures(t *testing.T) {
+	paused := func(m upgrade.Method, seconds float64, took time.Duration) result {
+		pause := writer.Pause{Took: time.Duration(seconds * float64(time.Second))}
+		return result{m, upgrade.Result{Took: took, Worst: "pod names", Writes: writer.Stats{LongestPause: pause}}}
 	}
-	quick := cost(false, false, 1, 100*time.Millisecond)
-	for want, native := range map[string]result{
-		"Without a readiness probe, Kubernetes restarted the next member while": cost(true, false, 2, 5*time.Second),
-		"With a readiness probe, both methods did equally well":                 cost(true, true, 1, 150*time.Millisecond),
-		"With a readiness probe, the native update stopped writes for longer":   cost(true, true, 1, 2*time.Second),
-		"Without a readiness probe, both methods did equally well":              cost(true, false, 1, 400*time.Millisecond),
+	for _, c := range []struct {
+		native, etcdroll float64
+		want             string
+	}{
+		{21, 0.1, "The tuned native update stopped the client that uses the pod names for 21.0 s. etcdroll's longest pause was 0.1 s."},
+		{1, 0.1, "stopped the client that uses the pod names for 1.0 s"},
+		{0.2, 0.1, "paused about as long as etcdroll: 0.2 s against 0.1 s."},
+		{0.1, 1, "paused for less time than etcdroll: 0.1 s against 1.0 s."},
+		{4.1, 4, "Clients noticed both: the tuned native update stopped one for 4.1 s, and etcdroll for 4.0 s."},
+		{21, 4, "Clients noticed both"},
+		{0, 0, "etcdroll took 0.50 times as long: 25s against 50s."},
 	} {
-		if got := verdict(native, quick); !strings.HasPrefix(got, want) {
-			t.Errorf("%s\nwant %s", got, want)
+		got := verdict(paused(upgrade.Tuned, c.native, 50*time.Second), paused(withEtcdroll, c.etcdroll, 25*time.Second))
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s\nwant %s", got, c.want)
 		}
-	}
-	slow := cost(false, true, 1, 3*time.Second)
-	if got := verdict(cost(true, true, 1, time.Second), slow); !strings.Contains(got, "the native update did better") {
-		t.Error(got)
 	}
 }
 
 func TestThePictureHasARowForEachUpgrade(t *testing.T) {
 	began := time.Now()
-	paused := result{update{native: true}, upgrade.Result{Began: began, Took: 20 * time.Second,
+	report := observer.Report{To: began.Add(time.Minute)}
+	paused := result{upgrade.Ordinary, upgrade.Result{Began: began, Report: report,
 		Writes: writer.Stats{LongestPause: writer.Pause{Took: 4 * time.Second}, Pauses: []writer.Pause{{From: began.Add(time.Second), Took: 4 * time.Second}}}}}
-	picture := demo{}.draw([]result{paused, {Result: upgrade.Result{Began: began, Took: time.Minute}}})
-	for _, want := range []string{"native rolling update, no readiness probe", "longest pause: 4.0 s", "etcdroll, no readiness probe", "longest pause: under 0.1 s"} {
+	picture := demo{}.draw([]result{paused, {withEtcdroll, upgrade.Result{Began: began, Report: report}}})
+	for _, want := range []string{"ordinary native update", "longest pause: 4.0 s", "etcdroll, cool-down 0 s, recommended template", "longest pause: under 0.1 s"} {
 		if !strings.Contains(picture, want) {
 			t.Errorf("the picture does not say %q", want)
 		}
@@ -72,7 +77,7 @@ func TestWithoutRootAndClusterTheDemoSaysWhatItNeeds(t *testing.T) {
 		c.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 	}
 	out, err := c.CombinedOutput()
-	if err == nil || strings.Count(string(out), "\n") != 1 || !strings.Contains(string(out), "sudo env PATH=$PATH make demo") || !strings.Contains(string(out), "KUBECONFIG=") {
+	if err == nil || strings.Count(string(out), "\n") != 1 || !strings.Contains(string(out), `sudo env "PATH=$PATH" make demo`) || !strings.Contains(string(out), "KUBECONFIG=") {
 		t.Errorf("%v: %s", err, out)
 	}
 }

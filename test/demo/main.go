@@ -1,65 +1,64 @@
-// Command demo upgrades four equal etcd clusters under load, one after the other:
-// natively and with etcdroll, each without and with a readiness probe. run.sh starts it
+// Command demo upgrades three etcd clusters under load, side by side: with an ordinary native
+// update, with a tuned one, and with etcdroll. run.sh starts it
 // in a pod, because only pods can reach the etcd members.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
+	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/upgrade"
 )
 
 type demo struct {
-	upgrade.Options      // that all four upgrades share
+	upgrade.Options        // that all clusters share
+	to              string // version of etcd
+	cooldown        int
+	writes          int  // per second, of the clients of one cluster together
+	dnsCache        int  // in seconds; 0 if it is unknown
 	ownNodes        bool // the cluster is one of test/nodes
 	screen          screen
 }
 
+const (
+	clientsPerCluster = 3
+	// stagger keeps the clusters from starting their pods at the same moment.
+	stagger = 2 * time.Second
+)
+
 // replacedFirst is the pod that every upgrade replaces first. The leader starts there,
-// because this is the hardest case for both methods.
+// because this is the hardest case for every method.
 const replacedFirst = 2
-
-// update says how a cluster is upgraded.
-type update struct{ native, probe bool }
-
-func (u update) method() string {
-	if u.native {
-		return "native rolling update"
-	}
-	return "etcdroll"
-}
-
-func (u update) String() string {
-	if u.probe {
-		return u.method() + ", with a readiness probe"
-	}
-	return u.method() + ", no readiness probe"
-}
 
 // result has the measurements of one upgrade.
 type result struct {
-	update
+	method upgrade.Method
 	upgrade.Result
 }
 
 func main() {
-	d := demo{Options: upgrade.Options{Leader: replacedFirst}}
+	var d demo
 	flag.StringVar(&d.Namespace, "namespace", "etcdroll-demo", "where to create the etcd clusters")
-	flag.StringVar(&d.From, "from", "3.5.33", "version of etcd before the upgrade")
-	flag.StringVar(&d.To, "to", "3.6.14", "version of etcd after the upgrade")
-	flag.IntVar(&d.Megabytes, "megabytes", 200, "how much data each cluster has")
-	flag.IntVar(&d.Cooldown, "cooldown", 2, "cooldownSeconds of etcdroll")
-	flag.IntVar(&d.WritesPerSecond, "writes", 200, "writes per second")
+	flag.StringVar(&d.Version, "from", "3.5.33", "version of etcd before the upgrade")
+	flag.StringVar(&d.to, "to", "3.6.14", "version of etcd after the upgrade")
+	flag.IntVar(&d.Megabytes, "megabytes", 1, "how much data each cluster has")
+	flag.IntVar(&d.cooldown, "cooldown", 0, "cooldownSeconds of etcdroll")
+	flag.IntVar(&d.writes, "writes", 200, "writes per second to each cluster")
+	flag.IntVar(&d.dnsCache, "dns-cache", 0, "for how many seconds the cluster caches DNS names; 0 if that is unknown")
 	flag.BoolVar(&d.ownNodes, "own-nodes", false, "the cluster is one of test/nodes, which changes some defaults")
 	flag.BoolVar(&d.screen.redraws, "redraw", false, "show the progress in place; only for terminals")
 	flag.Parse()
@@ -80,21 +79,56 @@ func (d demo) run(ctx context.Context) error {
 	if d.Client, err = kubernetes.NewForConfig(config); err != nil {
 		return err
 	}
-	d.Show = d.show
+	d.DNSCache = time.Duration(d.dnsCache) * time.Second
+	if d.dnsCache == 0 {
+		d.DNSCache = dnscache.AddOn // the longest usual one
+	}
 	d.introduce()
-	var results []result
-	for i, u := range []update{{native: true}, {}, {native: true, probe: true}, {probe: true}} {
-		d.screen.say("%s: creating three members with %d MB of data", u, d.Megabytes)
-		d.Name, d.Native, d.Probe = fmt.Sprintf("etcd-%d", i), u.native, u.probe
-		measured, err := d.Measure(ctx)
-		if err != nil {
-			return fmt.Errorf("%s: %w", u, err)
-		}
-		results = append(results, result{u, measured})
+	results, err := d.upgradeAll(ctx)
+	if err != nil {
+		return err
 	}
 	compare(os.Stdout, results)
 	return d.savePicture(ctx, results)
 }
+
+// upgradeAll makes the upgrades at the same time. The result of etcdroll is the last one.
+func (d demo) upgradeAll(ctx context.Context) ([]result, error) {
+	lanes := []*lane{{method: upgrade.Ordinary}, {method: upgrade.Tuned},
+		{method: upgrade.Method{Etcdroll: true, Recommended: true, Cooldown: d.cooldown}}}
+	defer d.screen.show(func() string { return d.live(lanes) })()
+	results, errs := make([]result, len(lanes)), make([]error, len(lanes))
+	var upgrades sync.WaitGroup
+	for i, l := range lanes {
+		upgrades.Go(func() {
+			time.Sleep(time.Duration(i) * stagger)
+			measured, err := d.upgrade(ctx, fmt.Sprintf("etcd%d", i), l)
+			if err != nil {
+				errs[i] = fmt.Errorf("%s: %w", l.method, err)
+			}
+			results[i] = result{l.method, measured}
+		})
+	}
+	upgrades.Wait()
+	return results, errors.Join(errs...)
+}
+
+// upgrade leaves its cluster running, because the removal could disturb the other upgrades. run.sh deletes the
+// namespace.
+func (d demo) upgrade(ctx context.Context, name string, l *lane) (upgrade.Result, error) {
+	d.Name, d.Method = name, l.method
+	c, err := upgrade.Create(ctx, d.Options)
+	if err != nil {
+		return upgrade.Result{}, err
+	}
+	l.created(c.Observer)
+	measured, err := c.Measure(ctx, upgrade.Rollout{Change: etcdset.ToVersion(d.to), Leader: replacedFirst,
+		WritesPerSecond: d.writesOfEachClient(), Began: l.begin})
+	l.end(measured.Took)
+	return measured, err
+}
+
+func (d demo) writesOfEachClient() int { return max(1, (d.writes+1)/clientsPerCluster) }
 
 // savePicture saves the picture in a ConfigMap, from which run.sh reads it.
 func (d demo) savePicture(ctx context.Context, results []result) error {

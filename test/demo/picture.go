@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/etcdroll/etcdroll/test/upgrade"
 )
 
 const (
@@ -22,22 +20,22 @@ type picture struct {
 }
 
 // draw draws the picture for the README. Each upgrade is a bar, which is red while
-// writes failed.
+// a client could not write.
 func (d demo) draw(results []result) string {
 	p := &picture{}
 	for _, r := range results {
-		p.length = max(p.length, r.Took+upgrade.Around)
+		p.length = max(p.length, r.measuredFor())
 	}
 	height := 40 + len(results)*rowHeight + 24
 	p.add(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="ui-sans-serif, system-ui, sans-serif" font-size="13">`, width, height)
 	p.add(`<style>text{fill:#57606a}.title{font-size:15px;font-weight:600}.strong{font-weight:600}.writes{fill:#2da44e}.pause{fill:#cf222e}
 @media (prefers-color-scheme: dark){text{fill:#9aa4af}}</style>`)
-	p.text(left, 20, "title", "start", fmt.Sprintf("Writes to etcd during an upgrade (%d MB of data, %d writes per second, cool-down %d s)", d.Megabytes, d.WritesPerSecond, d.Cooldown))
+	p.text(left, 20, "title", "start", d.title())
 	for i, r := range results {
 		y := float64(40 + i*rowHeight)
-		p.text(left, y+12, "", "start", r.String())
+		p.text(left, y+12, "", "start", r.method.String())
 		p.text(width-right, y+12, "strong", "end", "longest pause: "+seconds(r.pause()))
-		p.bar("writes", 0, r.Took+upgrade.Around, y+18)
+		p.bar("writes", 0, r.measuredFor(), y+18)
 		for _, pause := range r.Writes.Pauses {
 			if pause.Took >= shortestDrawn {
 				p.bar("pause", pause.From.Sub(r.Began), pause.Took, y+18)
@@ -54,6 +52,17 @@ func (d demo) draw(results []result) string {
 	p.add("</svg>")
 	return p.String()
 }
+
+func (d demo) title() string {
+	setup := fmt.Sprintf("three clients, %d writes per second", d.writes)
+	if d.dnsCache > 0 {
+		setup += fmt.Sprintf(", %d s DNS cache", d.dnsCache)
+	}
+	return "Writes during an upgrade of etcd (" + setup + "). Red: a client cannot write"
+}
+
+// measuredFor can be longer than the upgrade, because a pause can outlast it.
+func (r result) measuredFor() time.Duration { return r.Report.To.Sub(r.Began) }
 
 func (p *picture) add(format string, args ...any) { fmt.Fprintf(p, format+"\n", args...) }
 

@@ -17,56 +17,125 @@ type screen struct{ redraws bool }
 
 func (s screen) say(format string, args ...any) { fmt.Printf(format+"\n", args...) }
 
-// show prints the text again and again in the same place, until the returned
-// function is called. A log gets only the last text.
+// show prints the text again and again until the returned function is called: on a terminal in the same place,
+// and in a log seldom.
 func (s screen) show(text func() string) (stop func()) {
+	every := 15 * time.Second
+	if s.redraws {
+		every = 500 * time.Millisecond
+	}
 	done := make(chan struct{})
 	var shown sync.WaitGroup
 	shown.Go(func() {
-		for tick := time.NewTicker(200 * time.Millisecond); ; {
+		for tick := time.Tick(every); ; {
 			select {
 			case <-done:
-				fmt.Println(text())
+				s.print(text(), false)
 				return
-			case <-tick.C:
-				if s.redraws {
-					now := text()
-					const cursorUp = "\x1b[%dA" // so many lines
-					fmt.Printf("%s\n"+cursorUp, now, strings.Count(now, "\n")+1)
-				}
+			case <-tick:
+				s.print(text(), true)
 			}
 		}
 	})
 	return func() { close(done); shown.Wait() }
 }
 
-// show shows a running upgrade until the returned function is called.
-func (d demo) show(watch *observer.Observer, writes *writer.Writer, began time.Time) (stop func()) {
-	return d.screen.show(func() string { return d.live(watch, writes, began) })
+func (s screen) print(text string, again bool) {
+	const clearBelow, cursorUp = "\x1b[J", "\x1b[%dA" // so many lines
+	switch {
+	case !s.redraws:
+		fmt.Println(text)
+	case again:
+		fmt.Printf(clearBelow+"%s"+cursorUp, text, strings.Count(text, "\n"))
+	default:
+		fmt.Print(clearBelow + text)
+	}
 }
 
-// live describes a running upgrade: a chart of the writes until now, and the state of each member.
-func (d demo) live(watch *observer.Observer, writes *writer.Writer, began time.Time) string {
-	var members []string
+// lane is the progress of one upgrade.
+type lane struct {
+	method upgrade.Method
+
+	mu           sync.Mutex
+	watch        *observer.Observer // nil until the cluster runs
+	clients      writer.Clients     // nil until the upgrade begins
+	began, ended time.Time          // of the measurement
+	took         time.Duration      // the upgrade
+}
+
+func (l *lane) created(watch *observer.Observer) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.watch = watch
+}
+
+func (l *lane) begin(clients writer.Clients) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.clients, l.began = clients, time.Now()
+}
+
+func (l *lane) end(took time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.ended, l.took = time.Now(), took
+}
+
+// live describes all upgrades, in whole lines.
+func (d demo) live(lanes []*lane) (text string) {
+	for _, l := range lanes {
+		text += l.describe(d.writesOfEachClient() * clientsPerCluster)
+	}
+	return text
+}
+
+// describe has the state of each member, and a chart of the writes until now.
+func (l *lane) describe(writesPerSecond int) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	name := nameOf(l.method)
+	switch {
+	case l.watch == nil:
+		return name + ": creating three members\n"
+	case l.clients == nil:
+		return fmt.Sprintf("%s: the new cluster settles, Ready for %.0f s\n", name, l.watch.ReadyFor()[0].Seconds())
+	}
+	measured := time.Since(l.began)
+	state := fmt.Sprintf("upgrading for %.0f s", measured.Seconds())
+	if !l.ended.IsZero() {
+		measured, state = l.ended.Sub(l.began), fmt.Sprintf("finished in %.0f s", l.took.Seconds())
+		if l.took == 0 {
+			state = "failed"
+		}
+	}
+	var writes []writer.Write
+	for _, c := range l.clients {
+		writes = append(writes, c.Writes(l.began)...)
+	}
+	return fmt.Sprintf("%s: %s, longest pause %s\n  writes   %s\n  members  %s\n", name, state,
+		seconds(l.clients.Stats(l.began).LongestPause.Took), bars(writes, l.began, measured, writesPerSecond), members(l.watch))
+}
+
+func members(watch *observer.Observer) string {
+	var states []string
 	for i := range upgrade.Members {
 		last, answers := watch.Member(i)
-		state := "etcd " + last.Version
+		state := last.Version
 		switch {
 		case !answers:
 			state = "down"
 		case last.ID == last.Leader:
 			state += " leader"
 		}
-		members = append(members, fmt.Sprintf("pod %d: %-18s", i, state))
+		states = append(states, fmt.Sprintf("pod %d: %-14s", i, state))
 	}
-	took := time.Since(began)
-	return fmt.Sprintf("  writes   %s %.0f s\n  members  %s", bars(writes.Writes(began), began, took, d.WritesPerSecond), took.Seconds(), strings.Join(members, " "))
+	return strings.TrimSpace(strings.Join(states, " "))
 }
 
 // bars draws the acknowledged writes over time, with a character for each part of the time. A full bar means
 // that every write succeeded.
 func bars(writes []writer.Write, began time.Time, took time.Duration, perSecond int) string {
-	width := max(500*time.Millisecond, took/90) // a line has room for 90 bars
+	width := max(500*time.Millisecond, took/65) // a line of 80 columns has room for 65 bars
 	counts := make([]int, took/width)
 	for _, w := range writes {
 		acknowledgedAt := w.At.Add(w.Took).Sub(began)

@@ -23,7 +23,7 @@ var (
 	fleetSize = flag.Int("fleet", 4, "how many StatefulSets TestFleetRollsInWaves creates; etcdroll may roll out one in five at the same time, but at least two")
 )
 
-// All tests share one cluster. The programs under test are built when the first test
+// The tests of one process share one cluster. The programs under test are built when the first test
 // needs them.
 var (
 	shared   *cluster.Cluster
@@ -34,10 +34,16 @@ var (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
+	if flag.Lookup("test.list").Value.String() != "" {
+		os.Exit(m.Run())
+	}
 	if *onlyPromises {
 		if err := selectPromises(); err != nil {
 			panic(err)
 		}
+	}
+	if !cluster.Exists() {
+		os.Exit(runOnTwoClusters())
 	}
 	os.Exit(cluster.RunOnNodes(m, os.Stderr, *keepLogs, func(c *cluster.Cluster) { shared = c }))
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -109,7 +110,9 @@ func (s *testbed) adopt() {
 	}
 
 	file := filepath.Join(s.TempDir(), "config.yaml")
-	s.must(os.WriteFile(file, []byte("cooldownSeconds: 1\nreadyTimeoutSeconds: 60\n"), 0o600))
+	config, err := yaml.Marshal(etcdset.ShortTimeouts())
+	s.must(err)
+	s.must(os.WriteFile(file, config, 0o600))
 	s.checkContains(s.plugin("adopt", "etcd", "--config-file="+file), "etcd: adopted")
 	s.checkAdopted()
 

@@ -31,18 +31,22 @@ var promises = []struct {
 	{"The leader moves as rarely as possible.", TestARolloutMovesTheLeaderAsLittleAsPossible},
 	{"etcdroll reports each election that it did not plan.", TestAnUnplannedElectionIsReported},
 	{"Without a rollout, etcdroll writes nothing and sends no events.", TestAnIdleStatefulSetCausesNoWritesAndNoEvents},
+	{"etcdroll restarts a member only when clients can reach the others.", TestNoClientNoticesARolloutWithoutACooldown},
 }
 
 var onlyPromises = flag.Bool("promises", false, "run only the tests that prove the guarantees in docs/evidence.md")
 
 // selectPromises implements the flag -promises: it sets -run to the tests above.
-func selectPromises() error {
+func selectPromises() error { return flag.Set("test.run", exactly(promiseTests())) }
+
+// promiseTests returns the names of the tests that run with a realistic DNS cache.
+func promiseTests() []string {
 	names := []string{"TestEveryPromiseHasARollout"}
 	for _, p := range promises {
 		name := runtime.FuncForPC(reflect.ValueOf(p.rollout).Pointer()).Name()
 		names = append(names, name[strings.LastIndexByte(name, '.')+1:])
 	}
-	return flag.Set("test.run", "^("+strings.Join(names, "|")+")$")
+	return names
 }
 
 // The guarantees in docs/evidence.md and those in this file must be the same.

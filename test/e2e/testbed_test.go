@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
@@ -15,7 +16,7 @@ import (
 // These times are long enough for a machine that runs several tests at once.
 const (
 	startTimeout   = 90 * time.Second
-	rolloutTimeout = 3 * time.Minute
+	rolloutTimeout = 5 * time.Minute
 )
 
 const writesPerSecond = 50 // to each etcd cluster, in most tests
@@ -39,10 +40,16 @@ type testbed struct {
 	namespace  string
 	set        *etcdset.Set
 	observer   *observer.Observer
-	writer     *writer.Writer
+	writer     load
 	leader     int           // index of the member that moveLeaderTo has made the leader
 	reportFrom observer.Mark // where the next report begins
 	secrets    []string      // that etcdroll's function may read
+}
+
+// load is one writer, or the three clients.
+type load interface {
+	Stats(from time.Time) writer.Stats
+	Stop(context.Context) error
 }
 
 // quickOptions are for a StatefulSet that etcdroll manages with short timeouts.
@@ -98,6 +105,7 @@ func (s *testbed) must(err error) {
 func (s *testbed) create(o etcdset.Options) {
 	s.Helper()
 	o.Namespace = s.namespace
+	o.ClusterIP = o.ClusterIP || dnscache.Realistic()
 	o.MoreArgs = []string{etcdset.LongElectionTimeout}
 	var err error
 	s.set, err = etcdset.Create(s.ctx, shared.Client, o)
@@ -121,15 +129,33 @@ func (s *testbed) waitReady() {
 }
 
 // startWriter writes to etcd until the test ends. If an acknowledged write is lost, the
-// test fails.
+// test fails. If the StatefulSet has a ClusterIP, all three kinds of client write.
 func (s *testbed) startWriter(keysPerSecond int) {
 	s.Helper()
+	if s.set.ClusterIP {
+		s.startClients(keysPerSecond)
+		return
+	}
 	endpoints, err := s.set.Endpoints(s.ctx)
 	s.must(err)
-	s.writer, err = writer.StartWith(slices.Collect(maps.Values(endpoints)), keysPerSecond, s.set.Access)
+	w, err := writer.StartWith(slices.Collect(maps.Values(endpoints)), keysPerSecond, s.set.Access)
 	s.must(err)
+	s.writeUntilTheEnd(w)
+}
+
+// startClients starts the three kinds of client, which share these writes.
+func (s *testbed) startClients(keysPerSecond int) writer.Clients {
+	s.Helper()
+	clients, err := writer.StartClients(s.ctx, s.set, max(1, keysPerSecond/3))
+	s.must(err)
+	s.writeUntilTheEnd(clients)
+	return clients
+}
+
+func (s *testbed) writeUntilTheEnd(l load) {
+	s.writer = l
 	s.Cleanup(func() {
-		if err := s.writer.Stop(s.ctx); err != nil {
+		if err := l.Stop(s.ctx); err != nil {
 			s.Error(err)
 		}
 	})

@@ -1,181 +1,202 @@
-// Package upgrade upgrades an etcd cluster while a client writes, and measures what the
-// client notices. The demo and the benchmark use it.
+// Package upgrade rolls out a change to an etcd cluster while three kinds of client use it, and measures what
+// they notice. The demo and the benchmark use it.
 package upgrade
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
 )
 
-// Options describe one upgrade.
+// Options describe an etcd cluster.
 type Options struct {
 	Client    kubernetes.Interface
-	Namespace string // etcdroll must be installed there
-	Name      string // of the StatefulSet
+	DNSCache  time.Duration // of the Kubernetes cluster
+	Namespace string        // etcdroll must be installed there
+	Name      string        // of the StatefulSet
 
-	From, To string // versions of etcd
-	Native   bool   // Kubernetes does the upgrade alone, without etcdroll
-	Probe    bool   // the members have a readiness probe
-	Leader   int    // index of the leader at the start; pod 2 is replaced first
-	Cooldown int    // cooldownSeconds of etcdroll
-
-	Megabytes       int // of data in the cluster
-	WritesPerSecond int
-
-	// Drain evicts the pods of a node, and then lets pods run there again. If it is set,
-	// Measure drains the node of each member, and does not change the version.
-	Drain func(ctx context.Context, node string) error
-	// Show shows the running upgrade until the returned function is called. It can be nil.
-	Show func(watch *observer.Observer, writes *writer.Writer, began time.Time) (stop func())
+	Method    Method
+	Version   string // of etcd, at first
+	Megabytes int    // of data
 }
 
 // Members is how many members each cluster has.
 const Members = 3
 
-// Result is what happened during the upgrade.
+// Cluster is a running etcd cluster. It can be measured several times, one rollout after the other.
+type Cluster struct {
+	Options
+	Observer *observer.Observer
+	set      *etcdset.Set
+}
+
+// Rollout says what to measure.
+type Rollout struct {
+	Change          func(*corev1.PodTemplateSpec)
+	Leader          int // index of the leader at the start; pod 2 is replaced first
+	WritesPerSecond int // of each client
+
+	// Disturb begins a fault before the clients connect. It can be nil. The context ends with the measurement.
+	Disturb func(context.Context, *observer.Observer) error
+	// For is how long to measure a rollout that need not finish. With 0, the measurement ends with the rollout.
+	For time.Duration
+	// Began is called right before the change. It can be nil.
+	Began func(writer.Clients)
+}
+
+// Result is what happened during a rollout.
 type Result struct {
-	Began  time.Time
-	Took   time.Duration // until all members are upgraded and answer, and etcdroll has finished
+	Began time.Time
+	// Took is the time until all pods are updated and Ready, and etcdroll has marked the StatefulSet as converged. It
+	// is 0 if the rollout did not finish.
+	Took   time.Duration
 	Writes writer.Stats
+	Worst  string // the kind of client with the longest pause
+	Lost   writer.Losses
 	Report observer.Report
 }
 
 const (
-	startTimeout   = 3 * time.Minute
-	upgradeTimeout = 5 * time.Minute
-	pollEvery      = 50 * time.Millisecond
-	// Around is how long the client writes before and after the upgrade.
-	Around = 2 * time.Second
+	startTimeout   = 4 * time.Minute
+	rolloutTimeout = 6 * time.Minute
+	// recoveryTimeout is how long after the rollout a pause is still measured.
+	recoveryTimeout = time.Minute
+	// warmUp is how long the clients write before the rollout.
+	warmUp = 2 * time.Second
 )
 
-// Measure creates a cluster, fills and upgrades it, and removes it.
-func (o Options) Measure(ctx context.Context) (r Result, err error) {
-	set, err := etcdset.Create(ctx, o.Client, o.cluster())
+// Create creates a cluster and fills it.
+func Create(ctx context.Context, o Options) (c *Cluster, err error) {
+	c = &Cluster{Options: o}
+	c.set, err = etcdset.Create(ctx, o.Client, etcdset.Options{
+		Namespace: o.Namespace, Name: o.Name, Replicas: Members, Version: o.Version, ClusterIP: true,
+		Native: !o.Method.Etcdroll, Config: map[string]any{"cooldownSeconds": o.Method.Cooldown}, Modify: o.Method.configure})
 	if err != nil {
-		return r, err
+		return nil, err
 	}
-	defer o.remove(ctx)
-	watch, err := observer.Start(ctx, o.Client, o.Namespace, o.Name)
+	if c.Observer, err = observer.StartCheap(ctx, o.Client, o.Namespace, o.Name); err != nil {
+		return nil, err
+	}
+	if err := c.fill(ctx); err != nil {
+		c.Remove(ctx)
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *Cluster) fill(ctx context.Context) error {
+	if err := c.Observer.Until(ctx, startTimeout, "the members do not start", observer.View.AllUp); err != nil {
+		return err
+	}
+	endpoints, err := c.set.Endpoints(ctx)
 	if err != nil {
-		return r, err
+		return err
 	}
-	defer watch.Stop()
-	if err := watch.Until(ctx, startTimeout, "the members do not start", observer.View.AllUp); err != nil {
-		return r, err
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	// Members can be Ready before they have a leader, and their names can be missing in the DNS cache.
+	if err := poll(ctx, startTimeout, func() bool { return c.set.MoveLeader(ctx, 0) == nil }); err != nil {
+		return fmt.Errorf("the members elect no leader: %w", err)
 	}
-	if err := set.MoveLeader(ctx, o.Leader); err != nil {
-		return r, err
+	return writer.Fill(ctx, slices.Collect(maps.Values(endpoints)), c.Megabytes, 128<<10)
+}
+
+// Measure makes one rollout. It fails if etcd loses an acknowledged write.
+func (c *Cluster) Measure(ctx context.Context, rollout Rollout) (Result, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if err := poll(ctx, startTimeout, c.atRest); err != nil {
+		return Result{}, fmt.Errorf("the cluster is not ready for a rollout: %w; %s", err, c.Observer.View())
 	}
-	endpoints, err := set.Endpoints(ctx)
+	if err := c.set.MoveLeader(ctx, rollout.Leader); err != nil {
+		return Result{}, err
+	}
+	if rollout.Disturb != nil {
+		if err := rollout.Disturb(ctx, c.Observer); err != nil {
+			return Result{}, err
+		}
+	}
+	clients, err := writer.StartClients(ctx, c.set, rollout.WritesPerSecond)
 	if err != nil {
-		return r, err
+		return Result{}, err
 	}
-	all := slices.Collect(maps.Values(endpoints))
-	if err := writer.Fill(ctx, all, o.Megabytes, 128<<10); err != nil {
-		return r, err
+	time.Sleep(warmUp)
+	r, err := c.roll(ctx, rollout, clients)
+	return r, errors.Join(err, clients.Stop(ctx))
+}
+
+// atRest says whether the pods are so old that no method would wait for them before its first step. Otherwise the
+// duration would include a wait for the cluster's creation, or for the last rollout.
+func (c *Cluster) atRest() bool {
+	ages := c.Observer.ReadyFor()
+	waits := max(c.DNSCache, time.Duration(max(c.Method.Cooldown, c.Method.MinReady))*time.Second)
+	return c.finished(c.Observer.View()) && ages[0] > waits && ages[1] > dnscache.Reconnected(c.DNSCache)
+}
+
+func (c *Cluster) finished(v observer.View) bool {
+	return v.AllUpdated() && v.AllUp() && (!c.Method.Etcdroll || v.Converged())
+}
+
+func (c *Cluster) roll(ctx context.Context, rollout Rollout, clients writer.Clients) (r Result, err error) {
+	if rollout.Began != nil {
+		rollout.Began(clients)
 	}
-	done := func(context.Context) (bool, error) {
-		v := watch.View()
-		return v.AllUpdated() && v.AllUp() && allAnswer(watch) && (o.Native || v.Converged()), nil
-	}
-	if err := wait.PollUntilContextTimeout(ctx, pollEvery, startTimeout, true, done); err != nil {
-		return r, fmt.Errorf("the cluster is not ready for an upgrade: %s", watch.View())
-	}
-	if err := set.MoveLeader(ctx, o.Leader); err != nil { // so many writes can cause an election
-		return r, err
-	}
-	writes, err := writer.Start(all, o.WritesPerSecond)
-	if err != nil {
-		return r, err
-	}
-	time.Sleep(Around)
-	mark := watch.Mark()
+	mark, oldRevision := c.Observer.Mark(), c.Observer.Set().UpdateRevision
 	r.Began = time.Now()
-	if o.Show != nil {
-		defer o.Show(watch, writes, r.Began)()
-	}
-	if err := o.change(ctx, set, watch); err != nil {
+	if err := c.set.Edit(ctx, rollout.Change); err != nil {
 		return r, err
 	}
-	if err := wait.PollUntilContextTimeout(ctx, pollEvery, upgradeTimeout, true, done); err != nil {
-		return r, fmt.Errorf("the upgrade does not finish: %s", watch.View())
+	finished := func(v observer.View) bool { return v.Set.UpdateRevision != oldRevision && c.finished(v) }
+	timeout := rolloutTimeout
+	if rollout.For > 0 {
+		timeout = rollout.For
 	}
-	r.Took = time.Since(r.Began)
-	time.Sleep(Around)
-	if r.Report, err = watch.Report(mark); err != nil {
+	if err := c.Observer.Until(ctx, timeout, "the rollout does not finish", finished); err == nil {
+		r.Took = time.Since(r.Began)
+	} else if rollout.For == 0 || ctx.Err() != nil {
 		return r, err
 	}
-	r.Writes = writes.Stats(r.Began)
-	return r, writes.Stop(ctx) // also reads back every acknowledged write
+	time.Sleep(max(writer.WriteTimeout, rollout.For-time.Since(r.Began))) // a write of the last moment can still fail
+	end := time.Now()
+	// After a timeout, the pause counts as far as it has come.
+	_ = poll(ctx, recoveryTimeout, func() bool { return clients.Writing(end) })
+	if r.Report, err = c.Observer.Report(mark); err != nil {
+		return r, err
+	}
+	r.Writes = clients.Stats(r.Began)
+	r.Worst = slices.MaxFunc(clients, func(a, b *writer.Client) int {
+		return cmp.Compare(a.Stats(r.Began).LongestPause.Took, b.Stats(r.Began).LongestPause.Took)
+	}).Kind
+	r.Lost = clients.Losses(ctx)
+	return r, nil
 }
 
-// change starts the upgrade, or drains all nodes.
-func (o Options) change(ctx context.Context, set *etcdset.Set, watch *observer.Observer) error {
-	if o.Drain == nil {
-		if err := set.Apply(ctx, etcdset.Template(etcdset.ToVersion(o.To))); err != nil {
-			return err
-		}
-		return watch.Until(ctx, startTimeout, "the controller has not seen the change", func(v observer.View) bool { return !v.AllUpdated() })
-	}
-	for i := range Members {
-		before := watch.Pod(i)
-		if err := o.Drain(ctx, before.Node); err != nil {
-			return err
-		}
-		if err := watch.Until(ctx, startTimeout, "the evicted pod is not recreated", func(v observer.View) bool { return v.Pods[i].UID != before.UID }); err != nil {
-			return err
-		}
-	}
-	return nil
+func poll(ctx context.Context, timeout time.Duration, done func() bool) error {
+	return wait.PollUntilContextTimeout(ctx, 250*time.Millisecond, timeout, true, func(context.Context) (bool, error) { return done(), nil })
 }
 
-func (o Options) cluster() etcdset.Options {
-	return etcdset.Options{
-		Namespace: o.Namespace, Name: o.Name, Replicas: Members, Version: o.From, Native: o.Native,
-		Config: map[string]any{"cooldownSeconds": o.Cooldown},
-		Modify: func(s *appsv1.StatefulSet) {
-			etcd := &s.Spec.Template.Spec.Containers[0]
-			etcd.ReadinessProbe.TimeoutSeconds = 1 // Kubernetes' default
-			if !o.Probe {
-				etcd.ReadinessProbe = nil
-			}
-			if o.Drain != nil {
-				etcdset.OnePodPerNode(s)
-				// An evicted member waits for its node, as if its disk were there.
-				s.Spec.Template.Spec.TopologySpreadConstraints[0].NodeTaintsPolicy = nil
-			}
-		},
-	}
-}
-
-func allAnswer(watch *observer.Observer) bool {
-	for i := range Members {
-		if last, answers := watch.Member(i); !answers || last.Leader == 0 {
-			return false
-		}
-	}
-	return true
-}
-
-// remove deletes the cluster with its data, so that it does not slow down the next one.
-func (o Options) remove(ctx context.Context) {
+// Remove deletes the cluster with its data, so that it does not slow down the next one.
+func (c *Cluster) Remove(ctx context.Context) {
+	c.Observer.Stop()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 	now := int64(0)
-	selector := metav1.ListOptions{LabelSelector: "app=" + o.Name}
-	_ = o.Client.AppsV1().StatefulSets(o.Namespace).Delete(ctx, o.Name, metav1.DeleteOptions{})
-	_ = o.Client.CoreV1().Pods(o.Namespace).DeleteCollection(ctx, metav1.DeleteOptions{GracePeriodSeconds: &now}, selector)
-	_ = o.Client.CoreV1().PersistentVolumeClaims(o.Namespace).DeleteCollection(ctx, metav1.DeleteOptions{}, selector)
+	selector := metav1.ListOptions{LabelSelector: "app=" + c.Name}
+	_ = c.Client.AppsV1().StatefulSets(c.Namespace).Delete(ctx, c.Name, metav1.DeleteOptions{})
+	_ = c.Client.CoreV1().Pods(c.Namespace).DeleteCollection(ctx, metav1.DeleteOptions{GracePeriodSeconds: &now}, selector)
+	_ = c.Client.CoreV1().PersistentVolumeClaims(c.Namespace).DeleteCollection(ctx, metav1.DeleteOptions{}, selector)
 }

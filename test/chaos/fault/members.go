@@ -45,8 +45,11 @@ func (i *injection) findEtcd() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return process{"etcd", pod.UID}.find()
+	return FindEtcd(pod)
 }
+
+// FindEtcd returns the process ID of the etcd in a pod.
+func FindEtcd(pod observer.PodState) (int, error) { return process{"etcd", pod.UID}.find() }
 
 func (i *injection) freezeMember() (undo, error) {
 	id, err := i.findEtcd()
@@ -79,19 +82,30 @@ func (i *injection) dropPackets(ctx context.Context) (undo, error) {
 	if i.Fault.Kind == plan.Slow {
 		which = fmt.Sprintf("numgen random mod 1000 < %d", i.Fault.Count)
 	}
-	nft := func(ctx context.Context, command string) error {
-		out, err := exec.CommandContext(ctx, "nsenter", "--net", "--target="+strconv.Itoa(id), "nft", command).CombinedOutput()
-		if err != nil {
-			return fmt.Errorf("nft: %w: %s", err, out)
-		}
-		return nil
-	}
 	return func(ctx context.Context) error {
-		if nft(ctx, "delete table inet chaos") != nil {
+		if nft(ctx, id, "delete table inet chaos") != nil {
 			i.Note = "the pod was replaced in between"
 		}
 		return nil
-	}, nft(ctx, fmt.Sprintf(rules, which))
+	}, nft(ctx, id, fmt.Sprintf(rules, which))
+}
+
+// CutOff drops all packets of a member except those of its readiness probe, until its pod is replaced.
+func CutOff(ctx context.Context, pod observer.PodState) error {
+	id, err := FindEtcd(pod)
+	if err != nil {
+		return err
+	}
+	return nft(ctx, id, fmt.Sprintf(rules, ""))
+}
+
+// nft runs a command of nftables in the network of a process.
+func nft(ctx context.Context, processID int, command string) error {
+	out, err := exec.CommandContext(ctx, "nsenter", "--net", "--target="+strconv.Itoa(processID), "nft", command).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("nft: %w: %s", err, out)
+	}
+	return nil
 }
 
 const (

@@ -5,32 +5,31 @@ package round
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/chaos/testbed"
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
 )
 
 const (
-	writesPerSecond = 10
+	writesPerSecond = 4 // of each client
 	// revisionTimeout is how long Kubernetes may take to process a new template.
 	revisionTimeout = 30 * time.Second
 	// anchorTimeout is how long a fault waits for its moment. Then it is left out.
-	anchorTimeout = 45 * time.Second
+	anchorTimeout = 2 * time.Minute
 )
 
 // MaxDuration is how long the rollout may take after the last fault (invariant I5). Each
-// pod may need another restart with its cooldown. The constant part is for retries with
-// long delays: after an outage of the API server, the controllers of Kubernetes try again
-// after half a minute.
+// pod may need another restart with its cooldown, and clients need time to reconnect to it. The constant part is for
+// clients that reconnect after the last fault, and for retries with long delays: after an outage of the API server,
+// the controllers of Kubernetes try again after half a minute.
 func MaxDuration(members int) time.Duration {
-	return 60*time.Second + time.Duration(members)*20*time.Second
+	return 90*time.Second + time.Duration(members)*30*time.Second
 }
 
 // Round is one rollout that is disturbed by faults.
@@ -38,7 +37,7 @@ type Round struct {
 	*testbed.Testbed
 	record       judge.Record
 	reportFrom   observer.Mark // right before the template changes; the observer's report begins there
-	writer       *writer.Writer
+	writer       writer.Clients
 	resumedHalts map[string]bool // ids of the halts that the round has resumed, as a person would
 }
 
@@ -61,15 +60,14 @@ func Run(ctx context.Context, s *testbed.Testbed, p plan.Round) (judge.Record, e
 // template. The report begins with this change.
 func (r *Round) start(ctx context.Context) error {
 	if r.Shape.Members > 1 {
+		// On younger pods, the early faults would be over before etcdroll takes its first step.
+		time.Sleep(dnscache.Reconnected(dnscache.Current()) - r.Observer.ReadyFor()[0])
 		if err := r.Set.MoveLeader(ctx, r.record.Plan.Leader); err != nil {
 			return err
 		}
 	}
-	endpoints, err := r.Set.Endpoints(ctx)
-	if err != nil {
-		return err
-	}
-	if r.writer, err = writer.StartWith(slices.Collect(maps.Values(endpoints)), writesPerSecond, r.Set.Access); err != nil {
+	var err error
+	if r.writer, err = writer.StartClients(ctx, r.Set, writesPerSecond); err != nil {
 		return err
 	}
 	r.reportFrom, r.record.Started = r.Observer.Mark(), time.Now()

@@ -91,7 +91,7 @@ func (s *Testbed) observe(ctx context.Context) (err error) {
 }
 
 func (s *Testbed) create(ctx context.Context) error {
-	o := etcdset.Options{Namespace: s.Namespace, Name: s.Namespace, Replicas: s.Shape.Members, Config: shortTimeouts(s.Shape), Modify: s.modify,
+	o := etcdset.Options{Namespace: s.Namespace, Name: s.Namespace, Replicas: s.Shape.Members, Config: shortTimeouts(s.Shape), Modify: s.modify, ClusterIP: true,
 		// Several rounds share the processors, so a member may not run for a second. With etcd's default of 1 s, the
 		// others would then elect a new leader. The heartbeat interval stays a tenth of the election timeout.
 		MoreArgs: []string{etcdset.LongElectionTimeout, "--heartbeat-interval=300"}}
@@ -110,8 +110,8 @@ func (s *Testbed) create(ctx context.Context) error {
 	return err
 }
 
-// shortTimeouts are all timeouts of etcdroll, because a rollout mostly waits and a round
-// should take only seconds.
+// shortTimeouts shortens the timeouts of etcdroll, because a rollout mostly waits. The time that etcdroll gives
+// clients to reconnect stays as in production.
 func shortTimeouts(shape plan.Shape) map[string]any {
 	c := etcdset.ShortTimeouts()
 	c["readyTimeoutSeconds"], c["healthTimeoutSeconds"] = 120, 90 // longer than the crash of a node

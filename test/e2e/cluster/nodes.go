@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/etcdroll/etcdroll/test/e2e/child"
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 )
 
 // envNodes is an environment variable that test/nodes sets for each command in its cluster.
@@ -27,14 +28,20 @@ const envNodes = "NODES_PROGRAM"
 var etcdVersions = []string{"v3.5.24", "v3.5.35", "v3.6.16", "v3.7.3"}
 
 // RunOnNodes runs the tests on a cluster of real nodes. It uses the cluster of
-// EnvKubeconfig, or the one in which this process runs. If there is none, it starts one and
-// runs this test program again in it. The tests can use these programs with BuildProgram.
+// EnvKubeconfig, or the one in which this process runs. If there is none, it starts one with the fast DNS
+// cache and runs this test program again in it. The tests can use these programs with BuildProgram.
 func RunOnNodes(tests Tests, progress io.Writer, keep bool, setCluster func(*Cluster), programs ...string) int {
-	if os.Getenv(EnvKubeconfig) == "" && os.Getenv(envNodes) == "" {
-		return runInNewCluster(progress, programs)
+	if !Exists() {
+		return RunInNew(progress, dnscache.Fast, nil, programs...)
 	}
 	return run(tests, progress, keep, setCluster)
 }
+
+// Exists says whether there is a cluster for this process: that of EnvKubeconfig, or one in which it runs.
+func Exists() bool { return os.Getenv(EnvKubeconfig) != "" || os.Getenv(envNodes) != "" }
+
+// ExitInterrupted is the exit code after Ctrl-C.
+const ExitInterrupted = 130
 
 // findCluster connects to the cluster of EnvKubeconfig, or to the one in which this process runs.
 func findCluster(ctx context.Context, dir string) (*Cluster, error) {
@@ -47,9 +54,9 @@ func findCluster(ctx context.Context, dir string) (*Cluster, error) {
 	return c, errors.Join(c.connect(), c.loadEtcdImages(ctx))
 }
 
-// runInNewCluster starts a cluster, runs this test program again in it, and returns the
-// exit code.
-func runInNewCluster(progress io.Writer, programs []string) int {
+// RunInNew starts a cluster with this DNS cache, runs this program again in it with some more arguments, and
+// returns the exit code.
+func RunInNew(progress io.Writer, dnsCache time.Duration, moreArgs []string, programs ...string) int {
 	if os.Geteuid() != 0 {
 		return fail(progress, fmt.Errorf("this starts real Kubernetes nodes, which needs root: run the same command with sudo env \"PATH=$PATH\", or set %s to a cluster that you have", EnvKubeconfig))
 	}
@@ -77,7 +84,8 @@ func runInNewCluster(progress io.Writer, programs []string) int {
 		Args: []string{"build", "-C", filepath.Join(root, "test", "nodes"), "-o", program, "."}}); err != nil {
 		return fail(progress, err)
 	}
-	nodes, err := child.Start(child.Command{Name: "nodes", Path: program, Args: slices.Concat([]string{"up"}, featureGates(), os.Args),
+	up := []string{"up", fmt.Sprintf("--dns-cache=%.0f", dnsCache.Seconds())}
+	nodes, err := child.Start(child.Command{Name: "nodes", Path: program, Args: slices.Concat(up, featureGates(), os.Args, moreArgs),
 		Env: envForMemoryDir(), Out: os.Stdout, Err: os.Stderr, ParentDeathSignal: syscall.SIGTERM})
 	if err != nil {
 		return fail(progress, err)
@@ -86,6 +94,7 @@ func runInNewCluster(progress io.Writer, programs []string) int {
 	case <-nodes.Done():
 	case <-ctx.Done():
 		nodes.Stop(time.Minute)
+		return ExitInterrupted
 	}
 	if exit := (*exec.ExitError)(nil); errors.As(nodes.Err(), &exit) {
 		return max(1, exit.ExitCode())

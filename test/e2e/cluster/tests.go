@@ -60,7 +60,7 @@ func run(tests Tests, progress io.Writer, keep bool, setCluster func(*Cluster)) 
 		case <-finished:
 		case <-ctx.Done(): // Ctrl-C ends the tests
 			_, _ = fmt.Fprintln(progress, "interrupted; the logs are in", dir)
-			os.Exit(130)
+			os.Exit(ExitInterrupted)
 		}
 	}()
 	setCluster(c)

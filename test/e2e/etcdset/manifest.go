@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 )
 
 // Ports of a member.
@@ -37,6 +38,9 @@ type Options struct {
 	// Config is the content of etcdroll's config.yaml. If it is nil, there is no ConfigMap.
 	Config map[string]any
 
+	// ClusterIP adds a Service with a ClusterIP for clients.
+	ClusterIP bool
+
 	// TLSSecret is a Secret with tls.crt, tls.key and ca.crt. With it, members use TLS and
 	// require client certificates.
 	TLSSecret string
@@ -51,9 +55,14 @@ type Options struct {
 // would then elect a new leader.
 const LongElectionTimeout = "--election-timeout=3000"
 
-// ShortTimeouts is a configuration of etcdroll for tests.
+// ShortTimeouts is a configuration of etcdroll for tests. With a realistic DNS cache, etcdroll waits for clients
+// as long as in production.
 func ShortTimeouts() map[string]any {
-	return map[string]any{"cooldownSeconds": 1, "readyTimeoutSeconds": 60, "healthTimeoutSeconds": 30}
+	config := map[string]any{"cooldownSeconds": 1, "readyTimeoutSeconds": 60, "healthTimeoutSeconds": 30}
+	if !dnscache.Realistic() {
+		config["gates"] = dnscache.FastGates()
+	}
+	return config
 }
 
 func (o Options) withDefaults() Options {
@@ -83,6 +92,23 @@ func (o Options) service() *corev1.Service {
 			Ports: []corev1.ServicePort{{Name: "client", Port: ClientPort}, {Name: "peer", Port: peerPort}},
 		},
 	}
+}
+
+func (o Options) clusterIPService() *corev1.Service {
+	return &corev1.Service{
+		ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: o.Name + "-client"},
+		Spec:       corev1.ServiceSpec{Selector: o.labels(), Ports: []corev1.ServicePort{{Name: "client", Port: ClientPort}}},
+	}
+}
+
+// HeadlessEndpoint is the client URL of the headless Service.
+func (o Options) HeadlessEndpoint() string { return o.endpointOf(o.service()) }
+
+// ClusterIPEndpoint is the client URL of the Service of the option ClusterIP.
+func (o Options) ClusterIPEndpoint() string { return o.endpointOf(o.clusterIPService()) }
+
+func (o Options) endpointOf(s *corev1.Service) string {
+	return o.Access.URL(fmt.Sprintf("%s.%s.svc.cluster.local:%d", s.Name, s.Namespace, ClientPort))
 }
 
 // statefulSet is the manifest that the owner of the etcd cluster applies.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -36,6 +37,11 @@ func Create(ctx context.Context, client kubernetes.Interface, o Options) (*Set, 
 	}
 	if _, err := client.CoreV1().Services(o.Namespace).Create(ctx, o.service(), metav1.CreateOptions{}); err != nil {
 		return nil, fmt.Errorf("create service: %w", err)
+	}
+	if o.ClusterIP {
+		if _, err := client.CoreV1().Services(o.Namespace).Create(ctx, o.clusterIPService(), metav1.CreateOptions{}); err != nil {
+			return nil, fmt.Errorf("create service: %w", err)
+		}
 	}
 	return s, s.Apply(ctx, Unchanged)
 }
@@ -119,6 +125,13 @@ func WithEnv(name, value string) func(*corev1.PodTemplateSpec) {
 			}
 		}
 		*env = append(*env, corev1.EnvVar{Name: name, Value: value})
+	}
+}
+
+// WithPreStopSleep lets etcd serve for this time after its pod was deleted.
+func WithPreStopSleep(d time.Duration) func(*corev1.PodTemplateSpec) {
+	return func(t *corev1.PodTemplateSpec) {
+		t.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: int64(d.Seconds())}}}
 	}
 }
 

@@ -30,14 +30,15 @@ type Sample struct {
 func (s Sample) Answered() bool { return !s.Down && !s.Slow }
 
 const (
-	pollEvery     = 40 * time.Millisecond
+	pollOften     = 40 * time.Millisecond
+	pollSeldom    = 250 * time.Millisecond
 	answerTimeout = 2 * time.Second
 )
 
 // poll sends status requests to one member until the context ends. It connects again when
 // the pod is recreated.
 func (o *Observer) poll(ctx context.Context, index int) {
-	tick := time.NewTicker(pollEvery)
+	tick := time.NewTicker(o.pollEvery)
 	defer tick.Stop()
 	var connection *grpc.ClientConn
 	var connected PodState // the pod of this connection

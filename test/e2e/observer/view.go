@@ -33,6 +33,24 @@ func (o *Observer) pod(index int) PodState {
 	return PodState{Index: index}
 }
 
+// ReadyFor says how long the observer has seen each pod Ready without a break. The shortest time comes first.
+func (o *Observer) ReadyFor() []time.Duration {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	ages := make([]time.Duration, o.sets[len(o.sets)-1].Replicas)
+	for _, p := range o.pods {
+		switch {
+		case p.Index >= len(ages):
+		case !p.Up():
+			ages[p.Index] = 0
+		case ages[p.Index] == 0:
+			ages[p.Index] = time.Since(p.At)
+		}
+	}
+	slices.Sort(ages)
+	return ages
+}
+
 // Member returns the latest answer of a member, and whether the member answered the latest
 // request.
 func (o *Observer) Member(index int) (last Sample, answers bool) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -22,6 +23,7 @@ import (
 type Observer struct {
 	namespace, name string
 	members         access.Access // for connections to the members
+	pollEvery       time.Duration
 
 	mu      sync.Mutex
 	changed chan struct{} // closed and replaced at every change
@@ -41,8 +43,18 @@ func Start(ctx context.Context, client kubernetes.Interface, namespace, name str
 
 // StartWith is Start for members that require a client certificate or a password.
 func StartWith(ctx context.Context, client kubernetes.Interface, namespace, name string, members access.Access) (*Observer, error) {
+	return start(ctx, client, namespace, name, members, pollOften)
+}
+
+// StartCheap is Start for measurements, which must not slow down the members. Its reports count every election, but
+// their other findings about members can miss a short moment.
+func StartCheap(ctx context.Context, client kubernetes.Interface, namespace, name string) (*Observer, error) {
+	return start(ctx, client, namespace, name, access.Access{}, pollSeldom)
+}
+
+func start(ctx context.Context, client kubernetes.Interface, namespace, name string, members access.Access, pollEvery time.Duration) (*Observer, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	o := &Observer{namespace: namespace, name: name, members: members, changed: make(chan struct{}), cancel: cancel}
+	o := &Observer{namespace: namespace, name: name, members: members, pollEvery: pollEvery, changed: make(chan struct{}), cancel: cancel}
 	set, err := client.AppsV1().StatefulSets(namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		cancel()

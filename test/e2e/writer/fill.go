@@ -6,13 +6,12 @@ import (
 	"strings"
 	"sync"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
+	"github.com/etcdroll/etcdroll/test/e2e/access"
 )
 
 // Fill writes this many megabytes of data, in values of this size. Members keep the last thousands of writes in memory.
 func Fill(ctx context.Context, endpoints []string, megabytes, valueSize int) error {
-	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, Logger: zap.NewNop(), DialTimeout: WriteTimeout})
+	client, err := connect(endpoints, access.Access{})
 	if err != nil {
 		return err
 	}

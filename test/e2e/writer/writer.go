@@ -2,13 +2,13 @@ package writer
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 )
@@ -20,17 +20,20 @@ const (
 	MinPause = 50 * time.Millisecond
 )
 
-// Writer writes a new key at each tick. It uses one etcd client that knows all members, as
-// an application does. It does not retry a failed write.
+// Writer writes a new key at each tick. It does not retry a failed write.
 type Writer struct {
-	client *clientv3.Client
-	cancel context.CancelFunc
-	wait   sync.WaitGroup
+	client  *clientv3.Client
+	prefix  string   // of its keys
+	members []string // from which Stop reads the keys back
+	access  access.Access
+	cancel  context.CancelFunc
+	wait    sync.WaitGroup
 
 	mu       sync.Mutex
 	sent     int
 	acked    []int     // numbers of the acknowledged writes
-	last     time.Time // of the last acknowledgement
+	last     time.Time // of the last acknowledgement, or of the start
+	stopped  time.Time
 	pauses   []Pause
 	failures []Failure
 	slowest  time.Duration
@@ -64,15 +67,18 @@ func Start(endpoints []string, perSecond int) (*Writer, error) {
 
 // StartWith is Start for members that require a client certificate or a password.
 func StartWith(endpoints []string, perSecond int, members access.Access) (*Writer, error) {
-	client, err := clientv3.New(members.ClientConfig(clientv3.Config{Endpoints: endpoints, Logger: zap.NewNop(),
-		DialTimeout: WriteTimeout, DialKeepAliveTime: 2 * time.Second, DialKeepAliveTimeout: 2 * time.Second}))
+	client, err := connect(endpoints, members)
 	if err != nil {
 		return nil, fmt.Errorf("start writer: %w", err)
 	}
+	return start(client, endpoints, members, perSecond), nil
+}
+
+func start(client *clientv3.Client, members []string, a access.Access, perSecond int) *Writer {
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &Writer{client: client, cancel: cancel}
+	w := &Writer{client: client, prefix: "/etcdroll-writer/" + rand.Text()[:8] + "/", members: members, access: a, cancel: cancel, last: time.Now()}
 	w.wait.Go(func() { w.run(ctx, time.Second/time.Duration(perSecond)) })
-	return w, nil
+	return w
 }
 
 func (w *Writer) run(ctx context.Context, every time.Duration) {
@@ -107,15 +113,13 @@ func (w *Writer) put(n int) {
 	}
 	w.acked = append(w.acked, n)
 	w.slowest = max(w.slowest, now.Sub(began))
-	if pause := now.Sub(w.last); !w.last.IsZero() && pause > MinPause {
+	if pause := now.Sub(w.last); pause > MinPause {
 		w.pauses = append(w.pauses, Pause{From: w.last, Took: pause})
 	}
 	w.last = now
 }
 
-const prefix = "/etcdroll-writer/"
-
-func (w *Writer) key(n int) string { return fmt.Sprintf("%s%09d", prefix, n) }
+func (w *Writer) key(n int) string { return fmt.Sprintf("%s%09d", w.prefix, n) }
 
 // Stats says how well etcd has accepted the writes.
 type Stats struct {
@@ -130,18 +134,31 @@ type Stats struct {
 	Errors       map[string]int // how often each error occurred
 }
 
-// Stats reports the pauses and failures since this time, and the number of all writes.
+func (s *Stats) addPauses(pauses ...Pause) {
+	for _, p := range pauses {
+		s.Pauses = append(s.Pauses, p)
+		if p.Took > s.LongestPause.Took {
+			s.LongestPause = p
+		}
+	}
+}
+
+// Stats reports the pauses and failures since this time, and the number of all writes. A pause that has not ended
+// counts too.
 func (w *Writer) Stats(from time.Time) Stats {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	t := Stats{Sent: w.sent, Acked: len(w.acked), SlowestWrite: w.slowest, Errors: map[string]int{}}
-	for _, p := range w.pauses {
-		if p.From.Before(from) {
-			continue
+	end := w.stopped
+	if end.IsZero() {
+		end = time.Now()
+	}
+	for _, p := range append(slices.Clone(w.pauses), Pause{From: w.last, Took: end.Sub(w.last)}) {
+		if early := from.Sub(p.From); p.From.Before(from) {
+			p = Pause{From: from, Took: p.Took - early}
 		}
-		t.Pauses = append(t.Pauses, p)
-		if p.Took > t.LongestPause.Took {
-			t.LongestPause = p
+		if p.Took > MinPause {
+			t.addPauses(p)
 		}
 	}
 	for _, f := range w.failures {
@@ -164,29 +181,42 @@ func (w *Writer) Writes(from time.Time) []Write {
 // is lost.
 func (w *Writer) Stop(ctx context.Context) error {
 	w.cancel()
+	w.mu.Lock()
+	w.stopped = time.Now()
+	w.mu.Unlock()
 	w.wait.Wait()
-	defer func() { _ = w.client.Close() }()
-	found, err := w.readBack(ctx)
+	_ = w.client.Close()
+	var found map[string]bool
+	reader, err := connectAnd(ctx, w.members, w.access, func(ctx context.Context, c *clientv3.Client) (err error) {
+		found, err = readBack(ctx, c, w.prefix)
+		return err
+	})
 	if err != nil {
 		return fmt.Errorf("read back: %w", err)
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	lost := slices.DeleteFunc(slices.Clone(w.acked), func(n int) bool { return found[w.key(n)] })
-	if len(lost) > 0 {
-		return fmt.Errorf("%d of %d acknowledged writes are lost, the first is number %d", len(lost), len(w.acked), lost[0])
+	_ = reader.Close()
+	acked := w.ackedKeys()
+	if lost := slices.DeleteFunc(slices.Clone(acked), func(key string) bool { return found[key] }); len(lost) > 0 {
+		return fmt.Errorf("%d of %d acknowledged writes are lost, the first is %s", len(lost), len(acked), lost[0])
 	}
 	return nil
 }
 
+func (w *Writer) ackedKeys() (keys []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, n := range w.acked {
+		keys = append(keys, w.key(n))
+	}
+	return keys
+}
+
 // readBack returns the keys that etcd has. The value is false if etcd has a wrong value for the
 // key. It reads in pages, because one answer has a maximum size.
-func (w *Writer) readBack(ctx context.Context) (map[string]bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
-	defer cancel()
+func readBack(ctx context.Context, client *clientv3.Client, prefix string) (map[string]bool, error) {
 	found, from := map[string]bool{}, prefix
 	for {
-		page, err := w.client.Get(ctx, from, clientv3.WithRange(clientv3.GetPrefixRangeEnd(prefix)), clientv3.WithLimit(5000))
+		page, err := client.Get(ctx, from, clientv3.WithRange(clientv3.GetPrefixRangeEnd(prefix)), clientv3.WithLimit(5000))
 		if err != nil {
 			return nil, err
 		}

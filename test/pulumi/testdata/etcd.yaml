@@ -15,6 +15,7 @@ data:
     cooldownSeconds: 1
     readyTimeoutSeconds: 25
     healthTimeoutSeconds: 30
+    gates: {othersReachable: {dnsCacheSeconds: 1, reconnectSeconds: 1}} # dnscache.FastGates
 ---
 apiVersion: apps/v1
 kind: StatefulSet

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/etcdroll/etcdroll/test/e2e/cluster"
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
+	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
+	"github.com/etcdroll/etcdroll/test/e2e/product"
+	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/upgrade"
+)
+
+const (
+	namespace = "bench"
+	// stagger keeps the rows from starting their pods at the same moment.
+	stagger = 3 * time.Second
+)
+
+// bench makes the runs on one Kubernetes cluster.
+type bench struct {
+	options
+	*cluster.Cluster
+
+	mu    sync.Mutex
+	saved runs
+}
+
+// measure makes the missing runs: first those with healthy clusters, then the bad days.
+func (b *bench) measure(ctx context.Context) error {
+	open := b.openRows(b.saved, dnscache.Current())
+	if len(open) == 0 {
+		return fmt.Errorf("no row needs a run with a DNS cache of %s", dnscache.Current())
+	}
+	if err := b.install(ctx); err != nil {
+		return fmt.Errorf("install etcdroll: %w", err)
+	}
+	good := slices.DeleteFunc(slices.Clone(open), func(r row) bool { return r.day != healthy })
+	bad := slices.DeleteFunc(open, func(r row) bool { return r.day == healthy })
+	return errors.Join(b.sideBySide(ctx, "good", good), b.sideBySide(ctx, "bad", bad))
+}
+
+// install installs etcdroll as a user does.
+func (b *bench) install(ctx context.Context) error {
+	if err := product.LoadImages(ctx, b.Cluster); err != nil {
+		return err
+	}
+	helm, err := cluster.BuildProgram(ctx, "helm")
+	if err != nil {
+		return err
+	}
+	if out, err := b.Shell(ctx, helm+" install etcdroll deploy/charts/etcdroll --create-namespace --wait --namespace "+namespace); err != nil {
+		return fmt.Errorf("%w\n%s", err, out)
+	}
+	return nil
+}
+
+// sideBySide measures the rows at the same time, each with its own etcd cluster. A rollout mostly waits.
+func (b *bench) sideBySide(ctx context.Context, prefix string, rows []row) error {
+	errs := make([]error, len(rows))
+	saved := slices.Clone(b.saved)
+	var measuring sync.WaitGroup
+	for i, r := range rows {
+		measuring.Go(func() {
+			time.Sleep(time.Duration(i) * stagger)
+			if err := b.measureRow(ctx, fmt.Sprintf("%s%d", prefix, i), r, r.missing(saved, b.perRow)); err != nil {
+				errs[i] = fmt.Errorf("%s: %w", r, err)
+			}
+		})
+	}
+	measuring.Wait()
+	return errors.Join(errs...)
+}
+
+func (b *bench) measureRow(ctx context.Context, name string, row row, numbers []int) error {
+	fmt.Printf("%s: StatefulSet %s\n", row, name)
+	c, err := upgrade.Create(ctx, upgrade.Options{Client: b.Client, DNSCache: row.dnsCache, Namespace: namespace, Name: name,
+		Method: row.method, Version: "3.6.16", Megabytes: 1})
+	if err != nil {
+		return err
+	}
+	defer c.Remove(ctx)
+	for _, number := range numbers {
+		r, err := b.measureRun(ctx, c, row, number)
+		if err != nil {
+			b.SavePodLogs(ctx, namespace)
+			return fmt.Errorf("run %d: %w", number, err)
+		}
+		if err := b.save(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// measureRun makes one rollout. Each member is the first leader in a third of the runs. The first run has the
+// hardest case: the pod of the leader is replaced first.
+func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, number int) (run, error) {
+	const replacedFirst = upgrade.Members - 1
+	rollout := upgrade.Rollout{Change: etcdset.WithEnv("RUN", strconv.Itoa(number)), Leader: replacedFirst - number%upgrade.Members,
+		WritesPerSecond: b.writesPerSecond}
+	row.day.disturb(&rollout)
+	m, err := c.Measure(ctx, rollout)
+	if err != nil {
+		return run{}, err
+	}
+	neededMoves := 1
+	if rollout.Leader == replacedFirst {
+		neededMoves = 2 // away from that pod, and back to it
+	}
+	r := run{Row: row.String(), Number: number, Machine: measure.Machine(), WritesPerSecond: b.writesPerSecond,
+		Pause: seconds(m.Writes.LongestPause.Took), Client: m.Worst, FailedWrites: m.Writes.Failed,
+		LostWatchEvents: m.Lost.WatchEvents, LostLeases: m.Lost.Leases, Elections: m.Report.Unplanned,
+		Moves: m.Report.Planned, NeedlessMoves: max(0, m.Report.Planned-neededMoves), Replaced: len(m.Report.Deletions), Took: seconds(m.Took)}
+	if m.Took == 0 {
+		r.Unfinished = stateAtTheEnd(m.Report.Final.Set)
+	}
+	return r, nil
+}
+
+func (b *bench) save(r run) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	fmt.Printf("%s, run %d: longest pause %.2f s (%s), %d failed writes, %d unplanned elections, duration %s\n",
+		r.Row, r.Number, r.Pause, r.Client, r.FailedWrites, r.Elections, duration(runs{r}))
+	b.saved = append(b.saved, r)
+	return publish(b.docs, b.saved)
+}

@@ -1,0 +1,81 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
+	"github.com/etcdroll/etcdroll/test/upgrade"
+)
+
+// day is the state of the etcd cluster during the rollout.
+type day string
+
+const (
+	healthy day = "healthy cluster"
+	cutOff  day = "a member is cut off but Ready"
+	crashes day = "the new version crashes after 20 s"
+)
+
+// scenario is what the methods are compared in.
+type scenario struct {
+	day      day
+	dnsCache time.Duration
+}
+
+func (s scenario) String() string {
+	return fmt.Sprintf("%s, %.0f s DNS cache", s.day, s.dnsCache.Seconds())
+}
+
+// scenarios are in the order of the table.
+var scenarios = []scenario{{healthy, dnscache.CoreDNS}, {healthy, dnscache.AddOn}, {cutOff, dnscache.CoreDNS}, {crashes, dnscache.CoreDNS}}
+
+// row is a row of the table.
+type row struct {
+	scenario
+	method upgrade.Method
+}
+
+// String returns the first two cells of the row.
+func (r row) String() string { return r.scenario.String() + " | " + r.method.String() }
+
+// The two ends of etcdroll's settings for the recommended template.
+var (
+	fastest   = upgrade.Method{Etcdroll: true, Recommended: true}
+	byDefault = upgrade.Method{Etcdroll: true, Recommended: true, Cooldown: 30}
+)
+
+func (s scenario) rows() []row {
+	switch s.day {
+	case cutOff:
+		tuned := upgrade.Tuned
+		tuned.LocalProbe = true // with /readyz, the member would not stay Ready
+		return []row{{s, tuned}, {s, byDefault}}
+	case crashes:
+		return []row{{s, upgrade.Tuned}, {s, byDefault}}
+	}
+	return []row{{s, upgrade.Ordinary}, {s, upgrade.Tuned},
+		{s, upgrade.Method{Etcdroll: true}}, {s, upgrade.Method{Etcdroll: true, Cooldown: 30}}, {s, fastest}, {s, byDefault}}
+}
+
+// allRows returns the rows for which the condition is true.
+func allRows(condition func(row) bool) (rows []row) {
+	for _, s := range scenarios {
+		rows = append(rows, s.rows()...)
+	}
+	return slices.DeleteFunc(rows, func(r row) bool { return !condition(r) })
+}
+
+// missing returns the numbers of the runs that the row still needs. A bad day has one run.
+func (r row) missing(saved runs, perRow int) (numbers []int) {
+	if r.day != healthy {
+		perRow = min(perRow, 1)
+	}
+	for number := range perRow {
+		if !slices.ContainsFunc(saved.of(r), func(made run) bool { return made.Number == number }) {
+			numbers = append(numbers, number)
+		}
+	}
+	return numbers
+}

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/etcdroll/etcdroll/test/measure"
+)
+
+// run is the result of one rollout. All times are in seconds.
+type run struct {
+	Row             string
+	Number          int // from 0 for each row
+	Machine         string
+	WritesPerSecond int // of each client
+
+	Pause           float64 // the longest time without an acknowledged write, of the worst client
+	Client          string  // the worst one
+	FailedWrites    int     // of all clients
+	LostWatchEvents int
+	LostLeases      int
+	Elections       int // unplanned ones
+	Moves           int // of the leader, by etcdroll
+	NeedlessMoves   int `json:",omitempty"`
+	Replaced        int // pods
+	Took            float64
+	Unfinished      string `json:",omitempty"` // the state at the end, if the rollout did not finish; then Took is 0
+}
+
+type runs []run
+
+// of returns the runs of these rows.
+func (all runs) of(rows ...row) runs {
+	return slices.DeleteFunc(slices.Clone(all), func(r run) bool {
+		return !slices.ContainsFunc(rows, func(w row) bool { return w.String() == r.Row })
+	})
+}
+
+// sorted returns one value of each run, the smallest first.
+func (all runs) sorted(value func(run) float64) (values []float64) {
+	for _, r := range all {
+		values = append(values, value(r))
+	}
+	slices.Sort(values)
+	return values
+}
+
+func (all runs) median(value func(run) float64) float64 {
+	v := all.sorted(value)
+	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
+}
+
+func pause(r run) float64 { return r.Pause }
+func took(r run) float64  { return r.Took }
+
+const runsFile = "evidence/benchmarks.jsonl" // one line for each run
+
+func readRuns(docs string) (all runs, err error) {
+	text, err := os.ReadFile(filepath.Join(docs, runsFile))
+	if err != nil {
+		return nil, err
+	}
+	for lines := json.NewDecoder(bytes.NewReader(text)); ; {
+		var r run
+		if err := lines.Decode(&r); errors.Is(err, io.EOF) {
+			return all, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("read %s: %w", runsFile, err)
+		}
+		all = append(all, r)
+	}
+}
+
+// publish saves the runs and updates the figures in the document.
+func publish(docs string, all runs) error {
+	var text bytes.Buffer
+	lines := json.NewEncoder(&text)
+	for _, r := range all {
+		if err := lines.Encode(r); err != nil {
+			return err
+		}
+	}
+	if err := os.WriteFile(filepath.Join(docs, runsFile), text.Bytes(), 0o644); err != nil {
+		return err
+	}
+	return measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), "benchmarks", table(all))
+}

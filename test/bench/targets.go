@@ -1,0 +1,73 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
+	"github.com/etcdroll/etcdroll/test/upgrade"
+)
+
+// Targets for the recommended template on a healthy cluster.
+const (
+	maxMedianPause   = 0.2 // seconds
+	maxDurationRatio = 0.75
+)
+
+// missedTargets returns an error for each target of etcdroll that the runs miss.
+func missedTargets(all runs) error {
+	var missed []error
+	check := func(met bool, format string, args ...any) {
+		if !met {
+			missed = append(missed, fmt.Errorf("missed target: "+format, args...))
+		}
+	}
+	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day == healthy })...) {
+		name := fmt.Sprintf("%s, run %d", r.Row, r.Number)
+		check(r.Pause <= upgrade.Noticeable.Seconds(), "%s: the client that uses the %s paused for %.2f s", name, r.Client, r.Pause)
+		check(r.LostWatchEvents == 0, "%s: %d lost watch events", name, r.LostWatchEvents)
+		check(r.LostLeases == 0, "%s: %d lost leases", name, r.LostLeases)
+		check(r.Elections == 0, "%s: %d unplanned elections", name, r.Elections)
+		check(r.NeedlessMoves == 0, "%s: %d leader moves too many", name, r.NeedlessMoves)
+	}
+	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day != healthy })...) {
+		check(r.Replaced <= 1, "%s: etcdroll went on, and replaced %d pods", r.Row, r.Replaced)
+	}
+	if r := recommended(all); len(r) > 0 {
+		failed, moves := failedAndMoves(r)
+		check(r.median(pause) <= maxMedianPause, "recommended template: the median pause is %.2f s", r.median(pause))
+		check(failed <= moves, "recommended template: %d failed writes for %d leader moves", failed, moves)
+	}
+	for _, ratio := range durationRatios(all) {
+		check(ratio <= maxDurationRatio, "%s took %.2f times as long as the %s", fastest, ratio, upgrade.Tuned)
+	}
+	return errors.Join(missed...)
+}
+
+// recommended returns the runs with the recommended template on a healthy cluster.
+func recommended(all runs) runs {
+	return all.of(allRows(func(r row) bool { return r.method.Recommended && r.day == healthy })...)
+}
+
+func failedAndMoves(all runs) (failed, moves int) {
+	for _, r := range all {
+		failed, moves = failed+r.FailedWrites, moves+r.Moves
+	}
+	return failed, moves
+}
+
+// raced is the scenario in which etcdroll must be faster than the tuned native update.
+var raced = scenario{healthy, dnscache.CoreDNS}
+
+// durationRatios divides the duration of each run of the fastest method by that of the tuned native update with
+// the same number.
+func durationRatios(all runs) (ratios []float64) {
+	for _, ours := range all.of(row{raced, fastest}) {
+		for _, native := range all.of(row{raced, upgrade.Tuned}) {
+			if ours.Number == native.Number {
+				ratios = append(ratios, ours.Took/native.Took)
+			}
+		}
+	}
+	return ratios
+}

@@ -1,0 +1,75 @@
+package upgrade
+
+import (
+	"fmt"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
+)
+
+// Method is who replaces the pods, and with which settings.
+type Method struct {
+	Etcdroll    bool
+	Cooldown    int  // cooldownSeconds of etcdroll
+	Recommended bool // the pods have the preStop sleep of the sample in config/etcd
+	MinReady    int  // minReadySeconds of the StatefulSet
+	// LocalProbe gives a native update the probe of the sample, which a member passes without a quorum. Otherwise it
+	// has /readyz. etcdroll always gets the probe of the sample.
+	LocalProbe bool
+}
+
+// The two native rolling updates. Tuned is the strongest peer of etcdroll.
+var (
+	Ordinary = Method{}
+	Tuned    = Method{MinReady: 30}
+)
+
+// As in config/etcd.
+const (
+	PreStopSleep = 5 * time.Second
+	ProbePeriod  = 2 * time.Second
+)
+
+func (m Method) String() string {
+	switch {
+	case m.Etcdroll && m.Recommended:
+		return fmt.Sprintf("etcdroll, cool-down %d s, recommended template", m.Cooldown)
+	case m.Etcdroll:
+		return fmt.Sprintf("etcdroll, cool-down %d s, plain template", m.Cooldown)
+	case m.MinReady > 0:
+		return "tuned native update"
+	}
+	return "ordinary native update"
+}
+
+// configure gives a StatefulSet the settings of the method.
+func (m Method) configure(s *appsv1.StatefulSet) {
+	s.Spec.PodManagementPolicy = appsv1.ParallelPodManagement // alone, the first member never passes /readyz
+	s.Spec.MinReadySeconds = int32(m.MinReady)
+	probe := s.Spec.Template.Spec.Containers[0].ReadinessProbe
+	probe.PeriodSeconds, probe.TimeoutSeconds = int32(ProbePeriod.Seconds()), 1 // Kubernetes' default timeout
+	if !m.Etcdroll && !m.LocalProbe {
+		probe.HTTPGet.Path = "/readyz"
+	}
+	if m.Recommended {
+		etcdset.WithPreStopSleep(PreStopSleep)(&s.Spec.Template)
+	}
+}
+
+// Noticeable is the longest pause that counts as unnoticed: gRPC waits about a second before it dials again.
+const Noticeable = 1200 * time.Millisecond
+
+// ComparePauses returns -1 if a is shorter than b, and 1 if it is longer. It returns 0 if they differ by less than
+// two runs of the same method do.
+func ComparePauses(a, b time.Duration) int {
+	const chance = 300 * time.Millisecond
+	switch {
+	case a < b-chance:
+		return -1
+	case a > b+chance:
+		return 1
+	}
+	return 0
+}
