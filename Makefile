@@ -3,13 +3,20 @@ SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 
-export CGO_ENABLED ?= 1
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 COMMIT  ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 # Without the trace pages of gRPC, which etcdroll does not use, the programs are smaller.
 TAGS := grpcnotrace
 COMMANDS := $(notdir $(wildcard cmd/*))
+BIN := bin
+
+# With the same flags for images, tests and the programs of the nodes, Go compiles each package once.
+export CGO_ENABLED ?= 0
+SHARED_FLAGS := -trimpath -tags=$(TAGS)
+export GOFLAGS := $(SHARED_FLAGS) $(filter-out $(SHARED_FLAGS),$(shell go env GOFLAGS 2>/dev/null))
+# For commands that can be silent for minutes.
+HEARTBEAT := test/heartbeat.sh
 
 .PHONY: help
 help: ## Show this list
@@ -17,8 +24,16 @@ help: ## Show this list
 
 .PHONY: build
 build: ## Build every command into bin/
-	@mkdir -p bin
-	for c in $(COMMANDS); do CGO_ENABLED=0 go build -trimpath -tags $(TAGS) -ldflags '$(LDFLAGS)' -o bin/$$c ./cmd/$$c; done
+	@mkdir -p $(BIN)
+	for c in $(COMMANDS); do CGO_ENABLED=0 go build -trimpath -tags $(TAGS) -ldflags '$(LDFLAGS)' -o $(BIN)/$$c ./cmd/$$c; done
+
+# These are the user's text. make must not evaluate a $ in them.
+$(foreach name,REGISTRY NAMESPACE SET VALUES BINDIR,$(if $(value $(name)),$(eval override export $(name) := $$(value $(name)))))
+
+.PHONY: install
+install: export VERSION := $(VERSION)
+install: ## Build etcdroll and its plugin, and install them (REGISTRY=registry.example/etcdroll, except for kind, k3d and minikube; NAMESPACE, SET, VALUES, BINDIR)
+	@deploy/install.sh
 
 .PHONY: demo
 demo: ## Two upgrades of etcd under load: by Kubernetes alone, and with etcdroll (root, or KUBECONFIG=FILE for your own cluster)
@@ -32,20 +47,19 @@ test: needs-root test-unit $(ROLLOUTS) ## Unit tests, a short simulation, and a 
 
 .PHONY: needs-root
 needs-root:
-	@if ((EUID != 0)) && [[ -z "$${ETCDROLL_E2E_KUBECONFIG:-}" ]]; then \
-	  echo 'make test starts Kubernetes nodes, which needs root: sudo env "PATH=$$PATH" make test. Without root: make test-unit' >&2; exit 1; fi
+	@[[ -n "$${ETCDROLL_E2E_KUBECONFIG:-}" ]] || test/setup.sh test 'Without root: make test-unit'
 
 .PHONY: test-all
 test-all: lint test-unit test-mutations test-race test-sim test-nodes test-e2e test-oldest test-charts test-etcd test-scale test-gitops test-alerts test-knative test-pulumi ## All tests (hours, root)
 
 .PHONY: test-unit
 test-unit: ## Unit and property tests, and a short simulation
-	go vet ./...
-	go test -timeout 30m ./pkg/guard/ ./pkg/roll/ ./pkg/observe/... ./pkg/etcd/... ./pkg/fn/... ./pkg/events/... ./pkg/trigger/... ./pkg/kubectl/... ./pkg/otlp/ ./pkg/server/ ./cmd/... ./test/abuse/ ./test/bench/ ./test/cases/ ./test/chaos/... ./test/demo/ ./test/dependencies/ ./test/docs/... ./test/e2e/cmd/footprint/ ./test/measure/ ./test/monitoring/ ./test/scale/cmd/scale/ ./test/terminal/ ./test/waits/
-	go test -short ./test/sim/
-	go test -C test/kind ./...
-	go test -C test/docs/schemas ./...
-	go test -C test/gitops/engines ./...
+	$(HEARTBEAT) go vet ./...
+	$(HEARTBEAT) go test -timeout 30m ./pkg/guard/ ./pkg/roll/ ./pkg/observe/... ./pkg/etcd/... ./pkg/fn/... ./pkg/events/... ./pkg/trigger/... ./pkg/kubectl/... ./pkg/otlp/ ./pkg/server/ ./cmd/... ./test/abuse/ ./test/bench/ ./test/cases/ ./test/chaos/... ./test/demo/ ./test/dependencies/ ./test/docs/... ./test/e2e/cmd/footprint/ ./test/measure/ ./test/monitoring/ ./test/scale/cmd/scale/ ./test/scripts/ ./test/terminal/ ./test/waits/
+	$(HEARTBEAT) go test -short ./test/sim/
+	$(HEARTBEAT) go test -C test/kind ./...
+	$(HEARTBEAT) go test -C test/docs/schemas ./...
+	$(HEARTBEAT) go test -C test/gitops/engines ./...
 	$(MAKE) test-release
 
 .PHONY: test-mutations
@@ -71,17 +85,22 @@ test-etcd: ## What etcdroll asks members of etcd, with each supported version of
 
 .PHONY: nodes-programs
 nodes-programs: ## Download or build the programs of a cluster with real nodes (cached)
-	go run -C test/nodes . build
+	@test/setup.sh
+	$(HEARTBEAT) go run -C test/nodes . build
+
+.PHONY: release-tool
+release-tool: # a test runs make install on the nodes, which have no internet access
+	$(HEARTBEAT) go build -C tools/release -o /dev/null .
 
 .PHONY: test-nodes
 test-nodes: nodes-programs ## Start, power off and remove a cluster of real nodes (root)
-	go test -C test/nodes -count=1 -timeout 20m ./...
+	$(HEARTBEAT) go test -C test/nodes -count=1 -timeout 20m ./...
 
 # Three tests at once keep two processors busy; more would make members call elections.
-ON_NODES = go test -count=1 -timeout 60m -p 1 -parallel 3
+ON_NODES = $(HEARTBEAT) go test -count=1 -timeout 60m -p 1 -parallel 3
 
 .PHONY: test-promises
-test-promises: nodes-programs ## A real rollout for each guarantee in docs/evidence.md (root; test/e2e/promises_test.go has the list)
+test-promises: nodes-programs release-tool ## A real rollout for each guarantee in docs/evidence.md (root; test/e2e/promises_test.go has the list)
 	$(ON_NODES) $(E2E_FLAGS) ./test/e2e -promises
 	$(ON_NODES) $(E2E_FLAGS) ./test/config -run TestTheReadmesCommands
 
@@ -90,7 +109,7 @@ test-oldest: ## The rollouts of test-promises on the oldest supported Kubernetes
 	KUBERNETES=oldest $(MAKE) test-promises
 
 .PHONY: test-e2e
-test-e2e: nodes-programs ## All rollouts of real etcd, and the installation, on real nodes (root)
+test-e2e: nodes-programs release-tool ## All rollouts of real etcd, and the installation, on real nodes (root)
 	$(ON_NODES) $(E2E_FLAGS) ./test/e2e/... ./test/config/...
 	ETCDROLL_E2E_FEATURE_GATES=MaxUnavailableStatefulSet=false $(ON_NODES) $(E2E_FLAGS) ./test/e2e -run 'TestABrokenTemplateUnderParallel|TestMaxUnavailableTwo'
 
@@ -209,7 +228,7 @@ release: ## Build and publish a release, except the signatures (VERSION=v1.2.3 R
 
 .PHONY: test-release
 test-release: ## A release to registries on loopback (PLATFORMS='linux/amd64 linux/arm64'; without it, for this machine only)
-	go test -C tools/release -count=1 -timeout 30m ./...
+	$(HEARTBEAT) go test -C tools/release -count=1 -timeout 30m ./...
 
 .PHONY: dependencies
 dependencies: ## Write docs/dependencies: the modules and licences in each command

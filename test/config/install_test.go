@@ -48,7 +48,7 @@ func TestTheReadmesCommands(t *testing.T) {
 		name string
 		does func(*session)
 	}{
-		{"two commands install etcdroll", (*session).install},
+		{"Helm installs an earlier version of etcdroll", (*session).install},
 		{"doctor names what is missing, and its commands add it", (*session).repair},
 		{"one command adopts a running etcd", (*session).adopt},
 		{"one command upgrades etcd", (*session).startRollout},
@@ -57,7 +57,7 @@ func TestTheReadmesCommands(t *testing.T) {
 		{"the rollout loses no write", (*session).finishRollout},
 		{"two commands remove everything", (*session).remove},
 		{"Kubernetes rolls out the next change by itself", (*session).restartNatively},
-		{"the same commands install and remove the present chart", (*session).installPresentChart},
+		{"one command installs the present version, and keeps its values", (*session).installPresentChart},
 	} {
 		if !t.Run(step.name, func(t *testing.T) { s.T = t; step.does(s) }) {
 			return // the next steps need this one
@@ -111,8 +111,8 @@ func (s *session) readCommands() {
 	s.Helper()
 	install, rollout := s.documentedCommands("README.md", "Install"), s.documentedCommands("README.md", "Your first rollout")
 	remove := s.documentedCommands("docs/tutorial.md", "5. Remove everything")
-	if len(install) != 2 || len(install[0]) != 2 || len(rollout) != 1 || len(remove) != 1 || len(remove[0]) != 2 {
-		s.Fatalf("want two commands to install, one to adopt, one to upgrade and two to remove: %q, %q, %q", install, rollout, remove)
+	if len(install) != 2 || len(install[0]) != 1 || len(rollout) != 1 || len(remove) != 1 || len(remove[0]) != 2 {
+		s.Fatalf("want one command to install, one to adopt, one to upgrade and two to remove: %q, %q, %q", install, rollout, remove)
 	}
 	s.installs, s.adopts, s.upgrades, s.removes = install[0], install[1], rollout[0], remove[0]
 	upgrade := s.documentedCommands("docs/tutorial.md", "4. Upgrade etcd")
@@ -139,12 +139,12 @@ func createForgottenSet(t *testing.T, ns string) {
 // install installs the plugin for kubectl, and then the earlier version of etcdroll. The command for
 // Helm runs in a directory with the chart of that version.
 func (s *session) install() {
-	s.types(s.installs[0])
+	s.types("go build -o ~/bin/kubectl-etcdroll ./cmd/kubectl-etcdroll")
 	present := s.checkout
 	archive := filepath.Join(present, "test", "config", "testdata", "first-chart.tar.gz") // git archive 78ad7ff deploy/charts/etcdroll
 	s.checkout = s.TempDir()
 	s.types("tar -xzf '" + archive + "'")
-	s.reads(s.types(s.installs[1]), "kubectl etcdroll adopt NAME --namespace=etcd")
+	s.reads(s.types("helm install etcdroll deploy/charts/etcdroll --namespace etcd --wait"), "kubectl etcdroll adopt NAME --namespace=etcd")
 	s.checkout = present
 }
 
@@ -356,11 +356,16 @@ func (s *session) restartNatively() {
 	}
 }
 
-// installPresentChart makes a new installation, because the first one began with the earlier chart.
+// installPresentChart makes a new installation, because the first one began with the earlier chart. The second
+// make install stands for other code: it must replace the pods, and keep the value of the first.
 func (s *session) installPresentChart() {
-	s.types(s.installs[1])
+	s.types("rm ~/bin/kubectl-etcdroll")
+	s.reads(s.types(s.installs[0]+" SET=logLevel=debug"), "kubectl etcdroll adopt NAME --namespace=etcd", "which is in your PATH")
 	s.adopt()
 	s.types(s.follows[0])
+	s.types(s.installs[0] + " VERSION=next")
+	s.checkLogLevel("debug")
+	s.reads(s.types("kubectl -n etcd get pods -o jsonpath='{..containerStatuses[?(@.ready==true)].image}'"), "/trigger:next-", "/roll-fn:next-")
 	s.waitNoProblem()
 	s.remove()
 }

@@ -3,47 +3,42 @@
 # The README shows the picture of one run, docs/pictures/pauses.svg.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+source deploy/local-cluster.sh
 
-if [[ -z ${KUBECONFIG:-} ]] && ((EUID != 0)); then
-  echo 'make demo needs root to start Kubernetes nodes (sudo env PATH=$PATH make demo), or your cluster (KUBECONFIG=~/.kube/config make demo).' >&2
-  exit 1
-fi
-
-if [[ -n ${KUBECONFIG:-} && -z ${NODES_PROGRAM:-} ]]; then
-  context=$(kubectl config current-context)
-  if [[ ! $context =~ ^(kind-.*|k3d-.*|minikube)$ ]]; then
-    echo "make demo can load its images into kind, k3d and minikube, but not into $context. To choose another cluster: kubectl config use-context NAME" >&2
-    exit 1
-  fi
-fi
+fail() { echo "$*" >&2 && exit 1; }
 
 images='trigger roll-fn demo'
-if [[ -z ${NODES_PROGRAM:-} ]]; then # not inside the network of the nodes, which has no internet access
+build_images() {
   echo 'building the images of etcdroll and of the demo'
-  make -s image PLATFORMS="linux/$(go env GOARCH)" VERSION=demo IMAGES="$images" >/dev/null
+  test/heartbeat.sh make -s image PLATFORMS="linux/$(go env GOARCH)" VERSION=demo IMAGES="$images" >/dev/null
   [[ -z ${SUDO_UID:-} ]] || chown -R "$SUDO_UID" dist
-fi
+}
 
 if [[ -z ${KUBECONFIG:-} ]]; then
+  dns_cache=${DNS_CACHE:-5}
+  [[ $dns_cache =~ ^[1-9][0-9]{0,3}$ ]] && ((dns_cache <= 3600)) || fail "DNS_CACHE=$dns_cache: give a number of seconds from 1 to 3600."
+  test/setup.sh demo 'To use your own kind, k3d or minikube instead: KUBECONFIG=~/.kube/config make demo'
   program=$(mktemp -d)
   trap 'rm -r "$program"' EXIT
-  go build -C test/nodes -o "$program/nodes" .
-  "$program/nodes" up --dns-cache "${DNS_CACHE:-5}" test/demo/run.sh
+  # The builds run one after the other: they share client-go, which parallel builds would each compile.
+  # Meanwhile, this downloads the modules of the later ones. They report any error themselves.
+  for module in .:./test/demo .:./cmd/... tools/release:.; do go list -C "${module%:*}" -deps "${module#*:}" || true; done &>/dev/null &
+  echo 'building the program that runs the nodes. With empty caches, all builds take some minutes'
+  test/heartbeat.sh go build -C test/nodes -o "$program/nodes" .
+  test/heartbeat.sh "$program/nodes" build
+  build_images
+  "$program/nodes" up --dns-cache "$dns_cache" test/demo/run.sh
   exit
 fi
 
-# load gives an archive with an image to every node.
-load() {
-  if [[ -n ${NODES_PROGRAM:-} ]]; then
-    "$NODES_PROGRAM" load "$1"
-    return
-  fi
-  case $context in
-  kind-*) kind load image-archive --name "${context#kind-}" "$1" ;;
-  k3d-*) k3d image import --cluster "${context#k3d-}" "$1" ;;
-  minikube) minikube image load "$1" ;;
-  esac
-}
+command -v kubectl >/dev/null || fail 'kubectl is not in PATH. Install it, or unset KUBECONFIG so that the demo starts its own cluster.'
+context=$(kubectl config current-context)
+loader=$(loader_of "$context")
+[[ -n $loader ]] ||
+  fail "make demo can load its images into kind, k3d and minikube, but not into $context. To choose another cluster: kubectl config use-context NAME"
+command -v "$loader" >/dev/null || fail "$loader is not in PATH. The demo needs it to load its images into $context."
+kubectl get --raw /version --request-timeout=15s >/dev/null || fail "The cluster $context does not answer. Start it, and try again."
+[[ -n ${NODES_PROGRAM:-} ]] || build_images # not inside the network of the nodes, which has no internet access
 
 namespace=etcdroll-demo
 if ! kubectl create namespace $namespace >/dev/null; then
@@ -58,10 +53,7 @@ if [[ -n ${NODES_PROGRAM:-} ]]; then # these nodes cannot pull images
   from=$(version etcd-3.5) to=$(version etcd)
   "$NODES_PROGRAM" load "quay.io/coreos/etcd:v$from=etcd:$(command -v etcd-3.5)" "quay.io/coreos/etcd:v$to=$(command -v etcd)"
 fi
-for image in $images; do
-  tar -C "dist/$image.oci" -cf "dist/$image.tar" .
-  load "dist/$image.tar"
-done
+for image in $images; do load_image "$context" "dist/$image.oci"; done
 
 # Every node gets both versions of etcd now, so that no upgrade has to wait for a download.
 kubectl -n $namespace apply -f - >/dev/null <<END
@@ -77,7 +69,7 @@ spec:
       initContainers: [{name: from, image: "quay.io/coreos/etcd:v$from", command: [etcd, --version]}]
       containers: [{name: to, image: "quay.io/coreos/etcd:v$to", command: [etcd, --data-dir=/tmp/etcd]}]
 END
-kubectl -n $namespace rollout status daemonset/images --timeout=5m >/dev/null
+test/heartbeat.sh kubectl -n $namespace rollout status daemonset/images --timeout=5m >/dev/null
 kubectl -n $namespace delete daemonset/images --wait=false >/dev/null
 
 kubectl apply -k test/demo >/dev/null
@@ -86,7 +78,7 @@ redraw=false own=false
 [[ -n ${NODES_PROGRAM:-} ]] && own=true
 kubectl -n $namespace run demo --image=ghcr.io/etcdroll/demo:demo --restart=Never -- --from="$from" --to="$to" --redraw=$redraw --own-nodes=$own \
   --dns-cache="${ETCDROLL_DNS_CACHE:-0}" >/dev/null
-kubectl -n $namespace wait pod/demo --for=jsonpath='{.status.containerStatuses[0].started}'=true --timeout=2m >/dev/null
+test/heartbeat.sh kubectl -n $namespace wait pod/demo --for=jsonpath='{.status.containerStatuses[0].started}'=true --timeout=2m >/dev/null
 kubectl -n $namespace logs --follow demo
 kubectl -n $namespace wait pod/demo --for=jsonpath='{.status.phase}'=Succeeded --timeout=10s >/dev/null
 kubectl -n $namespace get configmap picture -o 'jsonpath={.data.pauses\.svg}' >demo.svg

@@ -1,0 +1,130 @@
+#!/usr/bin/env bash
+# make install: builds etcdroll, and installs it into the cluster of kubectl's current context.
+# Its settings are the variables REGISTRY, NAMESPACE, SET, VALUES, BINDIR and PLATFORMS. README.md explains them.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+source deploy/local-cluster.sh
+
+fail() { echo "make install: $*" >&2 && exit 1; }
+need() { command -v "$1" >/dev/null || fail "$1 is not in PATH. $2"; }
+on_path() { [[ :$PATH: == *:"$1":* || :$PATH: == *:"$1"/:* ]]; }
+
+namespace=${NAMESPACE:-etcd} registry=${REGISTRY:-} platforms=${PLATFORMS:-} values=${VALUES:-} bindir=${BINDIR:-}
+registry=${registry%/}
+# Some shells pass a ~ after = on as it is.
+[[ $values != \~/* ]] || values=$HOME/${values:2}
+[[ $bindir != \~/* ]] || bindir=$HOME/${bindir:2}
+
+check_settings() {
+  [[ $namespace =~ ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$ ]] || fail "NAMESPACE=$namespace is not the name of a namespace."
+  [[ -z $registry || $registry =~ ^[A-Za-z0-9][-A-Za-z0-9.]*(:[0-9]+)?(/[a-z0-9][-a-z0-9._]*)*$ ]] ||
+    fail "REGISTRY=$registry is not a registry. Write a host and a path in lower case, without https://, such as registry.example/etcdroll."
+  [[ $VERSION =~ ^[A-Za-z0-9_][-A-Za-z0-9_.]{0,100}$ ]] || fail "VERSION=$VERSION cannot be the tag of an image."
+  [[ -z $platforms || $platforms =~ ^linux/[a-z0-9]+( linux/[a-z0-9]+)*$ ]] || fail "PLATFORMS=$platforms is not a list such as 'linux/amd64 linux/arm64'."
+  [[ -z $values || -r $values ]] || fail "cannot read the file VALUES=$values."
+}
+
+check_tools() {
+  need go 'Install it from https://go.dev/dl.'
+  need kubectl 'Install it from https://kubernetes.io/docs/tasks/tools.'
+  need helm 'Install it from https://helm.sh.'
+  [[ $(helm upgrade --help) == *--reset-then-reuse-values* ]] || fail 'this Helm is too old. Install 3.14 or later from https://helm.sh.'
+}
+
+# check_cluster sets context, and loader if the images go straight to the nodes.
+check_cluster() {
+  context=$(kubectl config current-context) || fail 'kubectl has no current context. Choose a cluster: kubectl config use-context NAME'
+  loader=
+  if [[ -z $registry ]]; then
+    loader=$(loader_of "$context")
+    [[ -n $loader ]] || fail "the cluster $context must pull the images from a registry. Name one to which you can push:" \
+      'make install REGISTRY=registry.example/etcdroll. Only kind, k3d and minikube need none.'
+    need "$loader" "It loads the images into $context. Install it, or set REGISTRY."
+  fi
+  kube get --raw /version >/dev/null || fail "the cluster $context does not answer. Start it, or choose another: kubectl config use-context NAME"
+}
+
+# The build takes minutes, during which the current context may change.
+kube() { kubectl --context "$context" --namespace "$namespace" --request-timeout=15s "$@"; }
+
+# choose_bindir prefers a directory in which kubectl finds the plugin.
+choose_bindir() {
+  for dir in "$HOME/.local/bin" "$HOME/bin" "$(go env GOPATH)/bin" /usr/local/bin; do
+    if on_path "$dir" && [[ -w $dir || $dir == "$HOME"/* && ! -e $dir ]]; then echo "$dir" && return; fi
+  done
+  echo "$HOME/.local/bin"
+}
+
+# code_id changes with all code in the images. As part of their tag, it makes Kubernetes replace the pods also after a
+# change that is not committed.
+code_id() {
+  local sum
+  sum=$(GOOS=linux GOARCH=${first_platform#*/} test/heartbeat.sh go list -deps -export -f '{{.BuildID}}' ./cmd/trigger ./cmd/roll-fn | cksum) || return
+  printf '%08x' "${sum%% *}"
+}
+
+# build makes a target of the Makefile. Without MAKEFLAGS, make does not evaluate the user's text.
+build() { MAKEFLAGS='' test/heartbeat.sh make -s VERSION="$tag" REGISTRY="$registry" DIST="$work" ${platforms:+"PLATFORMS=$platforms"} "$@"; }
+
+load_images() {
+  build image IMAGES='trigger roll-fn' >/dev/null
+  for name in trigger roll-fn; do
+    load_image "$context" "$work/$name.oci" || fail "$loader could not load the image $name into $context."
+    # After an installation with the tag latest, a Deployment keeps the policy Always, and would ignore the loaded image.
+    if [[ $(kube get deployment "etcdroll-$name" --ignore-not-found -o 'jsonpath={..imagePullPolicy}') == Always ]]; then
+      kube patch deployment "etcdroll-$name" --type=json \
+        -p '[{"op": "replace", "path": "/spec/template/spec/containers/0/imagePullPolicy", "value": "IfNotPresent"}]'
+    fi
+  done
+}
+
+push_images() {
+  build image >/dev/null
+  build -o image image-push || fail "the push to $registry failed. Check its name, and log in: docker login ${registry%%/*}"
+}
+
+install_chart() {
+  local flags=(--kube-context "$context" --namespace "$namespace" --reset-then-reuse-values --wait) found
+  # Only if it is missing: the owner of one namespace may not create any.
+  if found=$(kube get namespace "$namespace" --ignore-not-found -o name 2>/dev/null) && [[ -z $found ]]; then flags+=(--create-namespace); fi
+  test/heartbeat.sh helm upgrade --install etcdroll deploy/charts/etcdroll "${flags[@]}" "${user_values[@]}" ||
+    fail "Helm failed. If the pods do not start, this shows why: kubectl describe pods --namespace $namespace --selector app.kubernetes.io/part-of=etcdroll"
+}
+
+report_plugin() {
+  local plugin=$bindir/kubectl-etcdroll found
+  found=$(command -v kubectl-etcdroll) || true
+  if [[ $found -ef $plugin ]]; then
+    echo "The plugin for kubectl is $plugin, which is in your PATH."
+  else
+    echo "The plugin for kubectl is $plugin, but kubectl finds ${found:-no plugin} in your PATH. Run: export PATH=$(printf %q "$bindir"):\$PATH"
+  fi
+}
+
+check_settings
+check_tools
+check_cluster
+if [[ -n $loader ]]; then
+  registry=localhost/etcdroll # only a name: no node may pull somebody else's image instead
+  platforms=${platforms:-linux/$(go env GOHOSTARCH)}
+fi
+first_platform=${platforms:-linux/amd64} first_platform=${first_platform%% *}
+user_values=(${values:+"--values=$values"} ${SET:+"--set=$SET"} "--set-string=image.registry=$registry")
+helm template etcdroll deploy/charts/etcdroll --namespace "$namespace" "${user_values[@]}" >/dev/null ||
+  fail 'the chart refuses SET or VALUES. deploy/charts/etcdroll/values.yaml lists its values.'
+bindir=${bindir:-$(choose_bindir)}
+mkdir -p -- "$bindir" && [[ -w $bindir ]] || fail "cannot write the plugin to $bindir. Set BINDIR to another directory."
+bindir=$(cd -- "$bindir" && pwd)
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+echo "Building etcdroll for the namespace $namespace of the cluster $context. The first build takes some minutes."
+tag=$VERSION-$(code_id)
+user_values+=("--set-string=image.tag=$tag")
+build build COMMANDS=kubectl-etcdroll BIN="$work"
+install -m 755 "$work/kubectl-etcdroll" "$bindir/kubectl-etcdroll"
+if [[ -n $loader ]]; then load_images; else push_images; fi
+install_chart
+echo
+echo "etcdroll $tag runs in the namespace $namespace."
+report_plugin

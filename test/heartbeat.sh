@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# heartbeat.sh COMMAND...: runs the command, and says every 30 seconds that it still runs.
+# Go prints nothing while it compiles, or while the tests of a package run.
+set -u
+
+# beat reads from a pipe to which nobody writes, and which closes when the command ends. A daemon that the command has
+# started could keep it open, so beat also looks for the command's process.
+beat() {
+  local line=$* every=${HEARTBEAT_SECONDS:-30} last=$SECONDS
+  ((${#line} <= 80)) || line="${line:0:77}..."
+  while read -rt 1; (($? > 128)) && kill -0 $$ 2>/dev/null; do
+    if ((SECONDS - last >= every)); then
+      last=$SECONDS
+      echo "still running after $SECONDS s: $line" >&2
+    fi
+  done
+}
+
+if [[ -z ${ETCDROLL_HEARTBEAT:-} ]]; then # one heartbeat is enough
+  export ETCDROLL_HEARTBEAT=1
+  exec 9> >(beat "$@")
+fi
+exec "$@"
