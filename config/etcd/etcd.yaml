@@ -76,6 +76,9 @@ spec:
         readinessProbe:
           httpGet: {path: "/health?serializable=true", port: metrics}
           periodSeconds: 2
+        # Services stop sending new connections to the pod before etcd stops. Otherwise a client is refused, and waits a second.
+        lifecycle:
+          preStop: {sleep: {seconds: 5}}
         resources:
           requests: {cpu: 100m, memory: 128Mi}
           limits: {memory: 512Mi}

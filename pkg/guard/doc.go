@@ -7,7 +7,8 @@
 //
 // Missing data blocks the step. There are two exceptions, which pass with a note:
 // PodDisruptionBudgets that etcdroll may not list, and an image tag that names no
-// version.
+// version. Where DNS or the metrics of etcd give no answer, OthersReachable blocks the
+// step only until a bound is over.
 //
 // All gates are always evaluated, so that a person sees at once everything that blocks
 // the step.

@@ -14,6 +14,8 @@ type Limits struct {
 	NoElectionFor time.Duration // the last unplanned election must be this long ago
 	CandidateUp   time.Duration // members that have been up this long are preferred as the new leader
 	SlowRead      time.Duration // members that answer a read more slowly are less preferred as the new leader
+	DNSCache      time.Duration // how long clients and peers cache a name; 0: as the cluster's DNS says
+	Reconnect     time.Duration // how long a client needs after that to dial again; 0: as long as gRPC needs
 
 	MaxLag    uint64        // in raft entries; etcdroll does not wait for a member that is further behind
 	QuotaNote float64       // database size as a share of its quota; from here on DatabaseBelowQuota adds a note

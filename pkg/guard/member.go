@@ -1,6 +1,9 @@
 package guard
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Peer is one entry of the member list, in which etcd keeps the members of the cluster.
 type Peer struct {
@@ -49,6 +52,8 @@ type Member struct {
 
 	Peers []Peer // the member list that this member gives; nil when it could not be read
 
+	ActivePeers []ID // the members that this one is connected to; nil when its metrics do not say it
+
 	DBSize int64 // bytes
 	Quota  int64 // bytes; 0 when unknown, because members before 3.6 do not report it
 
@@ -60,6 +65,16 @@ type Member struct {
 // the leadership. When such a leader stops, it hands over by itself.
 func (m Member) CannotMoveLeadership() bool {
 	return ParseVersion(m.Version).Before(Version{3, 3, 0})
+}
+
+func (m Member) isConnectedTo(peer ID) Answer {
+	switch {
+	case m.ActivePeers == nil:
+		return Unknown
+	case slices.Contains(m.ActivePeers, peer):
+		return Yes
+	}
+	return No
 }
 
 // AlarmKind is the type of an etcd alarm.

@@ -187,8 +187,9 @@ type Template struct {
 // a member has another ID now, or shortly after an unplanned election.
 type Baseline struct {
 	Cluster     ID
-	Members     map[int]ID // member id by index
-	UnplannedAt time.Time  // when the last unplanned election was noticed
+	Members     map[int]ID    // member id by index
+	UnplannedAt time.Time     // when the last unplanned election was noticed
+	DNSCache    time.Duration // the last DNS.CacheTime that was known; 0 when there was none
 }
 
 // Override is the user's wish to replace pods although one safety check (a soft gate) fails. It is valid only for
@@ -209,6 +210,7 @@ type Snapshot struct {
 	Probed  bool     // the members were asked
 	Members []Member // by index
 	Commit  uint64   // the leader's commit index, read before Member.Last; 0 when unknown
+	DNS     DNS
 
 	AlarmsRead Answer
 	Alarms     []Alarm

@@ -30,6 +30,7 @@ const (
 	DatabaseBelowQuota   Gate = "DatabaseBelowQuota"
 	DisruptionAllowed    Gate = "DisruptionAllowed"
 	TemplateSafe         Gate = "TemplateSafe"
+	OthersReachable      Gate = "OthersReachable"
 )
 
 // GateKind says whether a user can override a gate that fails.
@@ -70,6 +71,9 @@ type Finding struct {
 	// answer. MembersReachable already reports these members, so messages leave this
 	// finding out. It still blocks the step.
 	BecauseUnreachable bool
+
+	// Temporary says that the gate fails for a reason that is normal after a restart, and that ends by itself.
+	Temporary bool
 }
 
 // Blocks says that the gate failed and is not overridden, so that no pod may be taken
@@ -184,6 +188,8 @@ var checks = []GateInfo{
 		"Repair the pods that are not Ready. If all pods are Ready, set maxUnavailable: 1 in the PodDisruptionBudget."},
 	{TemplateSafe, Soft, templateSafe, "the restart loses no data and no member, and the new version of etcd knows all flags",
 		"Correct the pod template. The message names the problem."},
+	{OthersReachable, Soft, othersReachable, "clients and peers can reach the members that stay: DNS caches have forgotten their old addresses, clients have had time to reconnect, and the followers are connected to each other",
+		"Wait. If a name keeps a wrong address, check the cluster's DNS and the EndpointSlices of the Service. If two members stay apart, check the NetworkPolicies for the peer port, and the logs of both members."},
 }
 
 // HealthGates are the gates that say whether the cluster is healthy. They do not depend

@@ -47,7 +47,7 @@ func judge(facts adoptFacts) []finding {
 	findings := []finding{}
 	for _, check := range []func(adoptFacts) []finding{
 		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
-		checkPeerCertificate, checkClientAddress, checkPeers, checkDowntime, checkRestart, checkGates, checkRunningUpdate, checkPause, checkProbes, checkImages, checkBudget,
+		checkPeerCertificate, checkClientAddress, checkPeers, checkDowntime, checkRestart, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkBudget,
 	} {
 		findings = append(findings, check(facts)...)
 	}
@@ -428,6 +428,7 @@ func (f adoptFacts) gatesToReport() guard.Verdict {
 		o.Limits.AllowEphemeral = true
 	}
 	verdict := verdictOnNextPod(o).Without(guard.StatefulSetSupported, guard.ReadyLongEnough, guard.StatusCurrent)
+	verdict = slices.DeleteFunc(verdict, func(g guard.Finding) bool { return g.Temporary })
 	switch {
 	case f.fromManifest: // there are no pods and no members
 		return verdict.Only(guard.DisruptionAllowed, guard.TemplateSafe)

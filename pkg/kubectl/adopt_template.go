@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -60,6 +61,25 @@ func checkProbes(facts adoptFacts) []finding {
 			Remedy: "let it ask " + withoutQuorum})
 	}
 	return list
+}
+
+// preStopSleep is how long a pod should go on serving after its deletion. kube-proxy needs about a second to stop
+// sending new connections to it, and longer in a large cluster.
+const preStopSleep = 5 * time.Second
+
+// checkPreStop recommends a sleep before etcd stops. Without it, a client of a ClusterIP Service can dial the member
+// that has just closed its connection. It is refused, and gRPC waits a second before it dials again.
+func checkPreStop(facts adoptFacts) []finding {
+	etcd := facts.observed.EtcdContainer()
+	if etcd == nil || facts.observed.Set.Replicas < 3 || etcd.Lifecycle != nil && etcd.Lifecycle.PreStop != nil {
+		return nil
+	}
+	remedy := fmt.Sprintf("add to the container: lifecycle: {preStop: {sleep: {seconds: %.0f}}}", preStopSleep.Seconds())
+	if grace := facts.observed.Limits.MinGrace + preStopSleep; facts.observed.Template.Grace < grace { // the sleep uses it up
+		remedy += fmt.Sprintf(". Also set terminationGracePeriodSeconds to %.0f or more", grace.Seconds())
+	}
+	return []finding{{Severity: note, Remedy: remedy,
+		What: fmt.Sprintf("clients of a ClusterIP Service can wait a second at each restart, because container %s has no preStop sleep", etcd.Name)}}
 }
 
 // asksClientPort reports whether the probe sends an HTTP request to the port for etcd's clients. A starting

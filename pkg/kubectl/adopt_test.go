@@ -301,6 +301,26 @@ func TestAdoptWarnsAboutTheTemplate(t *testing.T) {
 	golden(t, "adopt-warned", cluster.out.String())
 }
 
+func TestAdoptRecommendsAPreStopSleepOnlyWhereItIsMissing(t *testing.T) {
+	for name, c := range map[string]struct {
+		change       func(*corev1.PodSpec)
+		sleep, grace bool
+	}{
+		"no hook":              {func(*corev1.PodSpec) {}, true, false},
+		"a short grace period": {func(p *corev1.PodSpec) { p.TerminationGracePeriodSeconds = new(int64(10)) }, true, true},
+		"a sleep": {func(p *corev1.PodSpec) {
+			p.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: 5}}}
+		}, false, false},
+	} {
+		cluster := clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { c.change(&s.Spec.Template.Spec) }))
+		code, _ := cluster.run(t, "adopt", "etcd", "--dry-run=client")
+		out := cluster.out.String()
+		if code != exitDone || strings.Contains(out, "preStop: {sleep") != c.sleep || strings.Contains(out, "terminationGracePeriodSeconds to 15") != c.grace {
+			t.Errorf("%s: exit code %d:\n%s", name, code, out)
+		}
+	}
+}
+
 // manifest.yaml has one StatefulSet for each result: ready, ready after commands, and not
 // possible. Some of them are in a List.
 func TestManifestsAreJudgedWithoutACluster(t *testing.T) {

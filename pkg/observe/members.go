@@ -22,13 +22,16 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// readMembersAndBudgets reads what only the gates need: the state of the members and the
+// readMembersAndBudgets reads what only the gates need: the state of the members, their names and the
 // PodDisruptionBudgets. For an eviction, it also reads which nodes are being drained, so that the
 // leadership does not move to a pod that is evicted next.
 func (o *Observer) readMembersAndBudgets(ctx context.Context, s *Observation) error {
 	var budgetErr error
 	var others sync.WaitGroup
 	others.Go(func() { s.Budget, budgetErr = o.budget(ctx, s) })
+	if o.Resolve != nil {
+		others.Go(func() { s.DNS = o.Resolve(ctx, s.PodObjects) })
+	}
 	if s.Intent.Kind == roll.Evict {
 		others.Go(func() { o.readNodes(ctx, s) })
 	}

@@ -26,6 +26,8 @@ type Observer struct {
 	NewEtcdAPI func(guard.Limits) EtcdAPI
 	Clock      Clock
 	Log        *slog.Logger
+	// Resolve asks the cluster's DNS for the names of the pods. It is nil outside the cluster.
+	Resolve func(context.Context, []*corev1.Pod) guard.DNS
 	// Unauthenticated means that roll-fn accepts events from every sender. The Observer adds this to each observation,
 	// because etcdroll warns people with an annotation of the StatefulSet.
 	Unauthenticated bool

@@ -29,7 +29,7 @@ func (v *view) moveLeader(index int) Decision {
 	}
 	candidates := v.candidates(index)
 	if len(candidates) == 0 {
-		return v.block(ReasonNoCandidate, index, nil, "no other member can take over the leadership")
+		return v.block(ReasonNoCandidate, index, nil, "no other member can take over the leadership: none is healthy, has all data, and is connected to every follower")
 	}
 	to := candidates[0]
 	if v.failedMoves(to) >= v.o.Limits.MoveTries { // the other candidates have also reached this limit, or they would come first
@@ -53,7 +53,7 @@ func (v *view) failedMoves(i int) int { return v.rec.MoveTries[v.o.Member(i).ID.
 func (v *view) candidates(index int) []int {
 	var list []int
 	for i := range v.o.Set.PodCount() {
-		if i != index && v.canLead(i) {
+		if i != index && v.canLead(i) && v.followersReach(i) {
 			list = append(list, i)
 		}
 	}
@@ -65,6 +65,18 @@ func (v *view) candidates(index int) []int {
 func (v *view) canLead(i int) bool {
 	m := v.o.Member(i)
 	return v.o.Pod(i).Usable() && m.Reached && !m.Learner && m.ID != 0 && m.Read == guard.Yes && guard.Lag(v.o.Snapshot, m) == 0
+}
+
+// followersReach says that every follower that answers is connected to the member at index i. Otherwise this member
+// could win with the old leader's vote, and lose its quorum when the old leader stops. No override changes this.
+func (v *view) followersReach(i int) bool {
+	leader := v.o.LeaderIndex()
+	for j := range v.o.Set.PodCount() {
+		if j != i && j != leader && v.o.Member(j).Reached && guard.Connected(v.o.Snapshot, i, j) != guard.Yes {
+			return false
+		}
+	}
+	return true
 }
 
 // prefer compares two candidates for the leadership by their indexes. The better one comes

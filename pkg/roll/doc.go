@@ -62,7 +62,7 @@
 // that does not pass.
 //
 // I6, missing or worse data can block a step, but never allow one. Package guard names
-// two exceptions.
+// the exceptions.
 //
 // I7, the same state always gives the same decision. The order of lists and maps does not
 // matter.
@@ -76,4 +76,8 @@
 //
 // I10, an idle StatefulSet costs nothing: alreadyConverged asks no member and writes
 // nothing.
+//
+// I11, clients and peers can use the members that stay. A healthy member is taken down only after the gate
+// OthersReachable has passed, whatever the cool-down is, and the leadership moves only to a member that every
+// follower is connected to (view.followersReach).
 package roll

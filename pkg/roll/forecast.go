@@ -32,11 +32,16 @@ func Predict(o Observed) Forecast {
 func simulate(o Observed) (order []int, moves int) {
 	o.Pods, o.Members = slices.Clone(o.Pods), slices.Clone(o.Members)
 	o.Probed = true
-	// Assume that every member that answers is healthy, so that it can become the leader.
+	var everyone []guard.ID
+	for _, m := range o.Members {
+		everyone = append(everyone, m.ID)
+	}
+	// Assume that every member that answers is healthy and connected, so that it can become the leader.
 	for i := range o.Members {
 		m := &o.Members[i]
 		if m.Reached {
 			m.Learner, m.Read, m.Last.Applied = false, guard.Yes, max(o.Commit, m.Last.Applied)
+			m.ActivePeers = everyone
 		}
 	}
 	leaderKnown := o.LeaderIndex() >= 0

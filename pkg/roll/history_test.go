@@ -103,3 +103,14 @@ func TestNoDecisionDependsOnTheHistory(t *testing.T) {
 		}
 	})
 }
+
+// DeleteNeeded can both halt and block a rollout. Only a repetition of the same stop may replace an entry.
+func TestABlockDoesNotReplaceAHaltInTheHistory(t *testing.T) {
+	var r Record
+	for _, phase := range []Phase{PhaseHalted, PhaseBlocked, PhaseBlocked} {
+		r.addToHistory(Summary{Superseded: true, Stops: []Stop{{Phase: phase, Reason: ReasonDeleteNeeded}}})
+	}
+	if len(r.History) != 2 || r.History[0].Stops[0].Phase != PhaseHalted {
+		t.Errorf("%+v", r.History)
+	}
+}

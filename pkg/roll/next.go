@@ -78,6 +78,7 @@ func (v *view) finish(d Decision) Decision {
 	r := &d.Write.Record
 	if !r.Done { // a pause or halt after the end is no part of the rollout
 		r.noteStop(v.o.Now, d.Write.Status)
+		r.noteUnwatched(v.o.Now, d.Write.Status)
 	}
 	r.UID, r.Seq = v.o.Set.UID, v.o.Record.Seq+1
 	r.Generation = v.o.Set.Generation
@@ -92,11 +93,13 @@ func (v *view) finish(d Decision) Decision {
 
 // annotationOutdated says that etcdroll must write the annotations although it takes no step.
 // People who read them must see a new unplanned election, and whether the function now accepts
-// events without a token.
+// events without a token. The record must show that etcdroll watches the members again, or the next election
+// would seem old.
 func (v *view) annotationOutdated() bool {
 	newElection := v.rec.UnplannedElections > v.electionsWritten() && v.inProgress()
 	settingChanged := v.o.Set.Managed && !v.o.Set.Deleting && v.o.Status.Unauthenticated != v.o.Unauthenticated
-	return newElection || settingChanged
+	watchesAgain := !v.o.Record.UnwatchedSince.IsZero() && v.rec.UnwatchedSince.IsZero() && v.inProgress()
+	return newElection || settingChanged || watchesAgain
 }
 
 // electionsWritten is how many unplanned elections of this rollout the annotations already show. If they are

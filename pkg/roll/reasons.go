@@ -21,6 +21,7 @@ const (
 	ReasonEvicting               Reason = "Evicting"
 	ReasonPodMissing             Reason = "PodMissing"
 	ReasonCoolingDown            Reason = "CoolingDown"
+	ReasonReconnecting           Reason = "Reconnecting"
 	ReasonRevisionNotCurrent     Reason = "RevisionNotCurrent"
 	ReasonForming                Reason = "Forming"
 	ReasonResumed                Reason = "Resumed"
@@ -87,6 +88,7 @@ var Reasons = []Explanation{
 	{ReasonEvicting, "A pod is being evicted, for example because its node is drained. etcdroll waits until the new pod is Ready.", nothing},
 	{ReasonPodMissing, "The old pod is terminating, or the new pod does not exist yet.", nothing},
 	{ReasonCoolingDown, "The members are healthy. etcdroll waits until all pods have been Ready for the cool-down time, which is 30 seconds by default.", nothing},
+	{ReasonReconnecting, "The members are healthy. etcdroll waits until clients and peers have found the new address of a restarted member.", nothing},
 	{ReasonRevisionNotCurrent, "All pods run the latest template, but the status of the StatefulSet does not show this yet.", waitForKubernetes},
 	{ReasonForming, "No pod has an old template, but not all members are healthy.", "Wait until all pods are Ready. If a pod does not start, run: kubectl describe pod POD"},
 	{ReasonResumed, "The rollout continues after a halt. etcdroll checks all members again.", nothing},
@@ -106,7 +108,7 @@ var Reasons = []Explanation{
 	{ReasonNeverBootstrapped, "No pod has ever been Ready, and no member answers.", "Correct the template. Then " + useNewTemplate},
 	{ReasonOtherPodBroken, "A pod is down, but Kubernetes must update another pod first.", "Repair the pod that the message names. If this pod starts only with the new template, " + useNewTemplate},
 	{ReasonLeaderUnknown, "etcdroll does not know which member is the leader.", waitForLeader},
-	{ReasonNoCandidate, "The next pod runs the leader, and no other member can take over.", "Wait until another member has all data. To see how far the members are behind, run: kubectl etcdroll status NAME"},
+	{ReasonNoCandidate, "The next pod runs the leader, and no other member can take over.", "Wait until another member has all data, and is connected to the other followers. To see how far the members are behind, run: kubectl etcdroll status NAME"},
 	{ReasonNotReady, "The new pod is not Ready.", "Repair the pod and resume the rollout, or change the template. To see what is wrong, run: kubectl describe pod POD"},
 	{ReasonPodBroken, "The new pod does not start.", "Change the template to a version that works. If the template is correct, repair the cause and resume the rollout. To see why it does not start, run: kubectl describe pod POD"},
 	{ReasonUnschedulable, "Kubernetes finds no node for the new pod.", "Add a node that the pod can use, for example in the zone of its volume. Then resume the rollout."},

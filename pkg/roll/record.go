@@ -83,6 +83,12 @@ func (e Eviction) hasBegun(s guard.Snapshot) bool {
 	return pod.Missing() || pod.UID != e.PodUID
 }
 
+// UnconfirmedMove is a leader move whose step has ended before the members showed its result.
+type UnconfirmedMove struct {
+	To      guard.ID  `json:"to"`
+	Started time.Time `json:"started"`
+}
+
 // SeenRevision records when a new template appeared. Too many within an hour halt the rollout.
 type SeenRevision struct {
 	Target string    `json:"target"`
@@ -148,6 +154,9 @@ type Record struct {
 	UnplannedElections int              `json:"unplannedElections,omitempty"`
 	UnplannedAt        time.Time        `json:"unplannedAt,omitzero"`
 	WorstLag           uint64           `json:"worstLag,omitempty"` // how many raft entries a member was behind the leader at worst
+	UnconfirmedMove    *UnconfirmedMove `json:"unconfirmedMove,omitempty"`
+	UnwatchedSince     time.Time        `json:"unwatchedSince,omitzero"`   // when a halt or a pause ended the questions to the members; zero after their next answer
+	DNSCacheSeconds    int              `json:"dnsCacheSeconds,omitempty"` // as last measured; kubectl etcdroll cannot ask the cluster's DNS itself
 
 	Attempts        map[int]int       `json:"attempts,omitempty"`   // to replace a pod, by index
 	MoveTries       map[string]int    `json:"moveTries,omitempty"`  // failed leader moves, by id of the member that should lead
@@ -164,8 +173,8 @@ type Record struct {
 	History []Summary `json:"-"`
 }
 
-// clone copies the record, so that a decision does not change the observation. It does not copy Eviction and
-// History, because they are only replaced as a whole.
+// clone copies the record, so that a decision does not change the observation. It does not copy Eviction,
+// UnconfirmedMove and History, because they are only replaced as a whole.
 func (r Record) clone() Record {
 	if r.Step != nil {
 		step := *r.Step
@@ -212,9 +221,9 @@ func (r Record) Last() *Summary {
 // so that they do not push all others out of the history.
 func (r *Record) addToHistory(ended Summary) {
 	earlier := slices.Clone(r.History)
-	sameReason := func(a, b Stop) bool { return a.Reason == b.Reason }
+	sameStop := func(a, b Stop) bool { return a.Phase == b.Phase && a.Reason == b.Reason }
 	last := r.Last()
-	repeated := last != nil && last.replacedNothing() && ended.replacedNothing() && slices.EqualFunc(last.Stops, ended.Stops, sameReason)
+	repeated := last != nil && last.replacedNothing() && ended.replacedNothing() && slices.EqualFunc(last.Stops, ended.Stops, sameStop)
 	if repeated {
 		earlier = earlier[:len(earlier)-1]
 	}

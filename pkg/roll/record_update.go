@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -26,6 +27,7 @@ func (r Record) updated(o Observed) Record {
 	r.noteReadyPods(o.Snapshot)
 	r.countElections(o.Snapshot)
 	r.noteLag(o.Snapshot)
+	r.DNSCacheSeconds = cmp.Or(int(o.DNS.CacheTime.Seconds()), r.DNSCacheSeconds)
 	r.endReplacement(o)
 	return r
 }
@@ -62,6 +64,7 @@ func (r Record) newRollout(o Observed) Record {
 		next.Step, next.RecentRevisions = r.Step, ofLastHour(r.RecentRevisions, o.Now)
 		next.Cluster, next.Members = r.Cluster, r.Members
 		next.FirstTerm, next.Term, next.UnplannedAt = r.Term, r.Term, r.UnplannedAt
+		next.UnconfirmedMove, next.UnwatchedSince = r.UnconfirmedMove, r.UnwatchedSince
 	}
 	enoughToHalt := max(0, o.Limits.RevisionsPerHour) + 1 // the record need not remember more
 	next.RecentRevisions = latest(enoughToHalt, append(next.RecentRevisions, SeenRevision{target, o.Now}))
@@ -143,7 +146,7 @@ func (r *Record) noteReadyPods(s guard.Snapshot) {
 
 // baseline is what the gates compare the members with.
 func (r Record) baseline() guard.Baseline {
-	return guard.Baseline{Cluster: r.Cluster, Members: r.Members, UnplannedAt: r.UnplannedAt}
+	return guard.Baseline{Cluster: r.Cluster, Members: r.Members, UnplannedAt: r.UnplannedAt, DNSCache: time.Duration(r.DNSCacheSeconds) * time.Second}
 }
 
 // rememberMembers records the member ids if all members list the same ones, so that etcdroll
@@ -160,21 +163,6 @@ func (r *Record) rememberMembers(s guard.Snapshot) {
 	}
 }
 
-// countElections counts the elections that etcdroll did not plan, because it waits after each of them. Every
-// election raises the raft term by one. So each term that no leader move of etcdroll explains is an unplanned
-// election.
-func (r *Record) countElections(s guard.Snapshot) {
-	term := s.AgreedTerm()
-	if r.Term == 0 {
-		r.FirstTerm, r.Term = term, term
-	}
-	r.endMove(s, term)
-	if term > r.Term {
-		r.UnplannedElections += int(term - r.Term)
-		r.UnplannedAt, r.Term = s.Now, term
-	}
-}
-
 // noteLag records how far a member was behind the leader at worst, for the summary.
 func (r *Record) noteLag(s guard.Snapshot) {
 	for i := range s.Set.PodCount() {
@@ -182,31 +170,6 @@ func (r *Record) noteLag(s guard.Snapshot) {
 			r.WorstLag = max(r.WorstLag, guard.Lag(s, m))
 		}
 	}
-}
-
-// endMove ends the recorded leader move once its result is known. Only the members show the
-// result, because the answer to the call may have been lost.
-func (r *Record) endMove(s guard.Snapshot, term uint64) {
-	step := r.Step
-	if step == nil || step.Kind != StepMove || !s.Probed {
-		return
-	}
-	leader := s.Member(s.LeaderIndex()).ID
-	unknown := leader == 0 || term == 0
-	// A member reports the new leader at once. It reports the new term only after it has
-	// applied the first entry of that term.
-	notVisibleYet := unknown || term == r.Term && (leader == step.From || leader == step.To)
-	switch {
-	case !unknown && leader == step.To && term > r.Term:
-		r.LeaderMoves++
-		r.Term++ // a move is one election; countElections counts all others as unplanned
-		r.MovedAt = step.Started
-	case notVisibleYet && s.Now.Sub(step.Started) < s.Limits.CallWindow:
-		return // the call may still be under way
-	default: // the move has failed
-		r.MoveTries[step.To.String()]++
-	}
-	r.Step = nil
 }
 
 // endReplacement ends the step that replaces a pod once there is nothing left to wait

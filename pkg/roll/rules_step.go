@@ -123,17 +123,33 @@ func (v *view) replaceBroken(index int, kind StepKind, verdict guard.Verdict) De
 }
 
 // failedGates reports every gate that does not pass. If only the cool-down is not over
-// yet, it waits.
+// yet, or clients and peers are still reconnecting, it waits.
 func failedGates(v *view) (Decision, bool) {
 	next := v.nextPod()
 	verdict := v.judge(guard.Plan{Pod: next})
 	if verdict.Allows() {
 		return Decision{}, false
 	}
-	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() && len(verdict.Objections()) == 1 {
+	needsMoreThanTime := func(f guard.Finding) bool { return !f.Temporary }
+	if slices.ContainsFunc(verdict.Without(guard.ReadyLongEnough).Objections(), needsMoreThanTime) {
+		return v.block(v.gateReason(verdict), next, verdict, explain(verdict)), true
+	}
+	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
 		return v.wait(ReasonCoolingDown, next, v.cooldownLeft(), cooldown.Measured), true
 	}
-	return v.block(v.gateReason(verdict), next, verdict, explain(verdict)), true
+	return v.reconnecting(next, verdict), true
+}
+
+// reconnecting waits for clients and peers. It says so once on the StatefulSet, because no setting explains this wait.
+func (v *view) reconnecting(next int, verdict guard.Verdict) Decision {
+	message := verdict.Get(guard.OthersReachable).Measured
+	d := v.step(StepNote, ReasonReconnecting, next, message)
+	d.Outcome, d.After, d.Verdict = Waiting, v.waitingTime(inASecond), verdict
+	d.Write.Record.BlockedBy = nil
+	if d.Write.Status.equalExceptMessage(v.o.Status) && !v.oldMessageNamesOtherPods(message) {
+		d.Write, d.Step = nil, NoStep
+	}
+	return d
 }
 
 // moveLeaderFirst moves the leadership to another member before the leader's pod is

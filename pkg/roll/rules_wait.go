@@ -74,7 +74,7 @@ func (v *view) markConverged() Decision {
 		r.addToHistory(summary)
 	}
 	r.Done, r.EverConverged = true, true
-	r.Step, r.Eviction, r.BlockedBy, r.RecentRevisions = nil, nil, nil, nil
+	r.Step, r.Eviction, r.BlockedBy, r.RecentRevisions, r.UnconfirmedMove = nil, nil, nil, nil, nil
 	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
 	d.Write.Status = Status{Phase: PhaseConverged, ConvergedRevision: v.target(), ConvergedRelease: v.o.Release}
 	d.Write.GiveUpPartitionOwnership = v.o.OwnsPartitionField // a tool that has waited for the end of the rollout applies next, and must get no conflict

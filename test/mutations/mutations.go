@@ -146,6 +146,19 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/etcd.Credentials.String", First: `return "with user name " + c.User`},
 		TestPackage: observePackage, Test: "TestUserNameAndPasswordAreInNoMessageAndNoLog"},
 
+	{Case: "ET-43", Rule: "etcdroll waits until DNS caches have forgotten the old address of a pod, also without a cool-down.",
+		Edit:        Edit{Func: "pkg/guard.nameObstacles", First: "return nil"},
+		TestPackage: rollPackage, Test: "TestWithoutACooldownTheRolloutWaitsForClientsAndSaysSoOnce"},
+	{Case: "ET-43", Rule: "etcdroll waits until clients have reconnected to at least one member that stays.",
+		Edit:        Edit{Func: "pkg/guard.clientObstacles", First: "return nil"},
+		TestPackage: guardPackage, Test: "TestAPodStopsOnlyWhenClientsAndPeersCanReachTheOthers/the dials to all others may hang"},
+	{Case: "ET-44", Rule: "etcdroll replaces a pod only if the followers that stay are connected to each other.",
+		Edit:        Edit{Func: "pkg/guard.peerObstacles", First: "return nil"},
+		TestPackage: rollPackage, Test: "TestFollowersThatStayApartBlockTheRestartOfTheLeader"},
+	{Case: "ET-44", Rule: "The leader moves only to a member that every follower is connected to.",
+		Edit:        Edit{Func: "pkg/roll.view.followersReach", First: "return true"},
+		TestPackage: rollPackage, Test: "TestTheLeaderMovesOnlyToAMemberThatEveryFollowerReaches"},
+
 	{Case: "KN-04", Rule: "Every write raises the sequence number.",
 		Edit:        Edit{Func: "pkg/roll.view.finish", First: "v.o.Record.Seq--"},
 		TestPackage: rollPackage, Test: "TestEveryWriteRaisesTheSequence"},
@@ -179,4 +192,4 @@ var All = []Mutation{
 
 // Cases are the most important cases: etcdroll would do the most harm if it failed in them. Each of them
 // must have a mutation.
-var Cases = []string{"SS-01", "SS-02", "SS-04", "SS-05", "SS-06", "SS-07", "SS-16", "SS-23", "SS-27", "ET-01", "ET-03", "ET-07", "ET-21", "ET-40", "ET-41", "ET-42", "KN-04", "CG-02"}
+var Cases = []string{"SS-01", "SS-02", "SS-04", "SS-05", "SS-06", "SS-07", "SS-16", "SS-23", "SS-27", "ET-01", "ET-03", "ET-07", "ET-21", "ET-40", "ET-41", "ET-42", "ET-43", "ET-44", "KN-04", "CG-02"}

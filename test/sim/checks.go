@@ -90,6 +90,7 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 	if w.replicas > 1 && (!f.observed.Probed || f.wasLeader[pod]) {
 		w.violated(leaderStaysUp, "%s is taken down, but its member was the leader or was not asked", podName(pod))
 	}
+	w.checkNamesWereSettled(f, pod)
 	if w.replicas > 1 && w.leader == pod {
 		w.countSituation("I2: the pod to replace became the leader between the read and the write")
 	}
@@ -103,6 +104,19 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 			w.violated(othersWereHealthy, "%s is taken down although %s was not healthy", podName(pod), podName(i))
 		case !w.healthy(i):
 			w.countSituation("I1: another member failed between the read and the write")
+		}
+	}
+}
+
+// checkNamesWereSettled checks that all other pods had been Ready for as long as names are cached.
+func (w *world) checkNamesWereSettled(f *rollFn, pod int) {
+	if w.overridesGates || !f.pods[pod].usable() {
+		return
+	}
+	const tolerance = 2 * time.Second // for rounded times, and clocks that differ
+	for i := range w.replicas {
+		if ready := time.Duration(w.tick-f.pods[i].readyChange) * tickLength; i != pod && ready < w.limits.DNSCache-tolerance {
+			w.violated(namesWereSettled, "%s is taken down although %s has been Ready for only %s", podName(pod), podName(i), ready)
 		}
 	}
 }

@@ -40,6 +40,7 @@
 //   - I9: each leader move is announced first. Without faults, there are only the
 //     necessary moves and no elections.
 //   - I10: etcdroll writes nothing to an idle StatefulSet.
+//   - I11: when a Ready pod is taken down, no DNS cache can have the old address of another pod.
 //   - The history of rollouts has the reason of each halt.
 //
 // I4 says that events can be lost or repeated. All walks run under this condition.

@@ -20,6 +20,7 @@ const (
 	reallyConverged     = "I8"                // etcdroll marks the StatefulSet as converged only if it is
 	fewLeaderMoves      = "I9"                // each leader move is announced, and there are only the necessary ones
 	noIdleWrites        = "I10"               // etcdroll writes nothing to an idle StatefulSet
+	namesWereSettled    = "I11"               // when etcdroll takes a Ready pod down, DNS caches have the addresses of all others
 	haltsInHistory      = "history"           // the history of rollouts has the reason of each halt
 )
 

@@ -96,7 +96,7 @@ func (w *world) serverTime(tick int) time.Time {
 // overridesOfSoftGates are the settings of a person who wants to skip all gates that can be skipped.
 func overridesOfSoftGates(revision string) []guard.Override {
 	var list []guard.Override
-	for _, g := range []guard.Gate{guard.ReadyLongEnough, guard.NoRecentElection, guard.DatabaseBelowQuota, guard.DisruptionAllowed, guard.TemplateSafe} {
+	for _, g := range []guard.Gate{guard.ReadyLongEnough, guard.NoRecentElection, guard.DatabaseBelowQuota, guard.DisruptionAllowed, guard.TemplateSafe, guard.OthersReachable} {
 		list = append(list, guard.Override{Gate: g, Revision: revision, Until: epoch.Add(24 * time.Hour), Reason: "test"})
 	}
 	return list

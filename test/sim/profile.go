@@ -108,6 +108,8 @@ func simulatedLimits() guard.Limits {
 	l.EvictWindow = 6 * time.Second
 	l.NoElectionFor = 4 * time.Second
 	l.CandidateUp = 6 * time.Second
+	l.DNSCache = 4 * time.Second // longer than the cool-down, which would otherwise hide the gate OthersReachable
+	l.Reconnect = 4 * time.Second
 	return l
 }
 
@@ -139,6 +141,9 @@ func newProfile(d dice) profile {
 	}
 	if d.chance(0.2) {
 		p.minReady = 5 * time.Second
+	}
+	if d.chance(0.3) {
+		p.limits.Cooldown = 0
 	}
 	p.limits.AllowDowntime = p.replicas == 1 // otherwise etcdroll would refuse the rollout
 	if d.chance(0.1) {

@@ -64,11 +64,11 @@ func newClient(e etcd.Endpoint, credentials etcd.Credentials, timeout time.Durat
 func (c *memberClient) close() { _ = c.conn.Close() }
 
 // serverName returns the name that the member's certificate must contain.
-func (c *memberClient) serverName() string {
-	if c.endpoint.TLS != nil && c.endpoint.TLS.ServerName != "" {
-		return c.endpoint.TLS.ServerName
+func serverName(e etcd.Endpoint) string {
+	if e.TLS != nil && e.TLS.ServerName != "" {
+		return e.TLS.ServerName
 	}
-	host, _, _ := net.SplitHostPort(c.endpoint.Address)
+	host, _, _ := net.SplitHostPort(e.Address)
 	return host
 }
 

@@ -6,6 +6,6 @@
 // new certificates and passwords are used at once.
 //
 // Prober.Probe explains the order of the calls. prober.go has the steps of a probe,
-// session.go the questions to one member, client.go the calls of etcd's API, connection.go
-// the connection, and failure.go explains errors.
+// session.go the questions to one member, client.go the calls of etcd's API, metrics.go
+// its metrics, connection.go the connection, and failure.go explains errors.
 package probe

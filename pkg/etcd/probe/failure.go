@@ -167,7 +167,7 @@ func dialErrorText(address string, cause error) string {
 
 // explainHandshake explains why the TLS handshake failed, and what to do.
 func (c *memberClient) explainHandshake(cause error) (guard.Problem, string) {
-	refused := fmt.Sprintf("certificate of %s at %s refused", c.serverName(), c.endpoint.Address)
+	refused := fmt.Sprintf("certificate of %s at %s refused", serverName(c.endpoint), c.endpoint.Address)
 	var (
 		invalid       x509.CertificateInvalidError
 		unknownIssuer x509.UnknownAuthorityError

@@ -28,8 +28,8 @@ func TestHealthyClusterPassesEveryGate(t *testing.T) {
 		t.Errorf("member 1: %+v", m)
 	}
 	for i, f := range fakes {
-		if f.acceptedConnections.Load() != 1 {
-			t.Errorf("member %d was asked over %d connections, want 1", i, f.acceptedConnections.Load())
+		if f.acceptedConnections.Load() != 2 {
+			t.Errorf("member %d was asked over %d connections, want one for etcd's API and one for its metrics", i, f.acceptedConnections.Load())
 		}
 		eventually(t, func() bool { return f.openConnections.Load() == 0 }, "connection to member %d is still open", i)
 	}

@@ -51,8 +51,8 @@ func (p Prober) withDefaults() Prober {
 //
 //  1. Each member reports its ID, its progress and who leads. This gives the leader's commit
 //     index.
-//  2. Each member returns its member list and makes a linearizable read. One member returns
-//     the alarms. Meanwhile, the members may catch up with the commit index of step 1.
+//  2. Each member returns its member list and its active peers, and makes a linearizable read.
+//     One member returns the alarms. Meanwhile, the members may catch up with the commit index of step 1.
 //  3. Each member reports its progress, term and leader again, so that the result is recent.
 func (p Prober) Probe(ctx context.Context, endpoints []etcd.Endpoint, credentials etcd.Credentials) etcd.Reading {
 	p = p.withDefaults()
@@ -82,6 +82,7 @@ func (p Prober) askInParallel(ctx context.Context, sessions []*session, r *etcd.
 		memberCalls.Go(func() { s.catchUp(ctx, r.Commit, p) })
 		memberCalls.Go(func() { s.listPeers(ctx) })
 		memberCalls.Go(func() { s.checkRead(ctx) })
+		memberCalls.Go(func() { s.listActivePeers(ctx) })
 		memberCalls.Wait()
 	})
 	clusterCalls.Wait()

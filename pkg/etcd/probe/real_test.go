@@ -29,7 +29,7 @@ func TestRealClusterPassesEveryGate(t *testing.T) {
 			}
 			for i, m := range r.Members {
 				reportsQuota := !strings.HasPrefix(version, "v3.5.")
-				if "v"+m.Version != version || m.DBSize <= 0 || (m.Quota > 0) != reportsQuota || m.ReadTook <= 0 || len(m.Peers) != 3 {
+				if "v"+m.Version != version || m.DBSize <= 0 || (m.Quota > 0) != reportsQuota || m.ReadTook <= 0 || len(m.Peers) != 3 || len(m.ActivePeers) == 0 {
 					t.Errorf("member %d: %+v", i, m)
 				}
 			}

@@ -91,6 +91,16 @@ func (s *session) listPeers(ctx context.Context) {
 	}
 }
 
+// listActivePeers asks which peers the member is connected to. A failure is not the member's fault, because etcd
+// can serve its metrics on another port.
+func (s *session) listActivePeers(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
+	defer cancel()
+	if s.identified {
+		s.member.ActivePeers = readActivePeers(ctx, s.endpoint, s.member.ID)
+	}
+}
+
 // credentialsRefused says that etcd does not accept the credentials, or that the user lacks a
 // permission.
 func credentialsRefused(f *Failure) bool {

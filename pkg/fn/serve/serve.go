@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"knative.dev/pkg/network/handlers"
 
+	"github.com/etcdroll/etcdroll/internal/clusterdns"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
@@ -166,6 +167,7 @@ func newHandler(options Options, api fn.API, log *slog.Logger, checkpoint fn.Che
 		Observer: observe.Observer{
 			API: api, Clock: time.Now, Log: log, Unauthenticated: options.Senders.Anyone,
 			NewEtcdAPI: func(l guard.Limits) observe.EtcdAPI { return probe.New(l) },
+			Resolve:    clusterdns.OfThisPod().Resolve,
 		},
 		Actor:      fn.Actor{API: api, Checkpoint: checkpoint},
 		Namespaces: options.Namespaces, Senders: options.Senders, MaxWait: options.MaxWait,

@@ -1,0 +1,185 @@
+package guard
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// etcdroll asks members at the addresses of their pods, but clients and peers use names. A new pod has a new
+// address, and they find it in two stages that no other gate sees:
+//
+//  1. Their DNS caches forget the old address. Until then, a client of the headless Service can dial it when its
+//     own member stops, and two new members cannot reach each other.
+//  2. They dial again. A dial to an address that nobody has hangs until its timeout, and a backoff follows.
+//
+// Neither stage can be observed in a client, so both have a bound. ADR 22 has the reasons for the numbers.
+const (
+	// AssumedDNSCache applies if the cluster's DNS does not say how long its answers are cached. It is the TTL in
+	// the CoreDNS manifest of Kubernetes.
+	AssumedDNSCache = 30 * time.Second
+
+	shortestDNSCache = 5 * time.Second   // the cache of CoreDNS keeps each answer this long, whatever its TTL is
+	hangingDial      = 25 * time.Second  // gRPC's connect timeout of 20 s, and the backoff after a few failures
+	longestBackoff   = 144 * time.Second // gRPC's 120 s, and 20 % of jitter
+)
+
+// DNS is what the cluster's DNS has answered. The zero value is a DNS that could not be asked.
+type DNS struct {
+	CacheTime time.Duration // how long a cache may keep an answer; 0 when unknown
+	Names     []Name        // by the index of the pod
+}
+
+// Name is the answer for the name of one pod.
+type Name struct {
+	Current Answer // Yes: the pod's address; No: another address; Unknown: the name did not resolve
+	Address string // the other address
+}
+
+func (d DNS) name(i int) Name {
+	if i < 0 || i >= len(d.Names) {
+		return Name{}
+	}
+	return d.Names[i]
+}
+
+// dnsCache is how long clients and peers may still use an old answer, and how etcdroll knows this.
+func dnsCache(s Snapshot) (time.Duration, string) {
+	if s.Limits.DNSCache > 0 {
+		return s.Limits.DNSCache, "configured"
+	}
+	if measured := cmp.Or(s.DNS.CacheTime, s.Baseline.DNSCache); measured > 0 {
+		return max(measured, shortestDNSCache), "measured"
+	}
+	return AssumedDNSCache, "assumed"
+}
+
+// reconnectedAfter is how long pod i must be Ready until every client that knows its name has dialled it again.
+// gRPC multiplies its backoff by 1.6 after each failure. So with jitter, the next dial can be three quarters as far
+// away as the first failure, which matters after a pod has waited for a node or an image.
+func reconnectedAfter(s Snapshot, i int) time.Duration {
+	cache, _ := dnsCache(s)
+	if s.Limits.Reconnect > 0 {
+		return cache + s.Limits.Reconnect
+	}
+	failing := cache
+	if pod := s.Pod(i); !pod.Created.IsZero() && pod.Started.After(pod.Created) {
+		failing += pod.Started.Sub(pod.Created)
+	}
+	return cache + min(max(hangingDial, (failing/4*3).Truncate(time.Second)), longestBackoff)
+}
+
+func nameSettled(s Snapshot, i int) bool {
+	cache, _ := dnsCache(s)
+	return ReadyFor(s, i) >= cache
+}
+
+func reconnected(s Snapshot, i int) bool { return ReadyFor(s, i) >= reconnectedAfter(s, i) }
+
+// Connected says whether two followers are connected to each other. The other gates prove only that each of them
+// is connected to the leader. If one of them does not report its peers, the answer is Unknown until both must have
+// found each other.
+//
+// Do not ask this for the leader. etcd marks a peer as inactive when a queued message to its old address fails,
+// even if the new connection works by then, and only the leader queues messages for a member that is away.
+func Connected(s Snapshot, i, j int) Answer {
+	a, b := s.Member(i), s.Member(j)
+	fromA, fromB := a.isConnectedTo(b.ID), b.isConnectedTo(a.ID)
+	switch {
+	case fromA == No || fromB == No:
+		return No
+	case fromA == Yes && fromB == Yes:
+		return Yes
+	case nameSettled(s, i) && nameSettled(s, j) && (reconnected(s, i) || reconnected(s, j)):
+		return Yes // one dial that succeeds carries raft messages in both directions
+	}
+	return Unknown
+}
+
+// obstacle is one reason why clients or peers may not reach a member.
+type obstacle struct {
+	text    string
+	lasting bool // its bound is over, so waiting will probably not help
+}
+
+// othersReachable passes when clients and peers can use the members that stay while the pod is down. It leaves out
+// pods that are down and members that do not answer, because hard gates report them.
+func othersReachable(s Snapshot, p Plan) Finding {
+	const threshold = "clients and peers have found the members that stay"
+	if p.PodBroken && !s.Pod(p.Pod).Ready { // waiting would only delay the repair
+		return pass("the pod is down already", threshold)
+	}
+	var staying []int
+	for i := range s.Set.PodCount() {
+		if i != p.Pod && s.Pod(i).Usable() {
+			staying = append(staying, i)
+		}
+	}
+	obstacles := slices.Concat(nameObstacles(s, staying), clientObstacles(s, staying), peerObstacles(s, staying))
+	if len(obstacles) == 0 {
+		cache, source := dnsCache(s)
+		return pass(fmt.Sprintf("DNS caches keep a name for %s (%s)", cache, source), threshold)
+	}
+	var texts []string
+	for _, o := range obstacles {
+		texts = append(texts, o.text)
+	}
+	f := fail(strings.Join(texts, "; "), threshold)
+	f.Temporary = !slices.ContainsFunc(obstacles, func(o obstacle) bool { return o.lasting })
+	return f
+}
+
+// nameObstacles reports each pod whose name may not lead to it yet. A name that does not resolve proves nothing,
+// because the fault may be in etcdroll's own pod. So it only prolongs the wait, and only if other names resolve.
+func nameObstacles(s Snapshot, staying []int) []obstacle {
+	cache, source := dnsCache(s)
+	dnsWorks := slices.ContainsFunc(s.DNS.Names, func(n Name) bool { return n.Current != Unknown })
+	var list []obstacle
+	for _, i := range staying {
+		switch pod, name := s.Set.PodName(i), s.DNS.name(i); {
+		case !nameSettled(s, i):
+			list = append(list, obstacle{text: fmt.Sprintf("DNS caches may have the old address of %s until it has been Ready for %s (%s)", pod, cache, source)})
+		case name.Current == No:
+			list = append(list, obstacle{fmt.Sprintf("the name of %s resolves to %s, which is not its address", pod, name.Address), reconnected(s, i)})
+		case name.Current == Unknown && dnsWorks && !reconnected(s, i):
+			list = append(list, obstacle{text: fmt.Sprintf("the name of %s does not resolve yet", pod)})
+		}
+	}
+	return list
+}
+
+// clientObstacles reports that a client with the names of all pods may be connected to none of those that stay.
+// One is enough, because the client sends each request to a member that it is connected to.
+func clientObstacles(s Snapshot, staying []int) []obstacle {
+	if len(staying) == 0 {
+		return nil
+	}
+	left := func(i int) time.Duration { return reconnectedAfter(s, i) - ReadyFor(s, i) }
+	first := slices.MinFunc(staying, func(a, b int) int { return cmp.Compare(left(a), left(b)) })
+	if reconnected(s, first) {
+		return nil
+	}
+	return []obstacle{{text: fmt.Sprintf("clients may not have reconnected to %s until it has been Ready for %s", s.Set.PodName(first), reconnectedAfter(s, first))}}
+}
+
+// peerObstacles reports each pair of followers that may not be connected. They need each other as soon as the
+// leader changes.
+func peerObstacles(s Snapshot, staying []int) []obstacle {
+	leader := s.LeaderIndex()
+	followers := slices.DeleteFunc(slices.Clone(staying), func(i int) bool { return i == leader || !s.Member(i).Reached })
+	var list []obstacle
+	for n, j := range followers {
+		for _, i := range followers[:n] {
+			pair := s.Set.PodName(i) + " and " + s.Set.PodName(j)
+			switch Connected(s, i, j) {
+			case No:
+				list = append(list, obstacle{pair + " are not connected to each other", reconnected(s, i) && reconnected(s, j)})
+			case Unknown:
+				list = append(list, obstacle{text: pair + " may not be connected to each other yet"})
+			}
+		}
+	}
+	return list
+}

@@ -1,0 +1,92 @@
+package roll
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// withoutCooldown also lets the cluster's DNS say that it caches names for 5 seconds.
+func withoutCooldown(o *Observed) { o.Limits.Cooldown, o.DNS.CacheTime = 0, 5*time.Second }
+
+// apart lets all members report their peers. Only members i and j are not connected.
+func apart(i, j int) func(*Observed) {
+	return func(o *Observed) {
+		for a := range o.Members {
+			o.Members[a].ActivePeers = nil
+			for b := range o.Members {
+				if pair := []int{a, b}; !slices.Contains(pair, i) || !slices.Contains(pair, j) {
+					o.Members[a].ActivePeers = append(o.Members[a].ActivePeers, memberID(b))
+				}
+			}
+		}
+	}
+}
+
+func overrideReachable(o *Observed) {
+	o.Overrides = []guard.Override{{Gate: guard.OthersReachable, Revision: newRev, Until: noon.Add(time.Hour), Reason: "no clients"}}
+}
+
+// Case ET-43 in test/cases.
+func TestWithoutACooldownTheRolloutWaitsForClientsAndSaysSoOnce(t *testing.T) {
+	o := with(onePodReplaced(), withoutCooldown)
+	d := Next(o)
+	if d.Outcome != Waiting || d.Write == nil || d.Write.SetPartition || d.After == 0 {
+		t.Fatalf("%s, want a note and a wait", d)
+	}
+	if s := d.Write.Status; s.Phase != PhaseRolling || s.Reason != ReasonReconnecting || !strings.Contains(s.Message, "etcd-2") {
+		t.Errorf("status %+v", s)
+	}
+	if d := Next(afterStep(o, later(4*time.Second))); d.Reason != ReasonReconnecting || d.Write != nil {
+		t.Errorf("after 4 s: %s, want a wait without a write", d)
+	}
+	dnsFails := func(o *Observed) { o.DNS = guard.DNS{} } // the record has the cache time
+	if d := Next(afterStep(o, later(5*time.Second), dnsFails)); d.Step != StepReplace || d.Pod != 1 {
+		t.Errorf("after 5 s: %s, want the next pod", d)
+	}
+	if d := Next(with(o, overrideReachable)); d.Step != StepReplace || len(d.Write.Record.Overrides) != 1 {
+		t.Errorf("with an override: %s", d)
+	}
+}
+
+func TestAnEvictionWaitsForClientsToo(t *testing.T) {
+	o := with(converged(3), withoutCooldown)
+	o.Pods[2].ReadyChanged = noon
+	o.Intent = Intent{Kind: Evict, PodUID: o.Pods[1].UID, Request: "request"}
+	if d := Next(o); d.Outcome != Blocked || d.Write != nil || !strings.Contains(d.Message, string(guard.OthersReachable)) {
+		t.Errorf("%s, want a refusal", d)
+	}
+	if d := Next(with(o, later(5*time.Second))); d.Step != StepEvict {
+		t.Errorf("after 5 s: %s", d)
+	}
+}
+
+// Case ET-44 in test/cases.
+func TestFollowersThatStayApartBlockTheRestartOfTheLeader(t *testing.T) {
+	d := Next(with(outdated(3), updated(1, 2), apart(1, 2)))
+	if d.Outcome != Blocked || !slices.Equal(d.Write.Record.BlockedBy, []string{string(guard.OthersReachable)}) {
+		t.Errorf("%s", d)
+	}
+}
+
+// The override lets these cases reach the choice of the new leader.
+// Case ET-44 in test/cases.
+func TestTheLeaderMovesOnlyToAMemberThatEveryFollowerReaches(t *testing.T) {
+	if d := Next(with(outdated(3), updated(1, 2), apart(1, 2), overrideReachable)); d.Reason != ReasonNoCandidate {
+		t.Errorf("three members: %s", d)
+	}
+	if d := Next(with(outdated(5), updated(1, 2, 3, 4), apart(4, 1), overrideReachable)); d.Effect.To != memberID(3) {
+		t.Errorf("five members: %s, want a move to member 3", d)
+	}
+	noMetrics := with(outdated(3), updated(1, 2), withoutCooldown, overrideReachable)
+	noMetrics.Pods[1].ReadyChanged = noon
+	if d := Next(noMetrics); d.Effect.Kind != NoEffect {
+		t.Errorf("without metrics, before the bound: %s", d)
+	}
+	if d := Next(with(noMetrics, later(5*time.Second))); d.Effect.To != memberID(2) {
+		t.Errorf("without metrics, after the bound: %s", d)
+	}
+}

@@ -1,0 +1,100 @@
+package roll
+
+import (
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// countElections counts the elections that etcdroll did not plan, because it waits after each of them. Every
+// election raises the raft term by one. So each term that no leader move of etcdroll explains is an unplanned
+// election.
+func (r *Record) countElections(s guard.Snapshot) {
+	term := s.AgreedTerm()
+	if r.Term == 0 {
+		r.FirstTerm, r.Term = term, term
+	}
+	r.endMove(s, term)
+	if r.UnconfirmedMove != nil && !r.confirmMove(s, term) {
+		return // a new term may be that of the move, and the gate LeaderAgreed blocks until this is known
+	}
+	if term > r.Term {
+		r.UnplannedElections += int(term - r.Term)
+		r.UnplannedAt, r.Term = r.electionTime(s), term
+	}
+	if term > 0 {
+		r.UnwatchedSince = time.Time{}
+	}
+}
+
+// electionTime is when an election happened that etcdroll notices now. etcd does not say it. During a halt or a
+// pause nobody has asked, so the election gets the earliest time that is possible. Like an election before a rollout,
+// it then delays no step for a cluster that may have been quiet for days. The next election does.
+func (r *Record) electionTime(s guard.Snapshot) time.Time {
+	if r.UnwatchedSince.IsZero() {
+		return s.Now
+	}
+	if leaderStarted := s.Pod(s.LeaderIndex()).Started; leaderStarted.After(r.UnwatchedSince) {
+		return leaderStarted
+	}
+	return r.UnwatchedSince
+}
+
+// noteUnwatched records when etcdroll stops asking the members. s is the new status.
+func (r *Record) noteUnwatched(now time.Time, s Status) {
+	if (s.Phase == PhaseHalted || s.Phase == PhasePaused) && r.Term > 0 && r.UnwatchedSince.IsZero() {
+		r.UnwatchedSince = now
+	}
+}
+
+// endMove ends the recorded leader move once its result is known. Only the members show the
+// result, because the answer to the call may have been lost.
+func (r *Record) endMove(s guard.Snapshot, term uint64) {
+	step := r.Step
+	if step == nil || step.Kind != StepMove || !s.Probed {
+		return
+	}
+	leader := s.Member(s.LeaderIndex()).ID
+	unknown := leader == 0 || term == 0
+	// A member reports the new leader at once. It reports the new term only after it has
+	// applied the first entry of that term.
+	notVisibleYet := unknown || term == r.Term && (leader == step.From || leader == step.To)
+	switch {
+	case !unknown && leader == step.To && term > r.Term:
+		r.countMove(step.Started)
+	case notVisibleYet && s.Now.Sub(step.Started) < s.Limits.CallWindow:
+		return // the call may still be under way
+	default: // the move has failed, as far as the members show it now
+		r.MoveTries[step.To.String()]++
+		r.UnconfirmedMove = &UnconfirmedMove{To: step.To, Started: step.Started}
+	}
+	r.Step = nil
+}
+
+// confirmMove counts a move that has succeeded although its step is over. This happens if a follower needs long to
+// find the new leader, or if the new leader was frozen. It reports whether the members agree on leader and term.
+func (r *Record) confirmMove(s guard.Snapshot, term uint64) bool {
+	move, leader := *r.UnconfirmedMove, s.Member(s.LeaderIndex()).ID
+	if leader == 0 || term == 0 {
+		return false
+	}
+	targetAnswers := slices.ContainsFunc(s.Members, func(m guard.Member) bool { return m.Reached && m.ID == move.To })
+	switch {
+	case term > r.Term && leader == move.To:
+		r.countMove(move.Started)
+		if r.MoveTries[move.To.String()]--; r.MoveTries[move.To.String()] <= 0 {
+			delete(r.MoveTries, move.To.String())
+		}
+	case term <= r.Term && (leader == move.To || !targetAnswers):
+		return true // the result can still come
+	}
+	r.UnconfirmedMove = nil
+	return true
+}
+
+func (r *Record) countMove(started time.Time) {
+	r.LeaderMoves++
+	r.Term++ // a move is one election; countElections counts all others as unplanned
+	r.MovedAt, r.UnconfirmedMove = started, nil
+}
