@@ -21,7 +21,7 @@ What differs from the defaults:
   tuned native      readiness probe /readyz, minReadySeconds: %d
   etcdroll          cooldownSeconds: %d (default: 30); readiness probe /health?serializable=true and a preStop sleep
                     of %.0f s, as in config/etcd/etcd.yaml
-  all three         podManagementPolicy: Parallel; the probe runs every %.0f s instead of 10
+  all three         podManagementPolicy: Parallel; GOMAXPROCS=1; the probe runs every %.0f s instead of 10
   DNS               %s
 %s`, d.Version, d.to, d.Megabytes, d.writesOfEachClient(), upgrade.Tuned.MinReady, d.cooldown,
 		upgrade.PreStopSleep.Seconds(), upgrade.ProbePeriod.Seconds(), d.aboutDNS(), d.changedByNodes())

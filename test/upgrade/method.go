@@ -47,6 +47,8 @@ func (m Method) String() string {
 // configure gives a StatefulSet the settings of the method.
 func (m Method) configure(s *appsv1.StatefulSet) {
 	s.Spec.PodManagementPolicy = appsv1.ParallelPodManagement // alone, the first member never passes /readyz
+	// Many members share few processors, and more threads only cost time.
+	etcdset.WithEnv("GOMAXPROCS", "1")(&s.Spec.Template)
 	s.Spec.MinReadySeconds = int32(m.MinReady)
 	probe := s.Spec.Template.Spec.Containers[0].ReadinessProbe
 	probe.PeriodSeconds, probe.TimeoutSeconds = int32(ProbePeriod.Seconds()), 1 // Kubernetes' default timeout
