@@ -12,7 +12,7 @@ import (
 // introduce prints what the demo compares, and which default settings it changes.
 func (d demo) introduce() {
 	d.screen.say(`
-Three etcd clusters are upgraded from %s to %s, side by side. Each has three members and %d MB of data,
+Three etcd clusters are upgraded from %s to %s, two at a time. Each has three members and %d MB of data,
 and starts with its leader in the pod that is replaced first. Each has three clients: one uses the names of the pods,
 one the headless Service, one a ClusterIP Service. Each client writes %d times a second, watches, and holds a lease.
 

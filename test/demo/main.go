@@ -1,4 +1,4 @@
-// Command demo upgrades three etcd clusters under load, side by side: with an ordinary native
+// Command demo upgrades three etcd clusters under load: with an ordinary native
 // update, with a tuned one, and with etcdroll. run.sh starts it
 // in a pod, because only pods can reach the etcd members.
 package main
@@ -92,15 +92,18 @@ func (d demo) run(ctx context.Context) error {
 	return d.savePicture(ctx, results)
 }
 
-// upgradeAll makes the upgrades at the same time. The result of etcdroll is the last one.
+// upgradeAll makes the tuned update, which is the slowest, and next to it the other two, one after the other. All
+// three at once would leave two cores too little room for restarts. The result of etcdroll is the last one.
 func (d demo) upgradeAll(ctx context.Context) ([]result, error) {
-	lanes := []*lane{{method: upgrade.Ordinary}, {method: upgrade.Tuned},
-		{method: upgrade.Method{Etcdroll: true, Recommended: true, Cooldown: d.cooldown}}}
+	ordinary := newLane(upgrade.Ordinary, nil)
+	lanes := []*lane{ordinary, newLane(upgrade.Tuned, nil),
+		newLane(upgrade.Method{Etcdroll: true, Recommended: true, Cooldown: d.cooldown}, ordinary)}
 	defer d.screen.show(func() string { return d.live(lanes) })()
 	results, errs := make([]result, len(lanes)), make([]error, len(lanes))
 	var upgrades sync.WaitGroup
 	for i, l := range lanes {
 		upgrades.Go(func() {
+			defer close(l.done)
 			time.Sleep(time.Duration(i) * stagger)
 			measured, err := d.upgrade(ctx, fmt.Sprintf("etcd%d", i), l)
 			if err != nil {
@@ -122,6 +125,9 @@ func (d demo) upgrade(ctx context.Context, name string, l *lane) (upgrade.Result
 		return upgrade.Result{}, err
 	}
 	l.created(c.Observer)
+	if l.after != nil {
+		<-l.after.done
+	}
 	measured, err := c.Measure(ctx, upgrade.Rollout{Change: etcdset.ToVersion(d.to), Leader: replacedFirst,
 		WritesPerSecond: d.writesOfEachClient(), Began: l.begin})
 	l.end(measured.Took)

@@ -55,12 +55,18 @@ func (s screen) print(text string, again bool) {
 // lane is the progress of one upgrade.
 type lane struct {
 	method upgrade.Method
+	after  *lane // that must be done first, or nil
+	done   chan struct{}
 
 	mu           sync.Mutex
 	watch        *observer.Observer // nil until the cluster runs
 	clients      writer.Clients     // nil until the upgrade begins
 	began, ended time.Time          // of the measurement
 	took         time.Duration      // the upgrade
+}
+
+func newLane(m upgrade.Method, after *lane) *lane {
+	return &lane{method: m, after: after, done: make(chan struct{})}
 }
 
 func (l *lane) created(watch *observer.Observer) {
@@ -98,7 +104,7 @@ func (l *lane) describe(writesPerSecond int) string {
 	case l.watch == nil:
 		return name + ": creating three members\n"
 	case l.clients == nil:
-		return fmt.Sprintf("%s: the new cluster settles, Ready for %.0f s\n", name, l.watch.ReadyFor()[0].Seconds())
+		return fmt.Sprintf("%s: waiting to begin; the new cluster has been Ready for %.0f s\n", name, l.watch.ReadyFor()[0].Seconds())
 	}
 	measured := time.Since(l.began)
 	state := fmt.Sprintf("upgrading for %.0f s", measured.Seconds())
