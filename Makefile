@@ -36,7 +36,7 @@ install: ## Build etcdroll and its plugin, and install them (REGISTRY=registry.e
 	@deploy/install.sh
 
 .PHONY: demo
-demo: ## Two upgrades of etcd under load: by Kubernetes alone, and with etcdroll (root, or KUBECONFIG=FILE for your own cluster)
+demo: ## Three upgrades of etcd under load: two by Kubernetes alone, one with etcdroll (root, or KUBECONFIG=FILE for your own cluster)
 	test/demo/run.sh
 
 # Which rollouts make test makes: one for each guarantee in docs/evidence.md, or all with ROLLOUTS=test-e2e.
