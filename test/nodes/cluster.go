@@ -39,10 +39,8 @@ func runControlPlane() error {
 		}
 	}
 	go func() {
-		if err := s.provideStorage(context.Background()); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
+		fmt.Fprintln(os.Stderr, s.provideStorage(context.Background())) // it returns only with an error
+		os.Exit(1)
 	}()
 	return programs.forever()
 }
