@@ -27,6 +27,7 @@ const (
 type bench struct {
 	options
 	*cluster.Cluster
+	machine string
 
 	mu    sync.Mutex
 	saved runs
@@ -38,6 +39,11 @@ func (b *bench) measure(ctx context.Context) error {
 	if len(open) == 0 {
 		return fmt.Errorf("no row needs a run with a DNS cache of %s", dnscache.Current())
 	}
+	version, err := b.Client.Discovery().ServerVersion()
+	if err != nil {
+		return err
+	}
+	b.machine = measure.Machine() + ", Kubernetes " + version.GitVersion
 	if err := b.install(ctx); err != nil {
 		return fmt.Errorf("install etcdroll: %w", err)
 	}
@@ -114,7 +120,7 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 	if rollout.Leader == replacedFirst {
 		neededMoves = 2 // away from that pod, and back to it
 	}
-	r := run{Row: row.String(), Number: number, Machine: measure.Machine(), WritesPerSecond: b.writesPerSecond,
+	r := run{Row: row.String(), Number: number, Machine: b.machine, WritesPerSecond: b.writesPerSecond,
 		Pause: seconds(m.Writes.LongestPause.Took), Client: m.Worst, FailedWrites: m.Writes.Failed,
 		LostWatchEvents: m.Lost.WatchEvents, LostLeases: m.Lost.Leases, Elections: m.Report.Unplanned,
 		Moves: m.Report.Planned, NeedlessMoves: max(0, m.Report.Planned-neededMoves), Replaced: len(m.Report.Deletions), Took: seconds(m.Took)}
