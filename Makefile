@@ -55,7 +55,7 @@ test-all: lint test-unit test-mutations test-race test-sim test-nodes test-e2e t
 .PHONY: test-unit
 test-unit: ## Unit and property tests, and a short simulation
 	$(HEARTBEAT) go vet ./...
-	$(HEARTBEAT) go test -timeout 30m ./pkg/guard/ ./pkg/roll/ ./pkg/observe/... ./pkg/etcd/... ./pkg/fn/... ./pkg/events/... ./pkg/trigger/... ./pkg/kubectl/... ./pkg/otlp/ ./pkg/server/ ./cmd/... ./test/abuse/ ./test/bench/ ./test/cases/ ./test/chaos/... ./test/demo/ ./test/dependencies/ ./test/docs/... ./test/e2e/cmd/footprint/ ./test/measure/ ./test/monitoring/ ./test/scale/cmd/scale/ ./test/scripts/ ./test/terminal/ ./test/waits/
+	$(HEARTBEAT) go test -timeout 30m ./pkg/guard/ ./pkg/roll/ ./pkg/observe/... ./pkg/etcd/... ./pkg/fn/... ./pkg/events/... ./pkg/trigger/... ./pkg/kubectl/... ./pkg/otlp/ ./pkg/server/ ./internal/... ./cmd/... ./test/abuse/ ./test/bench/ ./test/cases/ ./test/chaos/... ./test/demo/ ./test/dependencies/ ./test/docs/... ./test/e2e/cmd/footprint/ ./test/e2e/writer/ ./test/measure/ ./test/monitoring/ ./test/scale/cmd/scale/ ./test/scripts/ ./test/terminal/ ./test/waits/
 	$(HEARTBEAT) go test -short ./test/sim/
 	$(HEARTBEAT) go test -C test/kind ./...
 	$(HEARTBEAT) go test -C test/docs/schemas ./...
@@ -134,7 +134,7 @@ test-chaos: nodes-programs ## Remove the safety rules from etcdroll one by one; 
 	go run ./test/chaos -without $(or $(WITHOUT),all) -rounds $(or $(ROUNDS),6) -seed $(or $(SEED),1) -parallel $(or $(PARALLEL),3)
 
 .PHONY: bench
-bench: nodes-programs ## Upgrades and node drains under load, with etcdroll and without; writes docs/evidence.md (root; RUNS=3; CONTINUE=1 after an interruption)
+bench: nodes-programs ## Rollouts with three kinds of client, with etcdroll and without; writes docs/evidence.md (root; RUNS=3; CONTINUE=1 after an interruption)
 	go run ./test/bench -runs $(or $(RUNS),3) $(if $(CONTINUE),-continue)
 
 .PHONY: bench-drains
@@ -251,7 +251,7 @@ generate: ## Write the generated documents (gates, reasons, configuration, kubec
 
 .PHONY: lint
 lint: ## gofmt, vet and staticcheck (exceptions: staticcheck.conf)
-	@test -z "$$(gofmt -l cmd deploy pkg test tools)" || { gofmt -l cmd deploy pkg test tools; echo 'run gofmt -w on these'; exit 1; }
+	@test -z "$$(gofmt -l cmd deploy internal pkg test tools)" || { gofmt -l cmd deploy internal pkg test tools; echo 'run gofmt -w on these'; exit 1; }
 	go vet ./...
 	for m in test/{nodes,kind,differential,docs/schemas,gitops/engines} tools/release; do go vet -C $$m ./...; done
 	go tool -modfile=tools/go.mod staticcheck ./...

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -50,7 +51,7 @@ func TestMaxUnavailableTwoIsRefusedIfKubernetesAppliesIt(t *testing.T) {
 	isApplied := s.maxUnavailable() == 2
 	t.Logf("Kubernetes applies maxUnavailable: %t", isApplied)
 	if shared.OnNodes() {
-		onByDefault := os.Getenv("KUBERNETES") != "oldest"
+		onByDefault := !strings.HasPrefix(os.Getenv("ETCDROLL_KUBERNETES_VERSION"), "v1.34.")
 		if isApplied != shared.FeatureGate("MaxUnavailableStatefulSet", onByDefault) {
 			t.Errorf("maxUnavailable does not follow the feature gate")
 		}
