@@ -19,6 +19,9 @@ check_settings() {
   [[ $namespace =~ ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$ ]] || fail "NAMESPACE=$namespace is not the name of a namespace."
   [[ -z $registry || $registry =~ ^[A-Za-z0-9][-A-Za-z0-9.]*(:[0-9]+)?(/[a-z0-9][-a-z0-9._]*)*$ ]] ||
     fail "REGISTRY=$registry is not a registry. Write a host and a path in lower case, without https://, such as registry.example/etcdroll."
+  [[ -z $registry || ${registry%%/*} == *[.:]* || ${registry%%/*} == localhost ]] ||
+    fail "REGISTRY=$registry names no host. For Docker Hub, write REGISTRY=docker.io/$registry."
+  [[ ,${SET:-} != *,image.tag=* && ,${SET:-} != *,image.registry=* ]] || fail 'SET cannot choose the images, because this command builds them. Use REGISTRY and VERSION.'
   [[ $VERSION =~ ^[A-Za-z0-9_][-A-Za-z0-9_.]{0,100}$ ]] || fail "VERSION=$VERSION cannot be the tag of an image."
   [[ -z $platforms || $platforms =~ ^linux/[a-z0-9]+( linux/[a-z0-9]+)*$ ]] || fail "PLATFORMS=$platforms is not a list such as 'linux/amd64 linux/arm64'."
   [[ -z $values || -r $values ]] || fail "cannot read the file VALUES=$values."

@@ -74,7 +74,10 @@ func (r Resolver) resolve(ctx context.Context, pods []*corev1.Pod) guard.DNS {
 	all.Wait()
 	// Only a server that knows a pod is the cluster's DNS. The TTLs of any other say nothing.
 	if i := slices.IndexFunc(dns.Names, func(n guard.Name) bool { return n.Current != guard.Unknown }); i >= 0 {
-		dns.CacheTime = max(slices.Max(ttls), r.zoneTTL(ctx, pods[i]))
+		// Without the zone's TTL, that of an address matters only if it exceeds what the gate assumes.
+		if zone, seen := r.zoneTTL(ctx, pods[i]), slices.Max(ttls); zone > 0 || seen > guard.AssumedDNSCache {
+			dns.CacheTime = max(zone, seen)
+		}
 	}
 	return dns
 }
@@ -121,7 +124,7 @@ func (r Resolver) zoneTTL(ctx context.Context, pod *corev1.Pod) time.Duration {
 			return max(time.Second, seconds(record.Header.TTL), min(seconds(soa.MinTTL), guard.AssumedDNSCache))
 		}
 	}
-	return guard.AssumedDNSCache
+	return 0
 }
 
 func (r Resolver) fullName(host string, pod *corev1.Pod) string {

@@ -189,7 +189,7 @@ var checks = []GateInfo{
 	{TemplateSafe, Soft, templateSafe, "the restart loses no data and no member, and the new version of etcd knows all flags",
 		"Correct the pod template. The message names the problem."},
 	{OthersReachable, Soft, othersReachable, "clients and peers can reach the members that stay: DNS caches have forgotten their old addresses, clients have had time to reconnect, and the followers are connected to each other",
-		"Wait. If a name keeps a wrong address, check the cluster's DNS and the EndpointSlices of the Service. If two members stay apart, check the NetworkPolicies for the peer port, and the logs of both members."},
+		"Wait. If a name keeps a wrong address, check the cluster's DNS and the EndpointSlices of the Service. If two members stay apart, check the NetworkPolicies for the peer port, and the logs of both members. If the logs show no error, restart one of the two."},
 }
 
 // HealthGates are the gates that say whether the cluster is healthy. They do not depend

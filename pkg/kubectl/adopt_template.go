@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -71,12 +72,31 @@ const preStopSleep = 5 * time.Second
 // that has just closed its connection. It is refused, and gRPC waits a second before it dials again.
 func checkPreStop(facts adoptFacts) []finding {
 	etcd := facts.observed.EtcdContainer()
-	if etcd == nil || facts.observed.Set.Replicas < 3 || etcd.Lifecycle != nil && etcd.Lifecycle.PreStop != nil {
+	if etcd == nil || facts.observed.Set.Replicas < 3 {
 		return nil
 	}
+	// The sleep uses up a part of the grace period.
+	needsGrace := func(sleep time.Duration) string {
+		if grace := facts.observed.Limits.MinGrace + sleep; facts.observed.Template.Grace < grace {
+			return fmt.Sprintf("set terminationGracePeriodSeconds to %.0f or more", grace.Seconds())
+		}
+		return ""
+	}
 	remedy := fmt.Sprintf("add to the container: lifecycle: {preStop: {sleep: {seconds: %.0f}}}", preStopSleep.Seconds())
-	if grace := facts.observed.Limits.MinGrace + preStopSleep; facts.observed.Template.Grace < grace { // the sleep uses it up
-		remedy += fmt.Sprintf(". Also set terminationGracePeriodSeconds to %.0f or more", grace.Seconds())
+	switch hook := ptr.Deref(etcd.Lifecycle, corev1.Lifecycle{}).PreStop; {
+	case hook == nil:
+	case hook.Sleep != nil:
+		if remedy := needsGrace(time.Duration(hook.Sleep.Seconds) * time.Second); remedy != "" {
+			return []finding{{Severity: warn, Remedy: remedy, What: fmt.Sprintf("the preStop sleep of container %s leaves etcd too little time to stop cleanly", etcd.Name)}}
+		}
+		return nil
+	case hook.Exec != nil && strings.Contains(strings.Join(hook.Exec.Command, " "), "sleep"):
+		return nil
+	default:
+		remedy = fmt.Sprintf("let its preStop hook take at least %.0f seconds", preStopSleep.Seconds())
+	}
+	if more := needsGrace(preStopSleep); more != "" {
+		remedy += ". Also " + more
 	}
 	return []finding{{Severity: note, Remedy: remedy,
 		What: fmt.Sprintf("clients of a ClusterIP Service can wait a second at each restart, because container %s has no preStop sleep", etcd.Name)}}

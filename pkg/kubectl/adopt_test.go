@@ -302,20 +302,29 @@ func TestAdoptWarnsAboutTheTemplate(t *testing.T) {
 }
 
 func TestAdoptRecommendsAPreStopSleepOnlyWhereItIsMissing(t *testing.T) {
+	sleep := &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: 5}}
+	exec := func(command ...string) *corev1.LifecycleHandler {
+		return &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: command}}
+	}
 	for name, c := range map[string]struct {
-		change       func(*corev1.PodSpec)
-		sleep, grace bool
+		hook   *corev1.LifecycleHandler
+		grace  int64
+		advice string
 	}{
-		"no hook":              {func(*corev1.PodSpec) {}, true, false},
-		"a short grace period": {func(p *corev1.PodSpec) { p.TerminationGracePeriodSeconds = new(int64(10)) }, true, true},
-		"a sleep": {func(p *corev1.PodSpec) {
-			p.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: 5}}}
-		}, false, false},
+		"no hook":                          {nil, 30, "{preStop: {sleep: {seconds: 5}}}\n"},
+		"no hook and a short grace period": {nil, 10, "Also set terminationGracePeriodSeconds to 15"},
+		"another hook":                     {exec("true"), 30, "take at least 5 seconds"},
+		"a sleep":                          {sleep, 15, ""},
+		"a sleep in a command":             {exec("sleep", "5"), 30, ""},
+		"a sleep and a short grace period": {sleep, 14, "What to do: set terminationGracePeriodSeconds to 15"},
 	} {
-		cluster := clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { c.change(&s.Spec.Template.Spec) }))
+		cluster := clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) {
+			s.Spec.Template.Spec.TerminationGracePeriodSeconds = &c.grace
+			s.Spec.Template.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: c.hook}
+		}))
 		code, _ := cluster.run(t, "adopt", "etcd", "--dry-run=client")
 		out := cluster.out.String()
-		if code != exitDone || strings.Contains(out, "preStop: {sleep") != c.sleep || strings.Contains(out, "terminationGracePeriodSeconds to 15") != c.grace {
+		if code != exitDone || !strings.Contains(out, c.advice) || strings.Contains(out, "preStop") != (c.advice != "") {
 			t.Errorf("%s: exit code %d:\n%s", name, code, out)
 		}
 	}

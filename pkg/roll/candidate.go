@@ -29,11 +29,15 @@ func (v *view) moveLeader(index int) Decision {
 	}
 	candidates := v.candidates(index)
 	if len(candidates) == 0 {
-		return v.block(ReasonNoCandidate, index, nil, "no other member can take over the leadership: none is healthy, has all data, and is connected to every follower")
+		message := "no other member can take over the leadership"
+		if f := guard.JudgeGate(guard.OthersReachable, v.o.Snapshot, guard.Plan{Pod: index}); !f.Passed {
+			message += ": " + f.Measured
+		}
+		return v.block(ReasonNoCandidate, index, nil, message)
 	}
 	to := candidates[0]
 	if v.failedMoves(to) >= v.o.Limits.MoveTries { // the other candidates have also reached this limit, or they would come first
-		return v.halt(ReasonLeaderMoveFailed, index, fmt.Sprintf("no other member has taken over the leadership; etcdroll has tried %d members, %d times each", len(candidates), v.o.Limits.MoveTries))
+		return v.halt(ReasonLeaderMoveFailed, index, fmt.Sprintf("no other member has taken over the leadership of all followers; etcdroll has given up on %d members", len(candidates)))
 	}
 	from := v.o.Member(leader).ID
 	d := v.step(StepMove, ReasonMovingLeader, index, fmt.Sprintf("leadership moves from %s to %s", v.o.Set.PodName(leader), v.o.Set.PodName(to)))

@@ -79,5 +79,5 @@
 //
 // I11, clients and peers can use the members that stay. A healthy member is taken down only after the gate
 // OthersReachable has passed, whatever the cool-down is, and the leadership moves only to a member that every
-// follower is connected to (view.followersReach).
+// follower is connected to (view.followersReach). If etcd was wrong about that, strandedFollower moves it back.
 package roll

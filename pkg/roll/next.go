@@ -20,6 +20,7 @@ var rules = []rule{
 	{"the StatefulSet is unsupported", unsupportedStatefulSet},
 	{"the StatefulSet is not locked", unlockedStatefulSet},
 	{"the status is outdated", staleStatus},
+	{"a follower has lost the new leader", strandedFollower},
 	{"a pod is being evicted", evictingPod},
 	{"the rollout is finished", alreadyConverged},
 	{"every pod is updated and healthy", converging},

@@ -90,3 +90,52 @@ func TestTheLeaderMovesOnlyToAMemberThatEveryFollowerReaches(t *testing.T) {
 		t.Errorf("without metrics, after the bound: %s", d)
 	}
 }
+
+// stranded is member 1 after a move to member 2, which it cannot reach.
+func stranded(o *Observed) {
+	elected(2)(o)
+	o.Members[1].Leader, o.Members[1].Read = 0, guard.No
+	o.Members[1].Term--
+}
+
+// Case ET-44 in test/cases.
+func TestTheLeaderMovesBackIfAFollowerLosesTheNewOne(t *testing.T) {
+	back := Effect{Kind: MoveLeader, Index: 2, From: memberID(2), To: memberID(0)}
+	for _, after := range []time.Duration{findsNewLeaderWithin, pastCallWindow} {
+		o := with(movingToMember2(), stranded, later(after))
+		d := Next(o)
+		if d.Effect != back || d.Outcome != Halted || !strings.Contains(d.Message, "between etcd-1 and etcd-2") {
+			t.Fatalf("after %s: %s", after, d)
+		}
+		o = afterStep(afterStep(o, func(o *Observed) { o.ResumeToken = o.Status.HaltID }))
+		o.Members = with(outdated(3), elected(2), elected(0)).Members
+		if r := Next(o).Write.Record; r.LeaderMoves != 2 || r.UnplannedElections != 0 {
+			t.Errorf("after the resume: %+v", r)
+		}
+	}
+	for name, change := range map[string]func(*Observed){
+		"the election has just begun":   later(-time.Second),
+		"the follower does not answer":  silent(1),
+		"the follower has just started": func(o *Observed) { o.Pods[1].Started = o.Now },
+		"the old leader has stopped":    terminating(0),
+		"there was another election":    func(o *Observed) { o.Members[0].Term++; o.Members[2].Term++ },
+	} {
+		if d := Next(with(movingToMember2(), stranded, later(findsNewLeaderWithin), change)); d.Effect.Kind != NoEffect {
+			t.Errorf("%s: %s", name, d)
+		}
+	}
+}
+
+func TestADrainDoesNotRepeatAMoveThatWasUndone(t *testing.T) {
+	o := converged(3)
+	o.Intent = Intent{Kind: Evict, PodUID: o.Pods[0].UID, Request: "request"}
+	o = afterStep(o, stranded, later(5*time.Second))
+	if d := Next(o); d.Effect.To != memberID(0) || d.Write.Status.Phase != PhaseConverged || d.Write.Record.Eviction.AllowedRequest != "" {
+		t.Fatalf("%s", d)
+	}
+	o = afterStep(o, later(5*time.Second))
+	o.Members = with(outdated(3), elected(2), elected(0)).Members
+	if d := Next(o); d.Reason != ReasonLeaderMoveFailed || d.Write != nil || d.Effect.Kind != NoEffect {
+		t.Errorf("the next request: %s", d)
+	}
+}

@@ -85,6 +85,7 @@ func (e Eviction) hasBegun(s guard.Snapshot) bool {
 
 // UnconfirmedMove is a leader move whose step has ended before the members showed its result.
 type UnconfirmedMove struct {
+	From    guard.ID  `json:"from,omitempty"`
 	To      guard.ID  `json:"to"`
 	Started time.Time `json:"started"`
 }

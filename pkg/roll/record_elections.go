@@ -67,7 +67,7 @@ func (r *Record) endMove(s guard.Snapshot, term uint64) {
 		return // the call may still be under way
 	default: // the move has failed, as far as the members show it now
 		r.MoveTries[step.To.String()]++
-		r.UnconfirmedMove = &UnconfirmedMove{To: step.To, Started: step.Started}
+		r.UnconfirmedMove = new(r.openMove())
 	}
 	r.Step = nil
 }
@@ -91,6 +91,17 @@ func (r *Record) confirmMove(s guard.Snapshot, term uint64) bool {
 	}
 	r.UnconfirmedMove = nil
 	return true
+}
+
+// openMove is the leader move whose result is not known yet; the zero value when there is none.
+func (r Record) openMove() UnconfirmedMove {
+	switch step := r.Step; {
+	case step != nil && step.Kind == StepMove:
+		return UnconfirmedMove{From: step.From, To: step.To, Started: step.Started}
+	case r.UnconfirmedMove != nil:
+		return *r.UnconfirmedMove
+	}
+	return UnconfirmedMove{}
 }
 
 func (r *Record) countMove(started time.Time) {

@@ -13,6 +13,9 @@ const (
 	inASecond = time.Second            // while a pod or a member is starting
 )
 
+// findsNewLeaderWithin is how long a connected follower may need. It needs milliseconds, but Now has whole seconds.
+const findsNewLeaderWithin = 2 * time.Second
+
 // since is the time from t to now; never negative.
 func (v *view) since(t time.Time) time.Duration { return max(0, v.o.Now.Sub(t)) }
 

@@ -76,7 +76,7 @@ var All = []Case{
 	{"ET-41", "A pod that has ended still shows its IP address, which another pod may have now.", "etcdroll never contacts a pod that has ended."},
 	{"ET-42", "People who may not read the Secret can read messages about a failed login.", "User names and passwords never appear in annotations, events or logs. The message names the Secret."},
 	{"ET-43", "Clients still dial the old address of a restarted member when the next one stops.", "etcdroll waits until DNS caches have expired and clients have had time to reconnect, whatever the cooldown is."},
-	{"ET-44", "Two restarted members reach the leader, but not each other.", "etcdroll neither moves the leader to one of them nor restarts the leader until they are connected."},
+	{"ET-44", "Two restarted members reach the leader, but not each other.", "etcdroll neither moves the leader to one of them nor restarts the leader until they are connected. If etcd reports a broken connection as working, etcdroll undoes its move."},
 	{"KN-01", "Knative stops a chain of replies after too many events.", "The trigger sends events until there is nothing to do. It waits at most a minute between them."},
 	{"KN-02", "A reply of the function is delivered to the function.", "The function ignores events of an unknown type and does not answer them."},
 	{"KN-04", "Events are delivered several times.", "The function processes one event per StatefulSet at a time. Each write fails if the StatefulSet has changed in between."},

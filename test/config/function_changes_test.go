@@ -1,6 +1,7 @@
 package config
 
 import (
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -48,6 +49,11 @@ func TestTheFunctionsTokenChangesNothingElse(t *testing.T) {
 		{"unlock a StatefulSet without the label", "unmanaged", partitionTo("0"), refusesUnmanaged},
 		{"add the label", "unmanaged", `{"metadata":{"labels":{"etcdroll.dev/managed":"true"}}}`, refusesUnmanaged},
 	} {
-		t.Run(c.name, func(t *testing.T) { checkAnswer(t, dryRun(t, thief, ns, c.set, c.patch), c.refusal) })
+		t.Run(c.name, func(t *testing.T) {
+			if strings.Contains(c.patch, "maxUnavailable") && !shared.HasMaxUnavailable() {
+				t.Skip("the API server drops this field before the policy sees it")
+			}
+			checkAnswer(t, dryRun(t, thief, ns, c.set, c.patch), c.refusal)
+		})
 	}
 }

@@ -1,8 +1,6 @@
 package e2e
 
 import (
-	"os"
-	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -51,8 +49,7 @@ func TestMaxUnavailableTwoIsRefusedIfKubernetesAppliesIt(t *testing.T) {
 	isApplied := s.maxUnavailable() == 2
 	t.Logf("Kubernetes applies maxUnavailable: %t", isApplied)
 	if shared.OnNodes() {
-		onByDefault := !strings.HasPrefix(os.Getenv("ETCDROLL_KUBERNETES_VERSION"), "v1.34.")
-		if isApplied != shared.FeatureGate("MaxUnavailableStatefulSet", onByDefault) {
+		if isApplied != shared.HasMaxUnavailable() {
 			t.Errorf("maxUnavailable does not follow the feature gate")
 		}
 	}

@@ -158,6 +158,9 @@ var All = []Mutation{
 	{Case: "ET-44", Rule: "The leader moves only to a member that every follower is connected to.",
 		Edit:        Edit{Func: "pkg/roll.view.followersReach", First: "return true"},
 		TestPackage: rollPackage, Test: "TestTheLeaderMovesOnlyToAMemberThatEveryFollowerReaches"},
+	{Case: "ET-44", Rule: "If a follower does not reach the new leader, etcdroll moves the leadership back.",
+		Edit:        Edit{Func: "pkg/roll.strandedFollower", First: noMatch},
+		TestPackage: rollPackage, Test: "TestTheLeaderMovesBackIfAFollowerLosesTheNewOne"},
 
 	{Case: "KN-04", Rule: "Every write raises the sequence number.",
 		Edit:        Edit{Func: "pkg/roll.view.finish", First: "v.o.Record.Seq--"},

@@ -129,6 +129,8 @@ func TestASecondInstallReplacesThePodsAfterAnUncommittedChange(t *testing.T) {
 func TestInstallRefusesBeforeItBuilds(t *testing.T) {
 	for want, c := range map[string]struct{ context, variable, program, script string }{
 		"make install REGISTRY=":    {context: "production"},
+		"names no host":             {variable: "REGISTRY=myuser"},
+		"cannot choose the images":  {variable: "SET=evictions=true,image.tag=v1"},
 		"is not a registry":         {variable: "REGISTRY=https://registry.example"},
 		"a$(shell echo b) is not a": {variable: "REGISTRY=a$(shell echo b)"},
 		"not the name of a name":    {variable: "NAMESPACE=a;b"},

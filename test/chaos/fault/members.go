@@ -99,6 +99,18 @@ func CutOff(ctx context.Context, pod observer.PodState) error {
 	return nft(ctx, id, fmt.Sprintf(rules, ""))
 }
 
+// Separate drops all packets between two members, until the first one's pod is replaced.
+func Separate(ctx context.Context, pod, other observer.PodState) error {
+	id, err := FindEtcd(pod)
+	if err != nil {
+		return err
+	}
+	return nft(ctx, id, fmt.Sprintf(`table inet apart {
+		chain in { type filter hook input priority 0; ip saddr %[1]s drop; }
+		chain out { type filter hook output priority 0; ip daddr %[1]s drop; }
+	}`, other.IP))
+}
+
 // nft runs a command of nftables in the network of a process.
 func nft(ctx context.Context, processID int, command string) error {
 	out, err := exec.CommandContext(ctx, "nsenter", "--net", "--target="+strconv.Itoa(processID), "nft", command).CombinedOutput()

@@ -28,3 +28,8 @@ func (c *Cluster) FeatureGate(name string, byDefault bool) bool {
 	}
 	return byDefault
 }
+
+// HasMaxUnavailable says whether the API server of test/nodes keeps the field maxUnavailable of a StatefulSet.
+func (c *Cluster) HasMaxUnavailable() bool {
+	return c.FeatureGate("MaxUnavailableStatefulSet", !strings.HasPrefix(os.Getenv("ETCDROLL_KUBERNETES_VERSION"), "v1.34."))
+}
