@@ -39,6 +39,9 @@ func (v *view) moveLeader(index int) Decision {
 	if v.failedMoves(to) >= v.o.Limits.MoveTries { // the other candidates have also reached this limit, or they would come first
 		return v.halt(ReasonLeaderMoveFailed, index, fmt.Sprintf("no other member has taken over the leadership of all followers; etcdroll has given up on %d members", len(candidates)))
 	}
+	if v.followersReach(to) != guard.Yes { // this ends with a bound, and a worse candidate would cost another move
+		return v.wait(ReasonReconnecting, index, inASecond, "the followers may not be connected to "+v.o.Set.PodName(to)+" yet")
+	}
 	from := v.o.Member(leader).ID
 	d := v.step(StepMove, ReasonMovingLeader, index, fmt.Sprintf("leadership moves from %s to %s", v.o.Set.PodName(leader), v.o.Set.PodName(to)))
 	r := &d.Write.Record
@@ -57,7 +60,7 @@ func (v *view) failedMoves(i int) int { return v.rec.MoveTries[v.o.Member(i).ID.
 func (v *view) candidates(index int) []int {
 	var list []int
 	for i := range v.o.Set.PodCount() {
-		if i != index && v.canLead(i) && v.followersReach(i) {
+		if i != index && v.canLead(i) && v.followersReach(i) != guard.No {
 			list = append(list, i)
 		}
 	}
@@ -71,16 +74,22 @@ func (v *view) canLead(i int) bool {
 	return v.o.Pod(i).Usable() && m.Reached && !m.Learner && m.ID != 0 && m.Read == guard.Yes && guard.Lag(v.o.Snapshot, m) == 0
 }
 
-// followersReach says that every follower that answers is connected to the member at index i. Otherwise this member
+// followersReach says whether every follower that answers is connected to the member at index i. Otherwise this member
 // could win with the old leader's vote, and lose its quorum when the old leader stops. No override changes this.
-func (v *view) followersReach(i int) bool {
-	leader := v.o.LeaderIndex()
+func (v *view) followersReach(i int) guard.Answer {
+	leader, all := v.o.LeaderIndex(), guard.Yes
 	for j := range v.o.Set.PodCount() {
-		if j != i && j != leader && v.o.Member(j).Reached && guard.Connected(v.o.Snapshot, i, j) != guard.Yes {
-			return false
+		if j == i || j == leader || !v.o.Member(j).Reached {
+			continue
+		}
+		switch guard.Connected(v.o.Snapshot, i, j) {
+		case guard.No:
+			return guard.No
+		case guard.Unknown:
+			all = guard.Unknown
 		}
 	}
-	return true
+	return all
 }
 
 // prefer compares two candidates for the leadership by their indexes. The better one comes

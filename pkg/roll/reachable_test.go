@@ -83,7 +83,7 @@ func TestTheLeaderMovesOnlyToAMemberThatEveryFollowerReaches(t *testing.T) {
 	}
 	noMetrics := with(outdated(3), updated(1, 2), withoutCooldown, overrideReachable)
 	noMetrics.Pods[1].ReadyChanged = noon
-	if d := Next(noMetrics); d.Effect.Kind != NoEffect {
+	if d := Next(noMetrics); d.Effect.Kind != NoEffect || d.Outcome != Waiting {
 		t.Errorf("without metrics, before the bound: %s", d)
 	}
 	if d := Next(with(noMetrics, later(5*time.Second))); d.Effect.To != memberID(2) {

@@ -156,7 +156,7 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/guard.peerObstacles", First: "return nil"},
 		TestPackage: rollPackage, Test: "TestFollowersThatStayApartBlockTheRestartOfTheLeader"},
 	{Case: "ET-44", Rule: "The leader moves only to a member that every follower is connected to.",
-		Edit:        Edit{Func: "pkg/roll.view.followersReach", First: "return true"},
+		Edit:        Edit{Func: "pkg/roll.view.followersReach", First: "return guard.Yes"},
 		TestPackage: rollPackage, Test: "TestTheLeaderMovesOnlyToAMemberThatEveryFollowerReaches"},
 	{Case: "ET-44", Rule: "If a follower does not reach the new leader, etcdroll moves the leadership back.",
 		Edit:        Edit{Func: "pkg/roll.strandedFollower", First: noMatch},

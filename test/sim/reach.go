@@ -14,6 +14,7 @@ import (
 var unreachableBecause = map[string]string{
 	"reason " + string(roll.ReasonLeaderUnknown): "the gate LeaderAgreed fails before this rule",
 	"reason " + string(roll.ReasonNoCandidate):   "the gates CaughtUp and LinearizableRead fail before this rule",
+	"rule a follower has lost the new leader":    "a member of the simulation reaches all others or none; test/e2e separates two",
 	"failed gate " + string(guard.StatusCurrent): "etcdroll waits for a new status before it checks the gates",
 }
 
