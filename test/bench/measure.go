@@ -21,6 +21,8 @@ const (
 	namespace = "bench"
 	// stagger keeps the rows from starting their pods at the same moment.
 	stagger = 3 * time.Second
+	// rolloutsAtOnce is what two processors can take. With six, the pauses and durations are those of the machine.
+	rolloutsAtOnce = 3
 )
 
 // bench makes the runs on one Kubernetes cluster.
@@ -28,6 +30,8 @@ type bench struct {
 	options
 	*cluster.Cluster
 	machine string
+
+	rolling chan struct{} // has an element for each running rollout of a healthy cluster
 
 	mu    sync.Mutex
 	saved runs
@@ -47,6 +51,7 @@ func (b *bench) measure(ctx context.Context) error {
 	if err := b.install(ctx); err != nil {
 		return fmt.Errorf("install etcdroll: %w", err)
 	}
+	b.rolling = make(chan struct{}, rolloutsAtOnce)
 	good := slices.DeleteFunc(slices.Clone(open), func(r row) bool { return r.day != healthy })
 	bad := slices.DeleteFunc(open, func(r row) bool { return r.day == healthy })
 	return errors.Join(b.sideBySide(ctx, "good", good), b.sideBySide(ctx, "bad", bad))
@@ -112,6 +117,13 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 	rollout := upgrade.Rollout{Change: etcdset.WithEnv("RUN", strconv.Itoa(number)), Leader: replacedFirst - number%upgrade.Members,
 		WritesPerSecond: b.writesPerSecond}
 	row.day.disturb(&rollout)
+	if row.day == healthy { // on a bad day, few pods restart
+		if err := c.WaitUntilAtRest(ctx); err != nil {
+			return run{}, err
+		}
+		b.rolling <- struct{}{}
+		defer func() { <-b.rolling }()
+	}
 	m, err := c.Measure(ctx, rollout)
 	if err != nil {
 		return run{}, err

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
@@ -49,6 +51,8 @@ func (m Method) configure(s *appsv1.StatefulSet) {
 	s.Spec.PodManagementPolicy = appsv1.ParallelPodManagement // alone, the first member never passes /readyz
 	// Many members share few processors, and more threads only cost time.
 	etcdset.WithEnv("GOMAXPROCS", "1")(&s.Spec.Template)
+	// As in the sample. Without a request, a pod has the lowest share of the processors.
+	s.Spec.Template.Spec.Containers[0].Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("100m")}
 	s.Spec.MinReadySeconds = int32(m.MinReady)
 	probe := s.Spec.Template.Spec.Containers[0].ReadinessProbe
 	probe.PeriodSeconds, probe.TimeoutSeconds = int32(ProbePeriod.Seconds()), 1 // Kubernetes' default timeout

@@ -119,8 +119,8 @@ func (c *Cluster) fill(ctx context.Context) error {
 func (c *Cluster) Measure(ctx context.Context, rollout Rollout) (Result, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if err := poll(ctx, startTimeout, c.atRest); err != nil {
-		return Result{}, fmt.Errorf("the cluster is not ready for a rollout: %w; %s", err, c.Observer.View())
+	if err := c.WaitUntilAtRest(ctx); err != nil {
+		return Result{}, err
 	}
 	if err := c.set.MoveLeader(ctx, rollout.Leader); err != nil {
 		return Result{}, err
@@ -137,6 +137,14 @@ func (c *Cluster) Measure(ctx context.Context, rollout Rollout) (Result, error) 
 	time.Sleep(warmUp)
 	r, err := c.roll(ctx, rollout, clients)
 	return r, errors.Join(err, clients.Stop(ctx))
+}
+
+// WaitUntilAtRest waits until Measure can begin at once.
+func (c *Cluster) WaitUntilAtRest(ctx context.Context) error {
+	if err := poll(ctx, startTimeout, c.atRest); err != nil {
+		return fmt.Errorf("the cluster is not ready for a rollout: %w; %s", err, c.Observer.View())
+	}
+	return nil
 }
 
 // atRest says whether the pods are so old that no method would wait for them before its first step. Otherwise the
