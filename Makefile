@@ -139,7 +139,7 @@ bench: nodes-programs ## Rollouts with three kinds of client, with etcdroll and 
 
 .PHONY: bench-drains
 bench-drains: nodes-programs ## 30 node drains with 400 MB of data and 200 writes per second; prints the pauses (root)
-	$(ON_NODES) -v ./test/config -run TestNodesAreDrainedUnderWrites -args -drains 30 -data 400
+	$(ON_NODES) -v ./test/config -run TestNodesAreDrainedUnderWrites -args -timed -drains 30 -data 400
 
 .PHONY: kind-up kind-e2e kind-down
 kind-up: ## With Docker: a kind cluster with both images (KUBERNETES=newest or oldest)

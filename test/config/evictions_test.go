@@ -20,6 +20,7 @@ import (
 var (
 	drains = flag.Int("drains", 3, "how many nodes TestNodesAreDrainedUnderWrites drains, one after the other")
 	data   = flag.Int("data", 0, "how many MB of data the members have before the first drain")
+	timed  = flag.Bool("timed", false, "also check the targets for the pauses, which need an idle machine")
 )
 
 // kubectl drain evicts each member of etcd while clients write. The first node runs the leader and
@@ -63,7 +64,10 @@ func TestNodesAreDrainedUnderWrites(t *testing.T) {
 	slices.Sort(pauses)
 	median, worst := pauses[len(pauses)/2], pauses[len(pauses)-1]
 	t.Logf("longest pause of each drain: %v; median %s; %d leader moves", pauses, median, report.Planned)
-	if median > 300*time.Millisecond || worst > time.Second {
+	if worst > 5*time.Second { // a lost quorum or a dial to an old address, also on a busy machine
+		t.Errorf("writes paused for %s", worst)
+	}
+	if *timed && (median > 300*time.Millisecond || worst > time.Second) {
 		t.Errorf("writes paused for %s in the median and %s at worst; want at most 300ms and 1s", median, worst)
 	}
 }
