@@ -71,7 +71,7 @@ func TestEtcdrollMustMeetEachTarget(t *testing.T) {
 		"1 leader moves too many":      {Row: plain.Row, NeedlessMoves: 1},
 		"the median pause is 0.21 s":   {Row: fastestRow, Pause: 0.21},
 		"3 failed writes for 2 leader": {Row: fastestRow, FailedWrites: 3, Moves: 2},
-		"took 0.76 times as long":      {Row: fastestRow, Took: 61},
+		"took 0.762 times as long":     {Row: fastestRow, Took: 61},
 		"replaced 2 pods":              {Row: row{scenarios[3], byDefault}.String(), Replaced: 2},
 	} {
 		if err := missedTargets(runs{native, r}); err == nil || !strings.Contains(err.Error(), want) {

@@ -54,6 +54,9 @@ func table(all runs) string {
 		fmt.Fprintf(&b, "With a %.0f s DNS cache and no cool-down, such a rollout took %s times as long as the %s.\n",
 			raced.dnsCache.Seconds(), span("%.2f", ratios), upgrade.Tuned)
 	}
+	if missed := missedTargets(all); missed != nil {
+		fmt.Fprintf(&b, "\n- %s\n", strings.ReplaceAll(missed.Error(), "\n", "\n- "))
+	}
 	fmt.Fprintf(&b, "\nEach client wrote %d keys per second. Machine: %s.\n", all[0].WritesPerSecond, all[0].Machine)
 	return b.String()
 }

@@ -39,7 +39,7 @@ func missedTargets(all runs) error {
 		check(failed <= moves, "recommended template: %d failed writes for %d leader moves", failed, moves)
 	}
 	for _, ratio := range durationRatios(all) {
-		check(ratio <= maxDurationRatio, "%s took %.2f times as long as the %s", fastest, ratio, upgrade.Tuned)
+		check(ratio <= maxDurationRatio, "%s took %.3f times as long as the %s", fastest, ratio, upgrade.Tuned)
 	}
 	return errors.Join(missed...)
 }
