@@ -82,7 +82,7 @@ func TestAPodStopsOnlyWhenClientsAndPeersCanReachTheOthers(t *testing.T) {
 		"one name never resolves":                 {s: reachable(3, readyFor(2, 30), resolves(2, Name{})), pod: 1},
 		"the name still has the old address":      {reachable(3, readyFor(2, 6), resolves(2, oldAddress)), 1, "resolves to 10.0.0.9", temporary},
 		"the name keeps the old address":          {reachable(3, resolves(2, oldAddress)), 1, "resolves to 10.0.0.9", lasting},
-		"the dials to all others may hang":        {reachable(3, readyFor(2, 29), readyFor(1, 10)), 0, "reconnected to etcd-2 until it has been Ready for 30s", temporary},
+		"ET-43 the dials to all others may hang":  {reachable(3, readyFor(2, 29), readyFor(1, 10)), 0, "reconnected to etcd-2 until it has been Ready for 30s", temporary},
 		"one dial has certainly ended":            {s: reachable(3, readyFor(2, 30), readyFor(1, 5)), pod: 0},
 		"a long backoff after a slow start":       {reachable(3, readyFor(2, 79), slowStart(2, 95*time.Second), readyFor(1, 10), slowStart(1, time.Hour)), 0, "1m20s", temporary},
 		"the longest backoff":                     {s: reachable(3, readyFor(2, 149), slowStart(2, time.Hour), readyFor(1, 10)), pod: 0},

@@ -151,7 +151,7 @@ var All = []Mutation{
 		TestPackage: rollPackage, Test: "TestWithoutACooldownTheRolloutWaitsForClientsAndSaysSoOnce"},
 	{Case: "ET-43", Rule: "etcdroll waits until clients have reconnected to at least one member that stays.",
 		Edit:        Edit{Func: "pkg/guard.clientObstacles", First: "return nil"},
-		TestPackage: guardPackage, Test: "TestAPodStopsOnlyWhenClientsAndPeersCanReachTheOthers/the dials to all others may hang"},
+		TestPackage: guardPackage, Test: "TestAPodStopsOnlyWhenClientsAndPeersCanReachTheOthers/ET-43 the dials to all others may hang"},
 	{Case: "ET-44", Rule: "etcdroll replaces a pod only if the followers that stay are connected to each other.",
 		Edit:        Edit{Func: "pkg/guard.peerObstacles", First: "return nil"},
 		TestPackage: rollPackage, Test: "TestFollowersThatStayApartBlockTheRestartOfTheLeader"},

@@ -31,7 +31,7 @@ const showsLog = "only shows the log of the trigger"
 
 // Registry has the proof of every block, by its name.
 var Registry = map[string]Proof{
-	"README.md | See it on your machine | make demo    # three upgrades side by side, live": {
+	"README.md | See it on your machine | make demo    # the three upgrades of the picture, live": {
 		WhyUntested: "the demo measures upgrades and needs the machine for itself; make test is what CI runs"},
 	"README.md | Install | make install":                                                                                       {Test: install, MustContain: []string{"s.installs[0]"}},
 	"README.md | Install | kubectl etcdroll adopt etcd --namespace etcd":                                                       {Test: install, MustContain: []string{"s.adopts[0]"}},
