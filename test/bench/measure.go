@@ -21,8 +21,8 @@ const (
 	namespace = "bench"
 	// stagger keeps the rows from starting their pods at the same moment.
 	stagger = 3 * time.Second
-	// rolloutsAtOnce is what two processors can take. With six, the pauses and durations are those of the machine.
-	rolloutsAtOnce = 3
+	// rolloutsAtOnce is what two processors can take. With more, the pauses and durations are those of the machine.
+	rolloutsAtOnce = 2
 )
 
 // bench makes the runs on one Kubernetes cluster.
@@ -128,6 +128,7 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 	if err != nil {
 		return run{}, err
 	}
+	fmt.Printf("%s, run %d:\n%s", row, number, timeline(m))
 	neededMoves := 1
 	if rollout.Leader == replacedFirst {
 		neededMoves = 2 // away from that pod, and back to it

@@ -99,6 +99,7 @@ func (clients Clients) Stats(from time.Time) Stats {
 		all.Sent, all.Acked, all.Failed = all.Sent+s.Sent, all.Acked+s.Acked, all.Failed+s.Failed
 		all.SlowestWrite = max(all.SlowestWrite, s.SlowestWrite)
 		all.addPauses(s.Pauses...)
+		all.Failures = append(all.Failures, s.Failures...)
 		for text, n := range s.Errors {
 			all.Errors[text] += n
 		}

@@ -131,6 +131,7 @@ type Stats struct {
 	LongestPause Pause
 	Pauses       []Pause
 	Failed       int
+	Failures     []Failure
 	Errors       map[string]int // how often each error occurred
 }
 
@@ -164,6 +165,7 @@ func (w *Writer) Stats(from time.Time) Stats {
 	for _, f := range w.failures {
 		if !f.At.Before(from) {
 			t.Failed++
+			t.Failures = append(t.Failures, f)
 			t.Errors[f.Err.Error()]++
 		}
 	}
