@@ -126,6 +126,19 @@ func TestTheLeaderMovesBackIfAFollowerLosesTheNewOne(t *testing.T) {
 	}
 }
 
+func TestAPauseDoesNotLeaveAFollowerStranded(t *testing.T) {
+	o := with(movingToMember2(), stranded, func(o *Observed) { o.Paused = true })
+	if d := Next(with(o, func(o *Observed) { o.Probed, o.Members = false, nil })); d.Needs != Members {
+		t.Errorf("nobody looks at the result of the move: %s", d)
+	}
+	if d := Next(with(o, later(findsNewLeaderWithin))); d.Effect.To != memberID(0) {
+		t.Errorf("the move is not undone: %s", d)
+	}
+	if d := Next(with(o, later(pastCallWindow), func(o *Observed) { o.Probed, o.Members = false, nil })); d.Reason != ReasonPaused {
+		t.Errorf("an old move delays the pause: %s", d)
+	}
+}
+
 func TestADrainDoesNotRepeatAMoveThatWasUndone(t *testing.T) {
 	o := converged(3)
 	o.Intent = Intent{Kind: Evict, PodUID: o.Pods[0].UID, Request: "request"}

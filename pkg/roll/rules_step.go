@@ -146,10 +146,7 @@ func (v *view) reconnecting(next int, verdict guard.Verdict) Decision {
 	d := v.step(StepNote, ReasonReconnecting, next, message)
 	d.Outcome, d.After, d.Verdict = Waiting, v.waitingTime(inASecond), verdict
 	d.Write.Record.BlockedBy = nil
-	if d.Write.Status.equalExceptMessage(v.o.Status) && !v.oldMessageNamesOtherPods(message) {
-		d.Write, d.Step = nil, NoStep
-	}
-	return d
+	return v.unlessReported(d)
 }
 
 // moveLeaderFirst moves the leadership to another member before the leader's pod is

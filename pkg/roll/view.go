@@ -151,7 +151,11 @@ func (v *view) halt(r Reason, index int, message string) Decision {
 
 // pause notes on the StatefulSet why the rollout waits for a person. The rules for this come after those that
 // lock and that mark convergence, because a pause only forbids steps that interrupt a member.
+// A leader move is watched to its end first, because etcdroll may have to undo it.
 func (v *view) pause(r Reason, message string) Decision {
+	if d, moving := movingLeader(v); moving && v.since(v.rec.Step.Started) < v.o.Limits.CallWindow {
+		return d
+	}
 	d := v.step(StepNote, r, noPod, message)
 	d.Outcome, d.After = Done, 0
 	d.Write.Status.Phase = PhasePaused
@@ -172,8 +176,13 @@ func (v *view) block(r Reason, index int, verdict guard.Verdict, message string)
 	if v.lastRolloutStaysFinished() { // tools may still wait for its end
 		d.Write.Status.ConvergedRevision, d.Write.Status.ConvergedRelease = v.o.Status.ConvergedRevision, v.o.Status.ConvergedRelease
 	}
+	return v.unlessReported(d)
+}
+
+// unlessReported drops the write of a decision that only reports what the StatefulSet shows already.
+func (v *view) unlessReported(d Decision) Decision {
 	sameReport := d.Write.Status.equalExceptMessage(v.o.Status) && slices.Equal(d.Write.Record.BlockedBy, v.o.Record.BlockedBy)
-	if sameReport && !v.oldMessageNamesOtherPods(message) {
+	if sameReport && !v.oldMessageNamesOtherPods(d.Message) {
 		d.Write, d.Step = nil, NoStep
 	}
 	return d

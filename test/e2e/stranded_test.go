@@ -36,5 +36,9 @@ func TestAMoveThatStrandsAFollowerIsUndone(t *testing.T) {
 		}
 		return true
 	})
-	checkDeletions(t, s.report(), map[int]int{})
+	report := s.report()
+	checkDeletions(t, report, map[int]int{})
+	if report.Unplanned != 0 {
+		t.Errorf("%d unplanned elections: %+v", report.Unplanned, report.Elections)
+	}
 }

@@ -68,7 +68,7 @@ func (r *Report) useAnnouncement(e Election, used map[int64]bool) bool {
 	for _, a := range r.Announced {
 		inTime := e.At.After(a.At.Add(-watchLag)) && e.At.Before(a.At.Add(moveTimeout))
 		oldLeaderUnknown := e.OldLeader == 0 // the observer can miss the leader of a short term
-		sameMove := e.NewLeader == a.To && (e.OldLeader == a.From || oldLeaderUnknown)
+		sameMove := e.NewLeader == a.To && (e.OldLeader == a.From || oldLeaderUnknown || a.From == 0)
 		if inTime && sameMove && !used[a.Seq] {
 			used[a.Seq] = true
 			return true

@@ -129,7 +129,7 @@ type Announcement struct {
 	At       time.Time
 	Seq      int64     // each write of etcdroll has its own number
 	Began    time.Time // when the step began; later writes repeat the announcement of the same step
-	From, To uint64    // ids of the members
+	From, To uint64    // ids of the members; From is 0 for a move back
 }
 
 // Record is the progress of a rollout, which etcdroll keeps in an annotation. It has only the parts
@@ -144,6 +144,11 @@ type Record struct {
 		From    string    `json:"from"`
 		To      string    `json:"to"`
 	} `json:"step"`
+	UnconfirmedMove struct {
+		From    string    `json:"from"` // empty for a move back
+		To      string    `json:"to"`
+		Started time.Time `json:"started"`
+	} `json:"unconfirmedMove"`
 	Attempts map[string]int `json:"attempts"`
 	Eviction struct {
 		Index   int    `json:"index"`
@@ -175,7 +180,9 @@ func (s SetState) History() []Rollout {
 func (s SetState) announcedMove() (Announcement, bool) {
 	r := s.Record()
 	if r.Step == nil || r.Step.Kind != "move" {
-		return Announcement{}, false
+		back := r.UnconfirmedMove
+		to, err := strconv.ParseUint(back.To, 16, 64)
+		return Announcement{At: s.At, Seq: r.Seq, Began: back.Started, To: to}, err == nil && back.From == ""
 	}
 	from, errFrom := strconv.ParseUint(r.Step.From, 16, 64)
 	to, errTo := strconv.ParseUint(r.Step.To, 16, 64)
