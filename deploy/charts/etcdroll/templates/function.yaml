@@ -2,7 +2,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: etcdroll-roll-fn
-  namespace: {{ .Release.Namespace }}
+  namespace: "{{ .Release.Namespace }}"
   labels: &labels
     app.kubernetes.io/name: etcdroll-roll-fn
     app.kubernetes.io/part-of: etcdroll
@@ -35,7 +35,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: etcdroll-roll-fn
-  namespace: {{ .Release.Namespace }}
+  namespace: "{{ .Release.Namespace }}"
   labels:
     app.kubernetes.io/part-of: etcdroll
 spec:

@@ -3,7 +3,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: etcdroll-trigger
-  namespace: {{ .Release.Namespace }}
+  namespace: "{{ .Release.Namespace }}"
   labels: &labels
     app.kubernetes.io/name: etcdroll-trigger
     app.kubernetes.io/part-of: etcdroll
@@ -64,7 +64,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: etcdroll-trigger
-  namespace: {{ .Release.Namespace }}
+  namespace: "{{ .Release.Namespace }}"
 spec:
   maxUnavailable: 1
   selector:
