@@ -37,7 +37,7 @@ type bench struct {
 	saved runs
 }
 
-// measure makes the missing runs: first those with healthy clusters, then the bad days.
+// measure makes the missing runs.
 func (b *bench) measure(ctx context.Context) error {
 	open := b.openRows(b.saved, dnscache.Current())
 	if len(open) == 0 {
@@ -52,9 +52,28 @@ func (b *bench) measure(ctx context.Context) error {
 		return fmt.Errorf("install etcdroll: %w", err)
 	}
 	b.rolling = make(chan struct{}, rolloutsAtOnce)
-	good := slices.DeleteFunc(slices.Clone(open), func(r row) bool { return r.day != healthy })
-	bad := slices.DeleteFunc(open, func(r row) bool { return r.day == healthy })
-	return errors.Join(b.sideBySide(ctx, "good", good), b.sideBySide(ctx, "bad", bad))
+	var errs []error
+	for i, group := range groups(open) {
+		errs = append(errs, b.sideBySide(ctx, fmt.Sprintf("group%d-", i), group))
+	}
+	return errors.Join(errs...)
+}
+
+// groups returns the rows that share the machine. A row with the recommended template has it alone, because the
+// start of a neighbour's pod causes longer pauses than its target allows.
+func groups(rows []row) (alone [][]row) {
+	var good, bad []row
+	for _, r := range rows {
+		switch {
+		case r.day != healthy:
+			bad = append(bad, r)
+		case r.method.Recommended:
+			alone = append(alone, []row{r})
+		default:
+			good = append(good, r)
+		}
+	}
+	return append(alone, good, bad)
 }
 
 // install installs etcdroll as a user does.
