@@ -45,7 +45,10 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	}
 	// The members confirm a leader move only after the step that made it. So it is reported
 	// together with the next step.
-	if decision.Write.Record.LeaderMoves > v.Observation.Record.LeaderMoves {
+	undoesMove := decision.Reason == roll.ReasonLeaderMoveFailed && decision.Effect.Kind == roll.MoveLeader
+	if undoesMove {
+		add("LeaderMovedBack", "MoveLeader", warning)
+	} else if decision.Write.Record.LeaderMoves > v.Observation.Record.LeaderMoves {
 		leader, term := leaderAndTerm(v.Observation.Snapshot)
 		if i := v.Observation.LeaderIndex(); i >= 0 {
 			leader = fmt.Sprintf("%s (member %s)", v.Observation.Set.PodName(i), leader)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -32,6 +33,9 @@ func (v *view) moveLeader(index int) Decision {
 		message := "no other member can take over the leadership"
 		if f := guard.JudgeGate(guard.OthersReachable, v.o.Snapshot, guard.Plan{Pod: index}); !f.Passed {
 			message += ": " + f.Measured
+		} else if link := v.rec.BrokenLink; link != nil && v.atBrokenLink(link.Between[0]) {
+			message += fmt.Sprintf(": %s did not reach %s after the last move; check the network between them; etcdroll tries again at %s",
+				v.o.Set.PodName(link.Between[0]), v.o.Set.PodName(link.Between[1]), link.Seen.Add(tcpGivesUp).UTC().Format(time.RFC3339))
 		}
 		return v.block(ReasonNoCandidate, index, nil, message)
 	}
@@ -60,7 +64,7 @@ func (v *view) failedMoves(i int) int { return v.rec.MoveTries[v.o.Member(i).ID.
 func (v *view) candidates(index int) []int {
 	var list []int
 	for i := range v.o.Set.PodCount() {
-		if i != index && v.canLead(i) && v.followersReach(i) != guard.No {
+		if i != index && v.canLead(i) && !v.atBrokenLink(i) && v.followersReach(i) != guard.No {
 			list = append(list, i)
 		}
 	}

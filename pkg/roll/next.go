@@ -195,7 +195,7 @@ func haltedRollout(v *view) (Decision, bool) {
 	d := v.step(StepResume, ReasonResumed, noPod, "the rollout continues after halt "+id+"; etcdroll checks all gates again")
 	r := &d.Write.Record // all limits count from 0 again
 	r.Step, r.Attempts, r.MoveTries, r.Contention, r.RecentRevisions = nil, nil, nil, 0, nil
-	r.Cluster, r.Members = 0, nil // a member may have been replaced by hand meanwhile
+	r.Cluster, r.Members, r.BrokenLink = 0, nil, nil // a person may have replaced a member, or repaired the network
 	d.Write.ClearResume = v.o.ResumeToken != ""
 	return d, true
 }

@@ -148,7 +148,37 @@ func TestADrainDoesNotRepeatAMoveThatWasUndone(t *testing.T) {
 	}
 	o = afterStep(o, later(5*time.Second))
 	o.Members = with(outdated(3), elected(2), elected(0)).Members
-	if d := Next(o); d.Reason != ReasonLeaderMoveFailed || d.Write != nil || d.Effect.Kind != NoEffect {
+	if d := Next(o); d.Reason != ReasonNoCandidate || d.Write != nil || d.Effect.Kind != NoEffect {
 		t.Errorf("the next request: %s", d)
+	}
+	request := o.Intent
+	o = afterStep(with(o, later(time.Minute), func(o *Observed) { o.Intent = Intent{} }), func(o *Observed) { o.Intent = request })
+	if d := Next(o); !o.Converged() || d.Reason != ReasonNoCandidate {
+		t.Errorf("a request after the first one was forgotten (converged: %t): %s", o.Converged(), d)
+	}
+	for name, change := range map[string]func(*Observed){
+		"TCP has given up":       later(tcpGivesUp),
+		"a member has restarted": func(o *Observed) { o.Pods[1].Started = o.Now.Add(-time.Minute) },
+	} {
+		if d := Next(with(o, change)); d.Effect.Kind != MoveLeader {
+			t.Errorf("%s: %s", name, d)
+		}
+	}
+}
+
+func TestTheMoveForAnEvictionIsWatchedBetweenTheRequests(t *testing.T) {
+	o := converged(3)
+	o.Intent = Intent{Kind: Evict, PodUID: o.Pods[0].UID, Request: "request"}
+	o = afterStep(o, func(o *Observed) { o.Intent, o.Probed, o.Members = Intent{}, false, nil })
+	if d := Next(o); d.Needs != Members {
+		t.Errorf("nobody looks at the result of the move: %s", d)
+	}
+}
+
+// After a repair of the network, one of two connections can still be in its backoff.
+func TestAFollowerThatGetsOnlyHeartbeatsIsStrandedToo(t *testing.T) {
+	knowsLeader := func(o *Observed) { o.Members[1].Leader = memberID(2) }
+	if d := Next(with(movingToMember2(), stranded, knowsLeader, later(findsNewLeaderWithin))); d.Effect.To != memberID(0) {
+		t.Errorf("the move is not undone: %s", d)
 	}
 }

@@ -115,7 +115,7 @@ var Reasons = []Explanation{
 	{ReasonNotHealthy, "The new pod is Ready, but a member is not healthy.", "Repair the member that the message names, and resume the rollout."},
 	{ReasonPodStuckTerminating, "The old pod does not stop. Probably its node has failed.", "Repair the node that the message names, and resume the rollout. If the node will never run again, run: kubectl delete node NODE"},
 	{ReasonPodNotRecreated, "Kubernetes does not create the new pod.", "Repair the cause that the message names, for example a quota. Then resume the rollout."},
-	{ReasonLeaderMoveFailed, "No other member has taken over the leadership, or a follower did not reach the new leader.", "Look for the cause in the logs of the members and in the network between them, and resume the rollout."},
+	{ReasonLeaderMoveFailed, "No other member has taken over the leadership, or a follower did not reach the new leader.", "Look for the cause in the logs of the members and in the network between them. Resume the rollout two minutes after the repair."},
 	{ReasonAttemptsExhausted, "etcdroll has tried several times to replace a pod.", "Repair the cause, and resume the rollout. To see what has happened, run: kubectl describe statefulset NAME"},
 	{ReasonPartitionContention, "Another tool changes the partition during the rollout.", "Remove spec.updateStrategy.rollingUpdate from the manifest of the tool that the message names, and resume the rollout."},
 	{ReasonRevisionFlapping, "The template changes again and again, so no version can be rolled out.", "Stop the tool that changes the template, and resume the rollout. To find the tool, run: kubectl get statefulset NAME -o yaml --show-managed-fields"},

@@ -156,6 +156,7 @@ type Record struct {
 	UnplannedAt        time.Time        `json:"unplannedAt,omitzero"`
 	WorstLag           uint64           `json:"worstLag,omitempty"` // how many raft entries a member was behind the leader at worst
 	UnconfirmedMove    *UnconfirmedMove `json:"unconfirmedMove,omitempty"`
+	BrokenLink         *BrokenLink      `json:"brokenLink,omitempty"`
 	UnwatchedSince     time.Time        `json:"unwatchedSince,omitzero"`   // when a halt or a pause ended the questions to the members; zero after their next answer
 	DNSCacheSeconds    int              `json:"dnsCacheSeconds,omitempty"` // as last measured; kubectl etcdroll cannot ask the cluster's DNS itself
 
@@ -175,7 +176,7 @@ type Record struct {
 }
 
 // clone copies the record, so that a decision does not change the observation. It does not copy Eviction,
-// UnconfirmedMove and History, because they are only replaced as a whole.
+// UnconfirmedMove, BrokenLink and History, because they are only replaced as a whole.
 func (r Record) clone() Record {
 	if r.Step != nil {
 		step := *r.Step

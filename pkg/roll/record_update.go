@@ -55,6 +55,7 @@ func (r Record) forRolloutOf(o Observed) Record {
 func (r Record) newRollout(o Observed) Record {
 	target := o.Set.UpdateRevision
 	next := Record{UID: o.Set.UID, Seq: r.Seq, FirstSeq: r.Seq, Target: target, Started: o.Now, EverConverged: r.EverConverged, History: r.History, Eviction: r.Eviction}.clone()
+	next.BrokenLink = r.BrokenLink
 	if !r.Done {
 		if len(r.Pods)+len(r.Stops) > 0 { // it has replaced a pod, or was stopped
 			summary := r.Summary()

@@ -31,6 +31,9 @@ func waitForEviction(v *view) (Decision, bool) {
 			return resumed, true
 		}
 	}
+	if v.rec.openMove().From != 0 && !v.o.Probed { // strandedFollower needs the result of the move
+		return v.readFirst(Members), true
+	}
 	return v.wait(ReasonEvicting, running.Index, inASecond, v.o.Set.PodName(running.Index)+" is being evicted"), true
 }
 

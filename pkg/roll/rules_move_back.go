@@ -2,6 +2,8 @@ package roll
 
 import (
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -23,9 +25,10 @@ func strandedFollower(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	for i := range v.o.Set.PodCount() {
-		// A member is without a leader for a moment in each election, and after its start.
+		// A member is without a leader for a moment in each election, and after its start. One that knows the leader
+		// but not its term gets heartbeats and no entries, which etcd sends on another connection.
 		m, ranBefore := v.o.Member(i), v.o.Pod(i).Started.Before(move.Started)
-		if m.Reached && m.Leader == 0 && m.Read != guard.Yes && ranBefore && v.since(move.Started) >= findsNewLeaderWithin {
+		if m.Reached && !follows(i) && m.Read != guard.Yes && ranBefore && v.since(move.Started) >= findsNewLeaderWithin {
 			return v.moveBack(move, from, to, i), true
 		}
 	}
@@ -42,8 +45,7 @@ func (v *view) indexOf(id guard.ID) int {
 	return -1
 }
 
-// moveBack undoes the move, and halts a rollout. It gives up both ends of the broken connection as leaders, because
-// a drain would otherwise repeat the move every few seconds.
+// moveBack undoes the move, and halts a rollout.
 func (v *view) moveBack(move UnconfirmedMove, from, to, stranded int) Decision {
 	name := v.o.Set.PodName
 	message := fmt.Sprintf("%s does not reach the new leader %s, so the leadership moves back to %s; check the network between %[1]s and %[2]s", name(stranded), name(to), name(from))
@@ -55,7 +57,27 @@ func (v *view) moveBack(move UnconfirmedMove, from, to, stranded int) Decision {
 	r := &d.Write.Record
 	r.countMove(move.Started)
 	r.Step, r.UnconfirmedMove = nil, &UnconfirmedMove{To: move.From, Started: v.o.Now} // without From, this move is never undone
-	r.MoveTries[move.To.String()], r.MoveTries[v.o.Member(stranded).ID.String()] = v.o.Limits.MoveTries, v.o.Limits.MoveTries
+	r.BrokenLink = &BrokenLink{Between: [2]int{stranded, to}, Seen: v.o.Now}
 	d.Effect = Effect{Kind: MoveLeader, Index: to, From: move.To, To: move.From}
 	return d
+}
+
+// BrokenLink is a connection between two members that a leader move has shown to be broken. It outlasts its rollout
+// or eviction, because a drain would otherwise repeat the move every few seconds.
+type BrokenLink struct {
+	Between [2]int    `json:"between"` // indexes of the pods
+	Seen    time.Time `json:"seen"`
+}
+
+// tcpGivesUp is how long Linux retransmits by default. After that, etcd's metrics show a broken connection.
+const tcpGivesUp = 16 * time.Minute
+
+// atBrokenLink says that the member at index i may still be unable to reach another one, whatever etcd reports.
+func (v *view) atBrokenLink(i int) bool {
+	link := v.rec.BrokenLink
+	if link == nil || v.since(link.Seen) >= tcpGivesUp {
+		return false
+	}
+	restarted := func(end int) bool { return v.o.Pod(end).Started.After(link.Seen) }
+	return slices.Contains(link.Between[:], i) && !slices.ContainsFunc(link.Between[:], restarted)
 }
