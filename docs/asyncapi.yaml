@@ -25,6 +25,7 @@ channels:
     description: Events for the function.
     messages:
       diverged: {$ref: "#/components/messages/diverged"}
+      held: {$ref: "#/components/messages/held"}
       continue: {$ref: "#/components/messages/continue"}
       resume: {$ref: "#/components/messages/resume"}
   reports:
@@ -43,6 +44,7 @@ operations:
     channel: {$ref: "#/channels/requests"}
     messages:
     - {$ref: "#/channels/requests/messages/diverged"}
+    - {$ref: "#/channels/requests/messages/held"}
     - {$ref: "#/channels/requests/messages/continue"}
     - {$ref: "#/channels/requests/messages/resume"}
     bindings: {http: {method: POST, bindingVersion: 0.3.0}}
@@ -61,6 +63,11 @@ components:
       title: Check this StatefulSet
       traits: [{$ref: "#/components/messageTraits/request"}]
       payload: {$ref: ../pkg/events/schemas/dev.etcdroll.statefulset.diverged.v1.json}
+    held:
+      name: dev.etcdroll.statefulset.held.v1
+      title: Report why the rollout may not start
+      traits: [{$ref: "#/components/messageTraits/request"}]
+      payload: {$ref: ../pkg/events/schemas/dev.etcdroll.statefulset.held.v1.json}
     continue:
       name: dev.etcdroll.rollout.continue.v1
       title: Take the next step

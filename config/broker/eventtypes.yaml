@@ -19,6 +19,22 @@ spec:
 apiVersion: eventing.knative.dev/v1beta3
 kind: EventType
 metadata:
+  name: dev.etcdroll.statefulset.held.v1
+spec:
+  reference:
+    apiVersion: eventing.knative.dev/v1
+    kind: Broker
+    name: etcdroll
+  description: Write on the StatefulSet why its rollout may not start.
+  attributes:
+  - {name: specversion, value: "1.0", required: true}
+  - {name: type, value: dev.etcdroll.statefulset.held.v1, required: true}
+  - {name: source, required: true}
+  - {name: id, required: true}
+---
+apiVersion: eventing.knative.dev/v1beta3
+kind: EventType
+metadata:
   name: dev.etcdroll.rollout.continue.v1
 spec:
   reference:

@@ -14,8 +14,15 @@ import (
 // NewDiverged is the event with which the trigger asks the function to check a StatefulSet. All these events about one
 // rollout belong to the same trace.
 func NewDiverged(t Target, d Diverged, at time.Time) event.Event {
-	e := newEvent(TypeDiverged, SourceTrigger, t, at)
-	e.SetID(fingerprint(TypeDiverged, t.Subject(), at.UTC().Format(time.RFC3339Nano)))
+	return newCheck(TypeDiverged, t, d, at)
+}
+
+// NewHeld is NewDiverged for a rollout that d.Hold does not let start.
+func NewHeld(t Target, d Diverged, at time.Time) event.Event { return newCheck(TypeHeld, t, d, at) }
+
+func newCheck(eventType string, t Target, d Diverged, at time.Time) event.Event {
+	e := newEvent(eventType, SourceTrigger, t, at)
+	e.SetID(fingerprint(eventType, t.Subject(), at.UTC().Format(time.RFC3339Nano)))
 	setSequence(&e, d.Seq)
 	setData(&e, d)
 	setTrace(&e, rootTrace(fingerprint(t.Subject(), d.UID, d.TargetRevision), e.ID()))

@@ -94,6 +94,9 @@ const AnnotationOnlyReviewed = "etcdroll.dev/only-reviewed"
 const (
 	// TypeDiverged comes from the trigger: check this StatefulSet.
 	TypeDiverged = "dev.etcdroll.statefulset.diverged.v1"
+	// TypeHeld is TypeDiverged for a rollout that may not start yet. It is a type of its own, so that a function that
+	// knows no holds ignores it.
+	TypeHeld = "dev.etcdroll.statefulset.held.v1"
 	// TypeContinue comes from the function: take the next step. It carries the sequence number of the last step.
 	TypeContinue = "dev.etcdroll.rollout.continue.v1"
 	// TypeResume comes from a person: clear the halt with this id. The next step still needs all gates to pass.

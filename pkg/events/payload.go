@@ -1,7 +1,7 @@
 package events
 
 // Diverged is the payload of the event with which the trigger asks the function to check a StatefulSet. It tells people
-// why the trigger asks. The function reads only Eviction.
+// why the trigger asks. The function reads only Eviction and Hold.
 type Diverged struct {
 	// UID, Generation and TargetRevision together identify a rollout. A change back to an older template uses the old
 	// revision name again, but gets a new generation.
@@ -14,6 +14,18 @@ type Diverged struct {
 	Seq int64 `json:"seq"`
 	// Eviction is there if a tool wants to evict a pod of this StatefulSet.
 	Eviction *Eviction `json:"eviction,omitempty"`
+	// Hold is there if the trigger restricts the rollout.
+	Hold Hold `json:"hold,omitzero"`
+}
+
+// Hold is what only the trigger knows about a rollout. It can forbid steps, and never allows one.
+type Hold struct {
+	// RequireApproval says that a missing AnnotationApproved approves nothing.
+	RequireApproval bool `json:"requireApproval,omitempty"`
+	// WaitsFor is NAMESPACE/NAME of a StatefulSet that comes first; empty if the rollout need not wait.
+	WaitsFor string `json:"waitsFor,omitempty"`
+	// MaxRolling is the limit that is reached; 0 if WaitsFor has a lower wave.
+	MaxRolling int `json:"maxRolling,omitempty"`
 }
 
 // Eviction asks the function to allow a tool, such as kubectl drain, to evict a pod. The function first makes sure that

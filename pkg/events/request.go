@@ -21,6 +21,8 @@ const (
 	KindDiverged RequestKind = "diverged" // the trigger's request to check a StatefulSet
 	KindContinue RequestKind = "continue" // the function's own request for the next step
 	KindResume   RequestKind = "resume"   // a person's request to clear one halt
+	KindHeld     RequestKind = "held"     // the trigger's request to report why a rollout may not start
+	KindHint     RequestKind = "hint"     // Knative's ApiServerSource has seen a change of a StatefulSet
 )
 
 // Request is the part of an event that the function uses.
@@ -35,6 +37,8 @@ type Request struct {
 	// Eviction names the pod that a tool, such as kubectl drain, wants to evict; zero if there is none. Only
 	// KindDiverged can have it.
 	Eviction Eviction
+	// Hold restricts the rollout. Only KindDiverged and KindHeld can have it.
+	Hold Hold
 	// NotBefore is the earliest time at which the sender wanted the event delivered; zero if it named none.
 	NotBefore time.Time
 }
@@ -51,6 +55,7 @@ func malformed(field, format string, args ...any) error {
 // kinds has the event types that ask the function to do something.
 var kinds = map[string]RequestKind{
 	TypeDiverged: KindDiverged,
+	TypeHeld:     KindHeld,
 	TypeContinue: KindContinue,
 	TypeResume:   KindResume,
 }
@@ -61,6 +66,9 @@ func Parse(e event.Event) (Request, error) {
 	if e.Context == nil {
 		return Request{}, malformed("specversion", "is missing")
 	}
+	if apiServerSourceType.MatchString(e.Type()) {
+		return parseHint(e)
+	}
 	kind, known := kinds[e.Type()]
 	if !known {
 		return Request{}, fmt.Errorf("%s: %w", quote(e.Type()), ErrUnknownType)
@@ -69,7 +77,7 @@ func Parse(e event.Event) (Request, error) {
 		return Request{}, err
 	}
 	r := Request{Kind: kind}
-	for _, read := range []func(event.Event, *Request) error{readTarget, readSequence, readNotBefore, readHaltID, readEviction} {
+	for _, read := range []func(event.Event, *Request) error{readTarget, readSequence, readNotBefore, readHaltID, readEviction, readHold} {
 		if err := read(e, &r); err != nil {
 			return Request{}, err
 		}
@@ -168,6 +176,26 @@ func readEviction(e event.Event, r *Request) error {
 	var data Diverged
 	if r.Kind == KindDiverged && json.Unmarshal(e.Data(), &data) == nil && data.Eviction != nil {
 		r.Eviction = *data.Eviction
+	}
+	return nil
+}
+
+// readHold reads what restricts the rollout. A hold that cannot be read is an error, because it would count as none.
+func readHold(e event.Event, r *Request) error {
+	if r.Kind != KindDiverged && r.Kind != KindHeld {
+		return nil
+	}
+	var data struct{ Hold json.RawMessage }
+	if json.Unmarshal(e.Data(), &data) == nil && data.Hold != nil {
+		if err := json.Unmarshal(data.Hold, &r.Hold); err != nil {
+			return malformed("data.hold", "%v", err)
+		}
+	}
+	if _, err := ParseSubject(r.Hold.WaitsFor); err != nil && r.Hold.WaitsFor != "" {
+		return malformed("data.hold.waitsFor", "%v", err)
+	}
+	if r.Kind == KindHeld && r.Hold.WaitsFor == "" && !r.Hold.RequireApproval {
+		return malformed("data.hold", "must have waitsFor or requireApproval")
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func TestParseReadsWhatTheConstructorsBuild(t *testing.T) {
 // Case KN-02 in test/cases.
 func TestEventsOfUnknownTypesAndReportsAreNoRequests(t *testing.T) {
 	foreign := event.New()
-	foreign.SetType("dev.knative.apiserver.resource.update") // as a request, it would start a rollout before its wave
+	foreign.SetType("dev.knative.sources.ping")
 	if _, err := Parse(foreign); !errors.Is(err, ErrUnknownType) {
 		t.Errorf("foreign type: %v", err)
 	}

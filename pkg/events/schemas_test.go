@@ -14,7 +14,7 @@ import (
 
 // payloads has the Go type of each event's payload. The tests compare it with the JSON schema of the event.
 var payloads = map[string]any{
-	TypeDiverged: Diverged{}, TypeContinue: Continue{}, TypeResume: Resume{},
+	TypeDiverged: Diverged{}, TypeHeld: Diverged{}, TypeContinue: Continue{}, TypeResume: Resume{},
 	TypeStepped: Stepped{}, TypeBlocked: Blocked{}, TypeHalted: Halted{}, TypeConverged: Converged{},
 }
 
@@ -123,7 +123,7 @@ func compareFields(t *testing.T, path string, s schema, goType reflect.Type) {
 			continue
 		}
 		seen++
-		if required := options != "omitempty"; required != slices.Contains(s.Required, name) {
+		if required := options == ""; required != slices.Contains(s.Required, name) {
 			t.Errorf("%s.%s: required is %t in the struct, but %t in the schema", path, name, required, !required)
 		}
 		compare(t, path+"."+name, property, field.Type)

@@ -32,12 +32,12 @@ type Response struct {
 // continueEvent returns the event that requests the next step, or nil. Each write leads to
 // one such event, unless the rollout stops. If nothing was written, only an event with the
 // current sequence number of the rollout leads to another one. So repeated events do not
-// multiply. An eviction leads to none, and neither does the lock of a StatefulSet that was found
-// unlocked. Both happen also while the trigger holds a rollout back, and must not begin it.
+// multiply. An eviction and a hint lead to none, and neither does the lock of a StatefulSet that was found
+// unlocked. These happen also while the trigger holds a rollout back, and must not begin it.
 func (v *Reconciliation) continueEvent(intent roll.Intent, at time.Time, parent *event.Event) *event.Event {
 	wanted := false
 	switch {
-	case intent.Kind == roll.Evict, v.Decision.Reason == roll.ReasonFoundUnlocked:
+	case intent.Kind == roll.Evict, intent.Kind == roll.Hint, v.Decision.Reason == roll.ReasonFoundUnlocked:
 		return nil
 	case v.hasWritten():
 		wanted = v.Decision.Outcome == roll.Stepped || v.Decision.Outcome == roll.Waiting

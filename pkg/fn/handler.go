@@ -146,11 +146,13 @@ func toIntent(r events.Request) roll.Intent {
 		return roll.Intent{Kind: roll.Continue, Seq: r.Seq}
 	case events.KindResume:
 		return roll.Intent{Kind: roll.Resume, HaltID: r.HaltID}
+	case events.KindHint:
+		return roll.Intent{Kind: roll.Hint}
 	}
 	if r.Eviction.PodUID != "" {
 		return roll.Intent{Kind: roll.Evict, PodUID: r.Eviction.PodUID, Request: r.Eviction.Request}
 	}
-	return roll.Intent{Kind: roll.Check}
+	return roll.Intent{Kind: roll.Check, Hold: new(roll.Hold(r.Hold))}
 }
 
 // handle waits until no other event for the StatefulSet is handled, and then takes one step. If

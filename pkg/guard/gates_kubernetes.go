@@ -1,9 +1,7 @@
 package guard
 
 import (
-	"cmp"
 	"fmt"
-	"strings"
 	"time"
 )
 
@@ -47,14 +45,14 @@ func podsReady(s Snapshot, p Plan) Finding {
 	if s.Set.Replicas < 1 {
 		return fail("no replicas", threshold)
 	}
-	var problems []string
+	var problems []fault
 	for i := range s.Set.PodCount() {
 		if problem := podProblem(s.Pod(i)); problem != "" && !p.mayBeDown(i) {
-			problems = append(problems, s.Set.PodName(i)+" "+problem)
+			problems = append(problems, fault{s.Set.PodName(i) + " " + problem, podSet(i)})
 		}
 	}
 	if len(problems) > 0 {
-		return fail(strings.Join(problems, "; "), threshold)
+		return failWith(problems, threshold)
 	}
 	return pass("every pod is Ready", threshold)
 }
@@ -91,7 +89,7 @@ func readyLongEnough(s Snapshot, p Plan) Finding {
 	}
 	measured := fmt.Sprintf("%s Ready for %s", s.Set.PodName(newest), shortest.Truncate(time.Second))
 	if !s.Pod(newest).Usable() || shortest < need {
-		return fail(measured, threshold)
+		return failWith([]fault{{measured, podSet(newest)}}, threshold)
 	}
 	return pass(measured, threshold)
 }
@@ -127,28 +125,4 @@ func disruptionAllowed(s Snapshot, p Plan) Finding {
 		return pass(measured, threshold)
 	}
 	return fail(measured, threshold)
-}
-
-// templateSafe passes when a restart with this pod template loses no data and no member,
-// and etcd knows all flags.
-func templateSafe(s Snapshot, _ Plan) Finding {
-	t := s.Template
-	var problems []string
-	if t.Data != Persistent && !s.Limits.AllowEphemeral {
-		problems = append(problems, fmt.Sprintf("the data directory is not known to be on a persistent volume (%s)", cmp.Or(t.DataDetail, "it was not found")))
-	}
-	if t.Grace < s.Limits.MinGrace {
-		problems = append(problems, fmt.Sprintf("terminationGracePeriodSeconds %d", int(t.Grace.Seconds())))
-	}
-	if t.RestartRisk != "" {
-		problems = append(problems, t.RestartRisk)
-	}
-	if flags := removedFlags(t.Flags, targetVersion(s)); len(flags) > 0 {
-		problems = append(problems, "flags unknown to the target version: "+strings.Join(flags, ", "))
-	}
-	threshold := fmt.Sprintf("persistent data, grace >= %s, no member removal, only known flags", s.Limits.MinGrace)
-	if len(problems) > 0 {
-		return fail(strings.Join(problems, "; "), threshold)
-	}
-	return pass("nothing found", threshold)
 }

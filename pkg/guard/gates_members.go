@@ -1,8 +1,8 @@
 package guard
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -11,17 +11,17 @@ import (
 // memberProblems calls problem for every member that must be healthy. problem says what is
 // wrong with the member, or "" when nothing is. The result has these texts, each after the
 // name of the pod.
-func memberProblems(s Snapshot, p Plan, problem func(i int, m Member) string) []string {
+func memberProblems(s Snapshot, p Plan, problem func(i int, m Member) string) []fault {
 	if !s.Probed {
 		return nil // failIfAny reports this once for all members
 	}
-	var problems []string
+	var problems []fault
 	for i := range s.Set.PodCount() {
 		if p.mayBeDown(i) || p.ignoreUnreachable && !s.Member(i).Reached {
 			continue
 		}
 		if text := problem(i, s.Member(i)); text != "" {
-			problems = append(problems, s.Set.PodName(i)+" "+text)
+			problems = append(problems, fault{s.Set.PodName(i) + " " + text, podSet(i)})
 		}
 	}
 	return problems
@@ -29,14 +29,14 @@ func memberProblems(s Snapshot, p Plan, problem func(i int, m Member) string) []
 
 // failIfAny fails a gate that checks members if there are problems, if no member was
 // asked, or if there are no replicas. Otherwise the gate passes with the text measured.
-func failIfAny(s Snapshot, problems []string, measured, threshold string) Finding {
+func failIfAny(s Snapshot, problems []fault, measured, threshold string) Finding {
 	switch {
 	case !s.Probed:
 		return fail("members were not asked", threshold)
 	case s.Set.Replicas < 1:
 		return fail("no replicas", threshold)
 	case len(problems) > 0:
-		return fail(strings.Join(problems, "; "), threshold)
+		return failWith(problems, threshold)
 	}
 	return pass(measured, threshold)
 }
@@ -49,7 +49,11 @@ func membersReachable(s Snapshot, p Plan) Finding {
 		}
 		return "did not answer" + detail(m)
 	})
-	return failIfAny(s, problems, "all answered", "every member answers Status")
+	f := failIfAny(s, problems, "all answered", "every member answers Status")
+	for _, i := range f.Pods.Indexes() {
+		f.Setting = cmp.Or(f.Setting, s.Member(i).Setting)
+	}
+	return f
 }
 
 // linearizableRead passes when every voter answered a linearizable read. Such a read needs a
@@ -87,7 +91,7 @@ func membershipMatches(s Snapshot, p Plan) Finding {
 		return membershipProblem(s, i, m, s.Member(first), cluster)
 	})
 	if before := s.Baseline.Cluster; before != 0 && cluster != 0 && before != cluster {
-		problems = append(problems, fmt.Sprintf("cluster id %s, was %s when the rollout began", cluster, before))
+		problems = append(problems, fault{text: fmt.Sprintf("cluster id %s, was %s when the rollout began", cluster, before)})
 	}
 	return failIfAny(s, problems, fmt.Sprintf("every member lists %d voters", s.Set.Replicas),
 		fmt.Sprintf("%d started voters, one per pod, the same as when the rollout began", s.Set.Replicas))
@@ -188,7 +192,7 @@ func leaderAgreed(s Snapshot, p Plan) Finding {
 		return ""
 	})
 	if len(problems) == 0 && s.Probed && s.LeaderIndex() < 0 {
-		problems = append(problems, fmt.Sprintf("leader %s does not run in exactly one pod", leader))
+		problems = append(problems, fault{text: fmt.Sprintf("leader %s does not run in exactly one pod", leader)})
 	}
 	return failIfAny(s, problems, fmt.Sprintf("%s in term %d", leader, term), "all members name the same leader and term")
 }

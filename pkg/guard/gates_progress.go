@@ -35,7 +35,7 @@ func Lag(s Snapshot, m Member) uint64 {
 // revision. A member does not read these two numbers at the same instant, so under load
 // one reading may show a false difference. Only a difference in both readings counts.
 func revisionsConsistent(s Snapshot, p Plan) Finding {
-	var problems []string
+	var problems []fault
 	for i := range s.Set.PodCount() {
 		for j := range i {
 			if p.mayBeDown(i) || p.mayBeDown(j) {
@@ -43,8 +43,8 @@ func revisionsConsistent(s Snapshot, p Plan) Finding {
 			}
 			a, b := s.Member(i), s.Member(j)
 			if contradict(a.First, b.First) && contradict(a.Last, b.Last) {
-				problems = append(problems, fmt.Sprintf("%s and %s applied index %d but are at revisions %d and %d",
-					s.Set.PodName(j), s.Set.PodName(i), a.Last.Applied, b.Last.Revision, a.Last.Revision))
+				problems = append(problems, fault{fmt.Sprintf("%s and %s applied index %d but are at revisions %d and %d",
+					s.Set.PodName(j), s.Set.PodName(i), a.Last.Applied, b.Last.Revision, a.Last.Revision), podSet(i, j)})
 			}
 		}
 	}

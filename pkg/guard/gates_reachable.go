@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -100,7 +99,7 @@ func Connected(s Snapshot, i, j int) Answer {
 
 // obstacle is one reason why clients or peers may not reach a member.
 type obstacle struct {
-	text    string
+	fault
 	lasting bool // its bound is over, so waiting will probably not help
 }
 
@@ -122,11 +121,11 @@ func othersReachable(s Snapshot, p Plan) Finding {
 		cache, source := dnsCache(s)
 		return pass(fmt.Sprintf("DNS caches keep a name for %s (%s)", cache, source), threshold)
 	}
-	var texts []string
+	var faults []fault
 	for _, o := range obstacles {
-		texts = append(texts, o.text)
+		faults = append(faults, o.fault)
 	}
-	f := fail(strings.Join(texts, "; "), threshold)
+	f := failWith(faults, threshold)
 	f.Temporary = !slices.ContainsFunc(obstacles, func(o obstacle) bool { return o.lasting })
 	return f
 }
@@ -140,11 +139,11 @@ func nameObstacles(s Snapshot, staying []int) []obstacle {
 	for _, i := range staying {
 		switch pod, name := s.Set.PodName(i), s.DNS.name(i); {
 		case !nameSettled(s, i):
-			list = append(list, obstacle{text: fmt.Sprintf("DNS caches may have the old address of %s until it has been Ready for %s (%s)", pod, cache, source)})
+			list = append(list, obstacle{fault: fault{fmt.Sprintf("DNS caches may have the old address of %s until it has been Ready for %s (%s)", pod, cache, source), podSet(i)}})
 		case name.Current == No:
-			list = append(list, obstacle{fmt.Sprintf("the name of %s resolves to %s, which is not its address", pod, name.Address), reconnected(s, i)})
+			list = append(list, obstacle{fault{fmt.Sprintf("the name of %s resolves to %s, which is not its address", pod, name.Address), podSet(i)}, reconnected(s, i)})
 		case name.Current == Unknown && dnsWorks && !reconnected(s, i):
-			list = append(list, obstacle{text: fmt.Sprintf("the name of %s does not resolve yet", pod)})
+			list = append(list, obstacle{fault: fault{fmt.Sprintf("the name of %s does not resolve yet", pod), podSet(i)}})
 		}
 	}
 	return list
@@ -161,7 +160,7 @@ func clientObstacles(s Snapshot, staying []int) []obstacle {
 	if reconnected(s, first) {
 		return nil
 	}
-	return []obstacle{{text: fmt.Sprintf("clients may not have reconnected to %s until it has been Ready for %s", s.Set.PodName(first), reconnectedAfter(s, first))}}
+	return []obstacle{{fault: fault{fmt.Sprintf("clients may not have reconnected to %s until it has been Ready for %s", s.Set.PodName(first), reconnectedAfter(s, first)), podSet(first)}}}
 }
 
 // peerObstacles reports each pair of followers that may not be connected. They need each other as soon as the
@@ -175,9 +174,9 @@ func peerObstacles(s Snapshot, staying []int) []obstacle {
 			pair := s.Set.PodName(i) + " and " + s.Set.PodName(j)
 			switch Connected(s, i, j) {
 			case No:
-				list = append(list, obstacle{pair + " are not connected to each other", reconnected(s, i) && reconnected(s, j)})
+				list = append(list, obstacle{fault{pair + " are not connected to each other", podSet(i, j)}, reconnected(s, i) && reconnected(s, j)})
 			case Unknown:
-				list = append(list, obstacle{text: pair + " may not be connected to each other yet"})
+				list = append(list, obstacle{fault: fault{pair + " may not be connected to each other yet", podSet(i, j)}})
 			}
 		}
 	}

@@ -81,7 +81,7 @@ func targetVersion(s Snapshot) Version {
 
 // runningVersions is the lowest and the highest version that the members run. problems has
 // the members that did not report their version.
-func runningVersions(s Snapshot, p Plan) (lowest, highest Version, problems []string) {
+func runningVersions(s Snapshot, p Plan) (lowest, highest Version, problems []fault) {
 	problems = memberProblems(s, p, func(_ int, m Member) string {
 		v := ParseVersion(m.Version)
 		if !v.Known() {
@@ -145,7 +145,7 @@ func upgradeProblem(s Snapshot, p Plan, lowest, target Version) string {
 			return fmt.Sprintf("%s to %s with authentication enabled or unknown: %s", lowest, target, rule.because)
 		}
 		if old := membersToUpgradeFirst(s, p, target, rule.from); len(old) > 0 {
-			return fmt.Sprintf("%s; %s needs at least %s on every member: %s (%s)", strings.Join(old, "; "), rule.to, rule.from, rule.because, rule.source)
+			return fmt.Sprintf("%s; %s needs at least %s on every member: %s (%s)", joined(old), rule.to, rule.from, rule.because, rule.source)
 		}
 	}
 	return ""
@@ -153,7 +153,7 @@ func upgradeProblem(s Snapshot, p Plan, lowest, target Version) string {
 
 // membersToUpgradeFirst lists the members that need a newer patch version before the upgrade to the
 // next minor version. For example, members at 3.5 must run at least 3.5.26 before the upgrade to 3.6.
-func membersToUpgradeFirst(s Snapshot, p Plan, target, needed Version) []string {
+func membersToUpgradeFirst(s Snapshot, p Plan, target, needed Version) []fault {
 	return memberProblems(s, p, func(_ int, m Member) string {
 		if v := ParseVersion(m.Version); target.minorsAbove(v) == 1 && !v.AtLeast(needed) {
 			return "runs " + v.String()
@@ -186,7 +186,7 @@ func downgradeProblem(s Snapshot, p Plan, lowest, target Version) string {
 		}
 		return ""
 	})
-	return strings.Join(notConverted, "; ")
+	return joined(notConverted)
 }
 
 // upgradeAdvice says what a person should do before the upgrade; "" when there is nothing.
@@ -196,7 +196,7 @@ func upgradeAdvice(s Snapshot, p Plan, lowest, target Version) string {
 			continue
 		}
 		if old := membersToUpgradeFirst(s, p, target, rule.recommended); len(old) > 0 {
-			return fmt.Sprintf("%s; %s is recommended before %s", strings.Join(old, "; "), rule.recommended, rule.to)
+			return fmt.Sprintf("%s; %s is recommended before %s", joined(old), rule.recommended, rule.to)
 		}
 		return rule.note
 	}

@@ -37,7 +37,8 @@ const (
 type Member struct {
 	Reached bool
 	Problem Problem
-	Detail  string // which call failed and how, in the words of etcd
+	Detail  string  // which call failed and how, in the words of etcd
+	Setting Setting // that may solve the problem
 
 	ID      ID
 	Cluster ID

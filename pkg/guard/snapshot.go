@@ -160,6 +160,8 @@ type Budget struct {
 	Found   bool
 	Name    string
 	Allowed int // how many pods may be taken down now
+
+	AnotherBlocks bool // a second budget allows no disruption either
 }
 
 // Storage says where the data directory is stored.
@@ -177,10 +179,11 @@ type Template struct {
 	Data        Storage
 	DataDetail  string        // where the data directory is, or why that is not known, for messages
 	Grace       time.Duration // terminationGracePeriodSeconds
-	RestartRisk string        // why a member may lose its data or leave the cluster when its pod restarts; "" if it does not
-	Flags       []string      // names of etcd flags, without dashes
-	Version     string        // parsed from the image tag; "" when it does not parse
-	QuotaBytes  int64         // 0 when not set
+	Risk        Risk
+	RestartRisk string   // Risk as one text; "" if there is none. SetRisk sets both
+	Flags       []string // names of etcd flags, without dashes
+	Version     string   // parsed from the image tag; "" when it does not parse
+	QuotaBytes  int64    // 0 when not set
 }
 
 // Baseline is what etcdroll remembers about the cluster from the beginning of the rollout. No pod is replaced if

@@ -30,10 +30,10 @@ func checkMemberCertificate(facts adoptFacts) []finding {
 			forEachPod := strings.NewReplacer("*", "{pod}", facts.observed.Set.PodName(0), "{pod}").Replace(names[0])
 			remedy += fmt.Sprintf(". Or write tls: {serverName: %q} into %s", forEachPod, observe.ConfigKey)
 		}
-		return []finding{{Severity: stop, What: refused + err.Error(), Remedy: remedy}}
+		return []finding{{Severity: stop, Code: "MemberCertificateName", What: refused + err.Error(), Remedy: remedy}}
 	}
 	if err := verifyServer(chain, config.RootCAs); err != nil {
-		return []finding{{Severity: stop, What: refused + err.Error(),
+		return []finding{{Severity: stop, Code: "MemberCertificateInvalid", What: refused + err.Error(),
 			Remedy: "issue a new certificate. If only its authority is unknown, put the CA into ca.crt of the Secret in tls.secretName. Without that setting, set tls.caFile in " + observe.ConfigKey}}
 	}
 	return nil
@@ -49,7 +49,7 @@ func checkPeerCertificate(facts adoptFacts) []finding {
 		return nil
 	}
 	if err := verifyServer(chain, trusted); err != nil {
-		return []finding{{Severity: stop, What: "the other members would refuse the certificate in --peer-cert-file: " + err.Error(),
+		return []finding{{Severity: stop, Code: "PeerCertificateInvalid", What: "the other members would refuse the certificate in --peer-cert-file: " + err.Error(),
 			Remedy: "issue a new certificate with the CA in --peer-trusted-ca-file"}}
 	}
 	return nil
@@ -78,10 +78,10 @@ func checkClientCertificate(facts adoptFacts) []finding {
 	const useAnother = "set tls.secretName in " + observe.ConfigKey + " to the name of a Secret with a client certificate"
 	usages := client.Leaf.ExtKeyUsage // if there are none, every usage is allowed
 	if len(usages) > 0 && !slices.Contains(usages, x509.ExtKeyUsageClientAuth) && !slices.Contains(usages, x509.ExtKeyUsageAny) {
-		return []finding{{Severity: stop, What: refused + "it is only for servers", Remedy: `issue the certificate with the usage "client auth" as well. Or ` + useAnother}}
+		return []finding{{Severity: stop, Code: "ClientCertificateUsage", What: refused + "it is only for servers", Remedy: `issue the certificate with the usage "client auth" as well. Or ` + useAnother}}
 	}
 	if trusted, err := cert.NewPoolFromBytes(facts.etcdFiles["trusted-ca-file"]); err == nil && !observe.IsSignedBy(client, trusted, o.Now) {
-		return []finding{{Severity: stop, What: refused + "the CA in --trusted-ca-file has not signed it", Remedy: useAnother}}
+		return []finding{{Severity: stop, Code: "ClientCertificateUntrusted", What: refused + "the CA in --trusted-ca-file has not signed it", Remedy: useAnother}}
 	}
 	return nil
 }

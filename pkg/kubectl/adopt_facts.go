@@ -3,6 +3,7 @@ package kubectl
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -43,10 +44,21 @@ type etcdrollConfig struct {
 
 // usedObjects are the Secrets and ConfigMaps that etcdroll needs for the StatefulSet.
 type usedObjects struct {
-	secrets               []string              // etcdroll needs the right to read them
-	missing               []string              // "Secret NAME" or "ConfigMap NAME"
+	secrets               []string // etcdroll needs the right to read them
+	missing               []object
 	denied                []string              // Secrets that the user has no right to read
 	foreignSecretProblems []*roll.ConfigProblem // one for each Secret without the mark that it belongs to this StatefulSet
+}
+
+// object is a Secret or a ConfigMap.
+type object struct{ kind, name string }
+
+func (u usedObjects) missingText() string {
+	var texts []string
+	for _, o := range u.missing {
+		texts = append(texts, o.kind+" "+o.name)
+	}
+	return strings.Join(texts, ", ")
 }
 
 // gatherFacts reads the StatefulSet, its pods and its members as if the StatefulSet had been
@@ -106,16 +118,16 @@ func (a *adoptedAPI) ConfigMap(ctx context.Context, namespace, name string) (*co
 	}
 	m, err := a.API.ConfigMap(ctx, namespace, name)
 	if apierrors.IsNotFound(err) {
-		a.addMissing("ConfigMap " + name)
+		a.addMissing(object{"ConfigMap", name})
 	}
 	return m, err
 }
 
-func (a *adoptedAPI) addMissing(object string) {
+func (a *adoptedAPI) addMissing(o object) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !slices.Contains(a.missing, object) {
-		a.missing = append(a.missing, object)
+	if !slices.Contains(a.missing, o) {
+		a.missing = append(a.missing, o)
 	}
 }
 
@@ -124,7 +136,7 @@ func (a *adoptedAPI) addMissing(object string) {
 func (a *adoptedAPI) Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
 	secret, err := a.API.Secret(ctx, namespace, name)
 	if apierrors.IsNotFound(err) {
-		a.addMissing("Secret " + name)
+		a.addMissing(object{"Secret", name})
 		return secret, err
 	}
 	a.mu.Lock()

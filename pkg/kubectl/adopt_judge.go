@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -28,26 +27,31 @@ const (
 
 // finding is one result of adopt or doctor, for example a problem and how to fix it.
 type finding struct {
-	Severity severity `json:"severity"`
-	What     string   `json:"what"`
-	Remedy   string   `json:"remedy,omitempty"`
+	Severity severity      `json:"severity"`
+	Code     guard.Code    `json:"code"`             // for programs; What and Remedy are for people
+	Setting  guard.Setting `json:"setting,omitzero"` // of config.yaml, which solves the problem
+	What     string        `json:"what"`
+	Remedy   string        `json:"remedy,omitempty"`
 	// Commands fix the whole problem. A problem without commands must be fixed by hand.
 	Commands []string `json:"commands,omitempty"`
+	// Unproven says that the commands may not be enough: they only wait or fetch, or the problem has kept other checks from running.
+	Unproven bool `json:"unproven,omitempty"`
 }
 
 // judge returns the findings in the order in which their commands must run.
 func judge(facts adoptFacts) []finding {
 	if facts.observed.Set.Deleting {
-		return []finding{{Severity: stop, What: "the StatefulSet is being deleted"}}
+		return []finding{{Severity: stop, Code: "Deleting", What: "the StatefulSet is being deleted"}}
 	}
 	if facts.lacksOwnConfig() { // the other checks would be wrong without its settings
-		return []finding{{Severity: stop, What: fmt.Sprintf("the files lack ConfigMap %s, which configures etcdroll for this StatefulSet", facts.config.configMap),
+		return []finding{{Severity: stop, Code: "ConfigNotInFiles", What: fmt.Sprintf("the files lack ConfigMap %s, which configures etcdroll for this StatefulSet", facts.config.configMap),
 			Remedy: "pass the ConfigMap with another -f. To get it from the cluster, run: " + facts.kubectl("get configmap %s -o yaml", facts.config.configMap)}}
 	}
 	findings := []finding{}
 	for _, check := range []func(adoptFacts) []finding{
 		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
-		checkPeerCertificate, checkClientAddress, checkPeers, checkDowntime, checkRestart, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkBudget,
+		checkPeerCertificate, checkClientAddress, checkPeers, checkDowntime,
+		checkTemplate, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkBudget, checkOldNames,
 	} {
 		findings = append(findings, check(facts)...)
 	}
@@ -91,11 +95,11 @@ func checkInstallation(facts adoptFacts) []finding {
 		if in.helmRelease != "" {
 			install = in.restoreRelease(facts.flags)
 		}
-		return []finding{{Severity: stop, What: fmt.Sprintf("etcdroll is not installed for namespace %s, so a rollout would never start", facts.set.Namespace),
+		return []finding{{Severity: stop, Code: "NotInstalled", What: fmt.Sprintf("etcdroll is not installed for namespace %s, so a rollout would never start", facts.set.Namespace),
 			Remedy:   "install it with the commands. If one installation serves several namespaces, add this one to its list instead: " + severalNamespaces,
 			Commands: []string{install, facts.waitForPod(functionName), facts.waitForPod(triggerName)}}}
 	case guard.Unknown:
-		return []finding{{Severity: warn, What: fmt.Sprintf("you have no right to see whether etcdroll runs in namespace %s", in.namespace),
+		return []finding{{Severity: warn, Code: "InstallationNotChecked", What: fmt.Sprintf("you have no right to see whether etcdroll runs in namespace %s", in.namespace),
 			Remedy: "when the StatefulSet is adopted, check that its phase becomes Converged: " + facts.statusCommand()}}
 	}
 	return checkAvailable(facts)
@@ -111,7 +115,7 @@ func checkAvailable(facts adoptFacts) []finding {
 	var list []finding
 	namespace := facts.installation.namespace
 	for _, deployment := range facts.installation.unavailable {
-		list = append(list, finding{Severity: stop, What: fmt.Sprintf("Deployment %s in namespace %s has no available pod, so a rollout would never start", deployment, namespace),
+		list = append(list, finding{Severity: stop, Code: "NotRunning", Unproven: true, What: fmt.Sprintf("Deployment %s in namespace %s has no available pod, so a rollout would never start", deployment, namespace),
 			Remedy:   "wait for the pod with the command. If none starts, run: " + facts.kubectlIn(namespace, "describe pods -l app.kubernetes.io/name=%s", deployment),
 			Commands: []string{facts.waitForPod(deployment)}})
 	}
@@ -148,10 +152,10 @@ func checkRights(facts adoptFacts) []finding {
 		switch {
 		case r.allowed == guard.Yes:
 		case r.allowed == guard.No || facts.installation.found == guard.No: // a new installation lacks the right too
-			list = append(list, finding{Severity: stop, What: fmt.Sprintf("etcdroll has no right to %s, which this StatefulSet needs", what),
+			list = append(list, finding{Severity: stop, Code: "RightMissing", What: fmt.Sprintf("etcdroll has no right to %s, which this StatefulSet needs", what),
 				Remedy: "give etcdroll this right with the commands", Commands: facts.grantCommands(r)})
 		default:
-			list = append(list, finding{Severity: stop, What: fmt.Sprintf("you have no right to check whether etcdroll may %s, which this StatefulSet needs", what), Remedy: facts.askAdministrator()})
+			list = append(list, finding{Severity: stop, Code: "RightNotChecked", What: fmt.Sprintf("you have no right to check whether etcdroll may %s, which this StatefulSet needs", what), Remedy: facts.askAdministrator()})
 		}
 	}
 	return list
@@ -177,27 +181,29 @@ func checkSupported(facts adoptFacts) []finding {
 	set := facts.observed.Set
 	gate := guard.JudgeGate(guard.StatefulSetSupported, facts.observed.Snapshot, guard.HealthOnly)
 	if !gate.Passed {
-		unsupported := finding{Severity: stop, What: "etcdroll cannot update this kind of StatefulSet: " + gate.Measured + " (needed: " + gate.Threshold + ")", Remedy: roll.Explain(roll.ReasonStatefulSetUnsupported).Remedy}
+		unsupported := finding{Severity: stop, Code: "StatefulSetSupported", What: "etcdroll cannot update this kind of StatefulSet: " + gate.Measured + " (needed: " + gate.Threshold + ")", Remedy: roll.Explain(roll.ReasonStatefulSetUnsupported).Remedy}
 		// A command can correct only maxUnavailable. The other settings need a decision of the user.
-		if set.Strategy == guard.RollingUpdate && set.MaxUnavailable != 1 && set.Replicas > 0 {
+		corrected := facts.observed.Snapshot
+		corrected.Set.MaxUnavailable = 1
+		if guard.JudgeGate(guard.StatefulSetSupported, corrected, guard.HealthOnly).Passed {
 			unsupported.Commands = []string{facts.kubectlPatch("statefulset", facts.set.Name, `{"spec":{"updateStrategy":{"rollingUpdate":{"maxUnavailable":null}}}}`)}
 		}
 		list = append(list, unsupported)
 	}
 	version := guard.ParseVersion(facts.observed.Template.Version)
 	if version.Known() && version.Major < 3 {
-		list = append(list, finding{Severity: stop, What: "etcd " + version.String() + " lacks the v3 API, which etcdroll uses", Remedy: "upgrade the cluster to etcd 3 first"})
+		list = append(list, finding{Severity: stop, Code: "VersionTooOld", What: "etcd " + version.String() + " lacks the v3 API, which etcdroll uses", Remedy: "upgrade the cluster to etcd 3 first"})
 	}
 	newMember := guard.Member{Version: facts.observed.Template.Version}
 	if version.Major == 3 && newMember.CannotMoveLeadership() || slices.ContainsFunc(facts.observed.Members, guard.Member.CannotMoveLeadership) {
-		list = append(list, finding{Severity: warn, What: "etcdroll must restart the leader without moving the leadership first, because etcd has no call for this before version 3.3. Writes can pause for an election",
+		list = append(list, finding{Severity: warn, Code: "NoLeaderMove", What: "etcdroll must restart the leader without moving the leadership first, because etcd has no call for this before version 3.3. Writes can pause for an election",
 			Remedy: "upgrade to etcd 3.3 or later"})
 	}
 	if set.Management == guard.Parallel {
-		list = append(list, finding{Severity: note, What: "never lower the partition by hand. Kubernetes could then replace several pods at once, because podManagementPolicy is Parallel"})
+		list = append(list, finding{Severity: note, Code: "ParallelPodManagement", What: "never lower the partition by hand. Kubernetes could then replace several pods at once, because podManagementPolicy is Parallel"})
 	}
 	if _, has := facts.set.Spec.Template.Labels[events.LabelManaged]; has {
-		list = append(list, finding{Severity: warn, What: "the pod template has the label " + events.LabelManaged, Remedy: "remove it from the pod template. Only the StatefulSet itself needs it"})
+		list = append(list, finding{Severity: warn, Code: "LabelInTemplate", What: "the pod template has the label " + events.LabelManaged, Remedy: "remove it from the pod template. Only the StatefulSet itself needs it"})
 	}
 	return list
 }
@@ -210,8 +216,8 @@ func (f adoptFacts) lacksFiles() bool { return f.fromManifest && len(f.missing) 
 func (f adoptFacts) missingConfigMaps() []string {
 	var names []string
 	for _, object := range f.missing {
-		if name, isConfigMap := strings.CutPrefix(object, "ConfigMap "); isConfigMap && f.fromManifest {
-			names = append(names, shellQuoted(name))
+		if object.kind == "ConfigMap" && f.fromManifest {
+			names = append(names, shellQuoted(object.name))
 		}
 	}
 	return names
@@ -229,11 +235,11 @@ func checkMissingFiles(facts adoptFacts) []finding {
 		return nil
 	}
 	if facts.dataDirNeedsConfigMap() {
-		return []finding{{Severity: stop, What: "the data directory and other settings of etcd are not known, because the files lack " + strings.Join(facts.missing, ", "),
+		return []finding{{Severity: stop, Code: "SettingsNotInFiles", Unproven: true, What: "the data directory and other settings of etcd are not known, because the files lack " + facts.missingText(),
 			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run",
 			Commands: []string{facts.kubectl("get configmap %s -o yaml", strings.Join(facts.missingConfigMaps(), " "))}}}
 	}
-	return []finding{{Severity: note, What: "not checked, because the files do not have it, or it is encrypted: " + strings.Join(facts.missing, ", "),
+	return []finding{{Severity: note, Code: "ObjectsNotInFiles", What: "not checked, because the files do not have it, or it is encrypted: " + facts.missingText(),
 		Remedy: "pass the ConfigMaps and Secrets of the StatefulSet as well. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run"}}
 }
 
@@ -241,7 +247,7 @@ func checkMissingFiles(facts adoptFacts) []finding {
 // its config.yaml. An invalid name of the ConfigMap is another problem, which checkConfiguration reports.
 func (f adoptFacts) lacksOwnConfig() bool {
 	name := f.config.configMap
-	return f.fromManifest && len(validation.IsDNS1123Subdomain(name)) == 0 && slices.Contains(f.missing, "ConfigMap "+name)
+	return f.fromManifest && len(validation.IsDNS1123Subdomain(name)) == 0 && slices.Contains(f.missing, object{"ConfigMap", name})
 }
 
 // checkConfiguration reports mistakes in the settings of etcdroll, and Secrets that it cannot use.
@@ -259,53 +265,32 @@ func checkConfiguration(facts adoptFacts) []finding {
 			return list
 		}
 		if len(facts.denied) > 0 { // the Secret may be correct, but this user cannot read it
-			return []finding{{Severity: stop, What: "you have no right to read Secret " + strings.Join(facts.denied, ", ") + ", so the members were not checked", Remedy: facts.askAdministrator()}}
+			return []finding{{Severity: stop, Code: "SecretNotChecked", What: "you have no right to read Secret " + strings.Join(facts.denied, ", ") + ", so the members were not checked", Remedy: facts.askAdministrator()}}
 		}
 	}
 	return append(list, facts.configFinding(problem))
 }
 
-// namedSetting matches the name of a setting in a message, such as tls.enabled.
-var namedSetting = regexp.MustCompile(`\b(tls|auth)\.(\w+)`)
-
-// exampleOf returns the line for config.yaml that solves the problem in the message, such as
-// "tls: {enabled: false}". If the message names several settings, the last one is the one to change.
-func exampleOf(message string) string {
-	if strings.Contains(message, "give clientPort") {
-		return "clientPort: PORT"
+// howToConfigure says how to create a config.yaml with the setting. It is empty if there is one already, or if no
+// setting helps.
+func (f adoptFacts) howToConfigure(setting guard.Setting) string {
+	if f.config.configMap != "" || setting.Key == "" {
+		return ""
 	}
-	group, key := "tls", "secretName" // if the message names no setting, any example shows the format
-	for _, found := range namedSetting.FindAllStringSubmatch(message, -1) {
-		group, key = found[1], found[2]
-	}
-	value := "NAME"
-	if key == "enabled" {
-		value = "true"
-		if strings.Contains(message, "tls.enabled to false") {
-			value = "false"
-		}
-	}
-	return fmt.Sprintf("%s: {%s: %s}", group, key, value)
-}
-
-// howToConfigure says how to create a config.yaml with the setting that the message recommends.
-func (f adoptFacts) howToConfigure(message string) string {
-	return fmt.Sprintf("Write the setting into a file config.yaml, for example `%s`. Then run: %s --config-file=config.yaml", exampleOf(message), f.commandToAdopt)
+	return fmt.Sprintf("Write the setting into a file config.yaml, for example `%s`. Then run: %s --config-file=config.yaml", setting.YAML(), f.commandToAdopt)
 }
 
 // configFinding converts a problem with the settings or a Secret, and adds the remedy.
 func (f adoptFacts) configFinding(problem *roll.ConfigProblem) finding {
-	message := f.flags.addTo(problem.Message)
-	found := finding{Severity: stop, What: string(problem.Reason) + ": " + message, Remedy: roll.Explain(problem.Reason).Remedy}
-	if f.config.configMap == "" && strings.Contains(problem.Message, observe.ConfigKey) {
-		found.Remedy += " " + f.howToConfigure(problem.Message)
-	}
-	// The message about a foreign Secret ends with the command that allows etcdroll to use it. Print this command with
-	// the others only if the user chose this config.yaml. Otherwise a person who may only edit ConfigMaps could name a
-	// Secret there, and an administrator would allow it without noticing.
-	_, command, hasCommand := strings.Cut(message, "run: ")
-	if hasCommand && problem.Reason == roll.ReasonForeignSecret && f.config.chosen {
-		found.Commands = []string{command}
+	found := finding{Severity: stop, Code: guard.Code(problem.Reason), Setting: problem.Setting,
+		What:   string(problem.Reason) + ": " + f.flags.addTo(problem.Message),
+		Remedy: strings.TrimSpace(roll.Explain(problem.Reason).Remedy + " " + f.howToConfigure(problem.Setting))}
+	// The command allows etcdroll to use a Secret. Print it with the others only if the user chose this config.yaml.
+	// Otherwise a person who may only edit ConfigMaps could name a Secret there, and an administrator would allow it
+	// without noticing.
+	if problem.Command != "" && f.config.chosen {
+		found.Commands = []string{f.flags.addTo(problem.Command)}
+		found.Unproven = problem == f.observed.ConfigProblem // no member was asked
 	}
 	return found
 }
@@ -319,9 +304,9 @@ func checkDowntime(facts adoptFacts) []finding {
 	}
 	what := fmt.Sprintf("each rollout interrupts etcd, because it has only %d of the 3 members that it needs to work while one restarts", members)
 	if facts.observed.Limits.AllowDowntime {
-		return []finding{{Severity: warn, What: what + " (allowDowntime is set)"}}
+		return []finding{{Severity: warn, Code: "DowntimeAllowed", What: what + " (allowDowntime is set)"}}
 	}
-	found := finding{Severity: stop, What: what, Remedy: "run three members. Or accept the interruption, and write allowDowntime: true into the " + observe.ConfigKey + " of etcdroll"}
+	found := finding{Severity: stop, Code: "TooFewMembers", Setting: guard.Setting{Key: "allowDowntime", Value: "true"}, What: what, Remedy: "run three members. Or accept the interruption, and write allowDowntime: true into the " + observe.ConfigKey + " of etcdroll"}
 	if !facts.configNeedsPerson() {
 		found.Commands = facts.allowDowntimeCommands()
 	}
@@ -337,9 +322,7 @@ func checkDowntime(facts adoptFacts) []finding {
 // file says allowDowntime: false or has a mistake. A printed command must not overwrite that.
 func (f adoptFacts) configNeedsPerson() bool {
 	// The caller has found that downtime is not allowed. So if config.yaml has the setting, it is false.
-	forbidsDowntime := slices.ContainsFunc(f.observed.Settings.Explain(), func(setting observe.ExplainedSetting) bool {
-		return setting.Key == "allowDowntime" && strings.HasPrefix(string(setting.Origin), observe.ConfigKey)
-	})
+	forbidsDowntime := f.observed.Settings.IsConfigured("allowDowntime")
 	return forbidsDowntime || f.observed.ConfigProblem != nil && f.observed.ConfigProblem.Reason == roll.ReasonConfigInvalid
 }
 
@@ -397,15 +380,12 @@ func checkGates(facts adoptFacts) []finding {
 	// If a pod is not Ready, the PodDisruptionBudget allows no disruption because of this pod, and need not change.
 	budgetIsWrong := facts.fromManifest || verdict.Get(guard.PodsReady).Passed
 	var list []finding
-	for _, g := range verdict.Causes() {
-		found := finding{Severity: stop, What: fmt.Sprintf("a rollout could not begin, because %s (gate %s, needed: %s)", g.Measured, g.Gate, g.Threshold),
-			Remedy: "repair this, and then run: " + facts.commandToAdopt}
-		switch {
-		case g.Gate == guard.TemplateSafe:
-			found.What, found.Remedy = g.Measured, facts.templateRemedy()
-		case g.Gate == guard.MembersReachable && facts.config.configMap == "" && strings.Contains(g.Measured, "set tls.enabled"):
-			found.Remedy = facts.howToConfigure(g.Measured)
-		case g.Gate == guard.DisruptionAllowed && budgetIsWrong:
+	for _, g := range verdict.Without(guard.TemplateSafe).Causes() { // checkTemplate reports each cause of that one
+		found := finding{Severity: stop, Code: g.Code, Setting: g.Setting,
+			What:   fmt.Sprintf("a rollout could not begin, because %s (gate %s, needed: %s)", g.Measured, g.Gate, g.Threshold),
+			Remedy: cmp.Or(facts.howToConfigure(g.Setting), facts.flags.addTo(g.Advice.String()))}
+		if g.Gate == guard.DisruptionAllowed && budgetIsWrong {
+			found.Unproven = facts.observed.Budget.AnotherBlocks
 			budget := facts.observed.Budget.Name
 			found.What = fmt.Sprintf("PodDisruptionBudget %s allows no disruption, so etcdroll could not replace any pod", budget)
 			found.Remedy = "set maxUnavailable: 1 in the PodDisruptionBudget, and remove minAvailable"
@@ -423,45 +403,24 @@ func checkGates(facts adoptFacts) []finding {
 // only, that cannot be checked yet, or whose problem another check reports with a better remedy.
 func (f adoptFacts) gatesToReport() guard.Verdict {
 	o := f.observed.Observed
-	o.Template.RestartRisk = ""    // checkRestart reports this
-	if f.dataDirNeedsConfigMap() { // checkMissingFiles reports this
-		o.Limits.AllowEphemeral = true
+	verdict := verdictOnNextPod(o).Without(guard.StatefulSetSupported) // checkSupported reports it
+	reading := func(source guard.Source, more ...guard.Gate) guard.Verdict {
+		return verdict.Only(append(guard.ForAdopt.Gates(source), more...)...)
 	}
-	verdict := verdictOnNextPod(o).Without(guard.StatefulSetSupported, guard.ReadyLongEnough, guard.StatusCurrent)
 	verdict = slices.DeleteFunc(verdict, func(g guard.Finding) bool { return g.Temporary })
 	switch {
 	case f.fromManifest: // there are no pods and no members
-		return verdict.Only(guard.DisruptionAllowed, guard.TemplateSafe)
-	case f.podBeingReplaced() != "": // the user runs adopt again after the update, and it then checks the other gates
-		return verdict.Only(guard.TemplateSafe)
+		return reading(guard.ReadsManifests)
+	case f.podBeingReplaced() != "": // the user runs adopt again after the update, and it then checks the gates
+		return nil
 	case o.ConfigProblem != nil || len(o.Members) == 0: // checkConfiguration reports why no member answers
-		return verdict.Only(guard.PodsReady, guard.DisruptionAllowed, guard.TemplateSafe)
+		return reading(guard.ReadsPods)
 	case !slices.ContainsFunc(o.Members, func(m guard.Member) bool { return m.Reached }): // the other gates would only repeat this
-		return verdict.Only(guard.PodsReady, guard.DisruptionAllowed, guard.TemplateSafe, guard.MembersReachable)
+		return reading(guard.ReadsPods, guard.MembersReachable)
 	case o.Set.Replicas <= 2 && !o.Limits.AllowDowntime: // checkDowntime reports this, and how to allow it
-		return verdict.Without(guard.QuorumRemains)
+		return reading(guard.ReadsMembers).Without(guard.QuorumRemains)
 	}
-	return verdict
-}
-
-// templateRemedy says how to correct the pod template.
-func (f adoptFacts) templateRemedy() string {
-	t, limits := f.observed.Template, f.observed.Limits
-	var steps []string
-	if t.Data != guard.Persistent && !limits.AllowEphemeral && !f.dataDirNeedsConfigMap() {
-		steps = append(steps, "if etcd runs already, do not edit this StatefulSet, because the members would restart without their data. "+
-			"Save a snapshot, and restore it into a new StatefulSet. There, put the data directory (--data-dir or ETCD_DATA_DIR, and --wal-dir if you set it) at a fixed path on a volume of volumeClaimTemplates")
-		if t.Data == guard.StorageUnknown {
-			steps = append(steps, "or, if each new pod already finds the data of the old one, allow this with gates: {templateSafe: {allowEphemeral: true}} in "+observe.ConfigKey)
-		}
-	}
-	if t.Grace < limits.MinGrace {
-		steps = append(steps, fmt.Sprintf("set terminationGracePeriodSeconds to %d or more, so that etcd can stop cleanly", int(limits.MinGrace.Seconds())))
-	}
-	if len(steps) == 0 { // then the problem is flags that the new version of etcd does not know
-		return "remove these flags from the pod template"
-	}
-	return strings.Join(steps, "; ")
+	return reading(guard.ReadsMembers)
 }
 
 // verdictOnNextPod checks every gate for the pod that is replaced next. If no pod is
@@ -494,12 +453,20 @@ func checkRunningUpdate(facts adoptFacts) []finding {
 	case outdated == 0:
 		return nil
 	case pod != "":
-		return []finding{{Severity: stop, What: "Kubernetes is replacing " + pod + ". If etcdroll took over now, the pod would start from the old template",
+		return []finding{{Severity: stop, Code: "PodBeingReplaced", Unproven: true, What: "Kubernetes is replacing " + pod + ". If etcdroll took over now, the pod would start from the old template",
 			Remedy: "wait until the update has finished", Commands: []string{facts.kubectl("rollout status statefulset/%s --timeout=30m", facts.set.Name)}}}
 	case facts.beforeAdopt.Unlocked():
-		return []finding{{Severity: warn, What: fmt.Sprintf("a rolling update has begun. etcdroll continues it. Pods to replace: %d", outdated)}}
+		return []finding{{Severity: warn, Code: "UpdateRunning", What: fmt.Sprintf("a rolling update has begun. etcdroll continues it. Pods to replace: %d", outdated)}}
 	}
-	return []finding{{Severity: warn, What: fmt.Sprintf("pods with an old template: %d. etcdroll replaces them as soon as it manages the StatefulSet", outdated), Remedy: "to prevent this, add --paused"}}
+	return []finding{{Severity: warn, Code: "PodsOutdated", What: fmt.Sprintf("pods with an old template: %d. etcdroll replaces them as soon as it manages the StatefulSet", outdated), Remedy: "to prevent this, add --paused"}}
+}
+
+// checkOldNames gives the new name for each old one in config.yaml and in the annotations.
+func checkOldNames(facts adoptFacts) (list []finding) {
+	for _, text := range facts.observed.Notes {
+		list = append(list, finding{Severity: note, Code: "OldName", What: text})
+	}
+	return list
 }
 
 // checkPause reports a pause that the user may have forgotten. With --paused, the user wants it.
@@ -507,7 +474,7 @@ func checkPause(facts adoptFacts) []finding {
 	if facts.adoptPaused || !events.IsPaused(facts.set.Annotations) {
 		return nil
 	}
-	return []finding{{Severity: stop, What: "the annotation " + events.AnnotationPaused + " prevents every rollout", Remedy: "remove the annotation",
+	return []finding{{Severity: stop, Code: "Paused", What: "the annotation " + events.AnnotationPaused + " prevents every rollout", Remedy: "remove the annotation",
 		Commands: []string{facts.kubectl("annotate statefulset %s %s-", facts.set.Name, events.AnnotationPaused)}}}
 }
 
@@ -515,12 +482,12 @@ func checkPause(facts adoptFacts) []finding {
 func checkBudget(facts adoptFacts) []finding {
 	budget := facts.observed.Budget
 	if budget.Read != guard.Yes {
-		return []finding{{Severity: note, What: "you have no right to see whether a PodDisruptionBudget selects the pods"}}
+		return []finding{{Severity: note, Code: "BudgetNotChecked", What: "you have no right to see whether a PodDisruptionBudget selects the pods"}}
 	}
 	if budget.Found {
 		return nil
 	}
-	found := finding{Severity: warn, What: "no PodDisruptionBudget protects the pods, so a node drain can stop a member while etcdroll restarts another",
+	found := finding{Severity: warn, Code: "NoBudget", What: "no PodDisruptionBudget protects the pods, so a node drain can stop a member while etcdroll restarts another",
 		Remedy: "create one with maxUnavailable: 1"}
 	selector := metav1.FormatLabelSelector(facts.set.Spec.Selector)
 	if !strings.HasPrefix(selector, "<") { // not <none> or <error>

@@ -104,7 +104,7 @@ func newManifestReport(facts adoptFacts, change *adoptChange) adoptReport {
 	switch r.Answer {
 	case ready:
 		r.next = []string{"to check the members too, and to let etcdroll manage the StatefulSet, run: " + facts.commandToAdopt}
-	case readyAfterCommands:
+	case readyAfterCommands, unknownUntilCommands:
 		r.next = []string{"correct the manifests as well, because the commands change only the cluster"}
 	}
 	return r
@@ -134,7 +134,7 @@ func checkClientAddress(facts adoptFacts) []finding {
 	if !facts.fromManifest || mayHaveProxy || mayHaveOtherDefault || !o.KnowsAllEtcdSettings() || o.EtcdSetting("listen-client-urls") != "" {
 		return nil
 	}
-	return []finding{{Severity: stop, What: "etcd accepts clients from its own pod only, because it has no --listen-client-urls", Remedy: "add this flag, and --advertise-client-urls"}}
+	return []finding{{Severity: stop, Code: "LoopbackOnly", What: "etcd accepts clients from its own pod only, because it has no --listen-client-urls", Remedy: "add this flag, and --advertise-client-urls"}}
 }
 
 // checkPeers reports a manifest whose pods do not form one cluster. Without -f, the members themselves show this.
@@ -146,10 +146,10 @@ func checkPeers(facts adoptFacts) []finding {
 		return nil
 	}
 	if o.KnowsAllEtcdSettings() && !isSet("listen-peer-urls") { // etcd then accepts other members only from localhost
-		return []finding{{Severity: stop, What: "each pod runs a separate etcd with its own data, because etcd has no --listen-peer-urls, and no other member in --initial-cluster",
+		return []finding{{Severity: stop, Code: "NoPeers", What: "each pod runs a separate etcd with its own data, because etcd has no --listen-peer-urls, and no other member in --initial-cluster",
 			Remedy: "create a new cluster with these two flags and --initial-advertise-peer-urls. Then copy your data into it"}}
 	}
-	return []finding{{Severity: note, What: "not checked whether the pods form one cluster, because etcdroll found no other member in --initial-cluster"}}
+	return []finding{{Severity: note, Code: "PeersNotChecked", What: "not checked whether the pods form one cluster, because etcdroll found no other member in --initial-cluster"}}
 }
 
 // readManifests returns the objects in the files given with -f, as far as adopt needs their kinds. The

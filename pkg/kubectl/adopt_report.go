@@ -17,9 +17,10 @@ type readiness string
 
 // The answers of kubectl etcdroll adopt.
 const (
-	ready              readiness = "ready"
-	readyAfterCommands readiness = "ready after exactly these commands" // adopt prints them below
-	notPossible        readiness = "not possible"
+	ready                readiness = "ready"
+	readyAfterCommands   readiness = "ready after exactly these commands"    // adopt prints them below
+	unknownUntilCommands readiness = "unknown until these commands have run" // adopt may then find more
+	notPossible          readiness = "not possible"
 )
 
 // adoptReport is what adopt prints about one StatefulSet.
@@ -53,6 +54,9 @@ func newReport(facts adoptFacts, change *adoptChange) adoptReport {
 		r.Answer, r.Commands = notPossible, nil
 	case len(r.Commands) > 0:
 		r.Answer, r.Commands = readyAfterCommands, append(r.Commands, facts.lastCommand())
+		if slices.ContainsFunc(r.Findings, func(f finding) bool { return f.Unproven }) {
+			r.Answer = unknownUntilCommands
+		}
 	}
 	// The most severe finding comes first. The commands keep the order in which they must run.
 	order := []severity{stop, warn, note}
@@ -68,7 +72,7 @@ func notReadyError(reports ...adoptReport) error {
 	code, reasons := exitCommands, &multierror.Error{}
 	for _, r := range reports {
 		switch r.Answer {
-		case readyAfterCommands:
+		case readyAfterCommands, unknownUntilCommands:
 			reasons = multierror.Append(reasons, fmt.Errorf("%s/%s is not ready yet. Run the printed commands in their order", r.Namespace, r.Name))
 		case notPossible:
 			code = exitStop
@@ -155,6 +159,8 @@ func (r adoptReport) headline() string {
 	switch {
 	case r.Answer == readyAfterCommands:
 		return "not ready yet. Run these commands in this order:"
+	case r.Answer == unknownUntilCommands:
+		return "not ready yet, and not everything could be checked. Run these commands in this order:"
 	case r.Answer == notPossible:
 		return "etcdroll cannot manage this StatefulSet yet. Solve each problem below first."
 	case r.Result == adopted:
@@ -165,7 +171,7 @@ func (r adoptReport) headline() string {
 
 // lines returns the report as text for a terminal.
 func (r adoptReport) lines(style style) []string {
-	colours := map[readiness]colour{ready: good, readyAfterCommands: warning, notPossible: bad}
+	colours := map[readiness]colour{ready: good, readyAfterCommands: warning, unknownUntilCommands: warning, notPossible: bad}
 	lines := style.wrap(style.paint(colours[r.Answer], r.Namespace+"/"+r.Name)+": ", "  ", r.headline())
 	for _, command := range r.Commands {
 		lines = append(lines, "  "+command) // never wrapped, so that it can be pasted

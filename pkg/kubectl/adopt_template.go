@@ -13,23 +13,27 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// checkRestart reports scripts and settings because of which a member may lose its data or leave the cluster
-// when its pod restarts.
-func checkRestart(facts adoptFacts) []finding {
-	if risk, remedy, _ := strings.Cut(facts.observed.Template.RestartRisk, "; "); risk != "" {
-		if missing := facts.missingConfigMaps(); len(missing) > 0 {
-			remedy = "if the script depends on ConfigMap " + strings.Join(missing, " or ") + ", pass that ConfigMap with another -f. Otherwise " + remedy
+// checkTemplate reports each cause because of which the gate TemplateSafe blocks. A script that destroys a member is
+// reported even if the gate is overridden.
+func checkTemplate(facts adoptFacts) (list []finding) {
+	snapshot := facts.observed.Snapshot
+	blocks := guard.JudgeGate(guard.TemplateSafe, snapshot, guard.HealthOnly).Blocks()
+	for _, cause := range guard.TemplateFindings(snapshot) {
+		found := finding{Severity: stop, Code: cause.Code, Setting: cause.Setting, What: cause.Measured, Remedy: cause.Advice.String()}
+		isRisk, missing := cause.Code == guard.CodeRestartRisk, facts.missingConfigMaps()
+		if isRisk && len(missing) > 0 {
+			found.Remedy = "if the script depends on ConfigMap " + strings.Join(missing, " or ") + ", pass that ConfigMap with another -f. Otherwise " + found.Remedy
 		}
-		if strings.Contains(risk, "/opt/bitnami/scripts/etcd/prestop.sh") {
-			remedy += ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
+		needsFiles := cause.Code == guard.CodeDataNotPersistent && facts.dataDirNeedsConfigMap() // checkMissingFiles reports this
+		if (blocks || isRisk) && !needsFiles {
+			list = append(list, found)
 		}
-		return []finding{{Severity: stop, What: risk, Remedy: remedy}}
 	}
-	if risk := facts.observed.ConditionalRisk(); risk != "" {
-		return []finding{{Severity: warn, What: risk,
-			Remedy: "before each rollout, make sure that the script will not run this command. For example, move a snapshot away after you have restored it"}}
+	if risk := facts.observed.ConditionalRisk(); risk != "" && snapshot.Template.RestartRisk == "" {
+		list = append(list, finding{Severity: warn, Code: "ConditionalRestartRisk", What: risk,
+			Remedy: "before each rollout, make sure that the script will not run this command. For example, move a snapshot away after you have restored it"})
 	}
-	return nil
+	return list
 }
 
 // checkProbes reports probes that do not notice a broken member, or that let Kubernetes
@@ -45,7 +49,7 @@ func checkProbes(facts adoptFacts) []finding {
 		withoutQuorum = "whether the client port is open (tcpSocket)"
 	}
 	if etcd.ReadinessProbe == nil {
-		list = append(list, finding{Severity: warn, What: fmt.Sprintf("container %s has no readinessProbe, so its pod is Ready before etcd answers", etcd.Name),
+		list = append(list, finding{Severity: warn, Code: "NoReadinessProbe", What: fmt.Sprintf("container %s has no readinessProbe, so its pod is Ready before etcd answers", etcd.Name),
 			Remedy: "add one that asks " + withoutQuorum})
 	}
 	if facts.observed.Set.Replicas < 2 { // a single member is its own quorum
@@ -53,12 +57,12 @@ func checkProbes(facts adoptFacts) []finding {
 	}
 	readyOnlyWithQuorum := needsQuorum(etcd.ReadinessProbe) || asksClientPort(etcd, etcd.ReadinessProbe, facts.observed.Settings.Port)
 	if readyOnlyWithQuorum && facts.observed.Set.Management == guard.OrderedReady {
-		list = append(list, finding{Severity: warn,
+		list = append(list, finding{Severity: warn, Code: "ReadinessNeedsQuorum",
 			What:   fmt.Sprintf("if all pods stop, Kubernetes starts only the first one again, because the readinessProbe of container %s needs a quorum, and podManagementPolicy is OrderedReady", etcd.Name),
 			Remedy: "let it ask " + withoutQuorum})
 	}
 	if needsQuorum(etcd.LivenessProbe) {
-		list = append(list, finding{Severity: warn, What: fmt.Sprintf("if etcd loses its quorum, Kubernetes restarts the healthy members too, because the livenessProbe of container %s needs a quorum", etcd.Name),
+		list = append(list, finding{Severity: warn, Code: "LivenessNeedsQuorum", What: fmt.Sprintf("if etcd loses its quorum, Kubernetes restarts the healthy members too, because the livenessProbe of container %s needs a quorum", etcd.Name),
 			Remedy: "let it ask " + withoutQuorum})
 	}
 	return list
@@ -87,7 +91,7 @@ func checkPreStop(facts adoptFacts) []finding {
 	case hook == nil:
 	case hook.Sleep != nil:
 		if remedy := needsGrace(time.Duration(hook.Sleep.Seconds) * time.Second); remedy != "" {
-			return []finding{{Severity: warn, Remedy: remedy, What: fmt.Sprintf("the preStop sleep of container %s leaves etcd too little time to stop cleanly", etcd.Name)}}
+			return []finding{{Severity: warn, Code: "PreStopUsesGrace", Remedy: remedy, What: fmt.Sprintf("the preStop sleep of container %s leaves etcd too little time to stop cleanly", etcd.Name)}}
 		}
 		return nil
 	case hook.Exec != nil && strings.Contains(strings.Join(hook.Exec.Command, " "), "sleep"):
@@ -98,7 +102,7 @@ func checkPreStop(facts adoptFacts) []finding {
 	if more := needsGrace(preStopSleep); more != "" {
 		remedy += ". Also " + more
 	}
-	return []finding{{Severity: note, Remedy: remedy,
+	return []finding{{Severity: note, Code: "NoPreStopSleep", Remedy: remedy,
 		What: fmt.Sprintf("clients of a ClusterIP Service can wait a second at each restart, because container %s has no preStop sleep", etcd.Name)}}
 }
 
@@ -170,7 +174,7 @@ func checkImages(facts adoptFacts) []finding {
 		if t := facts.observed.Template; t.Data != guard.Persistent || t.RestartRisk != "" {
 			remedy = "solve the other problems first, because a new image restarts all pods. Then use a copy of the image, such as " + newImage
 		}
-		list = append(list, finding{Severity: warn, Remedy: remedy,
+		list = append(list, finding{Severity: warn, Code: "ImageRemoved", Remedy: remedy,
 			What: fmt.Sprintf("a new node cannot pull image %s of container %s, because Docker Hub removed bitnami's images in 2025", c.Image, c.Name)})
 	}
 	return list

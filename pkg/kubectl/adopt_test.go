@@ -180,7 +180,7 @@ func TestAdoptRefusesIfAPersonMustSolveTheProblem(t *testing.T) {
 	oneSilent := clusterWithEtcdroll(unmanagedStatefulSet())
 	oneSilent.members[1] = guard.Member{Detail: "connection refused"}
 	withoutTLS := clusterWithEtcdroll(unmanagedStatefulSet())
-	withoutTLS.members[1] = guard.Member{Detail: "if etcd serves plain HTTP, set tls.enabled to false"}
+	withoutTLS.members[1] = guard.Member{Detail: "if etcd serves plain HTTP, set tls.enabled to false", Setting: guard.Setting{Key: "tls.enabled", Value: "false"}}
 	for name, c := range map[string]struct {
 		cluster *testCluster
 		says    string // part of the output
@@ -382,19 +382,6 @@ func TestAShellRunsOnlyTheWordAfterItsFlag(t *testing.T) {
 		probe := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: c.command}}}
 		if got := needsQuorum(probe); got != c.want {
 			t.Errorf("%q needs a quorum: %t", c.command, got)
-		}
-	}
-}
-
-func TestTheExampleHasTheSettingThatTheMessageNames(t *testing.T) {
-	for message, want := range map[string]string{
-		"set auth.secretName in config.yaml to the Secret with the user's password": "auth: {secretName: NAME}",
-		"set tls.enabled to true in config.yaml":                                    "tls: {enabled: true}",
-		"if etcd serves plain HTTP, set tls.enabled to false":                       "tls: {enabled: false}",
-		"config.yaml is empty":                                                      "tls: {secretName: NAME}", // names no setting, so any example shows the format
-	} {
-		if got := exampleOf(message); got != want {
-			t.Errorf("%s: got %s, want %s", message, got, want)
 		}
 	}
 }

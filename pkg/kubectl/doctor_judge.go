@@ -45,7 +45,7 @@ func judgeInstallation(facts doctorFacts) []finding {
 		}
 		found := c.check(facts)
 		if len(found) == 0 {
-			found = []finding{{Severity: passed, What: c.ok}}
+			found = []finding{{Severity: passed, Code: "Passed", What: c.ok}}
 		}
 		list = append(list, found...)
 	}
@@ -60,7 +60,7 @@ func (f doctorFacts) kubectl(format string, args ...any) string {
 // noRight returns the finding of a check that failed because the user lacks a right. The text says
 // what the user may not do.
 func (f doctorFacts) noRight(to string) finding {
-	return finding{Severity: unknown, What: "you have no right to " + to, Remedy: "ask an administrator to run: " + f.flags.doctorCommand(f.namespace)}
+	return finding{Severity: unknown, Code: "NotChecked", What: "you have no right to " + to, Remedy: "ask an administrator to run: " + f.flags.doctorCommand(f.namespace)}
 }
 
 // checkInstalled reports which part of etcdroll is missing.
@@ -76,7 +76,7 @@ func checkInstalled(facts doctorFacts) []finding {
 		list[0].Remedy = "to check another namespace, add -n NAMESPACE. To use etcdroll here, " + list[0].Remedy
 		return list
 	case !hasDeployment:
-		return []finding{facts.withHelmRemedy(finding{Severity: unknown, What: "the function has no Deployment. If you use Knative, this is correct",
+		return []finding{facts.withHelmRemedy(finding{Severity: unknown, Code: "NoFunctionDeployment", What: "the function has no Deployment. If you use Knative, this is correct",
 			Remedy: "check that the Knative Service is ready: " + facts.kubectl("get services.serving.knative.dev %s", functionName)})}
 	}
 	return nil
@@ -94,7 +94,7 @@ func (f doctorFacts) asAdoptFacts() adoptFacts {
 func checkPods(facts doctorFacts) []finding {
 	list := checkAvailable(facts.asAdoptFacts())
 	for _, name := range facts.installation.updating {
-		list = append(list, finding{Severity: stop, What: "Deployment " + name + " has a pod that is of an old version or not available",
+		list = append(list, finding{Severity: stop, Code: "Updating", What: "Deployment " + name + " has a pod that is of an old version or not available",
 			Remedy:   "wait for the pods with the command. If one does not start, run: " + facts.kubectl("describe pods -l app.kubernetes.io/name=%s", name),
 			Commands: []string{facts.kubectl("rollout status deployment/%s --timeout=5m", name)}})
 	}
@@ -108,7 +108,7 @@ func checkAccounts(facts doctorFacts) []finding {
 		switch facts.accountExists[name] {
 		case guard.No:
 			// The API server refuses the running pods, because their tokens belong to the deleted ServiceAccount.
-			list = append(list, finding{Severity: stop, What: "ServiceAccount " + name + " is missing, so its pods have no access to the API server",
+			list = append(list, finding{Severity: stop, Code: "AccountMissing", What: "ServiceAccount " + name + " is missing, so its pods have no access to the API server",
 				Remedy: "create it, and start new pods, with the commands", Commands: []string{facts.kubectl("create serviceaccount %s", name), facts.kubectl("rollout restart deployment/%s", name)}})
 		case guard.Unknown:
 			list = append(list, facts.noRight("see ServiceAccount "+name))
@@ -119,7 +119,7 @@ func checkAccounts(facts doctorFacts) []finding {
 		rights[r.allowed] = append(rights[r.allowed], fmt.Sprintf("%s: %s %s", r.account, r.verb, r.resource))
 	}
 	if len(rights[guard.No]) > 0 {
-		list = append(list, facts.withHelmRemedy(finding{Severity: stop, What: fmt.Sprintf("rights are missing in namespace %s (%s)", facts.namespace, strings.Join(rights[guard.No], ", ")),
+		list = append(list, facts.withHelmRemedy(finding{Severity: stop, Code: "RightMissing", What: fmt.Sprintf("rights are missing in namespace %s (%s)", facts.namespace, strings.Join(rights[guard.No], ", ")),
 			Remedy: "apply the manifests of etcdroll again: https://github.com/etcdroll/etcdroll/blob/main/config/README.md#install"}))
 	}
 	if len(rights[guard.Unknown]) > 0 {
@@ -156,9 +156,9 @@ func checkVersions(facts doctorFacts) []finding {
 	trigger, function := facts.version(triggerName), facts.version(functionName)
 	switch {
 	case trigger == "" || function == "":
-		return []finding{{Severity: note, What: "the versions of the trigger and the function were not compared, because the tags of their images do not show them"}}
+		return []finding{{Severity: note, Code: "VersionsNotChecked", What: "the versions of the trigger and the function were not compared, because the tags of their images do not show them"}}
 	case trigger != function:
-		return []finding{{Severity: stop, What: fmt.Sprintf("the trigger runs version %s, and the function %s", trigger, function),
+		return []finding{{Severity: stop, Code: "VersionsDiffer", What: fmt.Sprintf("the trigger runs version %s, and the function %s", trigger, function),
 			Remedy: "set the same version for both images, with image.tag in the values of the chart or newTag in your kustomization"}}
 	}
 	return nil
@@ -181,16 +181,16 @@ func checkSink(facts doctorFacts) []finding {
 	case sink == unreadable:
 		return []finding{facts.noRight("see where the trigger sends its events")}
 	case strings.Contains(host, "broker-ingress"):
-		return []finding{{Severity: unknown, What: "the trigger sends its events to a broker of Knative, which this command does not check",
+		return []finding{{Severity: unknown, Code: "BrokerNotChecked", What: "the trigger sends its events to a broker of Knative, which this command does not check",
 			Remedy: "check that all of these are ready: " + facts.kubectl("get brokers.eventing.knative.dev,triggers.eventing.knative.dev")}}
 	}
-	return []finding{{Severity: stop, What: fmt.Sprintf("the trigger sends its events to %q, which is not the function", sink),
+	return []finding{{Severity: stop, Code: "WrongSink", What: fmt.Sprintf("the trigger sends its events to %q, which is not the function", sink),
 		Remedy:   "set the address with the command. If the trigger has the flag --sink or the variable K_SINK, remove them",
 		Commands: []string{facts.kubectl("set env deployment/%s ETCDROLL_SINK=http://%s", triggerName, functionName)}}}
 }
 
-// isHeld reports whether a program holds the Lease and has renewed it in time.
-func isHeld(lease coordinationv1.LeaseSpec, now time.Time) bool {
+// isRenewed reports whether a program holds the Lease and has renewed it in time.
+func isRenewed(lease coordinationv1.LeaseSpec, now time.Time) bool {
 	if ptr.Deref(lease.HolderIdentity, "") == "" || lease.RenewTime == nil || lease.LeaseDurationSeconds == nil {
 		return false
 	}
@@ -205,10 +205,10 @@ func checkLease(facts doctorFacts) []finding {
 	switch {
 	case facts.leaseExists == guard.Unknown:
 		return []finding{facts.noRight("see Lease " + triggerName)}
-	case facts.leaseExists == guard.Yes && isHeld(facts.lease.Spec, facts.now):
+	case facts.leaseExists == guard.Yes && isRenewed(facts.lease.Spec, facts.now):
 		return nil
 	}
-	return []finding{{Severity: stop, What: "no trigger watches the StatefulSets, so no rollout begins. The Lease " + triggerName + " has no holder",
+	return []finding{{Severity: stop, Code: "NoLeaseHolder", What: "no trigger watches the StatefulSets, so no rollout begins. The Lease " + triggerName + " has no holder",
 		Remedy: "look for the reason in the log of the trigger, and run: " + facts.kubectl("logs deployment/%s --tail=20", triggerName)}}
 }
 
@@ -219,12 +219,12 @@ func checkEvictions(facts doctorFacts) []finding {
 	case guard.Unknown:
 		return []finding{facts.noRight("see ValidatingWebhookConfiguration " + facts.webhookName())}
 	case guard.No:
-		return []finding{facts.withHelmRemedy(finding{Severity: stop, What: "ValidatingWebhookConfiguration " + facts.webhookName() + " is missing, so etcdroll does not review node drains",
+		return []finding{facts.withHelmRemedy(finding{Severity: stop, Code: "WebhookMissing", What: "ValidatingWebhookConfiguration " + facts.webhookName() + " is missing, so etcdroll does not review node drains",
 			Remedy: "install the Helm chart again with evictions=true"})}
 	}
 	for _, webhook := range facts.webhook.Webhooks {
 		if len(webhook.ClientConfig.CABundle) == 0 {
-			return []finding{{Severity: stop, What: "the API server does not trust the trigger yet, so etcdroll does not review node drains",
+			return []finding{{Severity: stop, Code: "WebhookUntrusted", What: "the API server does not trust the trigger yet, so etcdroll does not review node drains",
 				Remedy: "look for the reason in the log of the trigger: " + facts.kubectl("logs deployment/%s --tail=20", triggerName)}}
 		}
 	}
@@ -246,9 +246,9 @@ func checkServed(facts doctorFacts) []finding {
 		}
 		switch {
 		case set.Namespace == facts.namespace && facts.installation.found == guard.No: // checkInstalled has the commands
-			list = append(list, finding{Severity: stop, What: name + " waits for this installation", Remedy: "install etcdroll as shown above"})
+			list = append(list, finding{Severity: stop, Code: "NotInstalled", What: name + " waits for this installation", Remedy: "install etcdroll as shown above"})
 		case served == guard.No:
-			list = append(list, finding{Severity: stop, What: "changes of the template of " + name + " do not reach its pods, because etcdroll is not installed for its namespace",
+			list = append(list, finding{Severity: stop, Code: "NamespaceNotServed", What: "changes of the template of " + name + " do not reach its pods, because etcdroll is not installed for its namespace",
 				Remedy:   "let Kubernetes update the StatefulSet by itself, with the command. Or install etcdroll for the namespace: " + severalNamespaces,
 				Commands: []string{facts.flags.pluginCommand("remove", set.Namespace, set.Name)}})
 		default:
@@ -268,7 +268,7 @@ func checkForgotten(facts doctorFacts) []finding {
 		runsEtcd := slices.ContainsFunc(set.Spec.Template.Spec.Containers, func(c corev1.Container) bool { return strings.Contains(c.Image, "etcd") })
 		forEtcdroll := isMarked(set) || runsEtcd // a StatefulSet of another program may have a partition for its own reasons
 		if s.LockedByPartition() && forEtcdroll && !s.Managed {
-			list = append(list, finding{Severity: stop, What: fmt.Sprintf("changes of the template of %s/%s do not reach its pods, because it is still locked, and etcdroll does not manage it", s.Namespace, s.Name),
+			list = append(list, finding{Severity: stop, Code: "LockedButUnmanaged", What: fmt.Sprintf("changes of the template of %s/%s do not reach its pods, because it is still locked, and etcdroll does not manage it", s.Namespace, s.Name),
 				Remedy: "let Kubernetes update the StatefulSet by itself, with the command", Commands: []string{facts.flags.pluginCommand("remove", s.Namespace, s.Name)}})
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/oldnames"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -41,7 +42,14 @@ Exit codes: 0 explained, 1 unknown name.`,
 func (c *cli) explain(args []string) error {
 	list := explanations()
 	if len(args) > 0 {
-		list = slices.DeleteFunc(list, func(e explanation) bool { return !strings.EqualFold(e.Name, args[0]) })
+		name := args[0]
+		for _, old := range oldnames.All {
+			if (old.Kind == oldnames.Gate || old.Kind == oldnames.Reason) && strings.EqualFold(old.Old, name) {
+				_, _ = fmt.Fprintln(c.ErrOut, "note: "+old.Note())
+				name = old.New
+			}
+		}
+		list = slices.DeleteFunc(list, func(e explanation) bool { return !strings.EqualFold(e.Name, name) })
 		if len(list) == 0 {
 			return unknownName(args[0])
 		}

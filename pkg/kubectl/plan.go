@@ -2,6 +2,7 @@ package kubectl
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,7 +24,8 @@ type plan struct {
 	CurrentRevision string `json:"currentRevision,omitempty"`
 	UpdateRevision  string `json:"updateRevision,omitempty"`
 
-	Next nextStep `json:"next"`
+	Next     nextStep `json:"next"`
+	WaitsFor string   `json:"waitsFor,omitempty"` // NAMESPACE/NAME of the StatefulSet that comes first
 	// Problem is set if the configuration or the credentials cannot be used. It
 	// prevents the next rollout even if nothing is to be done now.
 	Problem       *configProblem `json:"problem,omitempty"`
@@ -63,6 +65,12 @@ type gateResult struct {
 	Measured  string `json:"measured"`
 	Threshold string `json:"threshold"`
 	Note      string `json:"note,omitempty"`
+
+	// Only if the gate fails:
+	Code    guard.Code    `json:"code,omitempty"`
+	Setting guard.Setting `json:"setting,omitzero"`
+	Remedy  string        `json:"remedy,omitempty"`
+	Command string        `json:"command,omitempty"`
 }
 
 func planCommand(c *cli) *cobra.Command {
@@ -119,9 +127,10 @@ func (c *cli) plan(ctx context.Context, name string) error {
 func newPlan(observed *observe.Observation, decision roll.Decision, s status) plan {
 	p := plan{
 		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Updated: s.Updated, Replicas: s.Replicas,
+		WaitsFor:        s.WaitsFor,
 		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []observe.ExplainedSetting{},
 	}
-	p.Next.Message, p.Next.Remedy = s.flags.addTo(p.Next.Message), s.withNames(p.Next.Remedy)
+	p.Next.Message, p.Next.Remedy = s.flags.addTo(p.Next.Message), s.flags.addTo(p.Next.Remedy)
 	if !observed.Set.Managed {
 		return p
 	}
@@ -142,7 +151,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status) pl
 	// that reason, so leave them out.
 	if p.Problem == nil || len(observed.Members) > 0 {
 		for _, f := range prediction.Verdict {
-			p.Gates = append(p.Gates, newGateResult(f))
+			p.Gates = append(p.Gates, newGateResult(f, s.flags))
 		}
 	}
 	p.Configuration = observed.Settings.Explain()
@@ -153,7 +162,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status) pl
 // planNotes says where the function's rights can lead to another plan than the user's rights,
 // and how to continue a halted or paused rollout.
 func planNotes(observed *observe.Observation, decision roll.Decision, s status) []string {
-	var notes []string
+	notes := slices.Clone(observed.Notes)
 	if observed.ConfigProblem != nil {
 		notes = append(notes, "this command reads Secrets with your own rights. To use those of etcdroll, add --as=system:serviceaccount:NAMESPACE:"+functionName)
 	}
@@ -172,9 +181,9 @@ func planNotes(observed *observe.Observation, decision roll.Decision, s status) 
 func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep {
 	n := nextStep{Outcome: decision.Outcome.String(), Rule: decision.Rule, Reason: string(decision.Reason), Message: decision.Message, Step: string(decision.Step)}
 	showRemedy := decision.Outcome == roll.Blocked || decision.Outcome == roll.Halted ||
-		decision.Reason == roll.ReasonPaused || decision.Reason == roll.ReasonNotApproved || observed.Halted()
+		decision.Reason == roll.ReasonPaused || decision.Reason == roll.ReasonNotApproved || observed.Halted() || isHeld(observed.Observed)
 	if showRemedy {
-		n.Remedy = roll.Explain(decision.Reason).Remedy
+		n.Remedy = decision.Advice(observed.Observed).String()
 	}
 	if decision.Pod >= 0 {
 		n.Pod = observed.Set.PodName(decision.Pod)
@@ -193,7 +202,7 @@ func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep
 
 // newGateResult converts the result of a gate for the output. If a person has overridden the gate, the note
 // is the reason that this person gave.
-func newGateResult(f guard.Finding) gateResult {
+func newGateResult(f guard.Finding, flags clusterFlags) gateResult {
 	g := gateResult{Name: string(f.Gate), Verdict: "fail", Kind: "hard", Measured: f.Measured, Threshold: f.Threshold, Note: f.Note}
 	if f.Kind == guard.Soft {
 		g.Kind = "soft"
@@ -203,6 +212,8 @@ func newGateResult(f guard.Finding) gateResult {
 		g.Verdict = "pass"
 	case f.Override != "":
 		g.Verdict, g.Note = "overridden", f.Override
+	default:
+		g.Code, g.Setting, g.Remedy, g.Command = f.Code, f.Setting, f.Advice.Text, flags.addTo(f.Advice.Command)
 	}
 	return g
 }

@@ -80,6 +80,9 @@ func (v *liveSet) status() status {
 	observed := observe.Read(v.set, v.pod, v.now())
 	if observed.Set.Managed {
 		v.answer.copyTo(&observed)
+		if asked := v.answer.observed; asked != nil {
+			notes = append(notes, asked.Notes...)
+		}
 		if v.answer.problem != "" {
 			notes = append(notes, v.answer.problem)
 		}

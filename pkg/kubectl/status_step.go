@@ -17,6 +17,8 @@ type stepStatus struct {
 	// Left is how many seconds the state may still last. Then etcdroll locks the
 	// StatefulSet again and repeats the step, or halts the rollout.
 	Left float64 `json:"secondsLeft"`
+
+	detail string // what Kubernetes says about the pod, if State has it
 }
 
 // newStepStatus describes the running step of the rollout. It returns nil between two steps.
@@ -37,6 +39,9 @@ func newStepStatus(observed roll.Observed) *stepStatus {
 		until = s.Started.Add(observed.Limits.ReadyTimeout)
 	default:
 		step.State, until = replacement(observed, *s)
+		if pod := observed.Pod(s.Index); !pod.Missing() && pod.UID != s.PodUID {
+			step.detail = pod.Detail
+		}
 	}
 	step.Left = max(0, until.Sub(observed.Now).Seconds())
 	return step
@@ -76,7 +81,7 @@ func whyNotReady(name string, pod guard.Pod) string {
 // become healthy, and the cool-down must end.
 func afterReady(observed roll.Observed, pod guard.Pod, index int) (state string, until time.Time) {
 	if observed.Probed {
-		health := guard.Judge(observed.Snapshot, guard.HealthOnly).Only(guard.HealthGates...)
+		health := guard.Judge(observed.Snapshot, guard.HealthOnly).For(guard.ForHealth)
 		if failed := health.Objections(); len(failed) > 0 {
 			return fmt.Sprintf("waiting until all members are healthy: %s: %s", failed[0].Gate, failed[0].Measured), pod.UpSince().Add(observed.Limits.HealthTimeout)
 		}

@@ -71,7 +71,7 @@ func (s status) leaderMoves() string {
 
 // question is what a person wants to know first about the phase.
 func (s status) question() string {
-	if slices.Contains([]roll.Phase{roll.PhaseBlocked, roll.PhaseHalted, roll.PhasePaused}, s.Phase) {
+	if s.WaitsFor != "" || slices.Contains([]roll.Phase{roll.PhaseBlocked, roll.PhaseHalted, roll.PhasePaused}, s.Phase) {
 		return "why"
 	}
 	return "now"
@@ -121,7 +121,7 @@ func (s status) memberTable() *table {
 	}}
 	hasDetails := false
 	for _, m := range s.Members {
-		if s.Step != nil && strings.Contains(s.Step.State, m.Detail) { // it is above the table already
+		if s.Step != nil && s.Step.Pod == m.Pod && s.Step.detail == m.Detail { // it is above the table already
 			m.Detail = ""
 		}
 		hasDetails = hasDetails || m.Detail != ""

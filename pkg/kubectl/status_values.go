@@ -1,7 +1,6 @@
 package kubectl
 
 import (
-	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -15,7 +14,7 @@ import (
 const (
 	phaseUnmanaged roll.Phase = "Unmanaged"
 	phaseNew       roll.Phase = "New"     // managed, and roll-fn has not written a phase yet
-	phasePending   roll.Phase = "Pending" // changed, and roll-fn has not acted on it yet
+	phasePending   roll.Phase = "Pending" // changed, and roll-fn has not acted on it yet, or others come first
 	phaseDeleting  roll.Phase = "Deleting"
 )
 
@@ -32,6 +31,7 @@ type status struct {
 	Message         string      `json:"message,omitempty"`
 	Remedy          string      `json:"remedy,omitempty"`
 	HaltID          string      `json:"haltID,omitempty"`
+	WaitsFor        string      `json:"waitsFor,omitempty"` // NAMESPACE/NAME of the StatefulSet that comes first
 
 	Replicas  int    `json:"replicas"`
 	Updated   int    `json:"updated"`
@@ -114,13 +114,6 @@ func (s status) command(verb string) string {
 	return s.flags.pluginCommand(verb, s.Namespace, s.Name)
 }
 
-// withNames fills the name and the namespace of the StatefulSet into the command of a remedy, so that people can
-// paste it. They must still replace POD.
-func (s status) withNames(remedy string) string {
-	inNamespace := " -n " + s.Namespace
-	return s.flags.addTo(strings.NewReplacer("NAME", s.Name+inNamespace, "POD", "POD"+inNamespace).Replace(remedy))
-}
-
 func (s status) installationAdvice() string {
 	return "If this takes minutes, check the installation of etcdroll: " + s.flags.doctorCommand(s.Namespace)
 }
@@ -137,6 +130,12 @@ func isConverged(observed roll.Observed) bool { return observed.Converged() && !
 // isHalted returns false until the controller has seen the latest template, because a
 // new template ends a halt.
 func isHalted(observed roll.Observed) bool { return observed.Halted() && observed.Set.StatusCurrent() }
+
+// isHeld reports whether the rollout waits for that of another StatefulSet.
+func isHeld(observed roll.Observed) bool {
+	reason := observed.Status.Reason
+	return observed.Held() && (reason == roll.ReasonWaitingForWave || reason == roll.ReasonWaitingForTurn)
+}
 
 // phaseOf returns the phase in the annotation, unless it is out of date.
 func phaseOf(observed roll.Observed) roll.Phase {
@@ -155,6 +154,8 @@ func phaseOf(observed roll.Observed) roll.Phase {
 		return phasePending
 	case observed.Paused && phase != roll.PhaseConverged:
 		return roll.PhasePaused
+	case isHeld(observed):
+		return phasePending
 	default:
 		return phase
 	}
@@ -169,7 +170,10 @@ func (s *status) addReason(observed roll.Observed) {
 	switch s.Phase {
 	case phaseUnmanaged, phaseDeleting: // etcdroll does nothing, so there is no reason
 	case phasePending:
-		if e := observed.Record.Eviction; e != nil {
+		if isHeld(observed) {
+			s.Reason, s.Message, s.WaitsFor = observed.Status.Reason, observed.Status.Message, observed.Record.Hold.WaitsFor
+			s.Remedy = s.flags.addTo(observed.Advice(s.Reason).String())
+		} else if e := observed.Record.Eviction; e != nil {
 			s.Message = observed.Set.PodName(e.Index) + " is being evicted, for example because its node is drained"
 		} else {
 			s.Message, s.Remedy = "the StatefulSet has changed, and etcdroll has not reacted yet", s.installationAdvice()
@@ -179,7 +183,7 @@ func (s *status) addReason(observed roll.Observed) {
 	default:
 		s.Reason, s.Message = observed.Status.Reason, s.flags.addTo(observed.Status.Message)
 		if observed.Blocked() || s.HaltID != "" || s.Reason == roll.ReasonNotApproved {
-			s.Remedy = s.withNames(roll.Explain(s.Reason).Remedy)
+			s.Remedy = s.flags.addTo(observed.Advice(s.Reason).String())
 		}
 	}
 	if observed.Paused && s.Reason != roll.ReasonPaused {

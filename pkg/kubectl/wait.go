@@ -150,7 +150,7 @@ func (w *waiter) update(set *appsv1.StatefulSet) {
 		w.latest = set
 	}
 	s := w.cluster.status(set)
-	text := fmt.Sprint(s.Phase, s.Reason, s.Updated, s.Lock)
+	text := fmt.Sprint(s.Phase, s.Reason, s.Updated, s.Lock, s.WaitsFor)
 	if w.quiet || text == w.printed || s.Converged {
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/oldnames"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -19,7 +20,7 @@ func toStatus(annotations map[string]string) roll.Status {
 		ConvergedRelease:  annotations[events.AnnotationConverged],
 		HaltedRevision:    annotations[events.AnnotationHaltedRevision],
 		HaltID:            annotations[events.AnnotationHaltID],
-		Reason:            roll.Reason(annotations[events.AnnotationReason]),
+		Reason:            oldnames.Current(oldnames.Reason, roll.Reason(annotations[events.AnnotationReason])),
 		Message:           annotations[events.AnnotationMessage],
 		Unauthenticated:   annotations[events.AnnotationAuthentication] == events.AuthenticationNone,
 	}
@@ -39,6 +40,7 @@ func parseRecord(text string) (roll.Record, error) {
 	if r.Seq < 0 {
 		return roll.Record{}, fmt.Errorf("annotation %s: negative sequence %d", events.AnnotationRollout, r.Seq)
 	}
+	migrate(text, &r)
 	return r, nil
 }
 

@@ -155,7 +155,7 @@ func TestOverridesAreReadStrictly(t *testing.T) {
 		"gate=ReadyLongEnough,revision=etcd-b,until=" + until + ",reason=known, see ticket = 7",
 		`[{"gate":"ReadyLongEnough","revision":"etcd-b","until":"` + until + `","reason":"known, see ticket = 7"}]`,
 	} {
-		got, problem := toOverrides(text)
+		got, _, problem := toOverrides(text)
 		if problem != nil || len(got) != 1 || got[0] != want {
 			t.Errorf("%s: %+v, %+v", text, got, problem)
 		}
@@ -173,13 +173,13 @@ func TestOverridesAreReadStrictly(t *testing.T) {
 		{`[] []`, "more than one"},
 		{"true", "none of gate="},
 	} {
-		got, problem := toOverrides(c.text)
+		got, _, problem := toOverrides(c.text)
 		if problem == nil || len(got) != 0 || problem.Reason != roll.ReasonConfigInvalid ||
 			!strings.Contains(problem.Message, c.message) || !strings.Contains(problem.Message, events.AnnotationOverride) {
 			t.Errorf("%s: %+v, %+v", c.text, got, problem)
 		}
 	}
-	if got, problem := toOverrides(" "); got != nil || problem != nil {
+	if got, _, problem := toOverrides(" "); got != nil || problem != nil {
 		t.Errorf("empty annotation: %v, %v", got, problem)
 	}
 }
@@ -187,7 +187,7 @@ func TestOverridesAreReadStrictly(t *testing.T) {
 // Most hard gates cannot be overridden. But a rollout may continue in spite of the alarm NOSPACE, if a
 // person allows it. The gate itself checks which alarm it is.
 func TestTheGateForAlarmsCanBeOverriddenAlthoughItIsHard(t *testing.T) {
-	got, problem := toOverrides("gate=NoAlarms,revision=b,until=2026-12-01T00:00:00Z,reason=r")
+	got, _, problem := toOverrides("gate=NoAlarms,revision=b,until=2026-12-01T00:00:00Z,reason=r")
 	if problem != nil || len(got) != 1 {
 		t.Errorf("got %v, %v", got, problem)
 	}

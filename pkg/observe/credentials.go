@@ -98,11 +98,11 @@ func findCertificates(s Settings) (certificateRefs, error) {
 // file. key is the setting that names this path, such as tls.caFile.
 func (s *Settings) certificateRef(key, file string) (keyRef, error) {
 	if s.etcd.container == nil {
-		return keyRef{}, credentialsInvalid("no container of the pod template runs etcd, so %s cannot be found: give tls.secretName in %s", key, ConfigKey)
+		return keyRef{}, credentialsInvalid("no container of the pod template runs etcd, so %s cannot be found: give tls.secretName in %s", key, ConfigKey).SolvedBy("tls.secretName", "NAME")
 	}
 	source, err := s.firstPod.secretOrConfigMapOf(s.etcd.container, file)
 	if err != nil {
-		return keyRef{}, credentialsInvalid("%s (%s): %s %v: give tls.secretName in %s", key, s.origin(key), file, err, ConfigKey)
+		return keyRef{}, credentialsInvalid("%s (%s): %s %v: give tls.secretName in %s", key, s.origin(key), file, err, ConfigKey).SolvedBy("tls.secretName", "NAME")
 	}
 	if key != "tls.caFile" || source.kind != "ConfigMap" {
 		return source, nil
@@ -110,8 +110,8 @@ func (s *Settings) certificateRef(key, file string) (keyRef, error) {
 	// A person who may only edit ConfigMaps must not choose the CA that etcdroll trusts. This matters if
 	// config.yaml names the file, or if etcdroll sends a password.
 	trustedByEtcd, _ := s.etcdWithoutConfigMaps().setting("trusted-ca-file")
-	if file != trustedByEtcd && (s.isConfigured(key) || s.AuthSecret != "") {
-		return keyRef{}, credentialsInvalid("%s (%s): %s is on ConfigMap %s, and the pod template does not show that etcd itself trusts this file: give tls.secretName in %s", key, s.origin(key), file, source.name, ConfigKey)
+	if file != trustedByEtcd && (s.IsConfigured(key) || s.AuthSecret != "") {
+		return keyRef{}, credentialsInvalid("%s (%s): %s is on ConfigMap %s, and the pod template does not show that etcd itself trusts this file: give tls.secretName in %s", key, s.origin(key), file, source.name, ConfigKey).SolvedBy("tls.secretName", "NAME")
 	}
 	return source, nil
 }
@@ -193,7 +193,7 @@ func (r objectReader) trustedCAs(refs certificateRefs, s Settings, pair tls.Cert
 	// If etcdroll has the certificate of a member, it sees the difference, and searches for the right CA.
 	memberCert, _ := s.etcd.setting("cert-file")
 	hasMemberCert := s.TLSSecret == "" && s.CertFile == memberCert
-	if hasMemberCert && !s.isConfigured("tls.caFile") && !IsSignedBy(pair, cas, now) {
+	if hasMemberCert && !s.IsConfigured("tls.caFile") && !IsSignedBy(pair, cas, now) {
 		return r.findSigner(refs.cert, pair, now)
 	}
 	return cas, refs.ca, nil
@@ -213,7 +213,7 @@ func (r objectReader) findSigner(cert keyRef, pair tls.Certificate, now time.Tim
 			return cas, keyRef{cert.kind, cert.name, key}, nil
 		}
 	}
-	return nil, keyRef{}, credentialsInvalid("%s %s does not contain the CA that signed its key %s: give tls.caFile in %s", cert.kind, cert.name, cert.key, ConfigKey)
+	return nil, keyRef{}, credentialsInvalid("%s %s does not contain the CA that signed its key %s: give tls.caFile in %s", cert.kind, cert.name, cert.key, ConfigKey).SolvedBy("tls.caFile", "PATH")
 }
 
 // IsSignedBy reports whether one of the CAs signed the certificate, directly or through

@@ -67,3 +67,7 @@ func (s *Observation) EtcdFile(ctx context.Context, api API, flag string) []byte
 	data, _ := objectReader{ctx: ctx, api: api, set: s.Object}.fetch(ref)
 	return data[ref.key]
 }
+
+// ConditionalRisk says which start script removes the member or deletes its data under a condition that etcdroll
+// cannot know. This blocks no rollout, so a person must check the condition.
+func (s *Observation) ConditionalRisk() string { return conditionalRisk(s.Object, s.configMaps) }

@@ -87,7 +87,7 @@ func FuzzOverrides(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		list, problem := toOverrides(text)
+		list, _, problem := toOverrides(text)
 		if problem != nil && len(list) > 0 {
 			t.Fatal("both a problem and an override")
 		}

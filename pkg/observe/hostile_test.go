@@ -109,7 +109,7 @@ func TestAConfigMapDoesNotChangeTheVariablesOfARunningPod(t *testing.T) {
 	pod := etcdPod("etcd-0", observetest.OldRevision)
 	pod.Spec.Containers[0].Env = []corev1.EnvVar{fromConfigMap("LEAVE")}
 	setPreStop(&pod.Spec.Containers[0], "sh", "-c", `if [ "$LEAVE" = true ]; then etcdctl member remove $ID; fi`)
-	if podStopRisk(pod, configMaps{"settings": {"LEAVE": "false"}}) == "" {
+	if podStopRisk(pod, configMaps{"settings": {"LEAVE": "false"}}).What == "" {
 		t.Error("the removal of the member is not found")
 	}
 }

@@ -132,13 +132,15 @@ func (s *Observation) explainRefusals(c credentials) {
 		}
 	}
 	if asked > 0 && refused == asked {
+		setting := guard.Setting{}
 		if s.Auth == guard.Yes && s.Settings.AuthSecret == "" {
+			setting = guard.Setting{Key: "auth.secretName", Value: "NAME"}
 			message += "; etcd asks for a user: set auth.secretName in " + ConfigKey + " to the Secret with the user's password"
 			if s.Settings.TLS {
 				message += ", or tls.secretName to the Secret with the user's client certificate"
 			}
 		}
-		s.ConfigProblem = cmp.Or(s.ConfigProblem, credentialsInvalid("no member accepts the credentials; %s", message))
+		s.ConfigProblem = cmp.Or(s.ConfigProblem, credentialsInvalid("no member accepts the credentials; %s", message).SolvedBy(setting.Key, setting.Value))
 	}
 }
 
@@ -168,6 +170,7 @@ func toBudget(list []policyv1.PodDisruptionBudget, pods []labels.Set) guard.Budg
 		if pdb.Status.ObservedGeneration < pdb.Generation {
 			allowed = 0
 		}
+		b.AnotherBlocks = b.AnotherBlocks || b.Found && max(allowed, b.Allowed) < 1
 		stricter := allowed < b.Allowed || (allowed == b.Allowed && pdb.Name < b.Name) // the order of the list must not matter
 		if !b.Found || stricter {
 			b.Found, b.Name, b.Allowed = true, pdb.Name, allowed

@@ -39,6 +39,7 @@ type Observation struct {
 	roll.Observed
 	Target   events.Target
 	Settings Settings
+	Notes    []string // about old names in the annotations and in config.yaml
 
 	Object     *appsv1.StatefulSet // nil when it does not exist
 	PodObjects []*corev1.Pod       // by index; nil when missing
@@ -120,14 +121,18 @@ func (o *Observer) copyMetadata(s *Observation) {
 	if s.Record, err = parseRecord(annotations[events.AnnotationRollout]); err != nil {
 		o.Log.Warn("the rollout record is unreadable and counts as none", "set", s.Target.String(), "error", OneLine(err.Error(), 300))
 	}
-	if s.Record.History, err = ParseHistory(annotations[events.AnnotationHistory]); err != nil {
+	history, err := ParseHistory(annotations[events.AnnotationHistory])
+	if len(history) > 0 { // otherwise a record of format version 1 may have brought its last rollout
+		s.Record.History = history
+	}
+	if err != nil {
 		o.Log.Warn("the history of rollouts is unreadable; the next step replaces it", "set", s.Target.String(), "error", OneLine(err.Error(), 300))
 	}
 	s.Paused, s.Approved = events.IsPaused(annotations), annotations[events.AnnotationApproved]
 	s.Release, s.ResumeToken = annotations[events.AnnotationRelease], annotations[events.AnnotationResume]
 	s.OwnsPartitionField, s.OtherManagers = partitionOwners(s.Object.ManagedFields)
 	var problem *roll.ConfigProblem
-	s.Overrides, problem = toOverrides(annotations[events.AnnotationOverride])
+	s.Overrides, s.Notes, problem = toOverrides(annotations[events.AnnotationOverride])
 	s.ConfigProblem = cmp.Or(problem, releaseProblem(s.Release))
 }
 
@@ -160,7 +165,7 @@ func (o *Observer) checkOldHooks(ctx context.Context, s *Observation) error {
 			_, err := o.readConfigMaps(ctx, s.Object.Namespace, &pod.Spec, s.configMaps)
 			errs = append(errs, err)
 		}
-		s.Template.RestartRisk = cmp.Or(s.Template.RestartRisk, podStopRisk(pod, s.configMaps))
+		s.Template.SetRisk(podStopRisk(pod, s.configMaps))
 	}
 	return joinErrors(errs...)
 }
@@ -196,7 +201,7 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 		problem = cmp.Or(forbidden, problem) // the missing right may have caused the other problem
 	}
 	s.Settings, s.Limits, s.settingsUsable = settings, settings.Limits, problem == nil
-	s.ConfigProblem = cmp.Or(problem, s.ConfigProblem)
+	s.ConfigProblem, s.Notes = cmp.Or(problem, s.ConfigProblem), append(s.Notes, settings.Notes...)
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/oldnames"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -26,24 +27,26 @@ const overrideRemedy = `write gate=NAME,revision=REVISION,until=2026-01-31T18:00
 // toOverrides reads the annotation with which a person lets the rollout continue although a gate, a check before each
 // step, does not pass. If one override in it is invalid, etcdroll ignores the others too, because the person may not
 // want them without the invalid one.
-func toOverrides(text string) ([]guard.Override, *roll.ConfigProblem) {
+func toOverrides(text string) (overrides []guard.Override, notes []string, problem *roll.ConfigProblem) {
 	if strings.TrimSpace(text) == "" {
-		return nil, nil
+		return nil, nil, nil
 	}
 	list, err := readOverrides(strings.TrimSpace(text))
-	var overrides []guard.Override
 	for _, fields := range list {
 		if err != nil {
 			break
+		}
+		if old, isOld := oldnames.Find(oldnames.Gate, fields.Gate); isOld {
+			fields.Gate, notes = old.New, append(notes, old.Note())
 		}
 		var o guard.Override
 		o, err = fields.toOverride()
 		overrides = append(overrides, o)
 	}
 	if err != nil {
-		return nil, configInvalid("annotation %s: %v; %s", events.AnnotationOverride, err, overrideRemedy)
+		return nil, nil, configInvalid("annotation %s: %v; %s", events.AnnotationOverride, err, overrideRemedy)
 	}
-	return overrides, nil
+	return overrides, notes, nil
 }
 
 // readOverrides reads the annotation with which a person lets a rollout continue although a gate

@@ -11,12 +11,12 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
 // The functions in this file find scripts and settings because of which a member may lose
-// its data or leave the cluster when its pod restarts. They return a text that explains the
-// risk, or "" if there is none. In Template.RestartRisk, the remedy follows the first "; ".
+// its data or leave the cluster when its pod restarts. Without a risk, they return the zero value.
 
 // riskOfAnyPod checks the first, the second and the last pod of the template, because scripts often treat the first
 // member differently, or the members above a certain index.
@@ -31,26 +31,44 @@ func riskOfAnyPod(set *appsv1.StatefulSet, maps configMaps, check func(podStart)
 }
 
 // stopRisk says how a script of the pod template would remove a member from the cluster, or delete
-// its data, when its pod stops. It returns "" if none would.
-func stopRisk(set *appsv1.StatefulSet, maps configMaps) string {
-	risk := riskOfAnyPod(set, maps, podStart.riskAtStop)
-	if risk == "" {
-		return ""
-	}
-	return OneLine(risk, 300) + "; " + replaceByHand
+// its data, when its pod stops.
+func stopRisk(set *appsv1.StatefulSet, maps configMaps) guard.Risk {
+	return riskOfStopping(OneLine(riskOfAnyPod(set, maps, podStart.riskAtStop), 300), &set.Spec.Template.Spec)
 }
 
 // podStopRisk says how a running pod would remove its member from the cluster, or delete its data,
 // when it stops. The pod may still have a hook that the template no longer has.
-func podStopRisk(pod *corev1.Pod, maps configMaps) string {
+func podStopRisk(pod *corev1.Pod, maps configMaps) guard.Risk {
 	if pod == nil {
-		return ""
+		return guard.Risk{}
 	}
-	risk := runningPod(pod, maps).riskAtStop()
-	if risk == "" {
-		return ""
+	risk := riskOfStopping(runningPod(pod, maps).riskAtStop(), &pod.Spec)
+	if risk.What != "" {
+		risk.What = "pod " + pod.Name + " still runs an older template: " + risk.What
 	}
-	return "pod " + pod.Name + " still runs an older template: " + risk + "; " + replaceByHand
+	return risk
+}
+
+func riskOfStopping(what string, spec *corev1.PodSpec) guard.Risk {
+	if what == "" {
+		return guard.Risk{}
+	}
+	risk := guard.Risk{What: what, Remedy: replaceByHand}
+	if slices.ContainsFunc(spec.Containers, hasBitnamisHook) {
+		risk.Remedy += ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
+	}
+	return risk
+}
+
+func hasBitnamisHook(c corev1.Container) bool {
+	return c.Lifecycle != nil && c.Lifecycle.PreStop != nil && c.Lifecycle.PreStop.Exec != nil &&
+		strings.Contains(strings.Join(c.Lifecycle.PreStop.Exec.Command, " "), "/opt/bitnami/scripts/etcd/prestop.sh")
+}
+
+// startRisk says how a script of the pod template would destroy a member at each restart.
+func startRisk(set *appsv1.StatefulSet, maps configMaps) guard.Risk {
+	what := OneLine(riskOfAnyPod(set, maps, podStart.riskAtStart), 500)
+	return guard.Risk{What: what, Remedy: "let it do this only if the data directory does not contain the subdirectory member/"}
 }
 
 // replaceByHand is the way out for pods that delete their data or leave the cluster when they stop. Kubernetes
@@ -145,16 +163,16 @@ func (pod podStart) riskAtStart() string {
 	dataDir := pod.lazyDataDir()
 	for c, call := range pod.callsAtRestart(dataDir) {
 		if risk := callRisk(call, c, dataDir); risk != "" && !call.Conditional {
-			return fmt.Sprintf("container %s %s at every start; let it do this only if the data directory does not contain the subdirectory member/", c.Name, risk)
+			return fmt.Sprintf("container %s %s at every start", c.Name, risk)
 		}
 	}
 	return ""
 }
 
-// ConditionalRisk says which start script removes the member or deletes its data under a condition that etcdroll
+// conditionalRisk says which start script removes the member or deletes its data under a condition that etcdroll
 // cannot know. This blocks no rollout, so a person must check the condition.
-func (s *Observation) ConditionalRisk() string {
-	return riskOfAnyPod(s.Object, s.configMaps, func(pod podStart) string {
+func conditionalRisk(set *appsv1.StatefulSet, maps configMaps) string {
+	return riskOfAnyPod(set, maps, func(pod podStart) string {
 		dataDir := pod.lazyDataDir()
 		for c, call := range pod.callsAtRestart(dataDir) {
 			call.Conditional = false // assume that the condition is true
@@ -208,23 +226,26 @@ func deletesData(call script.Call, c *corev1.Container, dataDir func() volumePat
 }
 
 // membershipRisk finds settings that separate a member from the others when it restarts: it would form a new cluster,
-// or the others would not know its new address. It returns "" if there are none.
-func (pod podStart) membershipRisk(set *appsv1.StatefulSet, etcd process) string {
+// or the others would not know its new address.
+func (pod podStart) membershipRisk(set *appsv1.StatefulSet, etcd process) guard.Risk {
 	if replicas(set) < 2 {
-		return ""
+		return guard.Risk{}
 	}
 	value, from := etcd.setting("force-new-cluster")
 	if forced, _ := strconv.ParseBool(value); forced {
-		return fmt.Sprintf("each member that restarts forms a cluster of its own (%s); remove this setting", from)
+		return guard.Risk{What: fmt.Sprintf("each member that restarts forms a cluster of its own (%s)", from), Remedy: "remove this setting"}
 	}
 	peers, from := etcd.setting("initial-cluster")
 	if service, _ := etcd.setting("discovery"); service != "" { // each member then announces its own address
 		peers, from = etcd.setting("initial-advertise-peer-urls")
 	}
 	if variable := variableChangedByRestart(set, etcd.container, peers); variable != "" && !pod.updatesPeerAddress(etcd) {
-		return fmt.Sprintf("the other members no longer find a member that restarts, because its peer address contains %s (%s); use the DNS names of the pods, and correct the existing members with etcdctl member update", variable, from)
+		return guard.Risk{
+			What:   fmt.Sprintf("the other members no longer find a member that restarts, because its peer address contains %s (%s)", variable, from),
+			Remedy: "use the DNS names of the pods, and correct the existing members with etcdctl member update",
+		}
 	}
-	return ""
+	return guard.Risk{}
 }
 
 // updatesPeerAddress reports whether a script of the pod tells the other members the new address

@@ -74,7 +74,8 @@ func ForeignSecret(secret *corev1.Secret, set *appsv1.StatefulSet) *roll.ConfigP
 		return nil
 	}
 	names := strings.Join(append(allowedSets(secret), set.Name), ",") // other StatefulSets may still use the Secret
-	return &roll.ConfigProblem{Reason: roll.ReasonForeignSecret, Message: fmt.Sprintf(
-		"Secret %s does not belong to StatefulSet %s: the pod template does not use the Secret, and the Secret does not name the StatefulSet; to allow it, run: kubectl -n %s annotate secret %s --overwrite %s=%s",
-		secret.Name, set.Name, set.Namespace, secret.Name, events.AnnotationStatefulSet, names)}
+	command := fmt.Sprintf("kubectl -n %s annotate secret %s --overwrite %s=%s", set.Namespace, secret.Name, events.AnnotationStatefulSet, names)
+	return &roll.ConfigProblem{Reason: roll.ReasonForeignSecret, Command: command, Message: fmt.Sprintf(
+		"Secret %s does not belong to StatefulSet %s: the pod template does not use the Secret, and the Secret does not name the StatefulSet; to allow it, run: %s",
+		secret.Name, set.Name, command)}
 }

@@ -37,6 +37,7 @@ type Settings struct {
 	passwordKey               string // key in AuthSecret, if the pod template names one
 
 	Limits guard.Limits
+	Notes  []string // about keys with old names
 
 	origins  map[string]Origin // by key
 	firstPod podStart          // how the template starts the first pod
@@ -67,8 +68,8 @@ func (s *Settings) origin(key string) Origin {
 	return originDefault
 }
 
-// isConfigured reports whether config.yaml sets the key.
-func (s *Settings) isConfigured(key string) bool { return s.origins[key] == fromConfigYAML(key) }
+// IsConfigured reports whether config.yaml sets the key.
+func (s *Settings) IsConfigured(key string) bool { return s.origins[key] == fromConfigYAML(key) }
 
 func fromConfigYAML(key string) Origin { return Origin(ConfigKey + " key " + key) }
 
@@ -76,7 +77,7 @@ func fromConfigYAML(key string) Origin { return Origin(ConfigKey + " key " + key
 // set stores the value, and from says where it comes from. An empty from means that there is no
 // value.
 func (s *Settings) derive(key string, from Origin, set func()) {
-	if s.isConfigured(key) || from == "" {
+	if s.IsConfigured(key) || from == "" {
 		return
 	}
 	set()

@@ -39,11 +39,11 @@ func (s *Settings) deriveAll(set *appsv1.StatefulSet) *roll.ConfigProblem {
 	s.derive("serviceName", "spec.serviceName of the StatefulSet", func() { s.Service = set.Spec.ServiceName })
 	if s.etcd.container == nil {
 		s.derive("tls.serverName", originDefault, func() { s.ServerName = defaultServerName })
-		if s.isConfigured("clientPort") && s.isConfigured("tls.enabled") {
+		if s.IsConfigured("clientPort") && s.IsConfigured("tls.enabled") {
 			return nil
 		}
 		return configInvalid("no container of the pod template runs etcd: none starts it, has the port %d or one named client, or is named etcd; if one runs it nevertheless, give clientPort and tls.enabled in %s",
-			defaultClientPort, ConfigKey)
+			defaultClientPort, ConfigKey).SolvedBy("clientPort", "PORT")
 	}
 	s.derivePortAndTLS(s.etcd)
 	s.deriveCertificate(s.etcd)
@@ -132,7 +132,7 @@ func imageEnablesAuthentication(c *corev1.Container) bool {
 func (s *Settings) chooseURL(urls []clientURL) (clientURL, bool) {
 	contradictsConfig := func(u clientURL) bool {
 		otherPort := u.port != 0 && u.port != s.Port
-		return s.isConfigured("clientPort") && otherPort || s.isConfigured("tls.enabled") && u.usesTLS() != s.TLS
+		return s.IsConfigured("clientPort") && otherPort || s.IsConfigured("tls.enabled") && u.usesTLS() != s.TLS
 	}
 	possible := slices.DeleteFunc(slices.Clone(urls), contradictsConfig)
 	penalty := func(u clientURL) int {

@@ -11,6 +11,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdroll/etcdroll/internal/oldnames"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -74,7 +75,19 @@ func readConfig(text string) (Settings, *roll.ConfigProblem) {
 	}
 	values, errs := flatten("", document), []error{}
 	for _, path := range sortedKeys(values) {
-		errs = append(errs, s.set(path, values[path]))
+		old, isOld := oldnames.Find(oldnames.Setting, path)
+		if !isOld {
+			errs = append(errs, s.set(path, values[path]))
+			continue
+		}
+		s.Notes = append(s.Notes, old.Note())
+		if _, both := values[old.New]; both && old.New != "" {
+			errs = append(errs, fmt.Errorf("key %s is the old name of %s: remove one of them", old.Old, old.New))
+		} else if old.New != "" && values[path] != nil {
+			if err := s.set(old.New, values[path]); err != nil {
+				errs = append(errs, fmt.Errorf("key %s is the old name of %w", old.Old, err))
+			}
+		}
 	}
 	if err := joinErrors(errs...); err != nil {
 		return newSettings(), configInvalid("%s: %s", ConfigKey, err)
@@ -114,7 +127,8 @@ func flatten(prefix string, document map[string]any) map[string]any {
 
 // isGroup reports whether the path, such as tls, only contains other keys.
 func isGroup(path string) bool {
-	return slices.ContainsFunc(keys, func(k key) bool { return strings.HasPrefix(k.path, path+".") })
+	return slices.ContainsFunc(keys, func(k key) bool { return strings.HasPrefix(k.path, path+".") }) ||
+		slices.ContainsFunc(oldnames.All, func(n oldnames.Name) bool { return n.Kind == oldnames.Setting && strings.HasPrefix(n.Old, path+".") })
 }
 
 func keyAt(path string) *key {

@@ -30,20 +30,20 @@ func (s *Settings) validate(set *appsv1.StatefulSet) *roll.ConfigProblem {
 // checkReachable refuses an etcd that only its own pod can reach. A port in config.yaml is
 // accepted, because it may belong to a proxy in the pod.
 func (s *Settings) checkReachable() *roll.ConfigProblem {
-	if s.isConfigured("clientPort") || !s.etcd.listensOnLoopbackOnly() {
+	if s.IsConfigured("clientPort") || !s.etcd.listensOnLoopbackOnly() {
 		return nil
 	}
 	_, from := s.etcd.setting("listen-client-urls")
 	return configInvalid("etcd accepts clients from its own pod only (%s), so etcdroll cannot reach the members: let it listen on the pod's address too, such as http://0.0.0.0:%d, or give clientPort in %s if a proxy in the pod serves the members",
-		from, s.Port, ConfigKey)
+		from, s.Port, ConfigKey).SolvedBy("clientPort", "PORT")
 }
 
 // checkSetName refuses a configuration that was written for another StatefulSet.
 func (s *Settings) checkSetName(set *appsv1.StatefulSet) *roll.ConfigProblem {
 	switch {
-	case s.isConfigured("stsName") && s.setName != set.Name:
+	case s.IsConfigured("stsName") && s.setName != set.Name:
 		return configInvalid("%s: key stsName: value %s, but the StatefulSet is %s: correct it, or name another ConfigMap in the annotation of the StatefulSet", ConfigKey, quoted(s.setName), quoted(set.Name))
-	case s.isConfigured("namespace") && s.namespace != set.Namespace:
+	case s.IsConfigured("namespace") && s.namespace != set.Namespace:
 		return configInvalid("%s: key namespace: value %s, but the StatefulSet is in %s: correct or remove it", ConfigKey, quoted(s.namespace), quoted(set.Namespace))
 	}
 	return nil
@@ -52,19 +52,19 @@ func (s *Settings) checkSetName(set *appsv1.StatefulSet) *roll.ConfigProblem {
 // checkTLSKeys refuses TLS keys that contradict each other. If TLS is off, the three
 // file paths may stay, because old configurations contain them.
 func (s *Settings) checkTLSKeys() *roll.ConfigProblem {
-	if !s.TLS && s.isConfigured("tls.enabled") {
+	if !s.TLS && s.IsConfigured("tls.enabled") {
 		for _, k := range []string{"tls.secretName", "tls.serverName"} {
-			if s.isConfigured(k) {
+			if s.IsConfigured(k) {
 				return configInvalid("%s: key %s contradicts tls.enabled: false: remove one of them", ConfigKey, k)
 			}
 		}
 	}
 	for _, k := range []string{"tls.caFile", "tls.certFile", "tls.keyFile"} {
-		if s.TLSSecret != "" && s.isConfigured(k) {
+		if s.TLSSecret != "" && s.IsConfigured(k) {
 			return configInvalid("%s: key %s contradicts tls.secretName: remove one of them", ConfigKey, k)
 		}
 	}
-	if s.TLS && s.isConfigured("tls.certFile") != s.isConfigured("tls.keyFile") {
+	if s.TLS && s.IsConfigured("tls.certFile") != s.IsConfigured("tls.keyFile") {
 		return configInvalid("%s: tls.certFile and tls.keyFile belong together: give both or none", ConfigKey)
 	}
 	return nil
@@ -80,7 +80,7 @@ func (s *Settings) checkTLSFiles() *roll.ConfigProblem {
 	}
 	if s.CertFile == "" || s.KeyFile == "" {
 		return configInvalid("TLS is on (%s), but the etcd container shows no --cert-file and --key-file: give tls.secretName, or tls.caFile, tls.certFile and tls.keyFile, in %s",
-			s.origin("tls.enabled"), ConfigKey)
+			s.origin("tls.enabled"), ConfigKey).SolvedBy("tls.secretName", "NAME")
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (s *Settings) checkServerName() *roll.ConfigProblem {
 		}
 	}
 	if s.TLS && s.Service == "" && strings.Contains(s.ServerName, "{service}") {
-		return configInvalid("the StatefulSet has no serviceName, but the name in the members' certificates contains it: give serviceName or tls.serverName in %s", ConfigKey)
+		return configInvalid("the StatefulSet has no serviceName, but the name in the members' certificates contains it: give serviceName or tls.serverName in %s", ConfigKey).SolvedBy("tls.serverName", "NAME")
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func (s *Settings) checkServerName() *roll.ConfigProblem {
 // checkScheme refuses a tls.enabled that contradicts the address on which etcd
 // listens, unless the start script has an etcd command for each case.
 func (s *Settings) checkScheme() *roll.ConfigProblem {
-	if !s.isConfigured("tls.enabled") {
+	if !s.IsConfigured("tls.enabled") {
 		return nil
 	}
 	if slices.ContainsFunc(s.etcd.urlsOfOtherCommands, func(u clientURL) bool { return u.port == s.Port && u.usesTLS() == s.TLS }) {
@@ -146,7 +146,7 @@ func (s *Settings) checkClientPort() *roll.ConfigProblem {
 		return nil
 	}
 	return configInvalid("%s: clientPort is %d (%s), but the pod template shows etcd on ports %v only: set clientPort to one of them, or add containerPort %d, named client, to the etcd container",
-		ConfigKey, s.Port, s.origin("clientPort"), ports, s.Port)
+		ConfigKey, s.Port, s.origin("clientPort"), ports, s.Port).SolvedBy("clientPort", "PORT")
 }
 
 // checkPasswordIsInSecret refuses a password that the pod template contains as plain text.
@@ -158,7 +158,7 @@ func (s *Settings) checkPasswordIsInSecret() *roll.ConfigProblem {
 		return nil
 	}
 	return configInvalid("container %s has the password of etcd as a plain value in ETCD_ROOT_PASSWORD, and etcdroll reads passwords from Secrets only: put the password into the key password of a Secret, and name the Secret as auth.secretName in %s",
-		c.Name, ConfigKey)
+		c.Name, ConfigKey).SolvedBy("auth.secretName", "NAME")
 }
 
 // checkPasswordIsEncrypted refuses to send a password without TLS, unless the pod template
@@ -169,5 +169,5 @@ func (s *Settings) checkPasswordIsEncrypted() *roll.ConfigProblem {
 		return nil
 	}
 	return configInvalid("auth.secretName (%s): TLS is off (%s), and the pod template itself does not show that etcd serves plain HTTP on port %d, so no password is sent: set tls.enabled to true in %s, or start etcd with --listen-client-urls=http://0.0.0.0:%d in the pod template",
-		s.origin("auth.secretName"), s.origin("tls.enabled"), s.Port, ConfigKey, s.Port)
+		s.origin("auth.secretName"), s.origin("tls.enabled"), s.Port, ConfigKey, s.Port).SolvedBy("tls.enabled", "true")
 }

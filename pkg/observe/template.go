@@ -19,7 +19,8 @@ const defaultGrace = 30 * time.Second
 // template.
 func toTemplate(set *appsv1.StatefulSet, maps configMaps) guard.Template {
 	firstPod := podFromTemplate(set, 0, maps)
-	t := guard.Template{Grace: defaultGrace, RestartRisk: stopRisk(set, maps)}
+	t := guard.Template{Grace: defaultGrace}
+	t.SetRisk(stopRisk(set, maps))
 	if s := firstPod.spec.TerminationGracePeriodSeconds; s != nil {
 		t.Grace = time.Duration(*s) * time.Second
 	}
@@ -29,7 +30,7 @@ func toTemplate(set *appsv1.StatefulSet, maps configMaps) guard.Template {
 		t.DataDetail = "no container runs etcd"
 		return t
 	}
-	t.RestartRisk = cmp.Or(t.RestartRisk, firstPod.membershipRisk(set, etcd), OneLine(riskOfAnyPod(set, maps, podStart.riskAtStart), 500))
+	t.SetRisk(cmp.Or(firstPod.membershipRisk(set, etcd), startRisk(set, maps)))
 	t.Flags = etcd.flags
 	t.Version = imageVersion(etcd.container.Image)
 	t.QuotaBytes = quotaBytes(etcd)

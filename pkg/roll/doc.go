@@ -24,6 +24,7 @@
 //   - Unlocked, and the pod is missing. etcdroll locks the StatefulSet when the new pod exists.
 //     If there is none after a deadline, etcdroll also halts the rollout.
 //   - Halted, and locked. A person resumes the rollout or changes the template.
+//   - Paused or held, and locked. A person or the trigger lets the rollout go on (rules_hold.go).
 //   - Converged, and locked. Every pod is updated, healthy, and has been Ready long enough.
 //
 // # Invariants, and why they hold
@@ -55,7 +56,8 @@
 //
 // I4, events may be lost, late, repeated or in any order. An event only makes etcdroll
 // check the cluster. Each write raises the sequence number, and events with an older
-// number are ignored.
+// number are ignored. A late event of the trigger can bring back an old hold, until the trigger
+// sees this and sends the present one.
 //
 // I5, once all faults are gone, the rollout converges or halts with a reason. Each step
 // replaces an outdated pod, uses up an attempt, waits with a deadline, or reports a gate

@@ -62,7 +62,9 @@ func TestAnEvictionIsAllowedOnlyIfTheOthersCanDoWithoutTheMember(t *testing.T) {
 		{"the only member may go with allowDowntime when it is down", with(converged(1), allowDowntime, down(0)), 0, StepEvict, "may be evicted"},
 		{"the only member stays", converged(1), 0, NoStep, "allowDowntime"},
 		{"the only member may go with allowDowntime", with(converged(1), allowDowntime), 0, StepEvict, "may be evicted"},
-		{"unknown credentials allow nothing", with(converged(3), func(o *Observed) { o.ConfigProblem = &ConfigProblem{ReasonCredentialsInvalid, "no such Secret"} }), 2, NoStep, "no such Secret"},
+		{"unknown credentials allow nothing", with(converged(3), func(o *Observed) {
+			o.ConfigProblem = &ConfigProblem{Reason: ReasonCredentialsInvalid, Message: "no such Secret"}
+		}), 2, NoStep, "no such Secret"},
 
 		{"before a rollout has begun, a drain comes first", outdated(3), 1, StepEvict, "may be evicted"},
 		{"a halted rollout does not stop a drain", with(outdated(3), func(o *Observed) {

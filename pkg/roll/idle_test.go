@@ -51,7 +51,7 @@ func TestABlockedMessageThatWasCutIsWrittenOnce(t *testing.T) {
 func TestAnInvalidReleaseNameKeepsTheLastOne(t *testing.T) {
 	before := converged(3)
 	o := before
-	o.Release, o.ConfigProblem = "a=b", &ConfigProblem{ReasonConfigInvalid, `annotation etcdroll.dev/release: "a=b" holds "="`}
+	o.Release, o.ConfigProblem = "a=b", &ConfigProblem{Reason: ReasonConfigInvalid, Message: `annotation etcdroll.dev/release: "a=b" holds "="`}
 	d := Next(o)
 	if d.Outcome != Blocked || d.Reason != ReasonConfigInvalid || d.Write == nil {
 		t.Fatalf("got %s", d)

@@ -24,9 +24,11 @@ var rules = []rule{
 	{"a pod is being evicted", evictingPod},
 	{"the rollout is finished", alreadyConverged},
 	{"every pod is updated and healthy", converging},
+	{"the event may not start a rollout", onlyAHint},
 	{"the rollout is halted", haltedRollout},
 	{"the rollout is paused", pausedRollout},
 	{"the template is not approved", unapprovedRollout},
+	{"other StatefulSets come first", heldRollout},
 	{"the configuration cannot be used", brokenConfig},
 	{"a leader move is under way", movingLeader},
 	{"a replaced pod is starting", replacedPod},
@@ -95,12 +97,13 @@ func (v *view) finish(d Decision) Decision {
 // annotationOutdated says that etcdroll must write the annotations although it takes no step.
 // People who read them must see a new unplanned election, and whether the function now accepts
 // events without a token. The record must show that etcdroll watches the members again, or the next election
-// would seem old.
+// would seem old. It must have the hold, because only the events of the trigger bring it.
 func (v *view) annotationOutdated() bool {
 	newElection := v.rec.UnplannedElections > v.electionsWritten() && v.inProgress()
 	settingChanged := v.o.Set.Managed && !v.o.Set.Deleting && v.o.Status.Unauthenticated != v.o.Unauthenticated
 	watchesAgain := !v.o.Record.UnwatchedSince.IsZero() && v.rec.UnwatchedSince.IsZero() && v.inProgress()
-	return newElection || settingChanged || watchesAgain
+	holdChanged := v.rec.Hold != v.o.Record.Hold && v.o.RecordUnfinished() && v.o.Set.Managed && !v.o.Set.Deleting
+	return newElection || settingChanged || watchesAgain || holdChanged
 }
 
 // electionsWritten is how many unplanned elections of this rollout the annotations already show. If they are
@@ -213,6 +216,9 @@ func pausedRollout(v *view) (Decision, bool) {
 func unapprovedRollout(v *view) (Decision, bool) {
 	if !v.o.NeedsApproval() {
 		return Decision{}, false
+	}
+	if v.o.Approved == "" {
+		return v.pause(ReasonNotApproved, "the trigger requires the annotation etcdroll.dev/approved"), true
 	}
 	return v.pause(ReasonNotApproved, "the annotation etcdroll.dev/approved names another revision than status.updateRevision"), true
 }

@@ -80,7 +80,7 @@ func TestNextDecidesForEachState(t *testing.T) {
 		{"", "a paused StatefulSet is still locked", with(outdated(3), func(o *Observed) { o.Paused, o.Set.Partition = true, 0 }), Stepped, StepLock, ReasonFoundUnlocked, 3},
 		{"", "an approval of another template does not count", with(outdated(3), func(o *Observed) { o.Approved = oldRev }), Done, StepNote, ReasonNotApproved, unchanged},
 		{"", "an approved template is rolled out", with(outdated(3), func(o *Observed) { o.Approved = newRev }), Stepped, StepReplace, ReasonReplacing, 2},
-		{"", "a broken configuration blocks", with(outdated(3), func(o *Observed) { o.ConfigProblem = &ConfigProblem{ReasonConfigInvalid, "no"} }), Blocked, StepNote, ReasonConfigInvalid, unchanged},
+		{"", "a broken configuration blocks", with(outdated(3), func(o *Observed) { o.ConfigProblem = &ConfigProblem{Reason: ReasonConfigInvalid, Message: "no"} }), Blocked, StepNote, ReasonConfigInvalid, unchanged},
 		{"SS-07", "the rollout is not finished before the new revision is current", with(outdated(3), updated(0, 1, 2)), Waiting, NoStep, ReasonRevisionNotCurrent, unchanged},
 		{"SS-07", "the rollout is finished when the new revision is current", with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent), Converged, StepConverge, ReasonConverged, unchanged},
 		{"SS-22", "the rollout is not finished before the cool-down is over", with(outdated(3), updated(0, 1, 2), func(o *Observed) {

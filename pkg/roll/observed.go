@@ -47,6 +47,7 @@ const (
 	Continue                   // take the step that follows this sequence number
 	Resume                     // clear the halt with this id
 	Evict                      // prepare the eviction of one pod, and allow it
+	Hint                       // check this StatefulSet, but start no rollout
 )
 
 // Intent is what the event asked for. All facts are read from the cluster, never from the
@@ -55,6 +56,7 @@ type Intent struct {
 	Kind   IntentKind
 	Seq    int64  // for Continue
 	HaltID string // for Resume
+	Hold   *Hold  // for a Check by the trigger; nil leaves the recorded one
 
 	// For Evict: the pod, and the request for its eviction.
 	PodUID, Request string
@@ -64,6 +66,14 @@ type Intent struct {
 type ConfigProblem struct {
 	Reason  Reason
 	Message string
+	Setting guard.Setting // that solves the problem, if there is one
+	Command string        // that solves the problem, if there is one; Message ends with it
+}
+
+// SolvedBy names the setting that solves the problem.
+func (p *ConfigProblem) SolvedBy(key, value string) *ConfigProblem {
+	p.Setting = guard.Setting{Key: key, Value: value}
+	return p
 }
 
 // Error is the message, so that functions can return the problem as an error.

@@ -69,7 +69,9 @@ var faults = []func(*rapid.T, *Observed, int){
 	func(_ *rapid.T, o *Observed, _ int) { o.Approved = oldRev },
 	func(_ *rapid.T, o *Observed, _ int) { o.Release = "v2" },
 	func(_ *rapid.T, o *Observed, _ int) { o.OwnsPartitionField = true },
-	func(_ *rapid.T, o *Observed, _ int) { o.ConfigProblem = &ConfigProblem{ReasonConfigInvalid, "no"} },
+	func(_ *rapid.T, o *Observed, _ int) {
+		o.ConfigProblem = &ConfigProblem{Reason: ReasonConfigInvalid, Message: "no"}
+	},
 }
 
 // anyRecord adds the record of a rollout in any state, or none.

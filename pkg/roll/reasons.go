@@ -1,5 +1,7 @@
 package roll
 
+import "github.com/etcdroll/etcdroll/pkg/guard"
+
 // Reason says why the rollout is in its present state. It is always one of the constants
 // below. Explain describes each of them, also in docs/runbooks.md.
 type Reason string
@@ -27,6 +29,8 @@ const (
 	ReasonResumed                Reason = "Resumed"
 	ReasonPaused                 Reason = "Paused"
 	ReasonNotApproved            Reason = "NotApproved"
+	ReasonWaitingForWave         Reason = "WaitingForWave"
+	ReasonWaitingForTurn         Reason = "WaitingForTurn"
 	ReasonStatefulSetUnsupported Reason = "StatefulSetUnsupported"
 	ReasonConfigInvalid          Reason = "ConfigInvalid"
 	ReasonCredentialsInvalid     Reason = "CredentialsInvalid"
@@ -55,13 +59,17 @@ const (
 	ReasonDeleteNeeded           Reason = "DeleteNeeded"
 )
 
-// Explanation tells people what a Reason says about the rollout, and what they should do. If the Remedy has
-// a command, it is at the end, so that people can copy it. NAME, POD, NODE and GATE are
-// placeholders.
+// Explanation tells people what a Reason says about the rollout, and what they should do. Its command has placeholders;
+// Observed.Advice has real names.
 type Explanation struct {
 	Reason  Reason
 	Meaning string
-	Remedy  string
+	Remedy  string // Advice as text
+	Advice  guard.Advice
+}
+
+func because(r Reason, meaning string, advice guard.Advice) Explanation {
+	return Explanation{r, meaning, advice.String(), advice}
 }
 
 const (
@@ -73,53 +81,104 @@ const (
 
 // Reasons explains each reason. The table in docs/runbooks.md is generated from this list.
 var Reasons = []Explanation{
-	{ReasonConverged, "All pods run the latest template, all members are healthy, and the StatefulSet is locked.", nothing},
-	{ReasonPartitionHandedBack, "etcdroll no longer owns the field partition. So your deployment tool can apply the manifest without a conflict.", nothing},
-	{ReasonStaleEvent, "etcdroll has ignored an outdated event.", nothing},
-	{ReasonNotManaged, "The StatefulSet does not have the label etcdroll.dev/managed=true.", "To let etcdroll manage the StatefulSet, run: kubectl etcdroll adopt NAME"},
-	{ReasonGone, "The StatefulSet or the pod has been deleted.", nothing},
-	{ReasonStatusStale, "Kubernetes has not processed the latest change of the StatefulSet yet.", waitForKubernetes},
-	{ReasonFoundUnlocked, "The StatefulSet is new, or another tool has unlocked it. etcdroll locks it.", "If the StatefulSet is not new, remove the partition from your manifest. To see which tool has set it, run: kubectl get statefulset NAME -o yaml --show-managed-fields"},
-	{ReasonReplacing, "One pod is being replaced.", nothing},
-	{ReasonRelocked, "The new pod exists, and etcdroll has locked the StatefulSet again.", nothing},
-	{ReasonNotReplaced, "etcdroll has locked the StatefulSet again before Kubernetes replaced the pod.", "Wait, because etcdroll tries again. If this happens several times, check whether kube-controller-manager runs."},
-	{ReasonRecovered, "etcdroll has deleted a broken pod, and Kubernetes creates it again.", nothing},
-	{ReasonMovingLeader, "The leadership moves to another member. After that, etcdroll waits for 5 seconds, so that clients can reconnect.", nothing},
-	{ReasonEvicting, "A pod is being evicted, for example because its node is drained. etcdroll waits until the new pod is Ready.", nothing},
-	{ReasonPodMissing, "The old pod is terminating, or the new pod does not exist yet.", nothing},
-	{ReasonCoolingDown, "The members are healthy. etcdroll waits until all pods have been Ready for the cool-down time, which is 30 seconds by default.", nothing},
-	{ReasonReconnecting, "The members are healthy. etcdroll waits until clients and peers have found the new address of a restarted member.", nothing},
-	{ReasonRevisionNotCurrent, "All pods run the latest template, but the status of the StatefulSet does not show this yet.", waitForKubernetes},
-	{ReasonForming, "No pod has an old template, but not all members are healthy.", "Wait until all pods are Ready. If a pod does not start, run: kubectl describe pod POD"},
-	{ReasonResumed, "The rollout continues after a halt. etcdroll checks all members again.", nothing},
-	{ReasonPaused, "A person has paused the rollout.", "To continue, run: kubectl etcdroll resume NAME"},
-	{ReasonNotApproved, "The present pod template is not approved.", "To approve it, run: kubectl annotate statefulset NAME --overwrite etcdroll.dev/approved=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}')"},
-	{ReasonStatefulSetUnsupported, "etcdroll cannot replace the pods of this StatefulSet one by one.", "Use 1 to 9 replicas, and the update strategy RollingUpdate with maxUnavailable 1. OnDelete works too. If you are scaling the StatefulSet, wait."},
-	{ReasonConfigInvalid, "A setting of etcdroll is missing or wrong.", "Correct the setting that the message names."},
-	{ReasonCredentialsInvalid, "etcdroll cannot use its certificate or its password for etcd.", "Correct the Secret or the setting that the message names."},
-	{ReasonForeignSecret, "The settings name a Secret that does not belong to this StatefulSet.", "To let etcdroll use this Secret, run the command in the message. Or write the name of another Secret into the settings."},
-	{ReasonGatesFailed, "A gate does not pass. Gates are the checks before each step.", "Repair the cause. The rollout then continues by itself. For help with a gate, run: kubectl etcdroll explain GATE"},
-	{ReasonNoQuorum, "Too few members answer. etcd has probably lost its quorum.", "If the message has a command, run it. If not, repair the pods that are not Ready. If these pods need the new template, " + useNewTemplate},
-	{ReasonNoMemberAnswers, "Pods are Ready, but no member answers etcdroll.", "Do not restart any member. Check the NetworkPolicies, the client port and the certificates."},
-	{ReasonMemberUnreachable, "A pod is Ready, but its member does not answer etcdroll.", "Look for the cause in the log of the pod. If etcd hangs, run: kubectl delete pod POD"},
-	{ReasonMembersDisagree, "The members do not agree on a leader.", waitForLeader},
-	{ReasonMemberNeverStarted, "etcd has a member that has never started.", "Start this member, or remove it from etcd. To find its ID, run: etcdctl member list"},
-	{ReasonDataMismatch, "The members have different data.", "Do not restart any member. Find the member that differs from the others, and replace it. To compare them, run: etcdctl endpoint hashkv --cluster"},
-	{ReasonNeverBootstrapped, "No pod has ever been Ready, and no member answers.", "Correct the template. Then " + useNewTemplate},
-	{ReasonOtherPodBroken, "A pod is down, but Kubernetes must update another pod first.", "Repair the pod that the message names. If this pod starts only with the new template, " + useNewTemplate},
-	{ReasonLeaderUnknown, "etcdroll does not know which member is the leader.", waitForLeader},
-	{ReasonNoCandidate, "The next pod runs the leader, and no other member can take over.", "Wait until another member has all data, and is connected to the other followers. To see how far the members are behind, run: kubectl etcdroll status NAME"},
-	{ReasonNotReady, "The new pod is not Ready.", "Repair the pod and resume the rollout, or change the template. To see what is wrong, run: kubectl describe pod POD"},
-	{ReasonPodBroken, "The new pod does not start.", "Change the template to a version that works. If the template is correct, repair the cause and resume the rollout. To see why it does not start, run: kubectl describe pod POD"},
-	{ReasonUnschedulable, "Kubernetes finds no node for the new pod.", "Add a node that the pod can use, for example in the zone of its volume. Then resume the rollout."},
-	{ReasonNotHealthy, "The new pod is Ready, but a member is not healthy.", "Repair the member that the message names, and resume the rollout."},
-	{ReasonPodStuckTerminating, "The old pod does not stop. Probably its node has failed.", "Repair the node that the message names, and resume the rollout. If the node will never run again, run: kubectl delete node NODE"},
-	{ReasonPodNotRecreated, "Kubernetes does not create the new pod.", "Repair the cause that the message names, for example a quota. Then resume the rollout."},
-	{ReasonLeaderMoveFailed, "No other member has taken over the leadership, or a follower did not reach the new leader.", "Look for the cause in the logs of the members and in the network between them. Resume the rollout two minutes after the repair."},
-	{ReasonAttemptsExhausted, "etcdroll has tried several times to replace a pod.", "Repair the cause, and resume the rollout. To see what has happened, run: kubectl describe statefulset NAME"},
-	{ReasonPartitionContention, "Another tool changes the partition during the rollout.", "Remove spec.updateStrategy.rollingUpdate from the manifest of the tool that the message names, and resume the rollout."},
-	{ReasonRevisionFlapping, "The template changes again and again, so no version can be rolled out.", "Stop the tool that changes the template, and resume the rollout. To find the tool, run: kubectl get statefulset NAME -o yaml --show-managed-fields"},
-	{ReasonDeleteNeeded, "A pod must be deleted, and etcdroll has no right to do this.", "Run the command in the message. To give etcdroll this right, set deletePods: true in the values of the Helm chart."},
+	because(ReasonConverged, "All pods run the latest template, all members are healthy, and the StatefulSet is locked.",
+		guard.Say(nothing)),
+	because(ReasonPartitionHandedBack, "etcdroll no longer owns the field partition. So your deployment tool can apply the manifest without a conflict.",
+		guard.Say(nothing)),
+	because(ReasonStaleEvent, "etcdroll has ignored an event that is outdated, or that may not start a rollout.",
+		guard.Say(nothing)),
+	because(ReasonNotManaged, "The StatefulSet does not have the label etcdroll.dev/managed=true.",
+		guard.Say("").Run("To let etcdroll manage the StatefulSet", "kubectl etcdroll adopt NAME")),
+	because(ReasonGone, "The StatefulSet or the pod has been deleted.",
+		guard.Say(nothing)),
+	because(ReasonStatusStale, "Kubernetes has not processed the latest change of the StatefulSet yet.",
+		guard.Say(waitForKubernetes)),
+	because(ReasonFoundUnlocked, "The StatefulSet is new, or another tool has unlocked it. etcdroll locks it.",
+		guard.Say("If the StatefulSet is not new, remove the partition from your manifest.").Run("To see which tool has set it", "kubectl get statefulset NAME -o yaml --show-managed-fields")),
+	because(ReasonReplacing, "One pod is being replaced.",
+		guard.Say(nothing)),
+	because(ReasonRelocked, "The new pod exists, and etcdroll has locked the StatefulSet again.",
+		guard.Say(nothing)),
+	because(ReasonNotReplaced, "etcdroll has locked the StatefulSet again before Kubernetes replaced the pod.",
+		guard.Say("Wait, because etcdroll tries again. If this happens several times, check whether kube-controller-manager runs.")),
+	because(ReasonRecovered, "etcdroll has deleted a broken pod, and Kubernetes creates it again.",
+		guard.Say(nothing)),
+	because(ReasonMovingLeader, "The leadership moves to another member. After that, etcdroll waits for 5 seconds, so that clients can reconnect.",
+		guard.Say(nothing)),
+	because(ReasonEvicting, "A pod is being evicted, for example because its node is drained. etcdroll waits until the new pod is Ready.",
+		guard.Say(nothing)),
+	because(ReasonPodMissing, "The old pod is terminating, or the new pod does not exist yet.",
+		guard.Say(nothing)),
+	because(ReasonCoolingDown, "The members are healthy. etcdroll waits until all pods have been Ready for the cool-down time, which is 30 seconds by default.",
+		guard.Say(nothing)),
+	because(ReasonReconnecting, "The members are healthy. etcdroll waits until clients and peers have found the new address of a restarted member.",
+		guard.Say(nothing)),
+	because(ReasonRevisionNotCurrent, "All pods run the latest template, but the status of the StatefulSet does not show this yet.",
+		guard.Say(waitForKubernetes)),
+	because(ReasonForming, "No pod has an old template, but not all members are healthy.",
+		guard.Say("Wait until all pods are Ready.").Run("If a pod does not start", "kubectl describe pod POD")),
+	because(ReasonResumed, "The rollout continues after a halt, or after it has waited for other StatefulSets. etcdroll checks all members again.",
+		guard.Say(nothing)),
+	because(ReasonPaused, "A person has paused the rollout.",
+		guard.Say("").Run("To continue", "kubectl etcdroll resume NAME")),
+	because(ReasonNotApproved, "The present pod template is not approved.",
+		guard.Say("").Run("To approve it", "kubectl annotate statefulset NAME --overwrite etcdroll.dev/approved=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}')")),
+	because(ReasonWaitingForWave, "A StatefulSet with a lower wave has not finished its rollout.",
+		guard.Say("Wait.").Run("To see that rollout", "kubectl etcdroll status OTHER")),
+	because(ReasonWaitingForTurn, "The trigger limits how many rollouts run at the same time, and others come first.",
+		guard.Say("Wait.").Run("To see the rollout before this one", "kubectl etcdroll status OTHER")),
+	because(ReasonStatefulSetUnsupported, "etcdroll cannot replace the pods of this StatefulSet one by one.",
+		guard.Say("Use 1 to 9 replicas, and the update strategy RollingUpdate with maxUnavailable 1. OnDelete works too. If you are scaling the StatefulSet, wait.")),
+	because(ReasonConfigInvalid, "A setting of etcdroll is missing or wrong.",
+		guard.Say("Correct the setting that the message names.")),
+	because(ReasonCredentialsInvalid, "etcdroll cannot use its certificate or its password for etcd.",
+		guard.Say("Correct the Secret or the setting that the message names.")),
+	because(ReasonForeignSecret, "The settings name a Secret that does not belong to this StatefulSet.",
+		guard.Say("To let etcdroll use this Secret, run the command in the message. Or write the name of another Secret into the settings.")),
+	because(ReasonGatesFailed, "A gate does not pass. Gates are the checks before each step.",
+		guard.Say("Repair the cause. The rollout then continues by itself.").Run("For help with a gate", "kubectl etcdroll explain GATE")),
+	because(ReasonNoQuorum, "Too few members answer. etcd has probably lost its quorum.",
+		guard.Say("If the message has a command, run it. If not, repair the pods that are not Ready. If these pods need the new template, "+useNewTemplate)),
+	because(ReasonNoMemberAnswers, "Pods are Ready, but no member answers etcdroll.",
+		guard.Say("Do not restart any member. Check the NetworkPolicies, the client port and the certificates.")),
+	because(ReasonMemberUnreachable, "A pod is Ready, but its member does not answer etcdroll.",
+		guard.Say("Look for the cause in the log of the pod.").Run("If etcd hangs", "kubectl delete pod POD")),
+	because(ReasonMembersDisagree, "The members do not agree on a leader.",
+		guard.Say(waitForLeader)),
+	because(ReasonMemberNeverStarted, "etcd has a member that has never started.",
+		guard.Say("Start this member, or remove it from etcd.").Run("To find its ID", "etcdctl member list")),
+	because(ReasonDataMismatch, "The members have different data.",
+		guard.Say("Do not restart any member. Find the member that differs from the others, and replace it.").Run("To compare them", "etcdctl endpoint hashkv --cluster")),
+	because(ReasonNeverBootstrapped, "No pod has ever been Ready, and no member answers.",
+		guard.Say("Correct the template. Then "+useNewTemplate)),
+	because(ReasonOtherPodBroken, "A pod is down, but Kubernetes must update another pod first.",
+		guard.Say("Repair the pod that the message names. If this pod starts only with the new template, "+useNewTemplate)),
+	because(ReasonLeaderUnknown, "etcdroll does not know which member is the leader.",
+		guard.Say(waitForLeader)),
+	because(ReasonNoCandidate, "The next pod runs the leader, and no other member can take over.",
+		guard.Say("Wait until another member has all data, and is connected to the other followers.").Run("To see how far the members are behind", "kubectl etcdroll status NAME")),
+	because(ReasonNotReady, "The new pod is not Ready.",
+		guard.Say("Repair the pod and resume the rollout, or change the template.").Run("To see what is wrong", "kubectl describe pod POD")),
+	because(ReasonPodBroken, "The new pod does not start.",
+		guard.Say("Change the template to a version that works. If the template is correct, repair the cause and resume the rollout.").Run("To see why it does not start", "kubectl describe pod POD")),
+	because(ReasonUnschedulable, "Kubernetes finds no node for the new pod.",
+		guard.Say("Add a node that the pod can use, for example in the zone of its volume. Then resume the rollout.")),
+	because(ReasonNotHealthy, "The new pod is Ready, but a member is not healthy.",
+		guard.Say("Repair the member that the message names, and resume the rollout.")),
+	because(ReasonPodStuckTerminating, "The old pod does not stop. Probably its node has failed.",
+		guard.Say("Repair the node that the message names, and resume the rollout.").Run("If the node will never run again", "kubectl delete node NODE")),
+	because(ReasonPodNotRecreated, "Kubernetes does not create the new pod.",
+		guard.Say("Repair the cause that the message names, for example a quota. Then resume the rollout.")),
+	because(ReasonLeaderMoveFailed, "No other member has taken over the leadership, or a follower did not reach the new leader.",
+		guard.Say("Look for the cause in the logs of the members and in the network between them. Resume the rollout two minutes after the repair.")),
+	because(ReasonAttemptsExhausted, "etcdroll has tried several times to replace a pod.",
+		guard.Say("Repair the cause, and resume the rollout.").Run("To see what has happened", "kubectl describe statefulset NAME")),
+	because(ReasonPartitionContention, "Another tool changes the partition during the rollout.",
+		guard.Say("Remove spec.updateStrategy.rollingUpdate from the manifest of the tool that the message names, and resume the rollout.")),
+	because(ReasonRevisionFlapping, "The template changes again and again, so no version can be rolled out.",
+		guard.Say("Stop the tool that changes the template, and resume the rollout.").Run("To find the tool", "kubectl get statefulset NAME -o yaml --show-managed-fields")),
+	because(ReasonDeleteNeeded, "A pod must be deleted, and etcdroll has no right to do this.",
+		guard.Say("Run the command in the message. To give etcdroll this right, set deletePods: true in the values of the Helm chart.")),
 }
 
 // NeedsNewTemplate says that a resume would only repeat the same failure until the

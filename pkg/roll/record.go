@@ -165,6 +165,8 @@ type Record struct {
 	Contention      int               `json:"contention,omitempty"` // how often another tool changed partition during a step
 	RecentRevisions []SeenRevision    `json:"recent,omitempty"`     // templates of the last hour; each was replaced before it was rolled out
 	BlockedBy       []string          `json:"blockedBy,omitempty"`  // names of the gates that fail
+	About           []int             `json:"about,omitempty"`      // indexes of the pods that the last block or halt names; advice is about the first
+	Hold            Hold              `json:"hold,omitzero"`        // as the trigger has last said
 	Overrides       []string          `json:"overrides,omitempty"`  // gates that were ignored, with the user's reason
 	Pods            map[int]PodRecord `json:"pods,omitempty"`
 	Stops           []Stop            `json:"stops,omitempty"`  // times in which the rollout was blocked, halted or paused
@@ -187,7 +189,7 @@ func (r Record) clone() Record {
 	r.MoveTries = copied(r.MoveTries)
 	r.Pods = copied(r.Pods)
 	r.RecentRevisions = slices.Clone(r.RecentRevisions)
-	r.BlockedBy = slices.Clone(r.BlockedBy)
+	r.BlockedBy, r.About = slices.Clone(r.BlockedBy), slices.Clone(r.About)
 	r.Overrides = slices.Clone(r.Overrides)
 	r.Stops = slices.Clone(r.Stops)
 	return r

@@ -43,7 +43,7 @@ func (r *Record) electionTime(s guard.Snapshot) time.Time {
 
 // noteUnwatched records when etcdroll stops asking the members. s is the new status.
 func (r *Record) noteUnwatched(now time.Time, s Status) {
-	if (s.Phase == PhaseHalted || s.Phase == PhasePaused) && r.Term > 0 && r.UnwatchedSince.IsZero() {
+	if (s.Phase == PhaseHalted || s.Phase == PhasePaused || r.Hold.WaitsFor != "") && r.Term > 0 && r.UnwatchedSince.IsZero() {
 		r.UnwatchedSince = now
 	}
 }

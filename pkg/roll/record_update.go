@@ -17,6 +17,7 @@ import (
 // this is the record of a new rollout.
 func (r Record) updated(o Observed) Record {
 	r = r.forRolloutOf(o)
+	r.Hold = o.Hold()
 	r.endEviction(o)
 	if r.Done {
 		return r // elections between two rollouts are not counted
@@ -208,5 +209,5 @@ func (r *Record) endReplacement(o Observed) {
 func (r *Record) healthyForLongEnough(o Observed) bool {
 	o.Baseline = r.baseline()
 	verdict := guard.Judge(o.Snapshot, guard.HealthOnly)
-	return verdict.Only(guard.HealthGates...).Allows() && !verdict.Get(guard.ReadyLongEnough).Blocks()
+	return verdict.For(guard.ForHealth).Allows() && !verdict.Get(guard.ReadyLongEnough).Blocks()
 }

@@ -136,12 +136,13 @@ func (v *view) wouldGetUnusedRevision() bool {
 // judgeEviction evaluates the gates for an eviction. The state of the member itself does
 // not matter, so an unhealthy member may leave its node at once.
 func (v *view) judgeEviction(index int) guard.Verdict {
-	verdict := v.judge(guard.Plan{Pod: index, PodBroken: true})
+	set := guard.ForEvict
+	if v.o.Set.Strategy != guard.RollingUpdate { // Kubernetes creates the pod from the new template
+		set |= guard.ForReplace
+	}
+	verdict := guard.Judge(v.o.Snapshot, guard.Plan{Pod: index, PodBroken: true}).For(set)
 	if v.alreadyInterrupted(index) { // there is no quorum left to lose; only the data and the other pod must be safe
 		return verdict.Only(guard.PodsReady, guard.TemplateSafe)
-	}
-	if v.o.Set.Strategy == guard.RollingUpdate { // Kubernetes creates the pod on its old revision again
-		verdict = verdict.Without(guard.UpgradeSupported)
 	}
 	if v.o.Pod(index).Ready { // only the eviction of a Ready pod uses up the PodDisruptionBudget
 		budget := guard.JudgeGate(guard.DisruptionAllowed, v.o.Snapshot, guard.Plan{Pod: index})

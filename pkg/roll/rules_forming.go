@@ -40,7 +40,7 @@ func nothingOutdated(v *view) (Decision, bool) {
 	case !v.o.Probed:
 		return v.readFirst(Members), true
 	}
-	verdict := v.judge(guard.HealthOnly).Only(guard.HealthGates...)
+	verdict := v.judge(guard.HealthOnly).For(guard.ForHealth)
 	if v.podsAreStuck() {
 		return v.block(ReasonForming, noPod, verdict, explain(verdict)), true
 	}

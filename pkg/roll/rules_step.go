@@ -145,7 +145,7 @@ func (v *view) reconnecting(next int, verdict guard.Verdict) Decision {
 	message := verdict.Get(guard.OthersReachable).Measured
 	d := v.step(StepNote, ReasonReconnecting, next, message)
 	d.Outcome, d.After, d.Verdict = Waiting, v.waitingTime(inASecond), verdict
-	d.Write.Record.BlockedBy = nil
+	d.Write.Record.BlockedBy, d.Write.Record.About = nil, v.about(ReasonReconnecting, next, verdict)
 	return v.unlessReported(d)
 }
 

@@ -35,7 +35,7 @@ func converging(v *view) (Decision, bool) {
 		return v.readFirst(Members), true
 	}
 	verdict := v.judge(guard.HealthOnly)
-	if !verdict.Only(guard.HealthGates...).Allows() {
+	if !verdict.For(guard.ForHealth).Allows() {
 		return Decision{}, false
 	}
 	// Wait even if the rollout is halted, because no event arrives when the cool-down is
@@ -73,7 +73,7 @@ func (v *view) markConverged() Decision {
 		summary.Steps++ // this one
 		r.addToHistory(summary)
 	}
-	r.Done, r.EverConverged = true, true
+	r.Done, r.EverConverged, r.About, r.Hold = true, true, nil, Hold{}
 	r.Step, r.Eviction, r.BlockedBy, r.RecentRevisions, r.UnconfirmedMove = nil, nil, nil, nil, nil
 	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
 	d.Write.Status = Status{Phase: PhaseConverged, ConvergedRevision: v.target(), ConvergedRelease: v.o.Release}
@@ -115,7 +115,7 @@ func replacedPod(v *view) (Decision, bool) {
 		return v.readFirst(Members), true
 	}
 	verdict := v.judge(guard.HealthOnly)
-	if health := verdict.Only(guard.HealthGates...); !health.Allows() {
+	if health := verdict.For(guard.ForHealth); !health.Allows() {
 		return v.unhealthy(*step, health), true
 	}
 	return v.coolingDown(*step, verdict.Get(guard.ReadyLongEnough)), true

@@ -23,9 +23,9 @@ func (o Observed) ownsRecord() bool { return o.Record.UID == o.Set.UID }
 // may be blocked, halted or paused.
 func (o Observed) RecordUnfinished() bool { return o.ownsRecord() && !o.Record.Done }
 
-// NeedsApproval says that pods must be replaced, but the approval names another revision.
+// NeedsApproval says that pods must be replaced, but the approval names another revision, or is required and missing.
 func (o Observed) NeedsApproval() bool {
-	return o.Approved != "" && o.Approved != o.Set.UpdateRevision && len(o.Outdated()) > 0
+	return (o.Approved != "" || o.Hold().RequireApproval) && o.Approved != o.Set.UpdateRevision && len(o.Outdated()) > 0
 }
 
 // NeedsPerson says that the rollout does not continue before a person acts.

@@ -2,7 +2,6 @@ package roll
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -52,8 +51,10 @@ func (v *view) nextPod() int {
 	return v.highestOutdated()
 }
 
-// judge evaluates all gates for the plan.
-func (v *view) judge(p guard.Plan) guard.Verdict { return guard.Judge(v.o.Snapshot, p) }
+// judge evaluates the gates that must pass before a pod gets the new template.
+func (v *view) judge(p guard.Plan) guard.Verdict {
+	return guard.Judge(v.o.Snapshot, p).For(guard.ForReplace)
+}
 
 // allOnTarget says that every pod exists, is not terminating, and runs the new revision.
 func (v *view) allOnTarget() bool {
@@ -79,11 +80,7 @@ func failedGateNames(verdict guard.Verdict) []string {
 func explain(verdict guard.Verdict) string {
 	var parts []string
 	for _, f := range verdict.Causes() {
-		note := ""
-		if f.Note != "" {
-			note = "; " + f.Note
-		}
-		parts = append(parts, fmt.Sprintf("%s: %s (needed: %s%s)", f.Gate, f.Measured, f.Threshold, note))
+		parts = append(parts, f.String())
 	}
 	return cmp.Or(strings.Join(parts, "; "), "all gates pass")
 }
@@ -143,7 +140,7 @@ func (v *view) halt(r Reason, index int, message string) Decision {
 		d.Step, d.Write.Partition, d.Write.SetPartition = StepLock, v.o.Set.Replicas, true
 	}
 	d.Outcome, d.After = Halted, 0
-	d.Write.Record.Step, d.Write.Record.BlockedBy = nil, nil
+	d.Write.Record.Step, d.Write.Record.BlockedBy, d.Write.Record.About = nil, nil, v.about(r, index, nil)
 	d.Write.Status.Phase = PhaseHalted
 	d.Write.Status.HaltedRevision = v.rec.Target
 	return d
@@ -172,7 +169,7 @@ func (v *view) block(r Reason, index int, verdict guard.Verdict, message string)
 	d := v.step(StepNote, r, index, message)
 	d.Outcome, d.After, d.Verdict = Blocked, 2*time.Second, verdict
 	d.Write.Status.Phase = PhaseBlocked
-	d.Write.Record.BlockedBy = failedGateNames(verdict)
+	d.Write.Record.BlockedBy, d.Write.Record.About = failedGateNames(verdict), v.about(r, index, verdict)
 	if v.lastRolloutStaysFinished() { // tools may still wait for its end
 		d.Write.Status.ConvergedRevision, d.Write.Status.ConvergedRelease = v.o.Status.ConvergedRevision, v.o.Status.ConvergedRelease
 	}
@@ -182,7 +179,7 @@ func (v *view) block(r Reason, index int, verdict guard.Verdict, message string)
 // unlessReported drops the write of a decision that only reports what the StatefulSet shows already.
 func (v *view) unlessReported(d Decision) Decision {
 	sameReport := d.Write.Status.equalExceptMessage(v.o.Status) && slices.Equal(d.Write.Record.BlockedBy, v.o.Record.BlockedBy)
-	if sameReport && !v.oldMessageNamesOtherPods(d.Message) {
+	if sameReport && !aboutOtherPods(v.o.Record.About, d.Write.Record.About) {
 		d.Write, d.Step = nil, NoStep
 	}
 	return d
@@ -203,17 +200,4 @@ func (v *view) onlyEvictionsSinceLastRollout() bool {
 	justScaled := v.o.Record.Done
 	scaled := len(v.rec.Members) > 0 && v.rec.scaled(v.o.Set) // there are no recorded members if one was down at the eviction
 	return !newTemplate && !justScaled && !scaled
-}
-
-// oldMessageNamesOtherPods says that the message on the StatefulSet names a pod that the new message does not
-// name. Only then is a new text worth a write, because messages contain numbers that change all the time.
-func (v *view) oldMessageNamesOtherPods(message string) bool {
-	for i := range v.o.Set.PodCount() {
-		name := v.o.Set.PodName(i)
-		// The reverse proves nothing: the end of a long message is cut off when it is written.
-		if strings.Contains(v.o.Status.Message, name) && !strings.Contains(message, name) {
-			return true
-		}
-	}
-	return false
 }

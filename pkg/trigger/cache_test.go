@@ -17,7 +17,7 @@ import (
 // startCache returns a cache of the API server's objects, and a channel with the changes that it reports.
 func startCache(t *testing.T, api *fakeAPIServer) (*Cache, chan string) {
 	t.Helper()
-	clients, err := connect(Options{Kubeconfig: api.kubeconfig(t)})
+	clients, err := connect(Options{Kubeconfig: api.kubeconfig(t)}, NewMetrics())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@
 //   - after a growing delay, if there was no such response: because the StatefulSet is blocked, because a broker answers
 //     for roll-fn, or because the last event could not be delivered.
 //
-// The user can limit how many rollouts run at the same time, and in which order they start (fleet.go). The trigger stores
+// The user can limit how many rollouts run at the same time, and in which order they start (fleet.go). The trigger tells
+// roll-fn for whom a rollout waits, and roll-fn writes this on the StatefulSet. The trigger stores
 // nothing, and may be restarted at any time.
 package trigger

@@ -6,12 +6,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/cloudevents/sdk-go/v2/event"
 	admissionv1 "k8s.io/api/admission/v1"
+	appsv1 "k8s.io/api/apps/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -36,7 +39,20 @@ const (
 
 // evictionReviewer is the admission webhook for requests to evict a pod. It changes nothing. It sends events to the
 // function, and looks into the cache for the permission.
-type evictionReviewer struct{ *Trigger }
+type evictionReviewer struct {
+	Store interface {
+		Observe(key string, now time.Time) (*appsv1.StatefulSet, roll.Observed, bool)
+	}
+	Sink interface {
+		Send(ctx context.Context, e event.Event, wantReply bool) (events.Response, error)
+	}
+	Metrics interface {
+		Sent(eventType, result string, took time.Duration)
+		Evicted(result string)
+	}
+	Log    *slog.Logger
+	Outage *outage
+}
 
 // ServeHTTP answers an AdmissionReview.
 func (v *evictionReviewer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -120,7 +136,7 @@ func (v *evictionReviewer) waitForPermission(ctx context.Context, observed roll.
 			why = cmp.Or(refusal, why)
 			select {
 			case <-ctx.Done():
-				if v.outage.length(time.Now()) > outageLimit {
+				if v.Outage.length(time.Now()) > outageLimit {
 					return evictionUnreviewed, why
 				}
 				return evictionRefused, why
@@ -132,7 +148,7 @@ func (v *evictionReviewer) waitForPermission(ctx context.Context, observed roll.
 
 // answer returns what roll-fn has written on the StatefulSet about this request: the permission, or why it refuses.
 func (v *evictionReviewer) answer(observed roll.Observed, eviction events.Eviction) (permitted bool, refusal string) {
-	set, current, found := v.Store.Observe(targetOf(observed).String(), time.Now())
+	set, current, found := v.Store.Observe(observed.Set.Namespace+"/"+observed.Set.Name, time.Now())
 	if !found {
 		return false, ""
 	}
@@ -150,7 +166,7 @@ func (v *evictionReviewer) answer(observed roll.Observed, eviction events.Evicti
 // response of roll-fn, because a Knative broker has accepted the event. The next event then asks roll-fn to write its
 // refusal on the StatefulSet.
 func (v *evictionReviewer) ask(ctx context.Context, observed roll.Observed, eviction *events.Eviction, lastReason string) string {
-	e := events.NewDiverged(targetOf(observed), events.Diverged{
+	e := events.NewDiverged(events.Target{Namespace: observed.Set.Namespace, Name: observed.Set.Name}, events.Diverged{
 		UID: observed.Set.UID, Generation: observed.Set.Generation, TargetRevision: observed.Set.UpdateRevision,
 		Reason: "a pod is to be evicted", Seq: observed.Record.Seq, Eviction: eviction,
 	}, time.Now())
@@ -160,18 +176,18 @@ func (v *evictionReviewer) ask(ctx context.Context, observed roll.Observed, evic
 	if ctx.Err() != nil && time.Since(begin) < evictionWait/2 {
 		return lastReason // the review ended too early to say whether roll-fn answers
 	}
-	result := resultOf(response, err)
+	result := events.ResultOf(response, err)
 	v.Metrics.Sent(e.Type(), result, time.Since(begin))
-	eviction.NoResponse = result == accepted && response.Reply == nil
+	eviction.NoResponse = result == events.ResultAccepted && response.Reply == nil
 	if response.Reply == nil {
-		v.outage.noAnswer(time.Now())
+		v.Outage.noAnswer(time.Now())
 	} else {
-		v.outage.end()
+		v.Outage.end()
 	}
 	switch {
 	case err != nil:
 		return fmt.Sprintf("etcdroll's function does not answer: %v", err)
-	case result != accepted:
+	case result != events.ResultAccepted:
 		return fmt.Sprintf("etcdroll's function answers with status %d: %s", response.Status, response.Text)
 	case response.Reply != nil:
 		var report struct{ Message string }

@@ -98,7 +98,7 @@ func reviewOnce(t *testing.T, sim *simulation, r *admissionv1.AdmissionRequest) 
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), evictionWait)
 	defer cancel()
-	return (&evictionReviewer{Trigger: sim.Trigger}).review(ctx, r)
+	return sim.reviewer().review(ctx, r)
 }
 
 // These evictions need no permission, so roll-fn gets no event.
@@ -146,7 +146,7 @@ func TestEvictionsWaitTwoMinutesForABrokenFunction(t *testing.T) {
 					time.Sleep(c.failsAfter)
 					return c.response, c.err
 				}
-				reviewer := &evictionReviewer{Trigger: sim.Trigger}
+				reviewer := sim.reviewer()
 				ask := func() *admissionv1.AdmissionResponse {
 					ctx, cancel := context.WithTimeout(t.Context(), evictionWait)
 					defer cancel()

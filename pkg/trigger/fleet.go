@@ -2,8 +2,6 @@ package trigger
 
 import (
 	"cmp"
-	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -24,7 +22,7 @@ type Limits struct {
 type rollout struct {
 	key            string
 	wave, priority int
-	hasApproval    bool // for any revision; roll-fn checks the revision, and reports a wrong one
+	awaitsApproval bool // one is required, and there is none for any revision
 	unfinished     bool
 	waitsSince     time.Time // since when it is unfinished, or did not start although it was allowed to
 	replacesPods   bool      // false if every pod certainly runs the new template
@@ -37,28 +35,25 @@ type rollout struct {
 const startTimeout = time.Minute
 
 // update brings the rollout up to date with the current state of its StatefulSet.
-func (r *rollout) update(key string, annotations map[string]string, observed roll.Observed, limits Limits) {
+func (r *rollout) update(key string, annotations map[string]string, observed roll.Observed) {
 	r.key = key
 	// An invalid wave counts as 0, the default. So after a typing error, later waves still wait for this StatefulSet.
 	r.wave, _ = strconv.Atoi(annotations[events.AnnotationWave])
 	r.priority, _ = strconv.Atoi(annotations[events.AnnotationPriority])
-	r.hasApproval = observed.Approved != ""
 	unfinished := !observed.Converged()
 	if unfinished != r.unfinished {
 		r.unfinished, r.waitsSince = unfinished, observed.Now
 	}
 	r.replacesPods = len(observed.Outdated()) > 0 || !observed.Set.StatusCurrent()
-	// A rollout can be halted or paused for days. Once its StatefulSet is locked, another rollout may run instead.
-	standsStill := (observed.NeedsPerson() || r.replacesPods && r.lacksApproval(limits)) && !observed.Set.Unlocked()
+	r.awaitsApproval = r.replacesPods && observed.Hold().RequireApproval && observed.Approved == ""
+	// A rollout can be halted, paused or held for days. Once its StatefulSet is locked, another rollout may run instead.
+	standsStill := (observed.NeedsPerson() || observed.Held()) && !observed.Set.Unlocked()
 	movedForEviction := observed.Record.Eviction != nil && len(observed.Record.Pods) == 0 // this begins no rollout
 	madeAStep := (observed.Record.Step != nil || len(observed.Record.Pods) > 0) && !movedForEviction
 	r.started = r.unfinished && !standsStill && observed.RecordUnfinished() && madeAStep
-	r.stuck = observed.Blocked() || observed.NeedsPerson() || r.lacksApproval(limits)
+	r.stuck = observed.Blocked() || observed.NeedsPerson() || r.awaitsApproval
 	r.updateStartAllowed(observed.Now)
 }
-
-// lacksApproval reports whether an approval is required, and the StatefulSet has no annotation for it.
-func (r *rollout) lacksApproval(limits Limits) bool { return limits.RequireApproval && !r.hasApproval }
 
 // updateStartAllowed forgets that the rollout may start, once it has started or cannot start. If it has done neither within
 // startTimeout, it must wait again, so that another rollout can start.
@@ -86,36 +81,39 @@ func compareOrder(a, b *rollout) int {
 	return cmp.Or(cmp.Compare(a.wave, b.wave), cmp.Compare(b.priority, a.priority), a.waitsSince.Compare(b.waitsSince), cmp.Compare(a.key, b.key))
 }
 
-// findWhyWaiting returns what each rollout waits for, by its key. Rollouts that may start are not in the map.
+// findHolds returns for whom each rollout waits, by its key. Rollouts that wait for nobody are not in the map.
 //
 // A wave starts when all lower waves are finished. So a halted rollout holds back all later waves.
-func findWhyWaiting(rollouts []*rollout, limits Limits) map[string]string {
-	currentWave, running := math.MaxInt, 0
-	var queue []*rollout
+//
+// Each change of a hold costs a write. So a hold names a rollout that is likely to end last: for a wave one that is
+// stuck or else the last one, and for the limit the one directly ahead.
+func findHolds(rollouts []*rollout, limits Limits) map[string]roll.Hold {
+	var lastOfWave, ahead *rollout
+	running := 0
+	rollouts = slices.DeleteFunc(slices.Clone(rollouts), func(r *rollout) bool { return !r.unfinished })
+	slices.SortFunc(rollouts, compareOrder)
 	for _, r := range rollouts {
-		if r.unfinished {
-			currentWave = min(currentWave, r.wave)
+		if lastOfWave == nil || r.wave == lastOfWave.wave && (r.stuck || !lastOfWave.stuck) {
+			lastOfWave = r
 		}
 		if r.countsAsRunning() {
-			running++
-		}
-		if r.waitsToStart() {
-			queue = append(queue, r)
+			running, ahead = running+1, r
 		}
 	}
-	slices.SortFunc(queue, compareOrder)
-	reasons, soonRunning := map[string]string{}, running
-	for _, r := range queue {
+	holds := map[string]roll.Hold{}
+	for _, r := range rollouts {
 		switch {
-		case r.lacksApproval(limits):
-			reasons[r.key] = "approval of its target revision"
-		case r.wave > currentWave:
-			reasons[r.key] = fmt.Sprintf("wave %d", currentWave)
-		case limits.MaxRolling > 0 && soonRunning >= limits.MaxRolling:
-			reasons[r.key] = fmt.Sprintf("the end of another rollout: %d are running, the limit is %d", running, limits.MaxRolling)
-		case !r.stuck: // this rollout starts next; a stuck one may try, but does not hold back the others
-			soonRunning++
+		case !r.waitsToStart():
+			continue
+		case r.wave > lastOfWave.wave:
+			holds[r.key] = roll.Hold{WaitsFor: lastOfWave.key}
+			continue
+		case limits.MaxRolling > 0 && running >= limits.MaxRolling:
+			holds[r.key] = roll.Hold{WaitsFor: ahead.key, MaxRolling: limits.MaxRolling}
+		}
+		if !r.stuck { // a stuck rollout may try, but does not hold back the others
+			running, ahead = running+1, r
 		}
 	}
-	return reasons
+	return holds
 }

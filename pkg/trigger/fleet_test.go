@@ -2,7 +2,6 @@ package trigger
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -33,34 +32,31 @@ func TestWhichRolloutMayStart(t *testing.T) {
 	stuck := func(r *rollout) { r.stuck = true }
 	inWave2 := func(r *rollout) { r.wave = 2 }
 	finished := func(r *rollout) { r.unfinished, r.replacesPods = false, false }
-	approved := func(r *rollout) { r.hasApproval = true }
+	afterB, waveOfB := roll.Hold{WaitsFor: "b", MaxRolling: 1}, roll.Hold{WaitsFor: "b"}
 	replacesNoPod := func(r *rollout) { r.replacesPods = false }
 	for name, c := range map[string]struct {
 		a      *rollout
 		others []*rollout
 		limits Limits
-		want   string // beginning of what rollout "a" waits for; "" if it may start
+		want   roll.Hold // of rollout "a"
 	}{
-		"no limit":                       {newRollout("a"), []*rollout{newRollout("b", started), newRollout("c")}, Limits{}, ""},
-		"one runs, two may run":          {newRollout("a"), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 2}, ""},
-		"one runs, one may run":          {newRollout("a"), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 1}, "the end of another rollout: 1 are running, the limit is 1"},
-		"another rollout starts soon":    {newRollout("a"), []*rollout{newRollout("b", startsSoon)}, Limits{MaxRolling: 1}, "the end of another rollout"},
-		"it has already started":         {newRollout("a", started), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 1}, ""},
-		"it replaces no pod":             {newRollout("a", replacesNoPod), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 1}, ""},
-		"another rollout waits longer":   {newRollout("a"), []*rollout{newRollout("b", waitsLonger)}, Limits{MaxRolling: 1}, "the end of another rollout"},
-		"it has a higher priority":       {newRollout("a", important), []*rollout{newRollout("b", waitsLonger)}, Limits{MaxRolling: 1}, ""},
-		"the next rollout is stuck":      {newRollout("a"), []*rollout{newRollout("b", waitsLonger, stuck)}, Limits{MaxRolling: 1}, ""},
-		"a lower wave is unfinished":     {newRollout("a", inWave2), []*rollout{newRollout("b")}, Limits{}, "wave 0"},
-		"a lower wave is stuck":          {newRollout("a", inWave2), []*rollout{newRollout("b", stuck)}, Limits{}, "wave 0"},
-		"a lower wave is finished":       {newRollout("a", inWave2), []*rollout{newRollout("b", finished)}, Limits{}, ""},
-		"it is not approved":             {newRollout("a"), nil, Limits{RequireApproval: true}, "approval"},
-		"it is approved":                 {newRollout("a", approved), nil, Limits{RequireApproval: true}, ""},
-		"only the other lacks approval":  {newRollout("a", approved), []*rollout{newRollout("b", waitsLonger)}, Limits{MaxRolling: 1, RequireApproval: true}, ""},
-		"it started before the approval": {newRollout("a", started), nil, Limits{RequireApproval: true}, ""},
+		"no limit":                         {newRollout("a"), []*rollout{newRollout("b", started), newRollout("c")}, Limits{}, roll.Hold{}},
+		"one runs, two may run":            {newRollout("a"), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 2}, roll.Hold{}},
+		"one runs, one may run":            {newRollout("a"), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 1}, afterB},
+		"another rollout starts soon":      {newRollout("a"), []*rollout{newRollout("b", startsSoon)}, Limits{MaxRolling: 1}, afterB},
+		"it has already started":           {newRollout("a", started), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 1}, roll.Hold{}},
+		"it replaces no pod":               {newRollout("a", replacesNoPod), []*rollout{newRollout("b", started)}, Limits{MaxRolling: 1}, roll.Hold{}},
+		"another rollout waits longer":     {newRollout("a"), []*rollout{newRollout("b", waitsLonger)}, Limits{MaxRolling: 1}, afterB},
+		"it has a higher priority":         {newRollout("a", important), []*rollout{newRollout("b", waitsLonger)}, Limits{MaxRolling: 1}, roll.Hold{}},
+		"the next rollout is stuck":        {newRollout("a"), []*rollout{newRollout("b", waitsLonger, stuck)}, Limits{MaxRolling: 1}, roll.Hold{}},
+		"a lower wave is unfinished":       {newRollout("a", inWave2), []*rollout{newRollout("b")}, Limits{}, waveOfB},
+		"a lower wave is stuck":            {newRollout("a", inWave2), []*rollout{newRollout("b", stuck)}, Limits{}, waveOfB},
+		"the stuck one of a wave is named": {newRollout("a", inWave2), []*rollout{newRollout("b", stuck), newRollout("c")}, Limits{}, waveOfB},
+		"the one directly ahead is named":  {newRollout("a"), []*rollout{newRollout("b", waitsLonger), newRollout("c", started)}, Limits{MaxRolling: 1}, afterB},
+		"a lower wave is finished":         {newRollout("a", inWave2), []*rollout{newRollout("b", finished)}, Limits{}, roll.Hold{}},
 	} {
-		got := findWhyWaiting(append(c.others, c.a), c.limits)["a"]
-		if (got == "") != (c.want == "") || !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: waits for %q, want %q", name, got, c.want)
+		if got := findHolds(append(c.others, c.a), c.limits)["a"]; got != c.want {
+			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}
 }
@@ -88,17 +84,17 @@ func TestPropertyNeverMoreRolloutsThanTheLimit(t *testing.T) {
 		before := countRunning()
 		for range rollouts {
 			for _, r := range rapid.Permutation(rollouts).Draw(t, "order") {
-				if r.waitsToStart() && findWhyWaiting(rollouts, limits)[r.key] == "" {
+				if r.waitsToStart() && findHolds(rollouts, limits)[r.key].WaitsFor == "" {
 					r.startAllowedAt = noon
 				}
 			}
 		}
-		after, reasons := countRunning(), findWhyWaiting(rollouts, limits)
+		after, holds := countRunning(), findHolds(rollouts, limits)
 		if after > max(limits.MaxRolling, before) {
 			t.Fatalf("%d rollouts are running, and the limit is %d", after, limits.MaxRolling)
 		}
 		for _, r := range rollouts {
-			if strings.HasPrefix(reasons[r.key], "the end of another rollout") && after < limits.MaxRolling {
+			if holds[r.key].MaxRolling > 0 && after < limits.MaxRolling {
 				t.Fatalf("%s waits although only %d rollouts are running", r.key, after)
 			}
 		}
@@ -125,6 +121,8 @@ func TestWithALimitOfOneTheStatefulSetsRollOneAfterTheOther(t *testing.T) {
 		if sim.sendTimes("prod/b") == nil || sim.sendTimes("prod/c") != nil {
 			t.Fatalf("only prod/b must start next: %v", sim.sent)
 		}
+		sim.wantHolds(t, "prod/b", events.Hold{WaitsFor: "prod/a", MaxRolling: 1})
+		sim.wantHolds(t, "prod/c", events.Hold{WaitsFor: "prod/b", MaxRolling: 1})
 	})
 }
 
@@ -181,6 +179,7 @@ func TestAWaveStartsWhenThePreviousWaveIsFinished(t *testing.T) {
 		}
 		time.Sleep(time.Hour)
 		sim.wantSendTimes(t, "prod/second") // no event yet
+		sim.wantHolds(t, "prod/second", events.Hold{WaitsFor: "prod/first"})
 		sim.finishRollout("prod/first")
 		sim.wantSendTimes(t, "prod/second", time.Hour)
 	})
@@ -192,6 +191,7 @@ func TestARolloutWaitsForApproval(t *testing.T) {
 		sim.changeByUser(etcdSet, changeTemplate)
 		time.Sleep(time.Hour)
 		sim.wantSendTimes(t, etcdSet) // no event yet
+		sim.wantHolds(t, etcdSet, events.Hold{RequireApproval: true})
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationApproved] = "template2" })
 		sim.wantSendTimes(t, etcdSet, time.Hour)
 	})

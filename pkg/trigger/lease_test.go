@@ -12,7 +12,7 @@ import (
 // newLease returns the lease for one replica. Its times are short.
 func newLease(t *testing.T, api *fakeAPIServer, replica string) Lease {
 	t.Helper()
-	c, err := connect(Options{Kubeconfig: api.kubeconfig(t)})
+	c, err := connect(Options{Kubeconfig: api.kubeconfig(t)}, NewMetrics())
 	if err != nil {
 		t.Fatal(err)
 	}

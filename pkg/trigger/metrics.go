@@ -22,6 +22,7 @@ type Metrics struct {
 	evictions      *prometheus.CounterVec
 	deliveryTime   prometheus.Histogram
 	isSending      prometheus.Gauge
+	lastSync       *prometheus.GaugeVec
 }
 
 // NewMetrics registers the counters in a new registry.
@@ -47,6 +48,9 @@ func NewMetrics() *Metrics {
 			Name: "etcdroll_delivery_seconds", Help: "Time from posting an event to the answer.",
 			Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
 		}),
+		lastSync: factory.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "etcdroll_informer_last_sync_timestamp_seconds", Help: "When the API server last accepted a list or a watch of this resource.",
+		}, []string{"resource"}),
 		isSending: factory.NewGauge(prometheus.GaugeOpts{
 			Name: "etcdroll_leading", Help: "1 if this replica sends events.",
 		}),
@@ -90,7 +94,7 @@ func shortType(eventType string) string {
 	parts := strings.Split(eventType, ".")
 	if len(parts) == 5 && parts[0] == "dev" && parts[1] == "etcdroll" && parts[4] == "v1" {
 		switch parts[3] {
-		case "diverged", "continue", "resume", "stepped", "blocked", "halted", "converged":
+		case "diverged", "held", "continue", "resume", "stepped", "blocked", "halted", "converged":
 			return parts[3]
 		}
 	}

@@ -12,15 +12,15 @@ import (
 
 // setMetrics has the values of the metrics about one StatefulSet.
 type setMetrics struct {
-	phase, reason, gate string
-	outdated            int // pods
-	moves, elections    int // leader moves by etcdroll, and other elections
-	halted, blocked     bool
-	unauthenticated     bool
-	divergedSince       time.Time // zero if the StatefulSet has converged
-	unlockedSince       time.Time // zero if it is locked
-	seq                 int64     // sequence number of the rollout record
-	lastProgressAt      time.Time // when seq or outdated last changed
+	state, phase, reason, gate string
+	outdated                   int // pods
+	moves, elections           int // leader moves by etcdroll, and other elections
+	halted, blocked            bool
+	unauthenticated            bool
+	divergedSince              time.Time // zero if the StatefulSet has converged
+	unlockedSince              time.Time // zero if it is locked
+	seq                        int64     // sequence number of the rollout record
+	lastProgressAt             time.Time // when seq or outdated last changed
 }
 
 // update takes the values from the current state of the StatefulSet.
@@ -29,6 +29,7 @@ func (s *setMetrics) update(observed roll.Observed) {
 	if observed.Blocked() && len(observed.Record.BlockedBy) > 0 {
 		s.gate = labelValue(observed.Record.BlockedBy[0])
 	}
+	s.state = stateOf(observed)
 	outdated := len(observed.Outdated())
 	if outdated != s.outdated || observed.Record.Seq != s.seq || s.lastProgressAt.IsZero() {
 		s.outdated, s.seq, s.lastProgressAt = outdated, observed.Record.Seq, observed.Now
@@ -37,6 +38,23 @@ func (s *setMetrics) update(observed roll.Observed) {
 	s.blocked, s.unauthenticated = observed.Blocked(), observed.Status.Unauthenticated
 	s.unlockedSince = trueSince(observed.Set.Unlocked(), s.unlockedSince, observed.Now)
 	s.divergedSince = trueSince(!observed.Converged(), s.divergedSince, observed.Now)
+}
+
+// stateOf returns the label of etcdroll_set_state.
+func stateOf(observed roll.Observed) string {
+	switch {
+	case observed.Converged():
+		return "idle"
+	case !observed.Set.StatusCurrent():
+		return "active"
+	case observed.Halted() && !observed.ResumedByAnnotation():
+		return "halted"
+	case observed.Paused:
+		return "paused"
+	case observed.Blocked():
+		return "blocked"
+	}
+	return "active"
 }
 
 // trueSince returns since when a condition is true, or the zero time if it is false. before is the last result.
@@ -71,6 +89,8 @@ func gauge(name, help string, labels ...string) *prometheus.Desc {
 
 var (
 	phaseGauge           = gauge("phase", "1 for the phase that the function has written last, or None.", "phase")
+	stateGauge           = gauge("state", "1 for the state as the trigger sees it: idle, active, blocked, halted or paused.", "state")
+	seqGauge             = gauge("seq", "Sequence number of the rollout record.")
 	unauthenticatedGauge = gauge("unauthenticated", "1 if the function accepts events about the StatefulSet from anybody (--authentication=none).")
 	electionsGauge       = gauge("unplanned_elections", "Leader elections during the last rollout that etcdroll did not cause.")
 
@@ -91,7 +111,7 @@ var (
 // Describe implements prometheus.Collector.
 func (t *Trigger) Describe(descriptions chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		phaseGauge, unauthenticatedGauge, electionsGauge, outdatedGauge, openGauge, divergedGauge, haltedGauge, blockedGauge,
+		phaseGauge, stateGauge, seqGauge, unauthenticatedGauge, electionsGauge, outdatedGauge, openGauge, divergedGauge, haltedGauge, blockedGauge,
 		waitingGauge, progressGauge, movesGauge, reasonGauge, gateGauge,
 	} {
 		descriptions <- d
@@ -109,6 +129,8 @@ func (t *Trigger) Collect(metrics chan<- prometheus.Metric) {
 			metrics <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, append([]string{namespace, name}, label...)...)
 		}
 		show(phaseGauge, 1, state.metrics.phase)
+		show(stateGauge, 1, state.metrics.state)
+		show(seqGauge, float64(state.metrics.seq))
 		if state.metrics.unauthenticated {
 			show(unauthenticatedGauge, 1)
 		}
@@ -123,7 +145,7 @@ func (t *Trigger) Collect(metrics chan<- prometheus.Metric) {
 		show(divergedGauge, secondsSince(state.metrics.divergedSince, now))
 		show(haltedGauge, boolValue(state.metrics.halted))
 		show(blockedGauge, boolValue(state.metrics.blocked))
-		show(waitingGauge, boolValue(t.whyWaiting[key] != ""))
+		show(waitingGauge, boolValue(t.holds[key] != roll.Hold{} || state.awaitsApproval))
 		show(progressGauge, float64(state.metrics.lastProgressAt.UnixMilli())/1000)
 		show(movesGauge, float64(state.metrics.moves))
 		show(reasonGauge, 1, state.metrics.reason)

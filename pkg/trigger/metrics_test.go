@@ -87,7 +87,7 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 			{"etcdroll_set_blocked_gate", []string{"blocked", "CaughtUp"}, 1},
 			{"etcdroll_set_blocked_gate", []string{"etcd"}, noSuchMetric},
 			{"etcdroll_set_last_progress_timestamp_seconds", []string{"etcd"}, float64(sim.began.Unix())},
-			{"etcdroll_events_sent_total", []string{"diverged", failed}, float64(len(sim.sent))},
+			{"etcdroll_events_sent_total", []string{"diverged", events.ResultFailed}, float64(len(sim.sent))},
 			{"etcdroll_delivery_seconds", nil, float64(len(sim.sent))},
 		} {
 			if got := metricValue(t, sim.Metrics.Registry, c.name, c.labels...); got != c.want {

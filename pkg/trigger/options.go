@@ -13,6 +13,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/commandline"
+	"github.com/etcdroll/etcdroll/internal/oldnames"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/server"
 )
@@ -37,35 +39,30 @@ type Options struct {
 	// Version is the version of this process. Spans receives a span for each event sent; nil: no tracing.
 	Version string
 	Spans   events.Spans
+	// Notes are about flags with old names, for the log.
+	Notes []string
 }
 
 // ErrHelp says that help was asked for and has been written.
 var ErrHelp = flag.ErrHelp
 
-const envPrefix = "ETCDROLL_"
-
-// specialEnv has the environment variables that do not begin with envPrefix, because other tools set them.
-var specialEnv = map[string]string{"sink": "K_SINK", "kubeconfig": "KUBECONFIG", "lease-namespace": "POD_NAMESPACE"}
-
 // ParseOptions reads the flags. If a flag is missing, its environment variable counts. Every error is one line that names
 // the flag or the variable. With --help, ParseOptions writes the help to stdout and returns ErrHelp.
 func ParseOptions(args []string, getenv func(string) string, stdout io.Writer) (Options, error) {
 	o := Options{Sink: events.SinkFromEnv(getenv)}
-	flags := flag.NewFlagSet("trigger", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	o.addFlags(flags)
-	err := flags.Parse(args)
-	if errors.Is(err, flag.ErrHelp) {
-		writeHelp(flags, stdout)
-		return o, ErrHelp
+	flags := commandline.NewFlags("trigger", helpHead)
+	flags.Env["sink"] = []string{"K_SINK", "ETCDROLL_SINK"} // the manifests set the second, and a SinkBinding the first
+	flags.Env["lease-namespace"] = []string{"POD_NAMESPACE"}
+	o.addFlags(flags.FlagSet)
+	for _, old := range oldnames.All {
+		if old.Kind == oldnames.Flag {
+			flags.Func(strings.TrimPrefix(old.Old, "--"), "has no effect any more", func(string) error {
+				o.Notes = append(o.Notes, old.Note())
+				return nil
+			})
+		}
 	}
-	if err != nil {
-		return o, err
-	}
-	if flags.NArg() > 0 {
-		return o, fmt.Errorf("unexpected argument %q", flags.Arg(0))
-	}
-	if err := readEnv(flags, getenv); err != nil {
+	if err := flags.Read(args, getenv, stdout); err != nil {
 		return o, err
 	}
 	return o, o.validate()
@@ -93,39 +90,6 @@ func (o *Options) addFlags(f *flag.FlagSet) {
 	f.StringVar(&o.LeaseNamespace, "lease-namespace", "", "`namespace` of the Lease (default: the pod's own)")
 	f.StringVar(&o.LeaseName, "lease-name", "etcdroll-trigger", "`name` of the Lease")
 	f.TextVar(&o.LogLevel, "log-level", slog.LevelInfo, "lowest `level` that is logged: debug, info, warn or error")
-}
-
-// fallbackEnv has a second environment variable for a flag, which counts if the first one is not set. The manifests set
-// ETCDROLL_SINK. A SinkBinding sets K_SINK, which then counts instead.
-var fallbackEnv = map[string]string{"sink": envPrefix + "SINK"}
-
-// envName returns the environment variable of a flag.
-func envName(flagName string) string {
-	if name, ok := specialEnv[flagName]; ok {
-		return name
-	}
-	return envPrefix + strings.ToUpper(strings.ReplaceAll(flagName, "-", "_"))
-}
-
-// readEnv sets the flags that were not given to the values of their environment variables.
-func readEnv(flags *flag.FlagSet, getenv func(string) string) error {
-	given := map[string]bool{}
-	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
-	var problem error
-	flags.VisitAll(func(f *flag.Flag) {
-		name := envName(f.Name)
-		if fallback, has := fallbackEnv[f.Name]; has && getenv(name) == "" {
-			name = fallback
-		}
-		value := getenv(name)
-		if given[f.Name] || value == "" || problem != nil {
-			return
-		}
-		if err := flags.Set(f.Name, value); err != nil {
-			problem = fmt.Errorf("invalid value %q for %s: %w", value, name, err)
-		}
-	})
-	return problem
 }
 
 // validate returns an error that names the first invalid option.
@@ -178,18 +142,6 @@ counts. The trigger also uses the variables K_CE_OVERRIDES and K_CA_CERTS of a S
 /oidc/token.
 
 `
-
-func writeHelp(flags *flag.FlagSet, out io.Writer) {
-	_, _ = io.WriteString(out, helpHead)
-	flags.VisitAll(func(f *flag.Flag) {
-		kind, usage := flag.UnquoteUsage(f)
-		_, _ = fmt.Fprintf(out, "  --%s %s\n        %s", f.Name, kind, usage)
-		if f.DefValue != "" && f.DefValue != "0" && f.DefValue != "false" {
-			_, _ = fmt.Fprintf(out, " (default %s)", f.DefValue)
-		}
-		_, _ = fmt.Fprintf(out, " [%s]\n", envName(f.Name))
-	})
-}
 
 // leaseNamespace returns the namespace of the lease: from the flag, or the pod's own, or "default".
 func (o Options) leaseNamespace() string {

@@ -3,7 +3,6 @@ package trigger
 import (
 	"context"
 	"log/slog"
-	"net/http"
 	"time"
 
 	"github.com/cloudevents/sdk-go/v2/event"
@@ -12,31 +11,9 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// The results of sending an event, as in the label "result" of the metrics.
-const (
-	accepted = "accepted"
-	refused  = "refused" // roll-fn works, but refuses this event
-	failed   = "failed"  // the event did not arrive; it must be sent again
-)
-
-// resultOf says whether the event was accepted, refused or not delivered.
-func resultOf(response events.Response, err error) string {
-	if err != nil {
-		return failed
-	}
-	switch response.Status {
-	case http.StatusBadRequest, http.StatusForbidden, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType:
-		return refused
-	}
-	if response.Accepted() {
-		return accepted
-	}
-	return failed
-}
-
 // report records the result of sending an event in the metrics, the health probe, the log and the trace.
 func (t *Trigger) report(observed roll.Observed, e event.Event, response events.Response, err error, begin time.Time) {
-	end, result, detail := time.Now(), resultOf(response, err), response.Text
+	end, result, detail := time.Now(), events.ResultOf(response, err), response.Text
 	if err != nil {
 		detail = err.Error()
 	}
@@ -44,7 +21,7 @@ func (t *Trigger) report(observed roll.Observed, e event.Event, response events.
 	if response.Reply != nil {
 		t.Metrics.Replied(response.Reply.Type())
 	}
-	if result == failed {
+	if result == events.ResultFailed {
 		t.Health.notDelivered(targetOf(observed).String(), detail)
 	} else {
 		t.Health.SetSinkProblem("")
@@ -54,7 +31,7 @@ func (t *Trigger) report(observed roll.Observed, e event.Event, response events.
 		slog.String("event", e.Type()), slog.String("result", result),
 	}
 	level := slog.LevelDebug
-	if result != accepted {
+	if result != events.ResultAccepted {
 		level = slog.LevelWarn
 	}
 	t.Log.LogAttrs(context.Background(), level, "event sent", append(attrs,
@@ -68,7 +45,7 @@ func (t *Trigger) report(observed roll.Observed, e event.Event, response events.
 	} else { // the trigger has made this event, to ask roll-fn for a step
 		s.Name, s.Produced = "ask", events.TraceOf(&e)
 	}
-	if result != accepted {
+	if result != events.ResultAccepted {
 		s.Failure = detail
 	}
 	t.Spans.Export(s)

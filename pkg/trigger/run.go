@@ -2,7 +2,6 @@ package trigger
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,9 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/util/retry"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -30,12 +26,6 @@ const (
 	// gcPercent is the value of GOGC, unless the user has set it. The default of 100 would double the memory of this process.
 	// A value of 20 costs a few milliseconds of CPU time every few seconds during rollouts, and almost nothing otherwise.
 	gcPercent = 20
-	// publishInterval is how often the trigger checks that the API server still trusts its webhook. Another tool can remove
-	// the certificate, for example when it installs etcdroll again.
-	publishInterval = time.Minute
-	// endpointDelay is how long the webhook goes on at shutdown. Until the API server knows that this pod is ending, a
-	// closed port would let evictions pass without a review.
-	endpointDelay = 5 * time.Second
 )
 
 // refusalGrace is how long the trigger waits after a refused request before it checks its permissions again. An API server
@@ -46,6 +36,9 @@ var refusalGrace = 30 * time.Second
 func Run(ctx context.Context, options Options, log *slog.Logger) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
+	}
+	for _, note := range options.Notes {
+		log.Warn(note)
 	}
 	health, metrics := &Health{}, NewMetrics()
 	stopServer, err := listen(options.Listen, health, metrics, log)
@@ -63,7 +56,7 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	clients, err := connect(options)
+	clients, err := connect(options, metrics)
 	if err != nil {
 		return err
 	}
@@ -84,7 +77,7 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 		return nilIfStopped(ctx, err)
 	}
 	if options.ListenEvictions != "" {
-		stopReviewing, err := t.reviewEvictions(ctx, options, clients.dynamic)
+		stopReviewing, err := t.reviewer().serve(ctx, options.ListenEvictions, options.leaseNamespace(), options.Scope.Namespaces, clients.dynamic)
 		if err != nil {
 			return err
 		}
@@ -118,6 +111,11 @@ func New(store Store, sink Poster, options Options, health *Health, metrics *Met
 	}
 	metrics.Registry.MustRegister(t)
 	return t
+}
+
+// reviewer returns the webhook for evictions, which shares the trigger's cache and sink.
+func (t *Trigger) reviewer() *evictionReviewer {
+	return &evictionReviewer{Store: t.Store, Sink: t.Sink, Metrics: t.Metrics, Log: t.Log, Outage: &t.outage}
 }
 
 // sendEvents sends events until ctx ends. With leader election, it sends them only while it holds the lease.
@@ -184,40 +182,6 @@ func listen(address string, health *Health, metrics *Metrics, log *slog.Logger) 
 	s := server.New(mux, maxWait, log)
 	go func() { _ = s.Serve(listener) }()
 	return func() { _ = s.Close() }, nil
-}
-
-// reviewEvictions serves the webhook for evictions. stop waits for the last reviews.
-func (t *Trigger) reviewEvictions(ctx context.Context, options Options, client dynamic.Interface) (stop func(), err error) {
-	listener, err := net.Listen("tcp", options.ListenEvictions)
-	if err != nil {
-		return nil, fmt.Errorf("--listen-evictions: %w", err)
-	}
-	certificate, err := newCertificate("etcdroll-trigger." + options.leaseNamespace() + ".svc")
-	if err != nil {
-		return nil, fmt.Errorf("make a certificate: %w", err)
-	}
-	s := server.New(&evictionReviewer{Trigger: t}, evictionWait, t.Log)
-	s.Protocols = new(http.Protocols)
-	s.Protocols.SetHTTP1(true) // and not HTTP/2, because package server expects one request at a time on each connection
-	s.TLSConfig = &tls.Config{Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12}
-	go func() { _ = s.ServeTLS(listener, "", "") }()
-	publish := func(ctx context.Context) {
-		err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { // another trigger may start at the same time
-			return publishWebhook(ctx, client, "etcdroll-evictions-"+options.leaseNamespace(), certificate, options.Scope.Namespaces)
-		})
-		if err != nil && ctx.Err() == nil {
-			t.Log.Warn("the API server does not trust this webhook yet, so it may let evictions pass without a review", "error", err)
-		}
-	}
-	publish(ctx)                                            // before this pod is Ready and receives requests
-	go wait.UntilWithContext(ctx, publish, publishInterval) // in case another tool removes the certificate
-	return func() {
-		time.Sleep(endpointDelay)      // until the API server sends its requests to another pod
-		const answerTime = time.Second // for a review that has just begun and lasts for evictionWait
-		ctx, cancel := context.WithTimeout(context.Background(), evictionWait+answerTime)
-		defer cancel()
-		_ = s.Shutdown(ctx)
-	}, nil
 }
 
 // nilIfStopped returns nil instead of an error that was caused by the shutdown.

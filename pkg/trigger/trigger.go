@@ -53,9 +53,9 @@ type Trigger struct {
 	queue workqueue.TypedDelayingInterface[string]
 	delay workqueue.TypedRateLimiter[string]
 
-	mu         sync.Mutex
-	states     map[string]*setState
-	whyWaiting map[string]string // for each StatefulSet whose rollout must still wait
+	mu     sync.Mutex
+	states map[string]*setState
+	holds  map[string]roll.Hold // for each StatefulSet whose rollout waits for another one
 }
 
 // setState is what the trigger remembers about a StatefulSet.
@@ -110,9 +110,10 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 		t.states[key] = state
 	}
 	observed.Unauthenticated = t.Unauthenticated
+	observed.Intent.Hold = &roll.Hold{RequireApproval: t.Limits.RequireApproval} // takeDueEvent finds out whether it must wait
 	decision = roll.Next(observed)
 	before := state.rollout
-	state.rollout.update(key, set.Annotations, observed, t.Limits)
+	state.rollout.update(key, set.Annotations, observed)
 	state.metrics.update(observed)
 	if before != state.rollout { // the user can limit how many rollouts run at once, so another one may start now
 		t.queueStartable()
@@ -124,15 +125,16 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 	return observed, decision, idle
 }
 
-// queueStartable finds out which waiting rollouts may start now, and queues their StatefulSets. The caller holds the lock.
+// queueStartable finds out which waiting rollouts may start now or wait for another one, and queues their StatefulSets. The caller holds the lock.
 func (t *Trigger) queueStartable() {
-	if len(t.whyWaiting) == 0 {
+	if len(t.holds) == 0 {
 		return
 	}
-	before := t.whyWaiting
-	t.whyWaiting = findWhyWaiting(t.allRollouts(), t.Limits)
-	for key := range before {
-		if t.whyWaiting[key] == "" {
+	before := t.holds
+	t.holds = findHolds(t.allRollouts(), t.Limits)
+	for key, hold := range before {
+		if state := t.states[key]; state != nil && t.holds[key] != hold {
+			state.changed = true
 			t.queue.Add(key)
 		}
 	}
@@ -167,8 +169,8 @@ func (t *Trigger) sendIfDue(ctx context.Context, key string) {
 	t.queue.AddAfter(key, t.scheduleNext(key, *e, response, err))
 }
 
-// takeDueEvent returns the event that the caller must send now. If it is too early for the next event, or t.Limits do not let the
-// rollout start yet, it returns nil and how long to wait.
+// takeDueEvent returns the event that the caller must send now. If it is too early for the next event, or the StatefulSet shows
+// already why its rollout may not start, it returns nil and how long to wait.
 func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll.Decision) (*event.Event, time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -183,23 +185,39 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 	if wait := sendAt.Sub(now); wait > 0 {
 		return nil, wait
 	}
-	if state.waitsToStart() {
-		t.whyWaiting = findWhyWaiting(t.allRollouts(), t.Limits)
-		if t.whyWaiting[key] == "" {
-			state.startAllowedAt = now
-		} else if !observed.Set.Unlocked() { // an unlocked StatefulSet needs an event all the same, so that roll-fn locks it
+	hold := t.holdOrAllow(state, now)
+	held := hold.WaitsFor != "" || state.awaitsApproval
+	newEvent := events.NewDiverged
+	if held {
+		observed.Intent.Hold = &hold
+		if decision = roll.Next(observed); decision.NothingToDo() {
 			return nil, t.delay.When(key)
+		}
+		if !observed.Set.Unlocked() { // the lock must not depend on a type that a broker or a function may not know
+			newEvent = events.NewHeld
 		}
 	}
 	e := state.continueEvent
-	if state.changed || e == nil {
-		e = new(events.NewDiverged(targetOf(observed), events.Diverged{
+	if state.changed || e == nil || held || observed.Held() {
+		e = new(newEvent(targetOf(observed), events.Diverged{
 			UID: observed.Set.UID, Generation: observed.Set.Generation, TargetRevision: observed.Set.UpdateRevision,
-			Reason: decision.Rule, Seq: observed.Record.Seq,
+			Reason: decision.Rule, Seq: observed.Record.Seq, Hold: events.Hold(hold),
 		}, now))
 	}
 	state.changed, state.lastSent = false, now
 	return e, 0
+}
+
+// holdOrAllow returns what restricts the rollout. If it waits to start and nothing does, it counts as running from now on.
+func (t *Trigger) holdOrAllow(state *setState, now time.Time) (hold roll.Hold) {
+	if state.waitsToStart() {
+		t.holds = findHolds(t.allRollouts(), t.Limits)
+		if hold = t.holds[state.key]; hold.WaitsFor == "" && !state.awaitsApproval {
+			state.startAllowedAt = now
+		}
+	}
+	hold.RequireApproval = t.Limits.RequireApproval
+	return hold
 }
 
 // scheduleNext plans the next event after one was sent, and returns how long to wait for it. Usually the response contains
@@ -217,7 +235,7 @@ func (t *Trigger) scheduleNext(key string, sent event.Event, response events.Res
 		t.queueStartable()
 	}
 	now := time.Now()
-	if resultOf(response, err) == failed {
+	if events.ResultOf(response, err) == events.ResultFailed {
 		state.dueAt = now.Add(max(t.delay.When(key), min(response.RetryAfter, maxRequestedDelay)))
 		return state.dueAt.Sub(now)
 	}

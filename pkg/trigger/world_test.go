@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -32,7 +33,8 @@ type simulation struct {
 	mu     sync.Mutex
 	sets   map[string]*appsv1.StatefulSet // by "namespace/name"
 	pods   map[string]string              // revision by "namespace/name"
-	sent   []sentEvent
+	sent   []sentEvent                    // except those that only report a hold
+	holds  map[string][]events.Hold
 	answer func(events.Request, event.Event) (events.Response, error) // roll-fn's response to an event
 }
 
@@ -47,7 +49,7 @@ type sentEvent struct {
 func inSimulation(t *testing.T, limits Limits, test func(t *testing.T, sim *simulation)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		sim := &simulation{began: time.Now(), sets: map[string]*appsv1.StatefulSet{}, pods: map[string]string{}}
+		sim := &simulation{began: time.Now(), sets: map[string]*appsv1.StatefulSet{}, pods: map[string]string{}, holds: map[string][]events.Hold{}}
 		sim.answer = func(events.Request, event.Event) (events.Response, error) {
 			return events.Response{Status: http.StatusAccepted}, nil
 		}
@@ -86,6 +88,10 @@ func (sim *simulation) Observe(key string, now time.Time) (*appsv1.StatefulSet, 
 // Send implements Poster. It gives the event to the fake function.
 func (sim *simulation) Send(_ context.Context, e event.Event, _ bool) (events.Response, error) {
 	r, err := events.Parse(e)
+	if r.Kind == events.KindHeld {
+		sim.writeHold(r)
+		return events.Response{Status: http.StatusOK}, nil
+	}
 	sim.mu.Lock()
 	sim.sent = append(sim.sent, sentEvent{r.Target.String(), r.Kind, time.Since(sim.began)})
 	answer := sim.answer
@@ -94,6 +100,33 @@ func (sim *simulation) Send(_ context.Context, e event.Event, _ bool) (events.Re
 		return events.Response{Status: http.StatusBadRequest}, nil
 	}
 	return answer(r, e)
+}
+
+// writeHold decides as roll-fn does, and writes the result.
+func (sim *simulation) writeHold(r events.Request) {
+	key := r.Target.String()
+	_, observed, _ := sim.Observe(key, time.Now())
+	observed.Intent.Hold = new(roll.Hold(r.Hold))
+	sim.mu.Lock()
+	sim.holds[key] = append(sim.holds[key], r.Hold)
+	sim.mu.Unlock()
+	if write := roll.Next(observed).Write; write != nil {
+		sim.changeByRollFn(key, func(set *appsv1.StatefulSet) {
+			maps.Copy(set.Annotations, observe.StatusAnnotations(write.Status))
+			set.Annotations[events.AnnotationRollout], _ = observe.EncodeRecord(write.Record)
+		})
+	}
+}
+
+// wantHolds checks that each of these holds was reported exactly once.
+func (sim *simulation) wantHolds(t *testing.T, key string, want ...events.Hold) {
+	t.Helper()
+	synctest.Wait()
+	sim.mu.Lock()
+	defer sim.mu.Unlock()
+	if !slices.Equal(sim.holds[key], want) {
+		t.Errorf("the holds of %s were %+v, want %+v", key, sim.holds[key], want)
+	}
 }
 
 // sendTimes returns the times at which events about a StatefulSet were sent.

@@ -12,10 +12,14 @@ import (
 
 // unreachableBecause lists reasons and gates that no walk can reach, and why.
 var unreachableBecause = map[string]string{
-	"reason " + string(roll.ReasonLeaderUnknown): "the gate LeaderAgreed fails before this rule",
-	"reason " + string(roll.ReasonNoCandidate):   "the gates CaughtUp and LinearizableRead fail before this rule",
-	"rule a follower has lost the new leader":    "a member of the simulation reaches all others or none; test/e2e separates two",
-	"failed gate " + string(guard.StatusCurrent): "etcdroll waits for a new status before it checks the gates",
+	"reason " + string(roll.ReasonWaitingForWave): "there is only one StatefulSet",
+	"reason " + string(roll.ReasonWaitingForTurn): "there is only one StatefulSet",
+	"rule other StatefulSets come first":          "there is only one StatefulSet",
+	"rule the event may not start a rollout":      "there is no ApiServerSource",
+	"reason " + string(roll.ReasonLeaderUnknown):  "the gate LeaderAgreed fails before this rule",
+	"reason " + string(roll.ReasonNoCandidate):    "the gates CaughtUp and LinearizableRead fail before this rule",
+	"rule a follower has lost the new leader":     "a member of the simulation reaches all others or none; test/e2e separates two",
+	"failed gate " + string(guard.StatusCurrent):  "etcdroll waits for a new status before it checks the gates",
 }
 
 // unreachableText lists them for the report of the walks.

@@ -22,8 +22,9 @@ import (
 // Failure explains why a call to a member failed.
 type Failure struct {
 	Problem guard.Problem
-	Call    string // name of the call in etcd's API
-	Text    string // what went wrong
+	Call    string        // name of the call in etcd's API
+	Text    string        // what went wrong
+	Setting guard.Setting // that may solve the problem
 	cause   error
 }
 
@@ -91,6 +92,9 @@ func (c *memberClient) explainError(call string, took time.Duration, sent bool, 
 		f.Text = "cancelled by the caller"
 	case noConnection.text != "":
 		f.Problem, f.Text, f.cause = noConnection.problem, noConnection.text, errors.Join(err, noConnection.cause)
+		if c.endpoint.TLS != nil && mayBePlainHTTP(noConnection.cause) {
+			f.Setting = guard.Setting{Key: "tls.enabled", Value: "false"}
+		}
 	case code == codes.DeadlineExceeded:
 		f.Problem, f.Text = guard.TimedOut, "no answer within "+roundedText(took)
 	case strings.HasPrefix(text, "request timed out"): // etcd has answered that it could not finish in time
@@ -147,6 +151,11 @@ func (c *memberClient) explainBroken(text string) string {
 		return c.endpoint.Address + " closed the connection at once; it may expect TLS"
 	}
 	return text
+}
+
+// mayBePlainHTTP says that a TLS handshake has failed as it does with a server without TLS.
+func mayBePlainHTTP(cause error) bool {
+	return errors.As(cause, new(tls.RecordHeaderError)) || errors.Is(cause, io.EOF) || errors.Is(cause, syscall.ECONNRESET)
 }
 
 // isDialError says that no TCP connection was made.

@@ -215,7 +215,7 @@ func minorVersion(version string) string {
 func (s *session) result() guard.Member {
 	for _, f := range []*Failure{s.loginFailure, s.statusFailure, s.lastStatusFailure, s.readFailure, s.peersFailure, s.alarmFailure} {
 		if f != nil {
-			s.member.Problem, s.member.Detail = f.Problem, f.Error()
+			s.member.Problem, s.member.Detail, s.member.Setting = f.Problem, f.Error(), f.Setting
 			break
 		}
 	}

@@ -4,7 +4,6 @@ package serve
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -13,6 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/commandline"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/server"
@@ -39,8 +39,8 @@ Each flag can be given as an environment variable instead; the flag wins.
 
 `
 
-// flagText describes one flag. env is its environment variable, and value its default.
-type flagText struct{ name, env, value, usage string }
+// flagText describes one flag. value is its default.
+type flagText struct{ name, value, usage string }
 
 // flagTexts lists all flags.
 func flagTexts(getenv func(string) string) []flagText {
@@ -49,42 +49,27 @@ func flagTexts(getenv func(string) string) []flagText {
 		listen = ":" + port // Knative Serving sets PORT
 	}
 	return []flagText{
-		{"listen", "ETCDROLL_LISTEN", listen, "address to serve events, /healthz and /readyz on; the port defaults to $PORT"},
-		{"namespaces", "ETCDROLL_NAMESPACES", "", "comma-separated namespaces whose StatefulSets the function may change, or * for all; default: the namespace of the pod"},
-		{"authentication", "ETCDROLL_AUTHENTICATION", events.AuthenticationServiceAccount, "serviceaccount: each event needs the token of a ServiceAccount named in --senders or --resumers; none: anybody who reaches the port may start rollouts"},
-		{"senders", "ETCDROLL_SENDERS", "etcdroll-trigger", "comma-separated ServiceAccounts that may start, continue and resume rollouts: NAMESPACE/NAME, or NAME in the namespace of the pod"},
-		{"resumers", "ETCDROLL_RESUMERS", "etcdroll-resumer", "ServiceAccounts, written like --senders, that may only resume halted rollouts"},
-		{"max-wait", "ETCDROLL_MAX_WAIT", "0s", "how long to poll inside a request while a step is under way; 0s if the trigger calls the function directly, 20s if a broker is between them"},
-		{"continue", "ETCDROLL_CONTINUE", "reply", "where the event for the next step goes: reply (the HTTP answer, if the sender prefers one) or sink (posted to $K_SINK)"},
-		{"kubeconfig", "KUBECONFIG", "", "kubeconfig file; default: the pod's service account"},
-		{"log-level", "ETCDROLL_LOG_LEVEL", "info", "debug, info, warn or error"},
+		{"listen", listen, "address to serve events, /healthz and /readyz on; the port defaults to $PORT"},
+		{"namespaces", "", "comma-separated namespaces whose StatefulSets the function may change, or * for all; default: the namespace of the pod"},
+		{"authentication", events.AuthenticationServiceAccount, "serviceaccount: each event needs the token of a ServiceAccount named in --senders or --resumers; none: anybody who reaches the port may start rollouts"},
+		{"senders", "etcdroll-trigger", "comma-separated ServiceAccounts that may start, continue and resume rollouts: NAMESPACE/NAME, or NAME in the namespace of the pod"},
+		{"resumers", "etcdroll-resumer", "ServiceAccounts, written like --senders, that may only resume halted rollouts"},
+		{"max-wait", "0s", "how long to poll inside a request while a step is under way; 0s if the trigger calls the function directly, 20s if a broker is between them"},
+		{"continue", "reply", "where the event for the next step goes: reply (the HTTP answer, if the sender prefers one) or sink (posted to $K_SINK)"},
+		{"kubeconfig", "", "kubeconfig file; default: the pod's service account"},
+		{"log-level", "info", "debug, info, warn or error"},
 	}
 }
 
 // Parse reads the command line. It returns flag.ErrHelp after it has printed the
 // help.
 func Parse(args []string, getenv func(string) string, help io.Writer) (Options, error) {
-	flags := flag.NewFlagSet("roll-fn", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
+	flags := commandline.NewFlags("roll-fn", intro)
 	values := map[string]*string{}
 	for _, t := range flagTexts(getenv) {
-		value := t.value
-		if fromEnv := getenv(t.env); fromEnv != "" {
-			value = fromEnv
-		}
-		values[t.name] = flags.String(t.name, value, fmt.Sprintf("%s (env %s)", t.usage, t.env))
+		values[t.name] = flags.String(t.name, t.value, t.usage)
 	}
-	err := flags.Parse(args)
-	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprint(help, intro)
-		flags.SetOutput(help)
-		flags.PrintDefaults()
-		return Options{}, err
-	}
-	if err == nil && flags.NArg() > 0 {
-		err = fmt.Errorf("unexpected argument %q", flags.Arg(0))
-	}
-	if err != nil {
+	if err := flags.Read(args, getenv, help); err != nil {
 		return Options{}, err
 	}
 	return parseValues(values, getenv)

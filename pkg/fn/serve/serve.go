@@ -18,10 +18,10 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 	"knative.dev/pkg/network/handlers"
 
 	"github.com/etcdroll/etcdroll/internal/clusterdns"
+	"github.com/etcdroll/etcdroll/internal/commandline"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
@@ -135,7 +135,7 @@ func run(ctx context.Context, options Options, log *slog.Logger, checkpoint fn.C
 
 // connect makes the client of the API server.
 func connect(kubeconfig string) (*rest.Config, *apiserver.Client, error) {
-	config, err := restConfig(kubeconfig)
+	config, err := commandline.RESTConfig(kubeconfig)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -181,22 +181,6 @@ func newHandler(options Options, api fn.API, log *slog.Logger, checkpoint fn.Che
 		h.Sink = sender
 	}
 	return h, nil
-}
-
-// restConfig reads the kubeconfig or, if there is none, the pod's own credentials.
-func restConfig(kubeconfig string) (*rest.Config, error) {
-	if kubeconfig != "" {
-		config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
-		if err != nil {
-			return nil, fmt.Errorf("--kubeconfig %s: %w", kubeconfig, err)
-		}
-		return config, nil
-	}
-	config, err := rest.InClusterConfig()
-	if err != nil {
-		return nil, fmt.Errorf("no --kubeconfig, and no service account: %w", err)
-	}
-	return config, nil
 }
 
 // healthHandler answers /healthz and /readyz. roll-fn is ready after the API server

@@ -44,7 +44,8 @@ func TestHelpExplainsEachFlag(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range flagTexts(noEnv) {
-		if !strings.Contains(help.String(), "-"+f.name) || !strings.Contains(help.String(), f.env) || !strings.Contains(help.String(), f.usage) {
+		variable := strings.ToUpper(strings.ReplaceAll(f.name, "-", "_")) + "]"
+		if !strings.Contains(help.String(), "-"+f.name) || !strings.Contains(help.String(), variable) || !strings.Contains(help.String(), f.usage) {
 			t.Errorf("--%s is not explained", f.name)
 		}
 	}

@@ -1,0 +1,75 @@
+package guard
+
+import "strings"
+
+// Advice says what a person can do. In the tables of gates and reasons, Command has the placeholders NAME, POD, NODE,
+// GATE and OTHER. For replaces them.
+type Advice struct {
+	Text    string
+	Purpose string // of the command, such as "To see what is wrong"
+	Command string
+}
+
+// Say returns advice without a command.
+func Say(text string) Advice { return Advice{Text: text} }
+
+// Run adds a command.
+func (a Advice) Run(purpose, command string) Advice {
+	a.Purpose, a.Command = purpose, command
+	return a
+}
+
+// String puts the command at the end, where it is easy to copy.
+func (a Advice) String() string {
+	if a.Command == "" {
+		return a.Text
+	}
+	return strings.TrimSpace(a.Text + " " + a.Purpose + ", run: " + a.Command)
+}
+
+// Subject is what advice is about. An empty field is unknown.
+type Subject struct {
+	Set       Set
+	Pod, Node string
+	Gate      Gate
+	Other     string // NAMESPACE/NAME of another StatefulSet
+}
+
+func isPlainName(name string) bool {
+	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
+	return name != "" && name[0] != '-' && strings.Trim(name, allowed) == ""
+}
+
+// For returns the advice with a command that can be pasted. If a name is unknown, it points to kubectl etcdroll
+// status instead. Some names come from annotations, so one that a shell could interpret counts as unknown.
+func (a Advice) For(s Subject) Advice {
+	otherNamespace, other, _ := strings.Cut(s.Other, "/")
+	names := map[string][]string{
+		"NAME": {s.Set.Name, s.Set.Namespace}, "POD": {s.Pod, s.Set.Namespace}, "OTHER": {other, otherNamespace},
+		"NODE": {s.Node}, "GATE": {string(s.Gate)},
+	}
+	for _, option := range []Advice{a, a.Run("For details", "kubectl etcdroll status NAME")} {
+		words, known := strings.Split(option.Command, " "), true
+		for i, word := range words {
+			if parts, isPlaceholder := names[word]; isPlaceholder {
+				words[i] = strings.Join(parts, " -n ")
+				known = known && isPlainName(parts[0]) && isPlainName(parts[len(parts)-1])
+			}
+		}
+		if option.Command = strings.Join(words, " "); known {
+			return option
+		}
+	}
+	return Say(a.Text)
+}
+
+// Setting is a key of config.yaml with a value that solves a problem. The value can be a placeholder such as PORT.
+type Setting struct {
+	Key   string `json:"key"`
+	Value string `json:"value"`
+}
+
+// YAML returns the line for config.yaml, such as "tls: {enabled: false}".
+func (s Setting) YAML() string {
+	return strings.ReplaceAll(s.Key, ".", ": {") + ": " + s.Value + strings.Repeat("}", strings.Count(s.Key, "."))
+}

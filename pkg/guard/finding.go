@@ -1,0 +1,97 @@
+package guard
+
+import "strings"
+
+// Code names the cause of a finding for programs. It is the name of the gate, unless the gate tells several causes apart.
+type Code string
+
+// Finding is the result of one gate, which is a safety check before a pod is replaced. Measured, Threshold and Note
+// are only for people.
+type Finding struct {
+	Gate      Gate
+	Code      Code
+	Kind      GateKind
+	Passed    bool
+	Measured  string // what was read, as text with a unit
+	Threshold string // what the gate needs to pass
+	Note      string // a hint although the gate passed, or why an override does not apply
+	Override  string // the user's reason for ignoring the failed gate; "" when it is not overridden
+
+	// Only if the gate fails:
+	Pods    PodSet  // that are at fault
+	Setting Setting // that makes the gate pass, if there is one
+	Advice  Advice  // with real names
+
+	// BecauseUnreachable says that the gate fails only because some members do not
+	// answer. MembersReachable already reports these members, so messages leave this
+	// finding out. It still blocks the step.
+	BecauseUnreachable bool
+
+	// Temporary says that the gate fails for a reason that is normal after a restart, and that ends by itself.
+	Temporary bool
+
+	sets Purpose // of the gate
+}
+
+// Blocks says that the gate failed and is not overridden, so that no pod may be taken
+// down.
+func (f Finding) Blocks() bool { return !f.Passed && f.Override == "" }
+
+// String describes the finding in one line.
+func (f Finding) String() string {
+	needed := f.Threshold
+	if f.Note != "" {
+		needed += "; " + f.Note
+	}
+	return string(f.Gate) + ": " + f.Measured + " (needed: " + needed + ")"
+}
+
+// PodSet has a bit for the index of each pod. Unlike a slice, it lets findings be compared with ==.
+type PodSet uint16
+
+func podSet(indexes ...int) (set PodSet) {
+	for _, i := range indexes {
+		set |= 1 << i
+	}
+	return set
+}
+
+// Indexes lists the pods, the lowest index first.
+func (p PodSet) Indexes() (list []int) {
+	for i := range MaxReplicas {
+		if p&podSet(i) != 0 {
+			list = append(list, i)
+		}
+	}
+	return list
+}
+
+// fault is one thing that a gate objects to.
+type fault struct {
+	text string
+	pods PodSet
+}
+
+func pass(measured, threshold string) Finding {
+	return Finding{Passed: true, Measured: measured, Threshold: threshold}
+}
+
+func fail(measured, threshold string) Finding {
+	return Finding{Measured: measured, Threshold: threshold}
+}
+
+func failWith(faults []fault, threshold string) Finding {
+	f := fail(joined(faults), threshold)
+	for _, one := range faults {
+		f.Pods |= one.pods
+	}
+	return f
+}
+
+func joined(faults []fault) string {
+	texts := make([]string, len(faults))
+	for i, one := range faults {
+		texts[i] = one.text
+	}
+	return strings.Join(texts, "; ")
+}

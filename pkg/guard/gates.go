@@ -1,0 +1,157 @@
+package guard
+
+import "slices"
+
+// Gate is the name of a check that must pass before a pod is taken down. The name is a
+// statement that is true when the gate passes.
+type Gate string
+
+// The gates: checks that must pass before a pod is replaced. They are evaluated and reported in this order.
+const (
+	StatusCurrent        Gate = "StatusCurrent"
+	StatefulSetSupported Gate = "StatefulSetSupported"
+	PodsReady            Gate = "PodsReady"
+	ReadyLongEnough      Gate = "ReadyLongEnough"
+	MembersReachable     Gate = "MembersReachable"
+	LinearizableRead     Gate = "LinearizableRead"
+	MembershipMatches    Gate = "MembershipMatches"
+	NoLearners           Gate = "NoLearners"
+	LeaderAgreed         Gate = "LeaderAgreed"
+	NoRecentElection     Gate = "NoRecentElection"
+	CaughtUp             Gate = "CaughtUp"
+	RevisionsConsistent  Gate = "RevisionsConsistent"
+	QuorumRemains        Gate = "QuorumRemains"
+	NoAlarms             Gate = "NoAlarms"
+	UpgradeSupported     Gate = "UpgradeSupported"
+	DatabaseBelowQuota   Gate = "DatabaseBelowQuota"
+	DisruptionAllowed    Gate = "DisruptionAllowed"
+	TemplateSafe         Gate = "TemplateSafe"
+	OthersReachable      Gate = "OthersReachable"
+)
+
+// GateKind says whether a user can override a gate that fails.
+type GateKind uint8
+
+// A user can override a soft gate by naming it, but never a hard one.
+const (
+	Hard GateKind = iota
+	Soft
+)
+
+// Purpose names a set of gates.
+type Purpose uint8
+
+// The sets of gates.
+const (
+	ForReplace Purpose = 1 << iota // before a pod gets the new template
+	ForEvict                       // before a pod is evicted, and returns with the template that it has
+	ForHealth                      // whether the cluster is healthy, whatever the next step is
+	ForAdopt                       // whether a rollout could begin, apart from short waits
+
+	always = ForReplace | ForEvict | ForAdopt
+)
+
+// Source is what a gate must have read. Each source includes those above it.
+type Source uint8
+
+// The sources.
+const (
+	ReadsManifests Source = iota
+	ReadsPods
+	ReadsMembers
+)
+
+// GateInfo says what one gate demands, and whether a user can override it. docs/gates.md shows its texts.
+type GateInfo struct {
+	Gate   Gate
+	Kind   GateKind // NoAlarms is Hard, but a user can override it for the alarm NOSPACE
+	test   func(Snapshot, Plan) Finding
+	Passes string // completes "passes when ..."
+	Remedy string // Advice as text, with its placeholders
+	Advice Advice // what to do if the gate does not pass
+	Reads  Source
+	Sets   Purpose
+}
+
+func gate(name Gate, kind GateKind, test func(Snapshot, Plan) Finding, reads Source, sets Purpose, passes string, advice Advice) GateInfo {
+	return GateInfo{name, kind, test, passes, advice.String(), advice, reads, sets}
+}
+
+// checks has every gate, in the order in which Judge evaluates them. A user can override a Soft gate that fails,
+// but not a Hard one. Only noAlarms decides itself whether its failure is Soft.
+var checks = []GateInfo{
+	gate(StatusCurrent, Hard, statusCurrent, ReadsPods, ForReplace|ForEvict,
+		"Kubernetes has processed the latest change of the StatefulSet",
+		Say("Wait. If this takes minutes, check whether kube-controller-manager runs.")),
+	gate(StatefulSetSupported, Hard, statefulSetSupported, ReadsManifests, always,
+		"the StatefulSet has 1 to 9 replicas, is not being scaled down, and uses either OnDelete or RollingUpdate with maxUnavailable 1",
+		Say("Change the StatefulSet, or wait until the scaling has finished.")),
+	gate(PodsReady, Hard, podsReady, ReadsPods, always|ForHealth,
+		"every pod is Ready",
+		Say("Repair the pod that the message names.").Run("To see what is wrong", "kubectl describe pod POD")),
+	gate(ReadyLongEnough, Soft, readyLongEnough, ReadsPods, ForReplace|ForEvict,
+		"every pod has been Ready for at least cooldownSeconds and minReadySeconds",
+		Say("Wait.")),
+	gate(MembersReachable, Hard, membersReachable, ReadsMembers, always|ForHealth,
+		"every member answers etcdroll",
+		Say("Look for the cause in the log of the member. Then check the NetworkPolicies and the certificates.")),
+	gate(LinearizableRead, Hard, linearizableRead, ReadsMembers, always|ForHealth,
+		"every member can read the latest data, for which etcd needs a quorum",
+		Say("Wait a minute. If this does not end, check the disks of the members and the network between them.")),
+	gate(MembershipMatches, Hard, membershipMatches, ReadsMembers, always|ForHealth,
+		"etcd has one member for each pod, and no person has replaced a member during the rollout",
+		Say("Repair or remove the member that the message names.").Run("To accept a member that you have replaced during the rollout", "kubectl annotate statefulset NAME etcdroll.dev/rollout-")),
+	gate(NoLearners, Hard, noLearners, ReadsMembers, always|ForHealth,
+		"no member is a learner",
+		Say("Promote the learner, or remove it from etcd.")),
+	gate(LeaderAgreed, Hard, leaderAgreed, ReadsMembers, always|ForHealth,
+		"all members agree on the leader",
+		Say("Wait a minute. If this does not end, check the network between the members.")),
+	gate(NoRecentElection, Soft, noRecentElection, ReadsMembers, always,
+		"the leader has not changed for a minute, except when etcdroll moved it",
+		Say("Wait. If the leader changes again and again, check the disks, the CPU limits and the network of the members.")),
+	gate(CaughtUp, Hard, caughtUp, ReadsMembers, always|ForHealth,
+		"every member has all data of the leader",
+		Say("Wait. If a member stays behind, check its disk and its CPU limit.")),
+	gate(RevisionsConsistent, Hard, revisionsConsistent, ReadsMembers, always|ForHealth,
+		"members with the same log entries have the same data",
+		Say("Do not restart any member. Find the member that differs from the others, and replace it.").Run("To compare them", "etcdctl endpoint hashkv --cluster")),
+	gate(QuorumRemains, Hard, quorumRemains, ReadsMembers, always,
+		"etcd keeps its quorum while the pod restarts",
+		Say("Repair the other members. With only one or two members, set allowDowntime to accept an interruption.")),
+	gate(NoAlarms, Hard, noAlarms, ReadsMembers, always|ForHealth,
+		"etcd has no alarm",
+		Say("If the alarm is CORRUPT, replace the member. If it is NOSPACE, compact and defragment etcd.").Run("Then", "etcdctl alarm disarm")),
+	gate(UpgradeSupported, Hard, upgradeSupported, ReadsMembers, ForReplace|ForAdopt,
+		"etcd supports the change to the new version",
+		Say("Use the version that the message asks for. You cannot skip a minor version of etcd.")),
+	gate(DatabaseBelowQuota, Soft, databaseBelowQuota, ReadsMembers, always,
+		"every database uses less than 95 % of its quota",
+		Say("Compact and defragment etcd.")),
+	gate(DisruptionAllowed, Soft, disruptionAllowed, ReadsManifests, always,
+		"the PodDisruptionBudget allows one pod to stop",
+		Say("Repair the pods that are not Ready. If all pods are Ready, set maxUnavailable: 1 in the PodDisruptionBudget.")),
+	gate(TemplateSafe, Soft, templateSafe, ReadsManifests, always,
+		"the restart loses no data and no member, and the new version of etcd knows all flags",
+		Say("Correct the pod template. The message names the problem.")),
+	gate(OthersReachable, Soft, othersReachable, ReadsMembers, always,
+		"clients and peers can reach the members that stay: DNS caches have forgotten their old addresses, clients have had time to reconnect, and the followers are connected to each other",
+		Say("Wait. If a name keeps a wrong address, check the cluster's DNS and the EndpointSlices of the Service. If two members stay apart, check the NetworkPolicies for the peer port, and the logs of both members. If the logs show no error, restart one of the two.")),
+}
+
+// Gates lists every check that can forbid the replacement of a pod. The documentation is generated from
+// this list, and the gates that a user wants to override must be in it.
+func Gates() []GateInfo { return slices.Clone(checks) }
+
+// Gates lists the gates of this set that need no more than the source.
+func (p Purpose) Gates(available Source) (gates []Gate) {
+	for _, c := range checks {
+		if c.Sets&p != 0 && c.Reads <= available {
+			gates = append(gates, c.Gate)
+		}
+	}
+	return gates
+}
+
+// HealthGates are the gates of the set ForHealth.
+var HealthGates = ForHealth.Gates(ReadsMembers)

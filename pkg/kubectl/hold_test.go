@@ -1,0 +1,33 @@
+package kubectl
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+func TestTheCommandsNameTheStatefulSetThatIsWaitedFor(t *testing.T) {
+	const other = "staging/first"
+	held := newStatefulSet(changeTemplate, func(s *appsv1.StatefulSet) {
+		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = string(roll.PhaseRolling), string(roll.ReasonWaitingForWave)
+		s.Annotations[events.AnnotationMessage] = other
+		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","hold":{"waitsFor":"` + other + `"}}`
+	})
+	for _, command := range []string{"status", "plan"} {
+		c := newTestCluster(withPods(held, oldRevision)...)
+		code, text := c.run(t, command, "etcd", "-o", "json")
+		var got struct{ Phase, WaitsFor string }
+		err := json.Unmarshal(c.out.Bytes(), &got)
+		if err != nil || code != 0 || got.Phase != "Pending" || got.WaitsFor != other || !strings.Contains(c.out.String(), "kubectl etcdroll status first -n staging") {
+			t.Errorf("%s: exit code %d, %s, %v\n%s", command, code, text, err, c.out.String())
+		}
+	}
+	if code, text := newTestCluster(held).run(t, "wait", "etcd", "--timeout=0"); code != 1 || !strings.Contains(text, other) {
+		t.Errorf("wait: exit code %d: %s", code, text)
+	}
+}

@@ -1,0 +1,69 @@
+package observe
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcdroll/etcdroll/internal/oldnames"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+func TestAnOldKeyDoesWhatItsNewNameDoes(t *testing.T) {
+	for _, name := range oldnames.All {
+		if name.Kind != oldnames.Setting {
+			continue
+		}
+		value := "1"
+		if strings.HasSuffix(name.Old, ".note") {
+			value = "0.5" // not above the key stop
+		}
+		old, current := guard.Setting{Key: name.Old, Value: value}.YAML(), ""
+		if name.New != "" {
+			current = guard.Setting{Key: name.New, Value: value}.YAML()
+		}
+		want, _ := Configure(etcdSet(3), current, nil)
+		got, problem := Configure(etcdSet(3), old, nil)
+		if problem != nil || got.Limits != want.Limits || (got.Limits == guard.DefaultLimits()) != (name.New == "") || !slices.Equal(got.Notes, []string{name.Note()}) {
+			t.Errorf("%s: %v, %+v, notes %q", old, problem, got.Limits, got.Notes)
+		}
+	}
+}
+
+func TestOldKeysAreCheckedLikeNewOnes(t *testing.T) {
+	for text, valid := range map[string]bool{
+		"gates: {headroom: , termStable: {}, templateLint: {minGraceSeconds: }}": true,
+		"steps: {armWindowSeconds: 5, replaceWindowSeconds: 6}":                  false,
+		"steps: {armWindowSeconds: 0}":                                           false,
+		"gates: {headroom: {other: 1}}":                                          false,
+	} {
+		if _, problem := Configure(etcdSet(3), text, nil); (problem == nil) != valid {
+			t.Errorf("%s: %v", text, problem)
+		}
+	}
+}
+
+func TestAnOverrideMayUseTheOldNameOfAGate(t *testing.T) {
+	list, notes, problem := toOverrides("gate=Headroom,revision=b,until=2026-12-01T00:00:00Z,reason=r")
+	if problem != nil || len(list) != 1 || list[0].Gate != guard.DatabaseBelowQuota || len(notes) != 1 {
+		t.Errorf("%+v, %q, %v", list, notes, problem)
+	}
+}
+
+func TestEachOldNameHasANewOneThatExistsAndIsDocumented(t *testing.T) {
+	page, err := os.ReadFile("../../docs/upgrade.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range oldnames.All {
+		isGate := slices.ContainsFunc(guard.Gates(), func(g guard.GateInfo) bool { return string(g.Gate) == name.New })
+		if name.Kind == oldnames.Gate && !isGate || name.Kind == oldnames.Reason && roll.Explain(roll.Reason(name.New)).Meaning == "" {
+			t.Errorf("%s does not exist", name.New)
+		}
+		if !strings.Contains(string(page), "| `"+name.Old+"` | ") || !strings.Contains(string(page), name.New) {
+			t.Errorf("docs/upgrade.md lacks %s", name.Old)
+		}
+	}
+}

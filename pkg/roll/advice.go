@@ -1,0 +1,65 @@
+package roll
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// Advice says what to do about the reason, with the names that the record has.
+func (o Observed) Advice(r Reason) guard.Advice {
+	subject := guard.Subject{Set: o.Set, Other: o.Record.Hold.WaitsFor}
+	pod := noPod
+	if about := o.Record.About; len(about) > 0 {
+		pod = about[0]
+	} else if o.Halted() { // an older version has not recorded the pod
+		pod = slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return !p.Usable() })
+	}
+	if pod >= 0 && pod < o.Set.PodCount() {
+		subject.Pod, subject.Node = o.Set.PodName(pod), o.Pod(pod).Node
+	}
+	if gates := o.Record.BlockedBy; len(gates) > 0 {
+		subject.Gate = guard.Gate(gates[0])
+	}
+	return Explain(r).Advice.For(subject)
+}
+
+// Advice says what to do about the decision, which was made from o.
+func (d Decision) Advice(o Observed) guard.Advice {
+	if d.Write != nil {
+		o.Record = d.Write.Record
+	}
+	return o.Advice(d.Reason)
+}
+
+// about lists the pods that a block or a halt names. The first is the one for the command in the advice.
+func (v *view) about(r Reason, index int, verdict guard.Verdict) (pods []int) {
+	add := func(i int) {
+		if i >= 0 && !slices.Contains(pods, i) {
+			pods = append(pods, i)
+		}
+	}
+	for i := range v.o.Set.PodCount() {
+		if r == ReasonMemberUnreachable && v.o.Pod(i).Ready && !v.o.Member(i).Reached {
+			add(i) // the command deletes it
+		}
+	}
+	for _, f := range verdict.Causes() {
+		for _, i := range f.Pods.Indexes() {
+			add(i)
+		}
+	}
+	if len(pods) == 0 {
+		add(index)
+	}
+	return pods
+}
+
+// aboutOtherPods says that the report on the StatefulSet points at a pod that is no longer the one to look at. Only
+// then is a new message worth a write, because messages contain numbers that change all the time.
+func aboutOtherPods(stored, now []int) bool {
+	if len(stored) == 0 || len(now) == 0 {
+		return len(stored) != len(now)
+	}
+	return stored[0] != now[0] || slices.ContainsFunc(stored, func(i int) bool { return !slices.Contains(now, i) })
+}
