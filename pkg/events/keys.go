@@ -6,6 +6,9 @@ const Prefix = "etcdroll.dev/"
 // FieldManager is the name of etcdroll as a field manager in server-side apply.
 const FieldManager = "etcdroll"
 
+// ReportingController is the name of the function in its Kubernetes Events.
+const ReportingController = Prefix + "roll-fn"
+
 // What a user writes on the StatefulSet.
 const (
 	// LabelManaged with the value "true" lets etcdroll manage a StatefulSet. It belongs on the StatefulSet, never in

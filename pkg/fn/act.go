@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -144,7 +145,7 @@ func (a *Actor) podChangedSinceRead(ctx context.Context, observed *observe.Obser
 // write patches the StatefulSet. It never repeats the request, because the first one may have
 // arrived.
 func (a *Actor) write(ctx context.Context, observed *observe.Observation, w *roll.Write) (Result, error) {
-	patch, err := toPatch(observed.Object, w)
+	patch, err := patch.ForWrite(observed.Object, w)
 	if err != nil {
 		return Nothing, err
 	}
@@ -175,7 +176,7 @@ func (a *Actor) writeRefusal(ctx context.Context, observed *observe.Observation,
 		return nil
 	}
 	refusal := map[string]any{events.AnnotationEvictionRefused: e.Refusal(observe.OneLine(why, 300))}
-	patch, err := mergePatch(observed.Object, refusal, nil)
+	patch, err := patch.Merge(observed.Object, refusal, nil)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -21,7 +22,7 @@ import (
 const kubeEventsTimeout = time.Second
 
 // ReportingController is the name of etcdroll in its Kubernetes Events.
-const ReportingController = "etcdroll.dev/roll-fn"
+const ReportingController = events.ReportingController
 
 // maxNoteLength is a little less than the API server accepts (1 KiB).
 const maxNoteLength = 1000

@@ -18,13 +18,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // patchBody decodes the JSON of a merge patch.
-func patchBody(t *testing.T, p Patch) map[string]any {
+func patchBody(t *testing.T, p patch.Patch) map[string]any {
 	t.Helper()
 	var m map[string]any
 	if err := json.Unmarshal(p.Body, &m); err != nil {
@@ -104,7 +105,7 @@ func TestAfterARolloutEtcdrollGivesUpOnlyThePartitionField(t *testing.T) {
 	set := newStatefulSet(3)
 	set.Annotations = map[string]string{"theirs": "kept", events.AnnotationPhase: "Rolling", events.AnnotationReason: "x"}
 	set.ManagedFields = []metav1.ManagedFieldsEntry{entry("kubectl", onlyPartition), entry(events.FieldManager, withAnnotation), entry(events.FieldManager, withOtherFields)}
-	p, err := toPatch(set, &roll.Write{GiveUpPartitionOwnership: true, Record: roll.Record{Seq: 4}, Status: roll.Status{Phase: roll.PhaseConverged}})
+	p, err := patch.ForWrite(set, &roll.Write{GiveUpPartitionOwnership: true, Record: roll.Record{Seq: 4}, Status: roll.Status{Phase: roll.PhaseConverged}})
 	if err != nil || p.Type != types.JSONPatchType {
 		t.Fatal(p.Type, err)
 	}
@@ -132,7 +133,7 @@ func TestAfterARolloutEtcdrollGivesUpOnlyThePartitionField(t *testing.T) {
 
 func TestResumeAnnotationIsRemovedAfterResuming(t *testing.T) {
 	set := newStatefulSet(3)
-	p, err := toPatch(set, &roll.Write{ClearResume: true})
+	p, err := patch.ForWrite(set, &roll.Write{ClearResume: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +157,7 @@ func TestMissingStatefulSetCountsAsAConflict(t *testing.T) {
 // The admission policy lets the function change exactly these annotations. An annotation that is
 // missing there would stop all rollouts.
 func TestTheAdmissionPolicyAllowsTheFunctionsAnnotations(t *testing.T) {
-	written, err := annotationsFor(&roll.Write{ClearResume: true})
+	written, err := patch.AnnotationsFor(&roll.Write{ClearResume: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 	eventsv1 "k8s.io/api/events/v1"
-	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -15,15 +15,9 @@ import (
 type API interface {
 	observe.API
 
-	PatchSet(ctx context.Context, namespace, name string, patch Patch) error
+	PatchSet(ctx context.Context, namespace, name string, patch patch.Patch) error
 	DeletePod(ctx context.Context, namespace, name string, expected PodIdentity) error
 	RecordEvent(ctx context.Context, e *eventsv1.Event) error
-}
-
-// Patch is a change to the StatefulSet, as the API server accepts it.
-type Patch struct {
-	Type types.PatchType
-	Body []byte
 }
 
 // PodIdentity names exactly the pod that was observed. The API server refuses to delete a

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudevents/sdk-go/v2/binding"
 	cehttp "github.com/cloudevents/sdk-go/v2/protocol/http"
 
+	"github.com/etcdroll/etcdroll/internal/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -21,7 +22,7 @@ type unchangingCluster struct {
 	accepted int // patches
 }
 
-func (c *unchangingCluster) PatchSet(context.Context, string, string, Patch) error {
+func (c *unchangingCluster) PatchSet(context.Context, string, string, patch.Patch) error {
 	c.accepted++
 	return nil
 }

@@ -7,9 +7,6 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
-	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
 	appsv1 "k8s.io/api/apps/v1"
 	eventsv1 "k8s.io/api/events/v1"
@@ -17,6 +14,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/etcdroll/etcdroll/internal/patch"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 )
 
 var (
@@ -29,7 +31,7 @@ var (
 // it accepts writes: it checks their preconditions, and changes its objects.
 type fakeCluster struct {
 	*observetest.Cluster
-	patches    []Patch                // accepted patches of the StatefulSet
+	patches    []patch.Patch          // accepted patches of the StatefulSet
 	deletes    map[string]PodIdentity // accepted deletions, by name of the pod
 	kubeEvents []*eventsv1.Event
 }
@@ -55,7 +57,7 @@ func (c *fakeCluster) changeBefore(request string, change func()) {
 }
 
 // PatchSet changes the StatefulSet, or returns a conflict like the API server.
-func (c *fakeCluster) PatchSet(ctx context.Context, _, name string, patch Patch) error {
+func (c *fakeCluster) PatchSet(ctx context.Context, _, name string, patch patch.Patch) error {
 	if err := c.StartCall(ctx, "patch statefulset"); err != nil {
 		return err
 	}
@@ -78,7 +80,7 @@ func (c *fakeCluster) PatchSet(ctx context.Context, _, name string, patch Patch)
 }
 
 // applyPatch returns the StatefulSet with the patch, and does not store it.
-func (c *fakeCluster) applyPatch(patch Patch) (*appsv1.StatefulSet, error) {
+func (c *fakeCluster) applyPatch(patch patch.Patch) (*appsv1.StatefulSet, error) {
 	current, err := json.Marshal(c.StatefulSet)
 	if err != nil {
 		return nil, err

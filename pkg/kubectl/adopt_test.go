@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -98,7 +99,7 @@ func writes(c *testCluster) int {
 
 func TestAdoptChangesAStatefulSetThatIsReady(t *testing.T) {
 	cluster := clusterWithEtcdroll(unmanagedStatefulSet())
-	if code, text := cluster.run(t, "adopt", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	if set := cluster.getStatefulSet(t); *set.Spec.UpdateStrategy.RollingUpdate.Partition != 3 || set.Labels[events.LabelManaged] != "true" {
@@ -114,14 +115,14 @@ func TestAdoptWithAnInstallationForAllNamespaces(t *testing.T) {
 	installation[triggerBinding] = &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "etcdroll-trigger"}, Subjects: subjects}
 	objects := slices.Concat(withPods(unmanagedStatefulSet(), oldRevision), installation)
 	cluster := newTestCluster(objects...)
-	if code, _ := cluster.run(t, "adopt", "etcd"); code != exitDone || strings.Contains(cluster.out.String(), "whether etcdroll runs") {
+	if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone || strings.Contains(cluster.out.String(), "whether etcdroll runs") {
 		t.Errorf("exit code %d\n%s", code, cluster.out.String())
 	}
 	cluster = newTestCluster(objects...)
 	cluster.client.PrependReactor("get", "clusterrolebindings", func(clienttesting.Action) (bool, runtime.Object, error) {
 		return true, nil, apierrors.NewForbidden(rbacv1.Resource("clusterrolebindings"), "etcdroll-trigger", nil)
 	})
-	if code, _ := cluster.run(t, "adopt", "etcd"); code != exitDone || !strings.Contains(cluster.out.String(), "you have no right to see whether etcdroll runs") {
+	if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone || !strings.Contains(cluster.out.String(), "you have no right to see whether etcdroll runs") {
 		t.Errorf("without the right to read the ClusterRoleBinding: exit code %d\n%s", code, cluster.out.String())
 	}
 }
@@ -130,7 +131,7 @@ func TestAdoptWithAnInstallationForAllNamespaces(t *testing.T) {
 // from the owner's manifest.
 func TestAdoptDoesNotLowerThePartition(t *testing.T) {
 	cluster := clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { *s.Spec.UpdateStrategy.RollingUpdate.Partition = 7 }))
-	if code, text := cluster.run(t, "adopt", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	if got := *cluster.getStatefulSet(t).Spec.UpdateStrategy.RollingUpdate.Partition; got != 7 {
@@ -140,7 +141,7 @@ func TestAdoptDoesNotLowerThePartition(t *testing.T) {
 
 func TestADryRunWritesNothing(t *testing.T) {
 	cluster := clusterWithEtcdroll(unmanagedStatefulSet())
-	if code, text := cluster.run(t, "adopt", "etcd", "--dry-run=client"); code != exitDone {
+	if code, text := cluster.run(t, "adopt", "etcd", "--dry-run=client"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	if n := writes(cluster); n != 0 {
@@ -160,14 +161,14 @@ func TestTheConfigurationIsCheckedBeforeItIsCreated(t *testing.T) {
 	}
 	cluster := clusterWithEtcdroll(unmanagedStatefulSet())
 	write("cooldownSecs: 10\n")
-	if code, _ := cluster.run(t, "adopt", "etcd", "--config-file="+file); code != exitStop || writes(cluster) != 0 {
+	if code, _ := cluster.run(t, "adopt", "etcd", "--config-file="+file); code != plugin.ExitStop || writes(cluster) != 0 {
 		t.Errorf("a wrong configuration: exit code %d, %d writes", code, writes(cluster))
 	}
 	if !strings.Contains(cluster.out.String(), `unknown key "cooldownSecs"`) {
 		t.Errorf("%s", cluster.out.String())
 	}
 	write("cooldownSeconds: 10\n")
-	if code, text := cluster.run(t, "adopt", "etcd", "--config-file="+file); code != exitDone {
+	if code, text := cluster.run(t, "adopt", "etcd", "--config-file="+file); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	m, err := cluster.client.CoreV1().ConfigMaps("db").Get(t.Context(), "etcd-etcdroll", metav1.GetOptions{})
@@ -198,7 +199,7 @@ func TestAdoptRefusesIfAPersonMustSolveTheProblem(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			setRollFnRights(c.cluster, granted)
-			if code, _ := c.cluster.run(t, "adopt", "etcd"); code != exitStop || writes(c.cluster) != 0 {
+			if code, _ := c.cluster.run(t, "adopt", "etcd"); code != plugin.ExitStop || writes(c.cluster) != 0 {
 				t.Errorf("exit code %d, %d writes", code, writes(c.cluster))
 			}
 			if text := c.cluster.out.String(); !strings.HasPrefix(text, "db/etcd: etcdroll cannot manage this StatefulSet yet. Solve each problem below first.\n  problem  ") || !strings.Contains(text, c.says) {
@@ -213,28 +214,8 @@ func TestAdoptReportsOneProblemIfNoMemberAnswers(t *testing.T) {
 	cluster := clusterWithEtcdroll(unmanagedStatefulSet())
 	cluster.members = slices.Repeat([]guard.Member{{Detail: "connection refused"}}, 3)
 	code, _ := cluster.run(t, "adopt", "etcd")
-	if text := cluster.out.String(); code != exitStop || strings.Count(text, "  problem  ") != 1 {
+	if text := cluster.out.String(); code != plugin.ExitStop || strings.Count(text, "  problem  ") != 1 {
 		t.Errorf("exit code %d:\n%s", code, text)
-	}
-}
-
-// A cluster of one or two members can only be rolled with downtime. To allow it, adopt prints a command that
-// adds allowDowntime to config.yaml, in whatever form the user has written this file.
-func TestAllowDowntimeIsAddedToEveryFormOfConfiguration(t *testing.T) {
-	for _, c := range []struct {
-		config, want string
-		appended     bool // one line at the end is enough, so comments stay
-	}{
-		{"", "allowDowntime: true\n", true},
-		{"# why\ncooldownSeconds: 60\n", "# why\ncooldownSeconds: 60\nallowDowntime: true\n", true},
-		{"{cooldownSeconds: 60}", "allowDowntime: true\ncooldownSeconds: 60\n", false},
-		{"  cooldownSeconds: 60\n", "allowDowntime: true\ncooldownSeconds: 60\n", false},
-		{"{}", "allowDowntime: true\n", false},
-		{"~", "allowDowntime: true\n", false}, // null in YAML
-	} {
-		if got, appended := withDowntime(c.config); got != c.want || appended != c.appended {
-			t.Errorf("%q becomes %q, appended %t", c.config, got, appended)
-		}
 	}
 }
 
@@ -272,7 +253,7 @@ func TestAdoptPrintsTheCommandsThatFixAProblem(t *testing.T) {
 		{"paused", clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationPaused: "true"} })), nil},
 	} {
 		setRollFnRights(c.cluster, denied) // matters only if the StatefulSet uses a Secret or the strategy OnDelete
-		if code, _ := c.cluster.run(t, append([]string{"adopt", "etcd"}, c.args...)...); code != exitCommands || writes(c.cluster) != 0 {
+		if code, _ := c.cluster.run(t, append([]string{"adopt", "etcd"}, c.args...)...); code != plugin.ExitCommands || writes(c.cluster) != 0 {
 			t.Errorf("%s: exit code %d, %d writes\n%s", c.name, code, writes(c.cluster), c.cluster.out.String())
 		}
 		const label = "  problem  "
@@ -295,7 +276,7 @@ func TestAdoptWarnsAboutTheTemplate(t *testing.T) {
 		etcd.LivenessProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Path: "/health"}}}
 	})
 	cluster := clusterWithEtcdroll(set)
-	if code, text := cluster.run(t, "adopt", "etcd", "--dry-run=client", "--paused"); code != exitDone {
+	if code, text := cluster.run(t, "adopt", "etcd", "--dry-run=client", "--paused"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	golden(t, "adopt-warned", cluster.out.String())
@@ -324,7 +305,7 @@ func TestAdoptRecommendsAPreStopSleepOnlyWhereItIsMissing(t *testing.T) {
 		}))
 		code, _ := cluster.run(t, "adopt", "etcd", "--dry-run=client")
 		out := cluster.out.String()
-		if code != exitDone || !strings.Contains(out, c.advice) || strings.Contains(out, "preStop") != (c.advice != "") {
+		if code != plugin.ExitDone || !strings.Contains(out, c.advice) || strings.Contains(out, "preStop") != (c.advice != "") {
 			t.Errorf("%s: exit code %d:\n%s", name, code, out)
 		}
 	}
@@ -336,13 +317,13 @@ func TestManifestsAreJudgedWithoutACluster(t *testing.T) {
 	for name, args := range map[string][]string{"manifest": nil, "manifest.json": {"-o", "json"}} {
 		c := newTestCluster() // only for the input and the output
 		cli := c.cli()
-		cli.connect = func() (*cluster, error) { panic("the command connects to a cluster") }
+		cli.Connect = func() (*plugin.Cluster, error) { panic("the command connects to a cluster") }
 		manifests, err := os.ReadFile("testdata/manifest.yaml")
 		if err != nil {
 			t.Fatal(err)
 		}
 		c.in.Write(manifests)
-		if code, text := runCLI(t.Context(), cli, append(args, "adopt", "-f", "-")...); code != exitStop {
+		if code, text := runCLI(t.Context(), cli, append(args, "adopt", "-f", "-")...); code != plugin.ExitStop {
 			t.Errorf("%s: exit code %d: %s", name, code, text)
 		}
 		golden(t, "adopt-"+name, c.out.String())
@@ -354,7 +335,7 @@ func TestAManifestWithoutAStatefulSetIsAnError(t *testing.T) {
 	if err := os.WriteFile(file, []byte("{apiVersion: v1, kind: Service, metadata: {name: etcd}}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, text := newTestCluster().run(t, "adopt", "-f", file); code != exitError || !strings.Contains(text, "no StatefulSet") {
+	if code, text := newTestCluster().run(t, "adopt", "-f", file); code != plugin.ExitError || !strings.Contains(text, "no StatefulSet") {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 }
@@ -362,26 +343,10 @@ func TestAManifestWithoutAStatefulSetIsAnError(t *testing.T) {
 // adopt reports all files that it cannot read, and all StatefulSets that are not ready.
 func TestAdoptReportsEveryErrorInManifests(t *testing.T) {
 	cluster := newTestCluster()
-	if code, text := cluster.run(t, "adopt", "-f", "missing-a.yaml", "-f", "missing-b.yaml"); code != exitError || !strings.Contains(text, "missing-a.yaml") || !strings.Contains(text, "\n  - -f: the path \"missing-b.yaml\"") {
+	if code, text := cluster.run(t, "adopt", "-f", "missing-a.yaml", "-f", "missing-b.yaml"); code != plugin.ExitError || !strings.Contains(text, "missing-a.yaml") || !strings.Contains(text, "\n  - -f: the path \"missing-b.yaml\"") {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 	if _, text := cluster.run(t, "adopt", "-f", "testdata/manifest.yaml"); !strings.Contains(text, "default/single is not ready") || !strings.Contains(text, "cannot manage default/volatile") {
 		t.Error(text)
-	}
-}
-
-// In a probe with a shell, only the word after -c decides whether the probe needs a quorum.
-func TestAShellRunsOnlyTheWordAfterItsFlag(t *testing.T) {
-	for _, c := range []struct {
-		command []string
-		want    bool
-	}{
-		{[]string{"sh", "-ec", "ETCDCTL_API=3 etcdctl get foo"}, true},
-		{[]string{"sh", "-ec", "ETCDCTL_API=3", "etcdctl", "get", "foo"}, false}, // this only sets the variable
-	} {
-		probe := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: c.command}}}
-		if got := needsQuorum(probe); got != c.want {
-			t.Errorf("%q needs a quorum: %t", c.command, got)
-		}
 	}
 }

@@ -16,6 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clienttesting "k8s.io/client-go/testing"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
 // installedObjects has the objects of a whole installation that doctor reads. A test changes one of
@@ -65,7 +67,7 @@ func doctorCluster(change func(*installedObjects)) *testCluster {
 
 func TestDoctorIsContentWithAWholeInstallation(t *testing.T) {
 	cluster := doctorCluster(nil)
-	if code, text := cluster.run(t, "doctor"); code != exitDone {
+	if code, text := cluster.run(t, "doctor"); code != plugin.ExitDone {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 	golden(t, "doctor-ok", cluster.out.String())
@@ -76,7 +78,7 @@ func TestDoctorIsContentWithAWholeInstallation(t *testing.T) {
 func TestDoctorIsContentWithImagesWithoutAVersion(t *testing.T) {
 	for _, image := range []string{"registry:5000/roll-fn", "registry:5000/roll-fn:latest", "registry:5000/roll-fn@sha256:abc"} {
 		cluster := doctorCluster(func(installed *installedObjects) { installed.function.Spec.Template.Spec.Containers[0].Image = image })
-		if code, text := cluster.run(t, "doctor"); code != exitDone || !strings.Contains(cluster.out.String(), "  note     the versions of the trigger and the function were not compared") {
+		if code, text := cluster.run(t, "doctor"); code != plugin.ExitDone || !strings.Contains(cluster.out.String(), "  note     the versions of the trigger and the function were not compared") {
 			t.Errorf("%s: exit code %d: %s\n%s", image, code, text, cluster.out.String())
 		}
 	}
@@ -119,7 +121,7 @@ func TestDoctorSaysWhatIsMissing(t *testing.T) {
 		{"locked without the label", func(installed *installedObjects) { installed.set.Labels = nil }},
 	} {
 		cluster := doctorCluster(c.change)
-		if code, message := cluster.run(t, "doctor"); code != exitStop || writes(cluster) > 0 {
+		if code, message := cluster.run(t, "doctor"); code != plugin.ExitStop || writes(cluster) > 0 {
 			t.Errorf("%s: exit code %d: %s", c.name, code, message)
 		}
 		text.WriteString("# " + c.name + "\n")
@@ -166,7 +168,7 @@ func TestWhatDoctorCannotSeeIsUnknown(t *testing.T) {
 			allowed := resource == "statefulsets" && a.GetNamespace() != metav1.NamespaceAll // this user may list only one namespace
 			return !allowed, nil, apierrors.NewForbidden(schema.GroupResource{Resource: resource}, "", nil)
 		})
-		if code, text := cluster.run(t, "doctor"); code != exitStop || !strings.Contains(cluster.out.String(), "  unknown  you have no right to") {
+		if code, text := cluster.run(t, "doctor"); code != plugin.ExitStop || !strings.Contains(cluster.out.String(), "  unknown  you have no right to") {
 			t.Errorf("%s: exit code %d: %s\n%s", resource, code, text, cluster.out.String())
 		}
 	}
@@ -179,7 +181,7 @@ func TestDoctorReadsTheSinkAsTheTriggerDoes(t *testing.T) {
 		container.Env = []corev1.EnvVar{{Name: "ETCDROLL_SINK", Value: "http://unused"}, {Name: "K_SINK", Value: "http://unused"}}
 		container.Args = []string{"--sink=http://etcdroll-roll-fn.db.svc.cluster.local"}
 	})
-	if code, text := cluster.run(t, "doctor"); code != exitDone {
+	if code, text := cluster.run(t, "doctor"); code != plugin.ExitDone {
 		t.Errorf("exit code %d: %s\n%s", code, text, cluster.out.String())
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/etcdroll/etcdroll/internal/oldnames"
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -20,7 +21,7 @@ type explanation struct {
 	Remedy  string `json:"remedy,omitempty"`
 }
 
-func explainCommand(c *cli) *cobra.Command {
+func explainCommand(c *plugin.CLI) *cobra.Command {
 	command := &cobra.Command{
 		Use: "explain [REASON|GATE]", Short: "Explain a word from a message, such as Unschedulable",
 		Long: `Explains a reason or a gate, and what to do. A reason is the first word of each message of
@@ -30,16 +31,16 @@ argument, the command lists all of them.
 Exit codes: 0 explained, 1 unknown name.`,
 		Example: "  kubectl etcdroll explain Unschedulable",
 		Args:    cobra.MaximumNArgs(1),
-		RunE:    func(_ *cobra.Command, args []string) error { return c.explain(args) },
+		RunE:    func(_ *cobra.Command, args []string) error { return explain(c, args) },
 	}
 	for _, e := range explanations() {
 		command.ValidArgs = append(command.ValidArgs, e.Name)
 	}
-	c.addOutputFlag(command, "json", "yaml")
+	c.AddOutputFlag(command, "json", "yaml")
 	return command
 }
 
-func (c *cli) explain(args []string) error {
+func explain(c *plugin.CLI, args []string) error {
 	list := explanations()
 	if len(args) > 0 {
 		name := args[0]
@@ -54,13 +55,13 @@ func (c *cli) explain(args []string) error {
 			return unknownName(args[0])
 		}
 	}
-	if c.structured() {
-		return c.encode(map[string]any{"items": list})
+	if c.Structured() {
+		return c.Encode(map[string]any{"items": list})
 	}
 	for _, e := range list {
-		c.printLines(c.style().wrap("", "  ", e.Name+" ("+e.Kind+"): "+e.Meaning))
+		c.PrintLines(c.Style().Wrap("", "  ", e.Name+" ("+e.Kind+"): "+e.Meaning))
 		if e.Remedy != "" && len(args) > 0 {
-			c.printLines(c.style().wrap("What to do: ", "  ", e.Remedy))
+			c.PrintLines(c.Style().Wrap("What to do: ", "  ", e.Remedy))
 		}
 	}
 	return nil

@@ -14,8 +14,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -41,7 +44,7 @@ type rolloutEvent struct {
 	Note   string    `json:"note"`
 }
 
-func historyCommand(c *cli) *cobra.Command {
+func historyCommand(c *plugin.CLI) *cobra.Command {
 	maxEvents := 10
 	command := &cobra.Command{
 		Use: "history NAME", Short: "Show the last ten rollouts and the latest Events",
@@ -51,61 +54,61 @@ deletes Events after about an hour.
 
 Exit codes: 0 shown, 1 error.`,
 		Example: "  kubectl etcdroll history etcd -n prod",
-		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
+		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
-			return c.history(command.Context(), args[0], maxEvents)
+			return printHistory(command.Context(), c, args[0], maxEvents)
 		},
 	}
 	command.Flags().IntVar(&maxEvents, "events", maxEvents, "how many of the latest Events to show")
-	c.addOutputFlag(command, "json", "yaml")
+	c.AddOutputFlag(command, "json", "yaml")
 	return command
 }
 
-func (c *cli) history(ctx context.Context, name string, maxEvents int) error {
-	cluster, set, err := c.connectTo(ctx, name)
+func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int) error {
+	cluster, set, err := c.ConnectTo(ctx, name)
 	if err != nil {
 		return err
 	}
-	observed := observe.Read(set, nil, cluster.clock())
+	observed := observe.Read(set, nil, cluster.Clock())
 	h := history{Namespace: set.Namespace, Name: name, Rollouts: append([]roll.Summary{}, observed.Record.History...), set: observed.Set}
-	if isRolling(observed) {
+	if status.IsRolling(observed) {
 		h.Rollouts = append(h.Rollouts, observed.Record.Summary())
 		if len(observed.Record.RecentRevisions) > 1 {
 			h.Targets = observed.Record.RecentRevisions
 		}
 	}
 	// observe.Read does not report an annotation that it cannot read.
-	_, err = observe.ParseHistory(set.Annotations[events.AnnotationHistory])
+	_, err = stored.ParseHistory(set.Annotations[events.AnnotationHistory])
 	if err != nil {
-		h.Notes = append(h.Notes, "earlier rollouts cannot be shown, because their annotation is damaged: "+oneLine(err.Error()))
+		h.Notes = append(h.Notes, "earlier rollouts cannot be shown, because their annotation is damaged: "+terminal.OneLine(err.Error()))
 	}
 	h.Events, err = latestEvents(ctx, cluster, observed.Set, maxEvents)
 	if err != nil {
-		h.Notes = append(h.Notes, oneLine(withRemedy("list events", err).Error()))
+		h.Notes = append(h.Notes, terminal.OneLine(plugin.WithRemedy("list events", err).Error()))
 	}
-	if c.structured() {
-		return c.encode(h)
+	if c.Structured() {
+		return c.Encode(h)
 	}
-	c.printLines(h.lines(c.style()))
+	c.PrintLines(h.lines(c.Style()))
 	return nil
 }
 
 // latestEvents returns the latest Events of roll-fn about the StatefulSet, the oldest first. It
 // leaves out those about an earlier StatefulSet with the same name.
-func latestEvents(ctx context.Context, c *cluster, set guard.Set, maxEvents int) ([]rolloutEvent, error) {
+func latestEvents(ctx context.Context, c *plugin.Cluster, set guard.Set, maxEvents int) ([]rolloutEvent, error) {
 	found := []rolloutEvent{} // not nil, because JSON would show null
 	aboutSet := fields.Set{"involvedObject.kind": "StatefulSet", "involvedObject.name": set.Name}.AsSelector().String()
-	list, err := c.client.CoreV1().Events(set.Namespace).List(ctx, metav1.ListOptions{FieldSelector: aboutSet})
+	list, err := c.Client.CoreV1().Events(set.Namespace).List(ctx, metav1.ListOptions{FieldSelector: aboutSet})
 	if err != nil {
 		return found, err
 	}
 	for i := range list.Items {
 		e := &list.Items[i]
-		if e.ReportingController != fn.ReportingController || string(e.InvolvedObject.UID) != set.UID {
+		if e.ReportingController != events.ReportingController || string(e.InvolvedObject.UID) != set.UID {
 			continue
 		}
 		note := strings.TrimPrefix(e.Message, e.Reason+": ")
-		found = append(found, rolloutEvent{At: eventTime(e), Type: e.Type, Reason: e.Reason, Note: c.flags.addTo(note)})
+		found = append(found, rolloutEvent{At: eventTime(e), Type: e.Type, Reason: e.Reason, Note: c.Flags.AddTo(note)})
 	}
 	slices.SortStableFunc(found, func(a, b rolloutEvent) int { return a.At.Compare(b.At) })
 	count := min(len(found), max(0, maxEvents)) // the user may have given a negative number
@@ -124,8 +127,8 @@ func eventTime(e *corev1.Event) time.Time {
 	return e.CreationTimestamp.Time
 }
 
-func (h history) lines(style style) []string {
-	lines := []string{style.paint(bold, h.Namespace+"/"+h.Name)}
+func (h history) lines(style terminal.Style) []string {
+	lines := []string{style.Paint(terminal.Bold, h.Namespace+"/"+h.Name)}
 	if len(h.Rollouts) == 0 {
 		lines = append(lines, "  no rollout yet")
 	}
@@ -139,20 +142,20 @@ func (h history) lines(style style) []string {
 		lines = append(lines, "  latest Events")
 	}
 	for _, e := range h.Events {
-		colour := plain
+		colour := terminal.Plain
 		if e.Type == corev1.EventTypeWarning {
-			colour = warning
+			colour = terminal.Warning
 		}
-		first := fmt.Sprintf("    %s %s: ", e.At.UTC().Format(time.TimeOnly), style.paint(colour, e.Reason))
-		lines = append(lines, style.wrap(first, "      ", e.Note)...)
+		first := fmt.Sprintf("    %s %s: ", e.At.UTC().Format(time.TimeOnly), style.Paint(colour, e.Reason))
+		lines = append(lines, style.Wrap(first, "      ", e.Note)...)
 	}
 	for _, n := range h.Notes {
-		lines = append(lines, style.wrap("  note: ", "    ", n)...)
+		lines = append(lines, style.Wrap("  note: ", "    ", n)...)
 	}
 	return lines
 }
 
-func (h history) rolloutLines(r roll.Summary, style style) []string {
+func (h history) rolloutLines(r roll.Summary, style terminal.Style) []string {
 	when := "since " + timestamp(r.Started)
 	if !r.Ended.IsZero() {
 		when = fmt.Sprintf("from %s to %s (%s)", timestamp(r.Started), timestamp(r.Ended), elapsed(r.Started, r.Ended))
@@ -168,14 +171,14 @@ func (h history) rolloutLines(r roll.Summary, style style) []string {
 		if !until.IsZero() {
 			first += " for " + elapsed(s.From, until)
 		}
-		lines = append(lines, style.wrap(first+": "+string(s.Reason)+": ", "      ", oneLine(s.Message))...)
+		lines = append(lines, style.Wrap(first+": "+string(s.Reason)+": ", "      ", terminal.OneLine(s.Message))...)
 	}
 	inOrder := func(a, b int) int { return r.Pods[a].Began.Compare(r.Pods[b].Began) }
 	for _, i := range slices.SortedFunc(maps.Keys(r.Pods), inOrder) {
 		lines = append(lines, "    "+h.set.PodName(i)+": "+replacementText(r.Pods[i], r.Attempts[i]))
 	}
 	for _, o := range r.Overrides {
-		lines = append(lines, style.wrap("    gate overridden by a person: ", "      ", o)...)
+		lines = append(lines, style.Wrap("    gate overridden by a person: ", "      ", o)...)
 	}
 	return lines
 }
@@ -217,7 +220,7 @@ func elapsed(from, to time.Time) string {
 	if to.IsZero() || to.Before(from) {
 		return "?"
 	}
-	return shortDuration(to.Sub(from).Seconds())
+	return status.ShortDuration(to.Sub(from).Seconds())
 }
 
 func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -8,9 +8,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 )
@@ -39,7 +39,7 @@ func testEvent(name, message, controller string, statefulSet types.UID, eventTyp
 func showHistory(t *testing.T, objects ...runtime.Object) string {
 	t.Helper()
 	cluster := newTestCluster(objects...)
-	if code, text := cluster.run(t, "history", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "history", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	return cluster.out.String()

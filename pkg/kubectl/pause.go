@@ -5,10 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
-func pauseCommand(c *cli) *cobra.Command {
+func pauseCommand(c *plugin.CLI) *cobra.Command {
 	return &cobra.Command{
 		Use: "pause NAME", Short: "Stop a rollout after the present member, or before it begins",
 		Long: `If etcdroll is replacing a pod, it finishes this pod. Then it restarts no further member until
@@ -16,22 +18,22 @@ you run kubectl etcdroll resume. If there is no rollout, the next one does not b
 
 Exit codes: 0 paused, 1 error.`,
 		Example: "  kubectl etcdroll pause etcd -n prod",
-		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
-		RunE: func(command *cobra.Command, args []string) error { return c.pause(command.Context(), args[0]) },
+		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		RunE: func(command *cobra.Command, args []string) error { return pause(command.Context(), c, args[0]) },
 	}
 }
 
-func (c *cli) pause(ctx context.Context, name string) error {
-	cluster, set, err := c.connectTo(ctx, name)
+func pause(ctx context.Context, c *plugin.CLI, name string) error {
+	cluster, set, err := c.ConnectTo(ctx, name)
 	if err != nil {
 		return err
 	}
-	s := cluster.status(set)
+	s := status.Of(cluster, set)
 	if s.Paused {
-		c.printf("%s/%s is paused already. To continue, run: %s", s.Namespace, name, s.command("resume"))
+		c.Printf("%s/%s is paused already. To continue, run: %s", s.Namespace, name, s.Command("resume"))
 		return nil
 	}
-	if err := cluster.annotate(ctx, set, map[string]any{events.AnnotationPaused: "true"}); err != nil {
+	if err := cluster.Annotate(ctx, set, map[string]any{events.AnnotationPaused: "true"}); err != nil {
 		return err
 	}
 	next := "etcdroll restarts no member."
@@ -41,6 +43,6 @@ func (c *cli) pause(ctx context.Context, name string) error {
 	case s.Converged:
 		next = "If you change the template, no rollout begins."
 	}
-	c.printf("%s/%s is paused. %s\nTo continue, run: %s", s.Namespace, name, next, s.command("resume"))
+	c.Printf("%s/%s is paused. %s\nTo continue, run: %s", s.Namespace, name, next, s.Command("resume"))
 	return nil
 }

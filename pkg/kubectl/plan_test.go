@@ -8,14 +8,17 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/plan"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // runPlan returns the plan and the exit code. The command must only read.
-func runPlan(t *testing.T, c *testCluster) (plan, int) {
+func runPlan(t *testing.T, c *testCluster) (plan.Plan, int) {
 	t.Helper()
 	code, text := c.run(t, "plan", "etcd", "-o", "json")
-	var p plan
+	var p plan.Plan
 	if err := json.Unmarshal(c.out.Bytes(), &p); err != nil {
 		t.Fatalf("%v: %s: %s", err, text, c.out.String())
 	}
@@ -35,7 +38,7 @@ func clusterWithConfig(change func(*appsv1.StatefulSet), config string) *testClu
 // etcd-0 is replaced.
 func TestPlanShowsTheNextStepAndTheRestOfTheRollout(t *testing.T) {
 	p, code := runPlan(t, clusterWithConfig(changeTemplate, "cooldownSeconds: 10\n")) // the plan shows the settings too
-	if code != exitDone {
+	if code != plugin.ExitDone {
 		t.Errorf("exit code %d", code)
 	}
 	if p.Next.Step != "move" || p.Next.Call != "ask member a2 to hand leadership to a0" || p.GatesFor != "etcd-2" {
@@ -48,7 +51,7 @@ func TestPlanShowsTheNextStepAndTheRestOfTheRollout(t *testing.T) {
 		t.Errorf("%d gates of %d", len(p.Gates), len(guard.Gates()))
 	}
 	const wide = true
-	for name, lines := range map[string][]string{"plan": p.lines(style{width: 80}, notWide), "plan-wide": p.lines(style{width: 200}, wide)} {
+	for name, lines := range map[string][]string{"plan": p.Lines(terminal.Style{Width: 80}, notWide), "plan-wide": p.Lines(terminal.Style{Width: 200}, wide)} {
 		golden(t, name, strings.Join(lines, "\n")+"\n")
 	}
 }
@@ -57,7 +60,7 @@ func TestPlanExitsWith2IfAGateFails(t *testing.T) {
 	cluster := clusterWithConfig(changeTemplate, "")
 	cluster.members[0] = guard.Member{Detail: "Status: no connection to 10.0.0.1:2379: connection refused"}
 	p, code := runPlan(t, cluster)
-	if code != exitStop {
+	if code != plugin.ExitStop {
 		t.Errorf("exit code %d", code)
 	}
 	failed := map[string]bool{}
@@ -73,7 +76,7 @@ const wrongConfig = "cooldown: 10\n" // the right key is cooldownSeconds
 
 func TestPlanReportsAWrongConfiguration(t *testing.T) {
 	p, code := runPlan(t, clusterWithConfig(changeTemplate, wrongConfig))
-	if code != exitStop || p.Next.Reason != "ConfigInvalid" || !strings.Contains(p.Next.Message, `unknown key "cooldown"`) {
+	if code != plugin.ExitStop || p.Next.Reason != "ConfigInvalid" || !strings.Contains(p.Next.Message, `unknown key "cooldown"`) {
 		t.Errorf("exit code %d: %+v", code, p.Next)
 	}
 }
@@ -81,13 +84,13 @@ func TestPlanReportsAWrongConfiguration(t *testing.T) {
 // There is nothing to do now, but the next rollout could not start.
 func TestPlanReportsAWrongConfigurationOfAConvergedStatefulSet(t *testing.T) {
 	p, code := runPlan(t, clusterWithConfig(markConverged, wrongConfig))
-	if code != exitStop || p.Next.Reason != "Converged" {
+	if code != plugin.ExitStop || p.Next.Reason != "Converged" {
 		t.Errorf("exit code %d: %+v", code, p.Next)
 	}
 	if p.Problem == nil || !strings.Contains(p.Problem.Message, `unknown key "cooldown"`) || len(p.Gates) != 0 {
 		t.Errorf("%+v, gates %v", p.Problem, p.Gates)
 	}
-	text := strings.Join(p.lines(style{}, notWide), "\n")
+	text := strings.Join(p.Lines(terminal.Style{}, notWide), "\n")
 	for _, want := range []string{"but: the next rollout cannot start: ConfigInvalid: ", "gates: not checked"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in %s", want, text)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -28,7 +29,7 @@ func patches(c *testCluster) []string {
 }
 
 func isMarkedOrLocked(set *appsv1.StatefulSet) bool {
-	return isMarked(set) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 0
+	return plugin.IsMarked(set) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 0
 }
 
 // markRolling marks a rollout to oldRevision as not finished. If all pods run oldRevision, this means that
@@ -47,7 +48,7 @@ func TestRemoveUnlocksAndRemovesEveryMark(t *testing.T) {
 		s.Annotations["example.com/contact"] = "storage@example.com"
 	})
 	cluster := newTestCluster(withPods(original, oldRevision)...)
-	if code, text := cluster.run(t, "remove", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	set := cluster.getStatefulSet(t)
@@ -61,7 +62,7 @@ func TestRemoveUnlocksAndRemovesEveryMark(t *testing.T) {
 // round.
 func TestRemoveChangesEverythingInOnePatch(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
-	if code, text := cluster.run(t, "remove", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	first := patches(cluster)[0]
@@ -78,7 +79,7 @@ func TestNoPartOfEtcdrollOwnsAFieldAfterRemove(t *testing.T) {
 		s.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "etcdroll", Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: "apps/v1", FieldsType: "FieldsV1",
 			FieldsV1: metav1.NewFieldsV1(`{"f:metadata":{"f:annotations":{"f:etcdroll.dev/phase":{}}},"f:spec":{"f:updateStrategy":{"f:rollingUpdate":{"f:partition":{}}}}}`)}}
 	}), oldRevision)...)
-	if code, text := cluster.run(t, "remove", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	if len(patches(cluster)) != 2 { // the second one removes the plugin itself from the owners
@@ -96,7 +97,7 @@ func TestRemoveFailsIfTheStatefulSetChangesMeanwhile(t *testing.T) {
 	cluster.client.PrependReactor("patch", "statefulsets", func(clienttesting.Action) (bool, runtime.Object, error) {
 		return true, nil, apierrors.NewConflict(schema.GroupResource{Resource: "statefulsets"}, "etcd", nil)
 	})
-	if code, text := cluster.run(t, "remove", "etcd"); code != exitError || !strings.Contains(text, "run the command again") || cluster.out.Len() > 0 {
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitError || !strings.Contains(text, "run the command again") || cluster.out.Len() > 0 {
 		t.Errorf("exit code %d: %s\n%s", code, text, cluster.out.String())
 	}
 }
@@ -130,7 +131,7 @@ func TestRemoveRefusesAStatefulSetThatMustStayLocked(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cluster := newTestCluster(append(installationIn("db"), c.objects...)...)
 			code, text := cluster.run(t, "remove", "etcd")
-			if code != exitStop || !strings.Contains(text, c.reason) || !strings.Contains(text, ": "+c.command) {
+			if code != plugin.ExitStop || !strings.Contains(text, c.reason) || !strings.Contains(text, ": "+c.command) {
 				t.Errorf("exit code %d: %s", code, text)
 			}
 			if writes(cluster) > 0 {
@@ -149,7 +150,7 @@ func TestWithoutEtcdrollRemoveChecksOnlyThePods(t *testing.T) {
 		"halted, without an installation":   newTestCluster(withPods(newStatefulSet(markHalted), newRevision)...),
 		"last checks, without installation": newTestCluster(withPods(newStatefulSet(markRolling), oldRevision)...),
 	} {
-		if code, text := c.run(t, "remove", "etcd"); code != exitDone || isMarkedOrLocked(c.getStatefulSet(t)) {
+		if code, text := c.run(t, "remove", "etcd"); code != plugin.ExitDone || isMarkedOrLocked(c.getStatefulSet(t)) {
 			t.Errorf("%s: exit code %d: %s", name, code, text)
 		}
 	}
@@ -161,13 +162,13 @@ func TestRemoveWithForceUnlocksAStatefulSetInARollout(t *testing.T) {
 	notReady := newPod(0, oldRevision, func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse })
 	cluster := newTestCluster(newStatefulSet(markHalted), notReady, newPod(1, oldRevision), newPod(2, oldRevision)) // without an installation
 	const force = "kubectl etcdroll remove etcd -n db --force"
-	if code, text := cluster.run(t, "remove", "etcd"); code != exitStop || !strings.Contains(text, "if you accept this risk, run: "+force) {
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitStop || !strings.Contains(text, "if you accept this risk, run: "+force) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
-	if code, text := cluster.run(t, "remove", "-A", "--force"); code != exitError || !strings.Contains(text, "needs the names") {
+	if code, text := cluster.run(t, "remove", "-A", "--force"); code != plugin.ExitError || !strings.Contains(text, "needs the names") {
 		t.Errorf("-A --force: exit code %d: %s", code, text)
 	}
-	if code, text := cluster.run(t, "remove", "etcd", "--force"); code != exitDone || isMarkedOrLocked(cluster.getStatefulSet(t)) {
+	if code, text := cluster.run(t, "remove", "etcd", "--force"); code != plugin.ExitDone || isMarkedOrLocked(cluster.getStatefulSet(t)) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 	if want := "next: Kubernetes now replaces etcd-0, etcd-1, etcd-2. To wait for this, run: kubectl -n db rollout status statefulset/etcd"; !strings.Contains(cluster.out.String(), want) {
@@ -181,7 +182,7 @@ func TestRemoveAgainChangesNothing(t *testing.T) {
 		"another owner's partition": unmanagedStatefulSet(func(s *appsv1.StatefulSet) { *s.Spec.UpdateStrategy.RollingUpdate.Partition = 2 }),
 	} {
 		cluster := newTestCluster(withPods(set, oldRevision)...)
-		if code, text := cluster.run(t, "remove", "etcd"); code != exitDone || writes(cluster) > 0 || cluster.out.String() != "db/etcd: nothing to remove\n" {
+		if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone || writes(cluster) > 0 || cluster.out.String() != "db/etcd: nothing to remove\n" {
 			t.Errorf("%s: exit code %d: %s\n%s", name, code, text, cluster.out.String())
 		}
 	}
@@ -198,7 +199,7 @@ func TestADryRunOfRemoveChangesNothing(t *testing.T) {
 			}
 			return true, newStatefulSet(), nil
 		})
-		if code, text := cluster.run(t, "remove", "etcd", "--dry-run="+how); code != exitDone || !strings.Contains(cluster.out.String(), "db/etcd: this is a dry run") {
+		if code, text := cluster.run(t, "remove", "etcd", "--dry-run="+how); code != plugin.ExitDone || !strings.Contains(cluster.out.String(), "db/etcd: this is a dry run") {
 			t.Errorf("--dry-run=%s: exit code %d: %s\n%s", how, code, text, cluster.out.String())
 		}
 	}
@@ -216,7 +217,7 @@ func TestRemoveAllGoesOnAfterARefusal(t *testing.T) {
 	}
 	cluster := newTestCluster(objects...)
 	code, text := cluster.run(t, "remove", "-A")
-	if code != exitStop || !strings.Contains(text, "db/etcd was not changed") || strings.Contains(cluster.out.String(), "db/other") {
+	if code != plugin.ExitStop || !strings.Contains(text, "db/etcd was not changed") || strings.Contains(cluster.out.String(), "db/other") {
 		t.Errorf("exit code %d: %s\n%s", code, text, cluster.out.String())
 	}
 	set, err := cluster.client.AppsV1().StatefulSets("web").Get(t.Context(), "etcd", metav1.GetOptions{})
@@ -227,7 +228,7 @@ func TestRemoveAllGoesOnAfterARefusal(t *testing.T) {
 
 func TestRemoveNeedsNamesOrAll(t *testing.T) {
 	for _, args := range [][]string{{"remove"}, {"remove", "etcd", "-A"}} {
-		if code, text := newTestCluster().run(t, args...); code != exitError || !strings.Contains(text, "use either names") {
+		if code, text := newTestCluster().run(t, args...); code != plugin.ExitError || !strings.Contains(text, "use either names") {
 			t.Errorf("%v: exit code %d: %s", args, code, text)
 		}
 	}
@@ -242,7 +243,7 @@ func TestRemoveSaysWhatToChangeInManifests(t *testing.T) {
 			FieldsV1: metav1.NewFieldsV1(`{"f:metadata":{"f:labels":{"f:etcdroll.dev/managed":{}}}}`)}}
 	})
 	cluster := newTestCluster(withPods(set, oldRevision)...)
-	if code, text := cluster.run(t, "remove", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	for _, want := range []string{"which argocd-controller applied", "pulumi.com/waitFor"} {

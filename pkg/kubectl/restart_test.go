@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -28,7 +29,7 @@ func runRestart(t *testing.T, webhook bool, args ...string) (evicted []string, c
 	t.Cleanup(func() { restartRetry = normal })
 	c = newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
 	cli := c.cli()
-	connect := cli.connect
+	connect := cli.Connect
 	refused := map[string]bool{} // by name of the pod
 	reads := 0                   // of pods, since the last eviction
 	c.client.PrependReactor("get", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
@@ -44,9 +45,9 @@ func runRestart(t *testing.T, webhook bool, args ...string) (evicted []string, c
 		}
 		return false, nil, nil // the stored pod
 	})
-	cli.connect = func() (*cluster, error) {
+	cli.Connect = func() (*plugin.Cluster, error) {
 		cluster, err := connect()
-		cluster.evict = func(ctx context.Context, pod *corev1.Pod, dryRun bool) ([]string, error) {
+		cluster.Evict = func(ctx context.Context, pod *corev1.Pod, dryRun bool) ([]string, error) {
 			switch {
 			case dryRun && webhook:
 				return []string{events.EvictionReviewed}, nil

@@ -7,11 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-func resumeCommand(c *cli) *cobra.Command {
+func resumeCommand(c *plugin.CLI) *cobra.Command {
 	haltID := ""
 	command := &cobra.Command{
 		Use: "resume NAME", Short: "Continue a rollout that is halted or paused",
@@ -20,43 +23,43 @@ cause first. Otherwise it halts again.
 
 Exit codes: 0 resumed; 1 error, or neither halted nor paused.`,
 		Example: "  kubectl etcdroll resume etcd -n prod",
-		Args:    oneName, ValidArgsFunction: c.completeStatefulSet(events.ManagedSelector),
+		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
-			return c.resume(command.Context(), args[0], haltID)
+			return resume(command.Context(), c, args[0], haltID)
 		},
 	}
 	command.Flags().StringVar(&haltID, "halt-id", "", "resume only if the annotation etcdroll.dev/halt-id has this value; for scripts")
-	c.addViaFlag(command)
+	c.AddViaFlag(command)
 	return command
 }
 
-func (c *cli) resume(ctx context.Context, name, haltID string) error {
-	cluster, set, err := c.connectTo(ctx, name)
+func resume(ctx context.Context, c *plugin.CLI, name, haltID string) error {
+	cluster, set, err := c.ConnectTo(ctx, name)
 	if err != nil {
 		return err
 	}
-	changes, lines, err := resumeChanges(cluster.status(set), haltID)
+	changes, lines, err := resumeChanges(status.Of(cluster, set), haltID)
 	if err != nil {
 		return err
 	}
 	next := predictNext(ctx, cluster, name) // before the write, because etcdroll reacts to it at once
-	if err := cluster.annotate(ctx, set, changes); err != nil {
+	if err := cluster.Annotate(ctx, set, changes); err != nil {
 		return err
 	}
-	c.printLines(append(lines, c.style().wrap("next: ", "  ", next)...))
+	c.PrintLines(append(lines, c.Style().Wrap("next: ", "  ", next)...))
 	return nil
 }
 
 // resumeChanges returns the annotations to change, and what to print about them. haltID is the
 // only halt that the user wants to clear, or "" for any.
-func resumeChanges(s status, haltID string) (changes map[string]any, lines []string, err error) {
+func resumeChanges(s status.Status, haltID string) (changes map[string]any, lines []string, err error) {
 	name := s.Namespace + "/" + s.Name
 	changes = map[string]any{}
 	if haltID != "" && s.HaltID == "" {
 		return nil, nil, fmt.Errorf("--halt-id=%s: %s is not halted. Its phase is %s", haltID, name, s.Phase)
 	}
 	if haltID != "" && haltID != s.HaltID {
-		return nil, nil, fmt.Errorf("--halt-id=%s: the present halt of %s has the id %s. To see the reason, run: %s", haltID, name, s.HaltID, s.command("status"))
+		return nil, nil, fmt.Errorf("--halt-id=%s: the present halt of %s has the id %s. To see the reason, run: %s", haltID, name, s.HaltID, s.Command("status"))
 	}
 	if s.HaltID != "" {
 		changes[events.AnnotationResume] = s.HaltID
@@ -73,16 +76,16 @@ func resumeChanges(s status, haltID string) (changes map[string]any, lines []str
 		return nil, nil, fmt.Errorf("%s waits for the approval of its template. %s", name, s.Remedy)
 	}
 	if len(changes) == 0 {
-		return nil, nil, fmt.Errorf("%s is neither halted nor paused, so there is nothing to resume. Its phase is %s. For more, run: %s", name, s.Phase, s.command("status"))
+		return nil, nil, fmt.Errorf("%s is neither halted nor paused, so there is nothing to resume. Its phase is %s. For more, run: %s", name, s.Phase, s.Command("status"))
 	}
 	return changes, lines, nil
 }
 
 // predictNext observes the cluster and says what roll-fn will do after the halt or the pause.
-func predictNext(ctx context.Context, c *cluster, name string) string {
-	observed, _, err := c.observe(ctx, name)
+func predictNext(ctx context.Context, c *plugin.Cluster, name string) string {
+	observed, _, err := c.Observe(ctx, name)
 	if err != nil {
-		return "etcdroll checks the members again. This command could not check them: " + oneLine(err.Error())
+		return "etcdroll checks the members again. This command could not check them: " + terminal.OneLine(err.Error())
 	}
 	o := observed.Observed
 	prediction := roll.Predict(o)
@@ -90,7 +93,7 @@ func predictNext(ctx context.Context, c *cluster, name string) string {
 	failed := prediction.Verdict.Causes()
 	membersUnknown := len(o.Members) == 0 // for example because of a mistake in config.yaml
 	switch {
-	case isConverged(o):
+	case status.IsConverged(o):
 		return "nothing, because all pods run the latest template. If you change the template, a rollout begins"
 	case len(prediction.Order) == 0:
 		return "etcdroll waits until all members are healthy. All pods run the latest template already"

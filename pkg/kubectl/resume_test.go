@@ -7,6 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -24,7 +25,7 @@ func TestPauseNamesTheStepThatEtcdrollCompletes(t *testing.T) {
 		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","started":"2026-11-30T11:55:48Z","step":{"kind":"replace","index":2,"podUID":"x","partition":2,"started":"2026-11-30T11:59:20Z"}}`
 	})
 	cluster := newTestCluster(withPods(set, oldRevision)...)
-	if code, text := cluster.run(t, "pause", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "pause", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	if cluster.getStatefulSet(t).Annotations[events.AnnotationPaused] != "true" || !strings.Contains(cluster.out.String(), "etcdroll finishes its work on etcd-2") {
@@ -34,7 +35,7 @@ func TestPauseNamesTheStepThatEtcdrollCompletes(t *testing.T) {
 
 func TestResumeShowsTheHaltAndWhatComesNext(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(markHalted), oldRevision)...)
-	if code, text := cluster.run(t, "resume", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "resume", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	id := newRevision + "-7"
@@ -51,7 +52,7 @@ func TestResumeShowsTheHaltAndWhatComesNext(t *testing.T) {
 func TestResumeNamesTheGatesThatFail(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(markHalted), oldRevision)...)
 	cluster.members[1] = guard.Member{Detail: "Status: no connection"}
-	if code, text := cluster.run(t, "resume", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "resume", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	if !strings.Contains(cluster.out.String(), "when these gates pass: MembersReachable (etcd-1 did not answer") {
@@ -61,7 +62,7 @@ func TestResumeNamesTheGatesThatFail(t *testing.T) {
 
 func TestResumeEndsAPause(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(changeTemplateAndPause), oldRevision)...)
-	if code, text := cluster.run(t, "resume", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "resume", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	if _, has := cluster.getStatefulSet(t).Annotations[events.AnnotationPaused]; has {
@@ -89,7 +90,7 @@ func TestResumeFailsIfThereIsNothingToResume(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cluster := newTestCluster(withPods(c.set, oldRevision)...)
 			before := cluster.getStatefulSet(t).Annotations
-			if code, text := cluster.run(t, append([]string{"resume", "etcd"}, c.args...)...); code != exitError || !strings.Contains(text, c.says) {
+			if code, text := cluster.run(t, append([]string{"resume", "etcd"}, c.args...)...); code != plugin.ExitError || !strings.Contains(text, c.says) {
 				t.Errorf("exit code %d: %s, want %q", code, text, c.says)
 			}
 			if after := cluster.getStatefulSet(t).Annotations; !maps.Equal(after, before) {

@@ -1,5 +1,5 @@
-// Package kubectl is the kubectl plugin `kubectl etcdroll`. Each command has a file
-// with its name. A large command has several files that begin with its name.
+// Package kubectl is the kubectl plugin `kubectl etcdroll`. A small command has a file
+// with its name. A large one has a package in internal/plugin.
 package kubectl
 
 import (
@@ -14,6 +14,13 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/klog/v2"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/adopt"
+	"github.com/etcdroll/etcdroll/internal/plugin/doctor"
+	"github.com/etcdroll/etcdroll/internal/plugin/plan"
+	"github.com/etcdroll/etcdroll/internal/plugin/remove"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
 )
 
 // Main runs the command line and returns the exit code.
@@ -24,11 +31,11 @@ func Main(args []string, version string, streams genericiooptions.IOStreams) int
 	klog.SetOutput(io.Discard)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	root := rootCommand(newCLI(streams), version)
+	root := rootCommand(plugin.New(streams), version)
 	root.SetArgs(args)
 	command, err := root.ExecuteContextC(ctx)
 	if err != nil {
-		_, _ = fmt.Fprintln(streams.ErrOut, "error: "+errorText(err))
+		_, _ = fmt.Fprintln(streams.ErrOut, "error: "+plugin.ErrorText(err))
 	}
 	return exitCode(command, err)
 }
@@ -36,19 +43,19 @@ func Main(args []string, version string, streams genericiooptions.IOStreams) int
 // exitCode returns the code that the help of the command documents. For wait, 1
 // means that the time ran out, so all other errors of wait get a code of their own.
 func exitCode(command *cobra.Command, err error) int {
-	var f *failure
+	var f *plugin.Failure
 	switch {
 	case err == nil:
-		return exitDone
+		return plugin.ExitDone
 	case errors.As(err, &f):
-		return f.code
+		return f.Code
 	case command != nil && command.Name() == "wait":
-		return exitCannotWait
+		return plugin.ExitCannotWait
 	}
-	return exitError
+	return plugin.ExitError
 }
 
-func rootCommand(c *cli, version string) *cobra.Command {
+func rootCommand(c *plugin.CLI, version string) *cobra.Command {
 	root := &cobra.Command{
 		Use: "kubectl-etcdroll", Short: "Update etcd clusters one member at a time",
 		Long: `etcdroll updates etcd clusters that run as StatefulSets, one member at a time. These commands
@@ -62,12 +69,12 @@ show each rollout and control it.
 	}
 	root.SetOut(c.Out)
 	root.SetErr(c.ErrOut)
-	c.flags.AddFlags(root.PersistentFlags())
-	_ = root.RegisterFlagCompletionFunc("namespace", c.completeNamespace)
+	c.Flags.AddFlags(root.PersistentFlags())
+	_ = root.RegisterFlagCompletionFunc("namespace", c.CompleteNamespace)
 	root.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
 		return fmt.Errorf("%s: for help, run: %s --help", strings.TrimSuffix(err.Error(), "\n"), command.CommandPath())
 	})
-	root.AddCommand(statusCommand(c), planCommand(c), waitCommand(c), pauseCommand(c), resumeCommand(c),
-		historyCommand(c), restartCommand(c), explainCommand(c), adoptCommand(c), removeCommand(c), doctorCommand(c))
+	root.AddCommand(status.Command(c), plan.Command(c), waitCommand(c), pauseCommand(c), resumeCommand(c),
+		historyCommand(c), restartCommand(c), explainCommand(c), adopt.Command(c), remove.Command(c), doctor.Command(c))
 	return root
 }

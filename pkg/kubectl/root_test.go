@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"k8s.io/cli-runtime/pkg/genericiooptions"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
 // runMain runs the program without a kubeconfig, and returns its exit code and error output.
@@ -26,17 +28,17 @@ func TestAnErrorIsOneHelpfulLine(t *testing.T) {
 		code int
 		says string
 	}{
-		{[]string{"statsu"}, exitError, `unknown command "statsu"`},
-		{[]string{"status", "--otput=json"}, exitError, "unknown flag: --otput: for help, run: kubectl etcdroll status --help"},
-		{[]string{"status", "-o", "xml"}, exitError, "use one of wide, json, yaml"},
-		{[]string{"plan"}, exitError, "needs the name of one StatefulSet"},
-		{[]string{"plan", "etcd", "--via=vpn"}, exitError, "--via=vpn is unknown: use one of auto, direct, port-forward"},
-		{[]string{"wait"}, exitCannotWait, "needs the name of one StatefulSet"},
-		{[]string{"wait", "etcd", "--timeout=soon"}, exitCannotWait, "--timeout"},
-		{[]string{"adopt", "etcd", "--dry-run=maybe"}, exitError, "use none, client or server"},
-		{[]string{"status", "--server=http://127.0.0.1:1"}, exitError, "check --kubeconfig, --context and --server"},
-		{[]string{"wait", "etcd", "--server=http://127.0.0.1:1"}, exitCannotWait, "cannot be reached"},
-		{[]string{"explain", "Blokced"}, exitError, "is neither a reason nor a gate"},
+		{[]string{"statsu"}, plugin.ExitError, `unknown command "statsu"`},
+		{[]string{"status", "--otput=json"}, plugin.ExitError, "unknown flag: --otput: for help, run: kubectl etcdroll status --help"},
+		{[]string{"status", "-o", "xml"}, plugin.ExitError, "use one of wide, json, yaml"},
+		{[]string{"plan"}, plugin.ExitError, "needs the name of one StatefulSet"},
+		{[]string{"plan", "etcd", "--via=vpn"}, plugin.ExitError, "--via=vpn is unknown: use one of auto, direct, port-forward"},
+		{[]string{"wait"}, plugin.ExitCannotWait, "needs the name of one StatefulSet"},
+		{[]string{"wait", "etcd", "--timeout=soon"}, plugin.ExitCannotWait, "--timeout"},
+		{[]string{"adopt", "etcd", "--dry-run=maybe"}, plugin.ExitError, "use none, client or server"},
+		{[]string{"status", "--server=http://127.0.0.1:1"}, plugin.ExitError, "check --kubeconfig, --context and --server"},
+		{[]string{"wait", "etcd", "--server=http://127.0.0.1:1"}, plugin.ExitCannotWait, "cannot be reached"},
+		{[]string{"explain", "Blokced"}, plugin.ExitError, "is neither a reason nor a gate"},
 	} {
 		code, text := runMain(t, c.args...)
 		if code != c.code || !strings.HasPrefix(text, "error: ") || strings.Count(text, "\n") != 1 || !strings.Contains(text, c.says) {
@@ -61,7 +63,7 @@ func TestEveryCommandDocumentsItsExitCodes(t *testing.T) {
 
 func TestTheShellCompletesNamesOfStatefulSets(t *testing.T) {
 	cluster := newTestCluster(newStatefulSet())
-	if code, text := cluster.run(t, "__complete", "status", "e"); code != exitDone {
+	if code, text := cluster.run(t, "__complete", "status", "e"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	if !strings.HasPrefix(cluster.out.String(), "etcd\n") {

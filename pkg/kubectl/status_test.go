@@ -16,16 +16,18 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 func TestStatusShowsTheMembers(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(changeTemplate), oldRevision)...)
-	if code, text := cluster.run(t, "status", "etcd", "-o", "json"); code != exitDone {
+	if code, text := cluster.run(t, "status", "etcd", "-o", "json"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	var s status
+	var s status.Status
 	if err := json.Unmarshal(cluster.out.Bytes(), &s); err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +61,7 @@ func TestStatusWithoutTheRightToReadSecrets(t *testing.T) {
 	cluster.client.PrependReactor("get", "secrets", func(clienttesting.Action) (bool, runtime.Object, error) {
 		return true, nil, apierrors.NewForbidden(corev1.Resource("secrets"), "root", nil)
 	})
-	if code, text := cluster.run(t, "status", "etcd"); code != exitDone {
+	if code, text := cluster.run(t, "status", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	for _, want := range []string{"etcd-2  current   yes    ?", "note: this command reads with your own rights, and has a problem: CredentialsInvalid: no right to get Secret root"} {
@@ -79,7 +81,7 @@ func TestStatusUsesOnlySecretsOfTheStatefulSet(t *testing.T) {
 			Data:       map[string][]byte{"username": []byte("ops"), "password": []byte("x")},
 		}
 		cluster := newTestCluster(append(withPods(set, oldRevision), configMap("auth: {secretName: root}\n"), secret)...)
-		if code, text := cluster.run(t, "status", "etcd"); code != exitDone {
+		if code, text := cluster.run(t, "status", "etcd"); code != plugin.ExitDone {
 			t.Fatal(text)
 		}
 		return cluster.askedAs, strings.Join(strings.Fields(cluster.out.String()), " ")
@@ -104,13 +106,13 @@ func TestStatusOfAnUnknownStatefulSet(t *testing.T) {
 }
 
 // testLiveSet reads the StatefulSet etcd as `status -w` does.
-func testLiveSet(t *testing.T, c *testCluster) *liveSet {
+func testLiveSet(t *testing.T, c *testCluster) *status.LiveSet {
 	t.Helper()
-	cluster, err := c.cli().connect()
+	cluster, err := c.cli().Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
-	live, err := newLiveSet(t.Context(), cluster, "etcd")
+	live, err := status.NewLiveSet(t.Context(), cluster, "etcd")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,28 +122,28 @@ func testLiveSet(t *testing.T, c *testCluster) *liveSet {
 func TestANewPodDoesNotGetTheAnswerOfTheOldPod(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(), oldRevision)...)
 	live := testLiveSet(t, cluster)
-	live.answer = askMembers(t.Context(), live.cluster, "etcd")
-	if got := live.status().Members[2].Role; got != "leader" {
+	live.Answer = status.AskMembers(t.Context(), live.Cluster, "etcd")
+	if got := live.Status().Members[2].Role; got != "leader" {
 		t.Fatalf("role %q", got)
 	}
-	live.pods["etcd-2"] = newPod(2, oldRevision, func(p *corev1.Pod) { p.UID = "another" })
-	if got := live.status().Members[2].Role; got == "leader" {
+	live.Pods["etcd-2"] = newPod(2, oldRevision, func(p *corev1.Pod) { p.UID = "another" })
+	if got := live.Status().Members[2].Role; got == "leader" {
 		t.Error("the new pod has the role of the old one")
 	}
 }
 
-// `status -w` asks the members every second. It looks up their addresses again only if connectionKey returns
+// `status -w` asks the members every second. It looks up their addresses again only if ConnectionKey returns
 // another text.
 func TestTheConnectionKeyChangesWhenAPodEnds(t *testing.T) {
 	cluster := newTestCluster(withPods(newStatefulSet(), oldRevision)...)
 	live := testLiveSet(t, cluster)
-	before := live.connectionKey()
-	live.pods["etcd-2"].Labels["unrelated"] = "change"
-	if live.connectionKey() != before {
+	before := live.ConnectionKey()
+	live.Pods["etcd-2"].Labels["unrelated"] = "change"
+	if live.ConnectionKey() != before {
 		t.Error("a change of a label counts as a new address")
 	}
-	live.pods["etcd-2"].Status.Phase = corev1.PodFailed
-	if live.connectionKey() == before {
+	live.Pods["etcd-2"].Status.Phase = corev1.PodFailed
+	if live.ConnectionKey() == before {
 		t.Error("the address of a pod that has ended is still used")
 	}
 }
@@ -218,7 +220,7 @@ func TestStatusListsManagedStatefulSets(t *testing.T) {
 	other.Name = "etcd-b"
 	notManaged := newStatefulSet(func(s *appsv1.StatefulSet) { s.Name, s.Labels = "foreign", nil })
 	cluster := newTestCluster(newStatefulSet(markConverged), other, notManaged)
-	if code, text := cluster.run(t, "status", "-A"); code != exitDone {
+	if code, text := cluster.run(t, "status", "-A"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
 	out := cluster.out.String()

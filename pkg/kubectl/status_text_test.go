@@ -10,6 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -34,7 +36,7 @@ func testPods(revisions ...string) []*corev1.Pod {
 }
 
 // status returns what the commands show of this StatefulSet.
-func (s exampleStatefulSet) status() status {
+func (s exampleStatefulSet) status() status.Status {
 	podNamed := func(name string) *corev1.Pod {
 		for _, p := range s.pods {
 			if p.Name == name {
@@ -52,7 +54,7 @@ func (s exampleStatefulSet) status() status {
 		observed.Probed, observed.Members, observed.Commit, observed.AlarmsRead = true, members, 100, guard.Yes
 		observed.Budget = guard.Budget{Read: guard.Yes}
 	}
-	return newStatus("", s.set, observed)
+	return status.New("", s.set, observed)
 }
 
 // rolling starts a rollout that is at the given step.
@@ -121,35 +123,35 @@ func exampleStatefulSets() map[string]exampleStatefulSet {
 
 func TestTheStatusOfOneStatefulSet(t *testing.T) {
 	for name, set := range exampleStatefulSets() {
-		for _, terminal := range []style{{width: 80}, {width: 200, unicode: true}} {
-			lines := set.status().lines(terminal, notWide)
+		for _, terminal := range []terminal.Style{{Width: 80}, {Width: 200, Unicode: true}} {
+			lines := set.status().Lines(terminal, notWide)
 			for _, l := range lines {
-				if n := len([]rune(l)); n > terminal.width {
-					t.Errorf("%s: line of %d at %d columns: %q", name, n, terminal.width, l)
+				if n := len([]rune(l)); n > terminal.Width {
+					t.Errorf("%s: line of %d at %d columns: %q", name, n, terminal.Width, l)
 				}
 			}
-			golden(t, fmt.Sprintf("status-%s-%d", name, terminal.width), strings.Join(lines, "\n")+"\n")
+			golden(t, fmt.Sprintf("status-%s-%d", name, terminal.Width), strings.Join(lines, "\n")+"\n")
 		}
 	}
 }
 
 func TestTheStatusInColour(t *testing.T) {
-	lines := exampleStatefulSets()["blocked"].status().lines(style{width: 80, unicode: true, coloured: true}, notWide)
+	lines := exampleStatefulSets()["blocked"].status().Lines(terminal.Style{Width: 80, Unicode: true, Coloured: true}, notWide)
 	golden(t, "status-blocked-colour", strings.Join(lines, "\n")+"\n")
 }
 
-// Values for statusTable.
+// Values for Table.
 const withNamespace, withoutNamespace = true, false
 
 func TestTheStatusOfSeveralStatefulSets(t *testing.T) {
-	var sets []status
+	var sets []status.Status
 	for _, name := range []string{"converged", "cooling", "blocked", "halted", "pending", "paused"} {
 		set := exampleStatefulSets()[name].set
 		set.Name = "etcd-" + name
-		sets = append(sets, newStatus("", set, observe.Read(set, nil, noon)))
+		sets = append(sets, status.New("", set, observe.Read(set, nil, noon)))
 	}
 	for _, width := range []int{80, 200} {
-		golden(t, fmt.Sprintf("status-all-%d", width), strings.Join(statusTable(sets, style{width: width}, withNamespace, notWide), "\n")+"\n")
+		golden(t, fmt.Sprintf("status-all-%d", width), strings.Join(status.Table(sets, terminal.Style{Width: width}, withNamespace, notWide), "\n")+"\n")
 	}
 }
 
@@ -164,11 +166,11 @@ func TestOldOrMissingAnnotationsAreNotConverged(t *testing.T) {
 		"the set is being deleted": func(s *appsv1.StatefulSet) { now := metav1.Now(); s.DeletionTimestamp = &now },
 	} {
 		set := newStatefulSet(markConverged)
-		if !newStatus("", set, observe.Read(set, nil, noon)).Converged {
+		if !status.New("", set, observe.Read(set, nil, noon)).Converged {
 			t.Fatal("the StatefulSet to change is not converged")
 		}
 		change(set)
-		if newStatus("", set, observe.Read(set, nil, noon)).Converged {
+		if status.New("", set, observe.Read(set, nil, noon)).Converged {
 			t.Errorf("%s: counts as converged", name)
 		}
 	}
@@ -185,10 +187,10 @@ func TestStatusWarnsIfEventsAreNotAuthenticated(t *testing.T) {
 		lines []string
 		want  bool
 	}{
-		"one set with authentication": {authenticated.lines(style{}, notWide), false},
-		"one set without":             {unauthenticated.lines(style{}, notWide), true},
-		"all with authentication":     {statusTable([]status{authenticated}, style{}, withoutNamespace, notWide), false},
-		"one of them without":         {statusTable([]status{authenticated, unauthenticated}, style{}, withoutNamespace, notWide), true},
+		"one set with authentication": {authenticated.Lines(terminal.Style{}, notWide), false},
+		"one set without":             {unauthenticated.Lines(terminal.Style{}, notWide), true},
+		"all with authentication":     {status.Table([]status.Status{authenticated}, terminal.Style{}, withoutNamespace, notWide), false},
+		"one of them without":         {status.Table([]status.Status{authenticated, unauthenticated}, terminal.Style{}, withoutNamespace, notWide), true},
 	} {
 		if got := strings.Contains(strings.Join(c.lines, "\n"), want); got != c.want {
 			t.Errorf("%s: warning is %t, want %t\n%s", name, got, c.want, strings.Join(c.lines, "\n"))

@@ -16,12 +16,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -65,13 +65,13 @@ func peers(n int) []guard.Peer {
 }
 
 // cli returns the program, which connects to this cluster and not to a real one.
-func (c *testCluster) cli() *cli {
-	cli := newCLI(genericiooptions.IOStreams{In: &c.in, Out: &c.out, ErrOut: &c.errOut})
-	cli.getenv = func(string) string { return "" }
-	cli.connect = func() (*cluster, error) {
-		return &cluster{
-			namespace: "db", flags: cli.clusterFlags(), client: c.client, api: testAPI{testCluster: c}, clock: func() time.Time { return noon },
-			members: func(guard.Limits) observe.EtcdAPI { return testMembers{c} },
+func (c *testCluster) cli() *plugin.CLI {
+	cli := plugin.New(genericiooptions.IOStreams{In: &c.in, Out: &c.out, ErrOut: &c.errOut})
+	cli.Getenv = func(string) string { return "" }
+	cli.Connect = func() (*plugin.Cluster, error) {
+		return &plugin.Cluster{
+			Namespace: "db", Flags: cli.ClusterFlags(), Client: c.client, API: testAPI{testCluster: c}, Clock: func() time.Time { return noon },
+			Members: func(guard.Limits) observe.EtcdAPI { return testMembers{c} },
 		}, nil
 	}
 	return cli
@@ -83,14 +83,14 @@ func (c *testCluster) run(t *testing.T, args ...string) (int, string) {
 	return runCLI(t.Context(), c.cli(), args...)
 }
 
-func runCLI(ctx context.Context, cli *cli, args ...string) (int, string) {
+func runCLI(ctx context.Context, cli *plugin.CLI, args ...string) (int, string) {
 	root := rootCommand(cli, "v1")
 	root.SetArgs(args)
 	command, err := root.ExecuteContextC(ctx)
 	if err == nil {
-		return exitDone, ""
+		return plugin.ExitDone, ""
 	}
-	return exitCode(command, err), errorText(err)
+	return exitCode(command, err), plugin.ErrorText(err)
 }
 
 // whenWatched makes a change as soon as the command watches the StatefulSets.

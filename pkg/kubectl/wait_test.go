@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -57,7 +58,7 @@ func TestTheExitCodeOfWait(t *testing.T) {
 func TestWaitEndsWhenTheRolloutHasConverged(t *testing.T) {
 	cluster := newTestCluster(newStatefulSet(changeTemplate))
 	cluster.whenWatched(func() { cluster.updateStatefulSet(t, newStatefulSet(changeTemplate, markConverged)) })
-	if code, text := runWait(t, cluster, "--timeout=20s"); code != exitDone || !strings.Contains(cluster.out.String(), "all pods run revision "+newRevision) {
+	if code, text := runWait(t, cluster, "--timeout=20s"); code != plugin.ExitDone || !strings.Contains(cluster.out.String(), "all pods run revision "+newRevision) {
 		t.Errorf("exit code %d: %s\n%s", code, text, cluster.out.String())
 	}
 }
@@ -65,7 +66,7 @@ func TestWaitEndsWhenTheRolloutHasConverged(t *testing.T) {
 func TestWaitEndsWhenTheRolloutIsHalted(t *testing.T) {
 	cluster := newTestCluster(newStatefulSet(changeTemplate))
 	cluster.whenWatched(func() { cluster.updateStatefulSet(t, newStatefulSet(markHalted)) })
-	if code, text := runWait(t, cluster, "--timeout=20s"); code != exitStop || !strings.Contains(text, "PodBroken") {
+	if code, text := runWait(t, cluster, "--timeout=20s"); code != plugin.ExitStop || !strings.Contains(text, "PodBroken") {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 }
@@ -79,7 +80,7 @@ func TestWaitDoesNotTrustTheWatch(t *testing.T) {
 	cluster.client.PrependWatchReactor("statefulsets", func(clienttesting.Action) (bool, watch.Interface, error) {
 		return true, watch.NewFake(), nil // without events, the old state stays
 	})
-	if code, text := runWait(t, cluster, "--timeout=1s"); code != exitError {
+	if code, text := runWait(t, cluster, "--timeout=1s"); code != plugin.ExitError {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 	verbs := ""
@@ -104,7 +105,7 @@ func TestWaitRestartsAWatchThatEnds(t *testing.T) {
 		w.Stop()
 		return true, w, nil
 	})
-	if code, text := runWait(t, cluster, "--timeout=25s"); code != exitDone {
+	if code, text := runWait(t, cluster, "--timeout=25s"); code != plugin.ExitDone {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 }
@@ -114,7 +115,7 @@ func TestWaitEndsWhenTheStatefulSetIsDeleted(t *testing.T) {
 	cluster.whenWatched(func() {
 		_ = cluster.client.AppsV1().StatefulSets("db").Delete(t.Context(), "etcd", metav1.DeleteOptions{})
 	})
-	if code, text := runWait(t, cluster, "--timeout=20s"); code != exitCannotWait {
+	if code, text := runWait(t, cluster, "--timeout=20s"); code != plugin.ExitCannotWait {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 }

@@ -7,9 +7,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
-
-	"github.com/etcdroll/etcdroll/pkg/etcd"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // API reads from the Kubernetes API server, never from a cache. If the server refused the
@@ -26,13 +23,6 @@ type API interface {
 	Node(ctx context.Context, name string) (*corev1.Node, error)
 	Events(ctx context.Context, namespace, fieldSelector string) ([]corev1.Event, error)
 	MayDeletePods(ctx context.Context, namespace string) (bool, error)
-}
-
-// EtcdAPI sends requests to the etcd members. probe.Prober implements it.
-type EtcdAPI interface {
-	Probe(ctx context.Context, endpoints []etcd.Endpoint, login etcd.Credentials) etcd.Reading
-	MoveLeader(ctx context.Context, leader etcd.Endpoint, login etcd.Credentials, to guard.ID) error
-	Leads(ctx context.Context, e etcd.Endpoint, login etcd.Credentials) guard.Answer
 }
 
 // Clock returns the local time, for delays and deadlines of this process. The times in

@@ -18,6 +18,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/credentials"
+	"github.com/etcdroll/etcdroll/internal/members"
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
@@ -59,13 +63,13 @@ func newTLSCluster(t *testing.T) *fakeCluster {
 }
 
 // readConfigured reads the credentials as config.yaml says.
-func readConfigured(t *testing.T, cluster *fakeCluster, config string) (credentials, *roll.ConfigProblem, error) {
+func readConfigured(t *testing.T, cluster *fakeCluster, config string) (credentials.Credentials, *roll.ConfigProblem, error) {
 	t.Helper()
-	s, problem := Configure(cluster.StatefulSet, config, noConfigMaps)
+	s, problem := settings.Configure(cluster.StatefulSet, config, podspec.NoConfigMaps)
 	if problem != nil {
 		t.Fatal(problem.Message)
 	}
-	return readCredentials(context.Background(), cluster, cluster.StatefulSet, s, cluster.Now)
+	return credentials.Read(context.Background(), cluster, cluster.StatefulSet, s, cluster.Now)
 }
 
 // The message must say what to correct, but contain no value from a Secret.
@@ -130,7 +134,7 @@ func TestUserAndPasswordComeFromTheSecret(t *testing.T) {
 	cluster := newFakeCluster(3)
 	cluster.Secrets["user"] = observetest.OwnSecret(map[string][]byte{"username": []byte("root\n"), "password": []byte("pa ss\n")})
 	c, problem, err := readConfigured(t, cluster, "auth: {secretName: user}")
-	if problem != nil || err != nil || c.login.User != "root" || c.login.Password != "pa ss" || c.tls != nil {
+	if problem != nil || err != nil || c.Login.User != "root" || c.Login.Password != "pa ss" || c.TLS != nil {
 		t.Errorf("%+v, %v, %v", c, problem, err)
 	}
 }
@@ -159,8 +163,8 @@ func TestThePasswordOfTheUserRootIsTakenFromTheSecretOfTheChart(t *testing.T) {
 		spec := &cluster.StatefulSet.Spec.Template.Spec
 		c.change(&spec.Containers[0], spec)
 		cluster.Secrets["chart"] = &corev1.Secret{Data: map[string][]byte{"etcd-root-password": []byte("x"), "other": []byte("y")}}
-		if got, problem, err := readConfigured(t, cluster, c.config); problem != nil || err != nil || got.login.User != "root" || got.login.Password != "x" {
-			t.Errorf("%s: %v, %v, %v", name, got.login, problem, err)
+		if got, problem, err := readConfigured(t, cluster, c.config); problem != nil || err != nil || got.Login.User != "root" || got.Login.Password != "x" {
+			t.Errorf("%s: %v, %v, %v", name, got.Login, problem, err)
 		}
 	}
 }
@@ -176,8 +180,8 @@ func TestAClientCertificateNeedsNoCAInItsSecret(t *testing.T) {
 	} {
 		cluster.Secrets["client"] = observetest.OwnSecret(data)
 		c, problem, err := readConfigured(t, cluster, "tls: {secretName: client}")
-		if problem != nil || err != nil || !slices.Equal(c.origins, []string{"trusting Secret etcd-tls key ca.crt", "presenting Secret client key " + name}) {
-			t.Errorf("%s: %s, %v, %v", name, c.origins, problem, err)
+		if problem != nil || err != nil || !slices.Equal(c.Origins, []string{"trusting Secret etcd-tls key ca.crt", "presenting Secret client key " + name}) {
+			t.Errorf("%s: %s, %v, %v", name, c.Origins, problem, err)
 		}
 	}
 }
@@ -197,8 +201,8 @@ func TestTheCAIsFoundInTheSecretOfTheCertificate(t *testing.T) {
 		cluster := newTLSCluster(t)
 		cluster.StatefulSet.Spec.Template.Spec.Containers[0].Env = nil
 		cluster.Secrets["etcd-tls"].Data = c.data
-		if got, problem, err := readConfigured(t, cluster, noConfigYAML); problem != nil || err != nil || got.origins[0] != "trusting Secret etcd-tls key "+c.ca {
-			t.Errorf("%s: %s, %v, %v", name, got.origins, problem, err)
+		if got, problem, err := readConfigured(t, cluster, noConfigYAML); problem != nil || err != nil || got.Origins[0] != "trusting Secret etcd-tls key "+c.ca {
+			t.Errorf("%s: %s, %v, %v", name, got.Origins, problem, err)
 		}
 	}
 }
@@ -214,7 +218,7 @@ func TestMembersAreContactedByIPAndVerifiedByName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := s.endpoints
+	e := s.connection.Endpoints
 	if e[0].Address != "10.0.0.6:3379" || e[1].Address != "[fd00::7]:3379" || !e[2].Absent || e[0].Absent {
 		t.Errorf("endpoints %+v", e)
 	}
@@ -237,7 +241,9 @@ func TestARenewedCertificateIsUsedForTheNextEvent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	name := func(s *Observation) string { return s.endpoints[0].TLS.Certificates[0].Leaf.Subject.CommonName }
+	name := func(s *Observation) string {
+		return s.connection.Endpoints[0].TLS.Certificates[0].Leaf.Subject.CommonName
+	}
 	if name(first) != "etcd" || name(second) != "renewed" {
 		t.Errorf("presented %s, then %s", name(first), name(second))
 	}
@@ -246,7 +252,7 @@ func TestARenewedCertificateIsUsedForTheNextEvent(t *testing.T) {
 // newObserver returns an observer of the fake cluster. Its clock stands still.
 func newObserver(cluster *fakeCluster) *Observer {
 	began := time.Now()
-	return &Observer{API: cluster, NewEtcdAPI: func(guard.Limits) EtcdAPI { return cluster }, Clock: func() time.Time { return began }, Log: slog.New(slog.DiscardHandler)}
+	return &Observer{API: cluster, NewEtcdAPI: func(guard.Limits) members.API { return cluster }, Clock: func() time.Time { return began }, Log: slog.New(slog.DiscardHandler)}
 }
 
 // If only one member refuses the credentials, the fault is in this member.
@@ -302,8 +308,8 @@ func TestACAInAConfigMapIsTrustedOnlyIfThePodTemplateNamesIt(t *testing.T) {
 		etcd := &spec.Containers[0]
 		etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: "files", MountPath: "/files"})
 		c.change(etcd)
-		s, _ := Configure(cluster.StatefulSet, c.config, configMaps{"settings": {"ETCD_TRUSTED_CA_FILE": "/files/ca.crt"}})
-		_, problem, err := readCredentials(t.Context(), cluster, cluster.StatefulSet, s, cluster.Now)
+		s, _ := settings.Configure(cluster.StatefulSet, c.config, podspec.ConfigMaps{"settings": {"ETCD_TRUSTED_CA_FILE": "/files/ca.crt"}})
+		_, problem, err := credentials.Read(t.Context(), cluster, cluster.StatefulSet, s, cluster.Now)
 		if err != nil || (problem == nil) != c.trusted || problem != nil && !strings.Contains(problem.Message, "tls.caFile") {
 			t.Errorf("%s: %v, %v", name, problem, err)
 		}

@@ -4,7 +4,6 @@
 // The function and the plugin use an [Observer], which reads everything from the API server
 // and the members. The trigger uses [Read] with the objects in its cache.
 //
-// observer.go and members.go send the requests. pod.go, set.go and template.go keep only
-// the fields that decisions need. settings.go finds out how etcd runs, from config.yaml, the
-// pod template and its start scripts.
+// The package sends the requests, and keeps the fields that decisions need. Packages in internal interpret the pod
+// template, the settings, the credentials and the annotations.
 package observe

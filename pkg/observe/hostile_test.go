@@ -12,6 +12,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/credentials"
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
@@ -56,16 +59,16 @@ func TestAnUncertainDataDirectoryDoesNotCountAsPersistent(t *testing.T) {
 	official := func(c *corev1.Container, _ *corev1.PodSpec) { c.Image = "quay.io/coreos/etcd:v3.5.21" }
 	for name, c := range map[string]struct {
 		set  *appsv1.StatefulSet
-		maps configMaps
+		maps podspec.ConfigMaps
 	}{
 		"an unrelated ConfigMap has a data-dir": {setWithCommand(nil, func(c *corev1.Container, s *corev1.PodSpec) {
 			c.Env = []corev1.EnvVar{{Name: "DATA_DIR", Value: "/scratch"}}
 			s.Volumes = []corev1.Volume{volumeOf("dashboards")}
-		}), configMaps{"dashboards": {"x": "data-dir: /var/lib/etcd"}}},
+		}), podspec.ConfigMaps{"dashboards": {"x": "data-dir: /var/lib/etcd"}}},
 		"a sidecar runs etcd with a script in a ConfigMap": {setWithCommand([]string{"etcd", "--data-dir=/scratch"}, func(c *corev1.Container, s *corev1.PodSpec) {
 			s.Volumes = []corev1.Volume{volumeOf("scripts")}
 			s.Containers = []corev1.Container{{Name: "backup", Command: []string{"/scripts/backup.sh"}, VolumeMounts: []corev1.VolumeMount{{Name: "scripts", MountPath: "/scripts"}, {Name: "data", MountPath: "/backup"}}}, *c}
-		}), configMaps{"scripts": {"backup.sh": "etcd --data-dir=/backup"}}},
+		}), podspec.ConfigMaps{"scripts": {"backup.sh": "etcd --data-dir=/backup"}}},
 		"there is also a BACKUP_DATA_DIR": {setWithCommand(nil, func(c *corev1.Container, _ *corev1.PodSpec) {
 			c.Env = []corev1.EnvVar{{Name: "BACKUP_DATA_DIR", Value: "/var/lib/etcd"}, {Name: "DATA_DIR", Value: "/scratch"}}
 		}), nil},
@@ -76,7 +79,7 @@ func TestAnUncertainDataDirectoryDoesNotCountAsPersistent(t *testing.T) {
 		"a user named etcd":                           {setWithCommand([]string{"gosu", "etcd", "sh", "-c", "exec etcd --data-dir=/tmp/etcd"}, official), nil},
 		"the configuration file has one of two texts": {setWithCommand(sh(`if [ "$MODE" = fast ]; then echo "data-dir: /tmp" > /e.yaml; else echo "data-dir: /var/lib/etcd" > /e.yaml; fi; exec etcd --config-file=/e.yaml`), mode), nil},
 	} {
-		if got := toTemplate(c.set, c.maps); got.Data == guard.Persistent {
+		if got := podspec.Template(c.set, c.maps); got.Data == guard.Persistent {
 			t.Errorf("%s: %s", name, got.DataDetail)
 		}
 	}
@@ -93,11 +96,11 @@ exec etcd --listen-client-urls=http://0.0.0.0:2379`
 			c.Env = []corev1.EnvVar{variable, fromSecret("ETCD_ROOT_PASSWORD", "user")}
 		})
 		cluster.Secrets["user"] = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "user"}, Data: map[string][]byte{"password": []byte("hunter2")}}
-		s, problem := Configure(cluster.StatefulSet, noConfigYAML, configMaps{"settings": {"TLS": "off"}})
+		s, problem := settings.Configure(cluster.StatefulSet, noConfigYAML, podspec.ConfigMaps{"settings": {"TLS": "off"}})
 		if problem != nil { // etcdroll refuses to send the password
 			continue
 		}
-		if c, _, _ := readCredentials(context.Background(), cluster, cluster.StatefulSet, s, cluster.Now); c.login.Password != "" && c.tls == nil {
+		if c, _, _ := credentials.Read(context.Background(), cluster, cluster.StatefulSet, s, cluster.Now); c.Login.Password != "" && c.TLS == nil {
 			t.Errorf("%s: the password would be sent over plain HTTP", name)
 		}
 	}
@@ -109,7 +112,7 @@ func TestAConfigMapDoesNotChangeTheVariablesOfARunningPod(t *testing.T) {
 	pod := etcdPod("etcd-0", observetest.OldRevision)
 	pod.Spec.Containers[0].Env = []corev1.EnvVar{fromConfigMap("LEAVE")}
 	setPreStop(&pod.Spec.Containers[0], "sh", "-c", `if [ "$LEAVE" = true ]; then etcdctl member remove $ID; fi`)
-	if podStopRisk(pod, configMaps{"settings": {"LEAVE": "false"}}).What == "" {
+	if podspec.RiskOfPod(pod, podspec.ConfigMaps{"settings": {"LEAVE": "false"}}).What == "" {
 		t.Error("the removal of the member is not found")
 	}
 }
@@ -122,7 +125,7 @@ func TestAFileOfADeletedConfigMapCountsAsMissing(t *testing.T) {
 		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "mode", MountPath: "/mode"})
 		setPreStop(c, "sh", "-c", "[ -f /mode/keep ] && exit 0; etcdctl member remove $ID")
 	})
-	if toTemplate(set, configMaps{}).RestartRisk == "" {
+	if podspec.Template(set, podspec.ConfigMaps{}).RestartRisk == "" {
 		t.Error("the removal of the member is not found")
 	}
 }
@@ -155,16 +158,16 @@ func TestHostileTextsCostLittleTimeAndMemory(t *testing.T) {
 	manyAliases := "a: &a " + long + long + "\nb: [" + strings.Repeat("*a,", 6000) + "]" // 50 KB
 	wrapper := setWithCommand(nil, func(_ *corev1.Container, s *corev1.PodSpec) { s.Volumes = []corev1.Volume{volumeOf("x")} })
 	for name, do := range map[string]func(){
-		"aliases in config.yaml":         func() { readConfig(manyAliases) },
-		"aliases in a mounted ConfigMap": func() { toTemplate(wrapper, configMaps{"x": {"x": manyAliases}}) },
+		"aliases in config.yaml":         func() { settings.Configure(etcdSet(3), manyAliases, nil) },
+		"aliases in a mounted ConfigMap": func() { podspec.Template(wrapper, podspec.ConfigMaps{"x": {"x": manyAliases}}) },
 		"many scripts in one ConfigMap": func() {
-			toTemplate(wrapper, configMaps{"x": {"x": strings.Repeat("- 'etcd; f() { f; f; }; f'\n- 'f() { f; f; }; f; etcd'\n", 2000)}})
+			podspec.Template(wrapper, podspec.ConfigMaps{"x": {"x": strings.Repeat("- 'etcd; f() { f; f; }; f'\n- 'f() { f; f; }; f; etcd'\n", 2000)}})
 		},
 		"a loop with long words (18 KB)": func() {
-			toTemplate(setWithCommand([]string{"sh", "-c", "x=" + long + "\nfor i in 1 2 3 4 5 6 7 8 9 10; do q \"" + strings.Repeat("$x", 1000) + "\"; done"}, nil), noConfigMaps)
+			podspec.Template(setWithCommand([]string{"sh", "-c", "x=" + long + "\nfor i in 1 2 3 4 5 6 7 8 9 10; do q \"" + strings.Repeat("$x", 1000) + "\"; done"}, nil), podspec.NoConfigMaps)
 		},
 		"many variables, many calls (28 KB)": func() {
-			toTemplate(setWithCommand([]string{"sh", "-c", "eval \"$(for i in 1 2 3 4 5 6 7 8 9; do for j in 1 2 3 4 5 6 7 8 9; do for k in 1 2 3 4 5 6 7 8 9; do echo v$i$j$k=; done; done; done)\"\n" + strings.Repeat("q\n", 4000)}, nil), noConfigMaps)
+			podspec.Template(setWithCommand([]string{"sh", "-c", "eval \"$(for i in 1 2 3 4 5 6 7 8 9; do for j in 1 2 3 4 5 6 7 8 9; do for k in 1 2 3 4 5 6 7 8 9; do echo v$i$j$k=; done; done; done)\"\n" + strings.Repeat("q\n", 4000)}, nil), podspec.NoConfigMaps)
 		},
 	} {
 		var before, after runtime.MemStats

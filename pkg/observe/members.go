@@ -17,6 +17,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/credentials"
+	"github.com/etcdroll/etcdroll/internal/members"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -37,7 +41,7 @@ func (o *Observer) readMembersAndBudgets(ctx context.Context, s *Observation) er
 	}
 	membersErr := o.askMembers(ctx, s)
 	others.Wait()
-	return joinErrors(budgetErr, membersErr)
+	return safetext.JoinErrors(budgetErr, membersErr)
 }
 
 // drainTaints are the keys of the taints that Karpenter and the Cluster Autoscaler set before they
@@ -64,7 +68,7 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 	if !s.settingsUsable {
 		return nil
 	}
-	c, problem, err := readCredentials(ctx, o.API, s.Object, s.Settings, s.Now)
+	c, problem, err := credentials.Read(ctx, o.API, s.Object, s.Settings, s.Now)
 	if err != nil {
 		return err
 	}
@@ -72,8 +76,7 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 		s.ConfigProblem = cmp.Or(s.ConfigProblem, problem)
 		return nil
 	}
-	s.login, s.etcdAPI = c.login, o.NewEtcdAPI(s.Limits)
-	s.endpoints = s.findEndpoints(c.tls)
+	s.connection = members.Connection{API: o.NewEtcdAPI(s.Limits), Endpoints: s.findEndpoints(c.TLS), Login: c.Login}
 	s.probe(ctx)
 	s.explainRefusals(c)
 	s.updateNow(o.Clock())
@@ -82,7 +85,7 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 
 // probe asks all members for their state, and stores their answers.
 func (s *Observation) probe(ctx context.Context) {
-	r := s.etcdAPI.Probe(ctx, s.endpoints, s.login)
+	r := s.connection.Probe(ctx)
 	s.Members, s.Commit, s.AlarmsRead, s.Alarms, s.Auth = r.Members, r.Commit, r.AlarmsRead, r.Alarms, r.Auth
 }
 
@@ -101,7 +104,7 @@ func (s *Observation) findEndpoints(config *tls.Config) []etcd.Endpoint {
 		}
 		if config != nil {
 			e.TLS = config.Clone()
-			e.TLS.ServerName = s.Settings.serverName(s.Object, e.PodName)
+			e.TLS.ServerName = s.Settings.ServerNameOf(s.Object, e.PodName)
 		}
 		endpoints[i] = e
 	}
@@ -111,17 +114,17 @@ func (s *Observation) findEndpoints(config *tls.Config) []etcd.Endpoint {
 // explainRefusals names the Secret of the credentials in the message of each member that refused
 // them. If all members refused them, a person must correct them, so this is a problem with the
 // configuration. If only some did, the gates report these members.
-func (s *Observation) explainRefusals(c credentials) {
+func (s *Observation) explainRefusals(c credentials.Credentials) {
 	asked, refused, message := 0, 0, ""
 	for i, m := range s.Members {
-		if s.endpoints[i].Absent {
+		if s.connection.Endpoints[i].Absent {
 			continue
 		}
 		asked++
 		refuses := m.Problem == guard.CertificateRefused || m.Problem == guard.Unauthenticated
 		lacksRight := m.Problem == guard.PermissionDenied // the member accepts the credentials, but their user lacks a right
-		if len(c.origins) > 0 && (refuses || lacksRight) {
-			s.Members[i].Detail = fmt.Sprintf("%s (%s)", m.Detail, strings.Join(c.origins, ", ")) // names the Secret, but not the user
+		if len(c.Origins) > 0 && (refuses || lacksRight) {
+			s.Members[i].Detail = fmt.Sprintf("%s (%s)", m.Detail, strings.Join(c.Origins, ", ")) // names the Secret, but not the user
 		}
 		if !refuses {
 			continue
@@ -135,12 +138,12 @@ func (s *Observation) explainRefusals(c credentials) {
 		setting := guard.Setting{}
 		if s.Auth == guard.Yes && s.Settings.AuthSecret == "" {
 			setting = guard.Setting{Key: "auth.secretName", Value: "NAME"}
-			message += "; etcd asks for a user: set auth.secretName in " + ConfigKey + " to the Secret with the user's password"
+			message += "; etcd asks for a user: set auth.secretName in " + settings.ConfigKey + " to the Secret with the user's password"
 			if s.Settings.TLS {
 				message += ", or tls.secretName to the Secret with the user's client certificate"
 			}
 		}
-		s.ConfigProblem = cmp.Or(s.ConfigProblem, credentialsInvalid("no member accepts the credentials; %s", message).SolvedBy(setting.Key, setting.Value))
+		s.ConfigProblem = cmp.Or(s.ConfigProblem, credentials.Invalid("no member accepts the credentials; %s", message).SolvedBy(setting.Key, setting.Value))
 	}
 }
 
@@ -195,22 +198,10 @@ func podLabels(template map[string]string, pods []*corev1.Pod) []labels.Set {
 // etcdroll takes down the pod at this index. It asks the member again right before that. A member
 // that does not answer may lead, unless it was already down before.
 func (s *Observation) MayNeedLeaderMove(ctx context.Context, index int) bool {
-	if s.etcdAPI == nil || index < 0 || index >= len(s.endpoints) {
-		return true // the member was never asked
-	}
-	switch s.etcdAPI.Leads(ctx, s.endpoints[index], s.login) {
-	case guard.Yes:
-		return !s.Member(index).CannotMoveLeadership() // a leader as old as this hands over by itself when it stops
-	case guard.No:
-		return false
-	}
-	return s.Member(index).Reached
+	return s.connection.MayNeedMove(ctx, index, s.Member(index))
 }
 
 // MoveLeader asks the member at this index to transfer the leadership.
 func (s *Observation) MoveLeader(ctx context.Context, index int, to guard.ID) error {
-	if s.etcdAPI == nil || index < 0 || index >= len(s.endpoints) {
-		return fmt.Errorf("move leader: the member at index %d has no address", index)
-	}
-	return s.etcdAPI.MoveLeader(ctx, s.endpoints[index], s.login, to)
+	return s.connection.MoveLeader(ctx, index, to)
 }

@@ -53,14 +53,14 @@ func TestCertificatesAreFoundThroughTheVolumeMounts(t *testing.T) {
 			etcd.VolumeMounts = append(etcd.VolumeMounts, mount)
 		}
 		got, problem, err := readConfigured(t, cluster, noConfigYAML)
-		if problem != nil || err != nil || got.tls == nil || len(got.tls.Certificates) != 1 || got.tls.RootCAs == nil {
+		if problem != nil || err != nil || got.TLS == nil || len(got.TLS.Certificates) != 1 || got.TLS.RootCAs == nil {
 			t.Errorf("%s: %v, %v", name, problem, err)
 			continue
 		}
-		if got.origins[0] != "trusting "+c.ca {
-			t.Errorf("%s: %s, want %s", name, got.origins[0], c.ca)
+		if got.Origins[0] != "trusting "+c.ca {
+			t.Errorf("%s: %s, want %s", name, got.Origins[0], c.ca)
 		}
-		if got.tls.InsecureSkipVerify {
+		if got.TLS.InsecureSkipVerify {
 			t.Errorf("%s: verification is switched off", name)
 		}
 		if n := cluster.Count("get secret etcd-tls"); n != 1 {

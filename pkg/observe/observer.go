@@ -13,7 +13,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/etcdroll/etcdroll/pkg/etcd"
+	"github.com/etcdroll/etcdroll/internal/members"
+	"github.com/etcdroll/etcdroll/internal/ownership"
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/settings"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -23,7 +28,7 @@ import (
 // only if a decision needs their state.
 type Observer struct {
 	API        API
-	NewEtcdAPI func(guard.Limits) EtcdAPI
+	NewEtcdAPI func(guard.Limits) members.API
 	Clock      Clock
 	Log        *slog.Logger
 	// Resolve asks the cluster's DNS for the names of the pods. It is nil outside the cluster.
@@ -38,16 +43,14 @@ type Observer struct {
 type Observation struct {
 	roll.Observed
 	Target   events.Target
-	Settings Settings
+	Settings settings.Settings
 	Notes    []string // about old names in the annotations and in config.yaml
 
 	Object     *appsv1.StatefulSet // nil when it does not exist
 	PodObjects []*corev1.Pod       // by index; nil when missing
 
-	configMaps     configMaps // ConfigMaps that the pod template uses
-	endpoints      []etcd.Endpoint
-	login          etcd.Credentials
-	etcdAPI        EtcdAPI
+	configMaps     podspec.ConfigMaps // ConfigMaps that the pod template uses
+	connection     members.Connection
 	settingsUsable bool      // the settings are valid, so etcdroll may connect to the members
 	readAt         time.Time // local time at the moment when the API server's time was Now
 }
@@ -116,24 +119,24 @@ func (o *Observer) readSetAndPods(ctx context.Context, target events.Target, int
 // and the names of the field managers that own the partition.
 func (o *Observer) copyMetadata(s *Observation) {
 	annotations := s.Object.Annotations
-	s.Status = toStatus(annotations)
+	s.Status = stored.Status(annotations)
 	var err error
-	if s.Record, err = parseRecord(annotations[events.AnnotationRollout]); err != nil {
-		o.Log.Warn("the rollout record is unreadable and counts as none", "set", s.Target.String(), "error", OneLine(err.Error(), 300))
+	if s.Record, err = stored.ParseRecord(annotations[events.AnnotationRollout]); err != nil {
+		o.Log.Warn("the rollout record is unreadable and counts as none", "set", s.Target.String(), "error", safetext.OneLine(err.Error(), 300))
 	}
-	history, err := ParseHistory(annotations[events.AnnotationHistory])
+	history, err := stored.ParseHistory(annotations[events.AnnotationHistory])
 	if len(history) > 0 { // otherwise a record of format version 1 may have brought its last rollout
 		s.Record.History = history
 	}
 	if err != nil {
-		o.Log.Warn("the history of rollouts is unreadable; the next step replaces it", "set", s.Target.String(), "error", OneLine(err.Error(), 300))
+		o.Log.Warn("the history of rollouts is unreadable; the next step replaces it", "set", s.Target.String(), "error", safetext.OneLine(err.Error(), 300))
 	}
 	s.Paused, s.Approved = events.IsPaused(annotations), annotations[events.AnnotationApproved]
 	s.Release, s.ResumeToken = annotations[events.AnnotationRelease], annotations[events.AnnotationResume]
-	s.OwnsPartitionField, s.OtherManagers = partitionOwners(s.Object.ManagedFields)
+	s.OwnsPartitionField, s.OtherManagers = ownership.PartitionOwners(s.Object.ManagedFields)
 	var problem *roll.ConfigProblem
-	s.Overrides, s.Notes, problem = toOverrides(annotations[events.AnnotationOverride])
-	s.ConfigProblem = cmp.Or(problem, releaseProblem(s.Release))
+	s.Overrides, s.Notes, problem = stored.Overrides(annotations[events.AnnotationOverride])
+	s.ConfigProblem = cmp.Or(problem, stored.ReleaseProblem(s.Release))
 }
 
 // readPodsAndSettings reads the pods and the settings of the StatefulSet, all at the same time. Then it checks the
@@ -152,7 +155,7 @@ func (o *Observer) readPodsAndSettings(ctx context.Context, s *Observation) erro
 	for i, pod := range s.PodObjects {
 		s.Pods[i] = Pod(pod, s.Object.UID)
 	}
-	return joinErrors(append(podErrors, settingsError, o.checkOldHooks(ctx, s))...)
+	return safetext.JoinErrors(append(podErrors, settingsError, o.checkOldHooks(ctx, s))...)
 }
 
 // checkOldHooks looks for running pods that would lose their member when they stop. A pod may
@@ -165,9 +168,9 @@ func (o *Observer) checkOldHooks(ctx context.Context, s *Observation) error {
 			_, err := o.readConfigMaps(ctx, s.Object.Namespace, &pod.Spec, s.configMaps)
 			errs = append(errs, err)
 		}
-		s.Template.SetRisk(podStopRisk(pod, s.configMaps))
+		s.Template.SetRisk(podspec.RiskOfPod(pod, s.configMaps))
 	}
-	return joinErrors(errs...)
+	return safetext.JoinErrors(errs...)
 }
 
 // pod reads the pod with index i. It returns nil if the pod does not exist.
@@ -189,27 +192,27 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 	if err != nil {
 		return err
 	}
-	maps := configMaps{}
+	maps := podspec.ConfigMaps{}
 	forbidden, err := o.readConfigMaps(ctx, s.Object.Namespace, &s.Object.Spec.Template.Spec, maps)
 	if err != nil {
 		return err
 	}
-	s.Template, s.configMaps = toTemplate(s.Object, maps), maps
-	settings := newSettings()
+	s.Template, s.configMaps = podspec.Template(s.Object, maps), maps
+	configured := settings.Defaults()
 	if problem == nil {
-		settings, problem = Configure(s.Object, configYAML, maps)
+		configured, problem = settings.Configure(s.Object, configYAML, maps)
 		problem = cmp.Or(forbidden, problem) // the missing right may have caused the other problem
 	}
-	s.Settings, s.Limits, s.settingsUsable = settings, settings.Limits, problem == nil
-	s.ConfigProblem, s.Notes = cmp.Or(problem, s.ConfigProblem), append(s.Notes, settings.Notes...)
+	s.Settings, s.Limits, s.settingsUsable = configured, configured.Limits, problem == nil
+	s.ConfigProblem, s.Notes = cmp.Or(problem, s.ConfigProblem), append(s.Notes, configured.Notes...)
 	return nil
 }
 
 // readConfigMaps reads the ConfigMaps that the containers use, and stores them in maps. They may
 // have scripts and settings of etcd. A missing ConfigMap is not an error: either it is optional,
 // or the pod cannot start anyway.
-func (o *Observer) readConfigMaps(ctx context.Context, namespace string, spec *corev1.PodSpec, maps configMaps) (*roll.ConfigProblem, error) {
-	for _, name := range usedObjects("ConfigMap", spec) {
+func (o *Observer) readConfigMaps(ctx context.Context, namespace string, spec *corev1.PodSpec, maps podspec.ConfigMaps) (*roll.ConfigProblem, error) {
+	for _, name := range podspec.UsedObjects("ConfigMap", spec) {
 		if maps[name] != nil {
 			continue
 		}
@@ -217,7 +220,7 @@ func (o *Observer) readConfigMaps(ctx context.Context, namespace string, spec *c
 		switch {
 		case apierrors.IsNotFound(err):
 		case apierrors.IsForbidden(err):
-			return configInvalid("no right to get ConfigMap %s in namespace %s, which the pod template uses: name it in the function's Role", name, namespace), nil
+			return settings.Invalid("no right to get ConfigMap %s in namespace %s, which the pod template uses: name it in the function's Role", name, namespace), nil
 		case err != nil:
 			return nil, fmt.Errorf("get configmap %s/%s: %w", namespace, name, err)
 		default:
@@ -235,20 +238,20 @@ func (o *Observer) readConfigYAML(ctx context.Context, set *appsv1.StatefulSet) 
 		return "", nil, nil
 	}
 	if len(validation.IsDNS1123Subdomain(name)) > 0 {
-		return "", configInvalid("annotation %s: %s is no name of a ConfigMap: correct or remove it", events.AnnotationConfig, quoted(name)), nil
+		return "", settings.Invalid("annotation %s: %s is no name of a ConfigMap: correct or remove it", events.AnnotationConfig, safetext.Quoted(name)), nil
 	}
 	m, err := o.API.ConfigMap(ctx, set.Namespace, name)
 	switch {
 	case apierrors.IsNotFound(err):
-		return "", configInvalid("ConfigMap %s (annotation %s) does not exist in namespace %s: create it, or remove the annotation", name, events.AnnotationConfig, set.Namespace), nil
+		return "", settings.Invalid("ConfigMap %s (annotation %s) does not exist in namespace %s: create it, or remove the annotation", name, events.AnnotationConfig, set.Namespace), nil
 	case apierrors.IsForbidden(err):
-		return "", configInvalid("no right to get ConfigMap %s in namespace %s: name it in the function's Role", name, set.Namespace), nil
+		return "", settings.Invalid("no right to get ConfigMap %s in namespace %s: name it in the function's Role", name, set.Namespace), nil
 	case err != nil:
 		return "", nil, fmt.Errorf("get configmap %s/%s: %w", set.Namespace, name, err)
 	}
-	text, has := m.Data[ConfigKey]
+	text, has := m.Data[settings.ConfigKey]
 	if !has {
-		return "", configInvalid("ConfigMap %s in namespace %s has no key %s: add it", name, set.Namespace, ConfigKey), nil
+		return "", settings.Invalid("ConfigMap %s in namespace %s has no key %s: add it", name, set.Namespace, settings.ConfigKey), nil
 	}
 	return text, nil, nil
 }

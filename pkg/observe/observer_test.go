@@ -12,6 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/etcdroll/etcdroll/internal/settings"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
@@ -39,7 +41,7 @@ func TestAnInvalidConfigurationBlocksWithAMessage(t *testing.T) {
 		"no key":       {events.AnnotationConfig, "roll", &corev1.ConfigMap{}, nil, "has no key config.yaml"},
 		"no right":     {events.AnnotationConfig, "roll", nil, forbidden("configmaps"), "no right"},
 		"no name":      {events.AnnotationConfig, "../x", nil, nil, "no name of a ConfigMap"},
-		"unknown key":  {events.AnnotationConfig, "roll", &corev1.ConfigMap{Data: map[string]string{ConfigKey: "x: 1"}}, nil, "unknown key"},
+		"unknown key":  {events.AnnotationConfig, "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: "x: 1"}}, nil, "unknown key"},
 		"bad override": {events.AnnotationOverride, "yes please", nil, nil, events.AnnotationOverride},
 		"bad release":  {events.AnnotationRelease, "a=b", nil, nil, events.AnnotationRelease},
 	} {
@@ -182,7 +184,7 @@ func TestMembersOfAHaltedSetAreNotAsked(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.StatefulSet.Annotations[events.AnnotationHaltID], cluster.StatefulSet.Annotations[events.AnnotationHaltedRevision] = "etcd-b-7", observetest.NewRevision
 	cluster.StatefulSet.Annotations[events.AnnotationConfig] = "roll"
-	cluster.ConfigMaps["roll"] = &corev1.ConfigMap{Data: map[string]string{ConfigKey: "auth: {secretName: s}"}}
+	cluster.ConfigMaps["roll"] = &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: "auth: {secretName: s}"}}
 	decide(t, cluster)
 	if cluster.Probes > 0 || cluster.Count("get secret s") > 0 {
 		t.Errorf("%d probes, calls %v", cluster.Probes, cluster.Calls)
@@ -195,7 +197,41 @@ func TestOnlyPodsOfTheSetAreContacted(t *testing.T) {
 	cluster.Pods["etcd-2"].OwnerReferences = nil
 	cluster.Pods["etcd-2"].Status.PodIP = "10.9.9.9"
 	s, _ := decide(t, cluster)
-	if len(s.endpoints) == 3 && !s.endpoints[2].Absent {
-		t.Errorf("etcdroll connects to a pod without an owner at %s", s.endpoints[2].Address)
+	if len(s.connection.Endpoints) == 3 && !s.connection.Endpoints[2].Absent {
+		t.Errorf("etcdroll connects to a pod without an owner at %s", s.connection.Endpoints[2].Address)
+	}
+}
+
+// A person who sets this annotation wants a pause. A typing error must not let the rollout continue.
+func TestEveryValueExceptFalseAndEmptyPauses(t *testing.T) {
+	for value, want := range map[string]bool{"true": true, "false": false, "": false, "True": true, "yes": true, "0": true} {
+		if got := events.IsPaused(map[string]string{events.AnnotationPaused: value}); got != want {
+			t.Errorf("paused: %q gives %t", value, got)
+		}
+	}
+	if events.IsPaused(nil) {
+		t.Error("a StatefulSet without the annotation is paused")
+	}
+}
+
+func TestAnUnreadableRecordIsEmptyAndAnError(t *testing.T) {
+	for _, text := range []string{"{", `{"seq":"x"}`, `[]`, `{"seq":-1}`, `{"cluster":"zz"}`} {
+		got, err := stored.ParseRecord(text)
+		if err == nil || got.Seq != 0 || got.Step != nil {
+			t.Errorf("%s: record %+v, error %v", text, got, err)
+		}
+	}
+	if _, err := stored.ParseRecord(""); err != nil {
+		t.Errorf("no record at all: %v", err)
+	}
+}
+
+// The running pod still has a preStop hook that removes its member. The new template has none,
+// but Kubernetes runs the hook of the running pod.
+func TestAPodWithARiskyOldHookIsNotReplaced(t *testing.T) {
+	cluster := newFakeCluster(3).withNewTemplate()
+	cluster.Pods["etcd-1"].Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{"etcdctl", "member", "remove", "1"}}}}
+	if _, d := decide(t, cluster); d.Disruption() > 0 || !strings.Contains(d.Message, "pod etcd-1 still runs an older template") {
+		t.Errorf("%s: %s", d.Outcome, d.Message)
 	}
 }

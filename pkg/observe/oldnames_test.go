@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/etcdroll/etcdroll/internal/oldnames"
+	"github.com/etcdroll/etcdroll/internal/settings"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -24,8 +26,8 @@ func TestAnOldKeyDoesWhatItsNewNameDoes(t *testing.T) {
 		if name.New != "" {
 			current = guard.Setting{Key: name.New, Value: value}.YAML()
 		}
-		want, _ := Configure(etcdSet(3), current, nil)
-		got, problem := Configure(etcdSet(3), old, nil)
+		want, _ := settings.Configure(etcdSet(3), current, nil)
+		got, problem := settings.Configure(etcdSet(3), old, nil)
 		if problem != nil || got.Limits != want.Limits || (got.Limits == guard.DefaultLimits()) != (name.New == "") || !slices.Equal(got.Notes, []string{name.Note()}) {
 			t.Errorf("%s: %v, %+v, notes %q", old, problem, got.Limits, got.Notes)
 		}
@@ -39,14 +41,14 @@ func TestOldKeysAreCheckedLikeNewOnes(t *testing.T) {
 		"steps: {armWindowSeconds: 0}":                                           false,
 		"gates: {headroom: {other: 1}}":                                          false,
 	} {
-		if _, problem := Configure(etcdSet(3), text, nil); (problem == nil) != valid {
+		if _, problem := settings.Configure(etcdSet(3), text, nil); (problem == nil) != valid {
 			t.Errorf("%s: %v", text, problem)
 		}
 	}
 }
 
 func TestAnOverrideMayUseTheOldNameOfAGate(t *testing.T) {
-	list, notes, problem := toOverrides("gate=Headroom,revision=b,until=2026-12-01T00:00:00Z,reason=r")
+	list, notes, problem := stored.Overrides("gate=Headroom,revision=b,until=2026-12-01T00:00:00Z,reason=r")
 	if problem != nil || len(list) != 1 || list[0].Gate != guard.DatabaseBelowQuota || len(notes) != 1 {
 		t.Errorf("%+v, %q, %v", list, notes, problem)
 	}

@@ -10,6 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -37,8 +40,8 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 			p.ReadyChanged = c.LastTransitionTime.Time
 		}
 	}
-	if etcd := runningPod(pod, noConfigMaps).findEtcd(); etcd.container != nil {
-		if s := statusOf(pod, etcd.container.Name); s != nil && s.State.Running != nil {
+	if etcd := podspec.OfPod(pod, podspec.NoConfigMaps).Etcd(); etcd.Container != nil {
+		if s := statusOf(pod, etcd.Container.Name); s != nil && s.State.Running != nil {
 			p.Started = s.State.Running.StartedAt.Time
 		}
 	}
@@ -80,20 +83,11 @@ func mayHaveLostIP(pod *corev1.Pod, now time.Time) bool {
 }
 
 func condition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodCondition {
-	return find(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
+	return lookup.Find(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
 }
 
 func statusOf(pod *corev1.Pod, container string) *corev1.ContainerStatus {
-	return find(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == container })
-}
-
-// find returns the first element that matches, or nil if there is none.
-func find[T any](list []T, matches func(T) bool) *T {
-	i := slices.IndexFunc(list, matches)
-	if i < 0 {
-		return nil
-	}
-	return &list[i]
+	return lookup.Find(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == container })
 }
 
 // troubles lists the reasons why a container does not start, if waiting longer does not
@@ -117,20 +111,20 @@ var troubles = map[string]guard.Trouble{
 // need more time. The text says in both cases what the pod waits for.
 func trouble(pod *corev1.Pod) (guard.Trouble, string) {
 	if c := condition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
-		return guard.Unschedulable, OneLine(fmt.Sprintf("%s: %s", c.Reason, c.Message), detailLength)
+		return guard.Unschedulable, safetext.OneLine(fmt.Sprintf("%s: %s", c.Reason, c.Message), detailLength)
 	}
 	waitsFor := ""
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		kind, text := containerTrouble(s)
 		if kind != guard.NoTrouble {
-			return kind, OneLine(text, detailLength)
+			return kind, safetext.OneLine(text, detailLength)
 		}
 		waitsFor = cmp.Or(waitsFor, text)
 	}
 	if waitsFor == "" && pod.Status.Phase != corev1.PodRunning {
 		waitsFor = fmt.Sprintf("phase %s %s %s", pod.Status.Phase, pod.Status.Reason, pod.Status.Message)
 	}
-	return guard.NoTrouble, OneLine(waitsFor, detailLength)
+	return guard.NoTrouble, safetext.OneLine(waitsFor, detailLength)
 }
 
 // detailLength limits the text about one pod in a message, in characters.

@@ -9,6 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -23,7 +24,7 @@ func Read(set *appsv1.StatefulSet, pod func(name string) *corev1.Pod, now time.T
 	withoutLog := Observer{Log: slog.New(slog.DiscardHandler)}
 	withoutLog.copyMetadata(s)
 	s.Unauthenticated = s.Status.Unauthenticated // only the function knows this, so take what it wrote last
-	s.Template = toTemplate(set, noConfigMaps)
+	s.Template = podspec.Template(set, podspec.NoConfigMaps)
 	for i := 0; pod != nil && i < s.Set.PodCount(); i++ {
 		s.Pods = append(s.Pods, Pod(pod(s.Set.PodName(i)), set.UID))
 	}
@@ -54,7 +55,7 @@ func (o *Observer) Measure(ctx context.Context, target events.Target) (*Observat
 // calls it every second, so it sends no request to the API server.
 func (s *Observation) AskMembersAgain(ctx context.Context) *Observation {
 	again := *s
-	if s.etcdAPI != nil { // nil if the settings or the credentials are invalid
+	if s.connection.API != nil { // nil if the settings or the credentials are invalid
 		again.probe(ctx)
 	}
 	return &again
@@ -64,8 +65,8 @@ func (s *Observation) AskMembersAgain(ctx context.Context) *Observation {
 // etcdroll would connect, and the name that it would expect in the certificate of the first member. It returns nil if
 // there are no members, or if they serve plain HTTP.
 func (s *Observation) TLSConfig() *tls.Config {
-	if len(s.endpoints) == 0 {
+	if len(s.connection.Endpoints) == 0 {
 		return nil
 	}
-	return s.endpoints[0].TLS
+	return s.connection.Endpoints[0].TLS
 }

@@ -18,6 +18,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/members"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -86,7 +88,7 @@ func (c *fakeCluster) listenOnlyOn(urls string) {
 // configure writes config.yaml.
 func (c *fakeCluster) configure(text string) {
 	c.StatefulSet.Annotations[events.AnnotationConfig] = "roll"
-	c.ConfigMaps["roll"] = &corev1.ConfigMap{Data: map[string]string{ConfigKey: text}}
+	c.ConfigMaps["roll"] = &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: text}}
 }
 
 // takeLogins returns the logins since the last call of takeLogins.
@@ -103,7 +105,7 @@ func (recorder *loginRecorder) takeLogins() []string {
 func (recorder *loginRecorder) loginsOf(t *testing.T, cluster *fakeCluster) (function, plugin []string, problem string) {
 	t.Helper()
 	o := newObserver(cluster)
-	o.NewEtcdAPI = func(l guard.Limits) EtcdAPI { return probe.New(l) }
+	o.NewEtcdAPI = func(l guard.Limits) members.API { return probe.New(l) }
 	if _, _, err := o.Decide(t.Context(), target, roll.Intent{}); err != nil {
 		t.Fatal(err)
 	}
@@ -286,7 +288,7 @@ func TestAPodThatHasEndedIsNeverContacted(t *testing.T) {
 func TestUserNameAndPasswordAreInNoMessageAndNoLog(t *testing.T) {
 	cluster, log := newPasswordCluster(startLoginRecorder(t)), bytes.Buffer{}
 	o := newObserver(cluster)
-	o.NewEtcdAPI = func(l guard.Limits) EtcdAPI { return probe.New(l) }
+	o.NewEtcdAPI = func(l guard.Limits) members.API { return probe.New(l) }
 	o.Log = slog.New(slog.NewJSONHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	s, d, err := o.Decide(t.Context(), target, roll.Intent{})
 	if err != nil {

@@ -1,14 +1,12 @@
 package observe
 
 import (
-	"strings"
 	"time"
-	"unicode"
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -25,7 +23,7 @@ func toSet(set *appsv1.StatefulSet) guard.Set {
 		ObservedGeneration: set.Status.ObservedGeneration,
 		Strategy:           toStrategy(set.Spec.UpdateStrategy.Type),
 		Management:         toManagement(set.Spec.PodManagementPolicy),
-		Replicas:           replicas(set),
+		Replicas:           podspec.Replicas(set),
 		StatusReplicas:     int(set.Status.Replicas),
 		Partition:          partition(set),
 		MinReady:           time.Duration(set.Spec.MinReadySeconds) * time.Second,
@@ -62,9 +60,6 @@ func toManagement(p appsv1.PodManagementPolicyType) guard.Management {
 	return guard.ManagementUnknown
 }
 
-// replicas is the wanted number of pods. Kubernetes uses 1 if it is not set.
-func replicas(set *appsv1.StatefulSet) int { return int(ptr.Deref(set.Spec.Replicas, 1)) }
-
 // partition returns the lowest index that Kubernetes may replace in a rolling update. By default,
 // it may replace all pods.
 func partition(set *appsv1.StatefulSet) int {
@@ -88,16 +83,4 @@ func maxUnavailable(set *appsv1.StatefulSet, replicas int) int {
 		return 0
 	}
 	return max(n, 1)
-}
-
-// OneLine makes a text from another program or person safe for a message: printable, on one
-// line, and with at most maxLength characters.
-func OneLine(text string, maxLength int) string {
-	text = strings.Join(strings.FieldsFunc(text, func(r rune) bool {
-		return unicode.IsSpace(r) || unicode.IsControl(r) || r == unicode.ReplacementChar
-	}), " ")
-	if runes := []rune(text); len(runes) > maxLength {
-		return string(runes[:maxLength-3]) + "..."
-	}
-	return text
 }

@@ -2,11 +2,8 @@ package trigger
 
 import (
 	"context"
-	"crypto/x509"
-	"encoding/base64"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -15,12 +12,9 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/dynamic/fake"
-	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -96,9 +90,9 @@ func TestAnEvictionWaitsForThePermissionOfTheFunction(t *testing.T) {
 // reviewOnce returns the answer of the webhook to one request.
 func reviewOnce(t *testing.T, sim *simulation, r *admissionv1.AdmissionRequest) *admissionv1.AdmissionResponse {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), evictionWait)
+	ctx, cancel := context.WithTimeout(t.Context(), webhook.Wait)
 	defer cancel()
-	return sim.reviewer().review(ctx, r)
+	return sim.reviewer().Review(ctx, r)
 }
 
 // These evictions need no permission, so roll-fn gets no event.
@@ -135,7 +129,7 @@ func TestEvictionsWaitTwoMinutesForABrokenFunction(t *testing.T) {
 		reason     string // a part of what the person reads
 	}{
 		"it refuses connections":            {0, events.Response{}, errConnectionRefused, "connection refused"},
-		"it accepts them and never answers": {evictionWait, events.Response{}, context.DeadlineExceeded, "deadline exceeded"},
+		"it accepts them and never answers": {webhook.Wait, events.Response{}, context.DeadlineExceeded, "deadline exceeded"},
 		"it refuses the events":             {0, events.Response{Status: http.StatusForbidden}, nil, "status 403"},
 		"only a broker accepts the events":  {0, events.Response{Status: http.StatusAccepted}, nil, "has not answered yet"},
 	} {
@@ -148,17 +142,17 @@ func TestEvictionsWaitTwoMinutesForABrokenFunction(t *testing.T) {
 				}
 				reviewer := sim.reviewer()
 				ask := func() *admissionv1.AdmissionResponse {
-					ctx, cancel := context.WithTimeout(t.Context(), evictionWait)
+					ctx, cancel := context.WithTimeout(t.Context(), webhook.Wait)
 					defer cancel()
-					return reviewer.review(ctx, evictionOf("etcd-2"))
+					return reviewer.Review(ctx, evictionOf("etcd-2"))
 				}
-				for time.Since(sim.began) < outageLimit-evictionWait {
+				for time.Since(sim.began) < webhook.OutageLimit-webhook.Wait {
 					if got := ask(); got.Allowed || !strings.Contains(got.Result.Message, c.reason) {
 						t.Fatalf("after %s: %+v", time.Since(sim.began), got)
 					}
 					time.Sleep(5 * time.Second) // as kubectl drain does
 				}
-				time.Sleep(2 * evictionWait)
+				time.Sleep(2 * webhook.Wait)
 				if got := reviewOnce(t, sim, restartOf("etcd-2")); got.Allowed {
 					t.Error("kubectl etcdroll restart would evict a pod without a review")
 				}
@@ -193,82 +187,11 @@ func TestBehindABrokerARefusalIsNoOutage(t *testing.T) {
 			time.Sleep(5 * time.Second)
 		}
 		works = true
-		for time.Since(sim.began) < 3*outageLimit {
+		for time.Since(sim.began) < 3*webhook.OutageLimit {
 			if got := reviewOnce(t, sim, evictionOf("etcd-2")); got.Allowed || got.Result.Message != "etcd-1 is starting" {
 				t.Fatalf("after %s: %+v", time.Since(sim.began), got)
 			}
 			time.Sleep(5 * time.Second) // as kubectl drain does
 		}
 	})
-}
-
-// Each start of a trigger adds its certificate. The certificates of the other triggers must stay.
-func TestTheAPIServerTrustsAllRunningTriggers(t *testing.T) {
-	bundle := ""
-	var last []byte
-	for range maxCertificates + 2 { // more than the bundle keeps
-		certificate, err := newCertificate("etcdroll-trigger.db.svc")
-		if err != nil {
-			t.Fatal(err)
-		}
-		before := last
-		last = certificate.Certificate[0]
-		bundle, _ = addCertificate(bundle, last)
-		raw, err := base64.StdEncoding.DecodeString(bundle)
-		if err != nil {
-			t.Fatal(err)
-		}
-		roots := x509.NewCertPool()
-		if !roots.AppendCertsFromPEM(raw) {
-			t.Fatal("the bundle has no certificates")
-		}
-		for _, der := range [][]byte{last, before} {
-			if der == nil {
-				continue
-			}
-			leaf, _ := x509.ParseCertificate(der)
-			if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: "etcdroll-trigger.db.svc"}); err != nil {
-				t.Errorf("not trusted: %v", err)
-			}
-		}
-	}
-	if _, added := addCertificate(bundle, last); added {
-		t.Error("a certificate that is there already was added again")
-	}
-	if raw, _ := base64.StdEncoding.DecodeString(bundle); strings.Count(string(raw), "BEGIN") != maxCertificates {
-		t.Errorf("%d certificates are kept", strings.Count(string(raw), "BEGIN"))
-	}
-}
-
-// The webhook must not delay evictions in namespaces that etcdroll does not manage.
-func TestTheAPIServerAsksOnlyAboutTheTriggersNamespaces(t *testing.T) {
-	webhook := map[string]any{"name": "evictions.etcdroll.dev", "clientConfig": map[string]any{}}
-	config := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
-		"metadata": map[string]any{"name": "etcdroll-evictions-db"}, "webhooks": []any{webhook}}}
-	client := fake.NewSimpleDynamicClient(runtime.NewScheme(), config)
-	certificate, err := newCertificate("etcdroll-trigger.db.svc")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct {
-		namespaces []string
-		selector   string
-	}{{[]string{"db"}, "values:[db]"}, {[]string{"db", "web"}, "values:[db web]"}, {nil, "map[]"}} {
-		for range 2 { // the second call has nothing to do
-			if err := publishWebhook(t.Context(), client, "etcdroll-evictions-db", certificate, c.namespaces); err != nil {
-				t.Fatal(err)
-			}
-		}
-		got, err := client.Resource(webhookResource).Get(t.Context(), "etcdroll-evictions-db", metav1.GetOptions{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		webhooks, _, _ := unstructured.NestedSlice(got.Object, "webhooks")
-		if selector := fmt.Sprint(webhooks[0].(map[string]any)["namespaceSelector"]); !strings.Contains(selector, c.selector) {
-			t.Errorf("%v: %s", c.namespaces, selector)
-		}
-	}
-	if updates := slices.DeleteFunc(client.Actions(), func(a clienttesting.Action) bool { return a.GetVerb() != "update" }); len(updates) != 3 {
-		t.Errorf("%d updates instead of 3", len(updates))
-	}
 }

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/webhook"
 )
 
 // Health says whether the trigger can do its work. The zero value is not ready.
@@ -30,13 +32,13 @@ func (h *Health) SetSinkProblem(problem string) {
 	h.sinkProblem = problem
 }
 
-// notDelivered records that an event about a StatefulSet did not arrive. The trigger stays ready for outageLimit,
+// notDelivered records that an event about a StatefulSet did not arrive. The trigger stays ready for OutageLimit,
 // because the API server calls the eviction webhook only on Ready pods.
 func (h *Health) notDelivered(key, problem string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.sinkProblem == "" {
-		h.readyUntil = time.Now().Add(outageLimit)
+		h.readyUntil = time.Now().Add(webhook.OutageLimit)
 	}
 	h.sinkProblem, h.failedSet = problem, key
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
+	"github.com/etcdroll/etcdroll/internal/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -20,7 +21,7 @@ func TestTheTriggerIsUnreadyOnlyDuringALongOutageOfTheFunction(t *testing.T) {
 		sim.addConverged(etcdSet)
 		sim.changeByUser(etcdSet, changeTemplate)
 
-		time.Sleep(outageLimit - time.Second)
+		time.Sleep(webhook.OutageLimit - time.Second)
 		if problem := sim.Health.WhyNotReady(); problem != "" {
 			t.Errorf("the trigger must still refuse evictions, but /readyz says %q", problem)
 		}

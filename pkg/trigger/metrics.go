@@ -9,6 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/etcdroll/etcdroll/internal/webhook"
 )
 
 // Metrics are the trigger's counters. The trigger also serves the metrics of the StatefulSets, because Prometheus
@@ -55,7 +57,7 @@ func NewMetrics() *Metrics {
 			Name: "etcdroll_leading", Help: "1 if this replica sends events.",
 		}),
 	}
-	m.evictions.WithLabelValues(evictionUnreviewed) // starts at 0, so that an alert notices the first one
+	m.evictions.WithLabelValues(webhook.Unreviewed) // starts at 0, so that an alert notices the first one
 	return m
 }
 
@@ -74,13 +76,6 @@ func (m *Metrics) Replied(eventType string) {
 func (m *Metrics) DeadLetter(eventType string) {
 	m.deadLetters.WithLabelValues(shortType(eventType)).Inc()
 }
-
-// The results of a request to evict a pod, as in the label "result".
-const (
-	evictionAllowed    = "allowed"
-	evictionRefused    = "refused"
-	evictionUnreviewed = "unreviewed" // allowed, because roll-fn has not answered for a long time
-)
 
 // Evicted counts one request to evict a pod.
 func (m *Metrics) Evicted(result string) { m.evictions.WithLabelValues(result).Inc() }

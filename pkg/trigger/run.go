@@ -14,6 +14,7 @@ import (
 
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/etcdroll/etcdroll/internal/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/server"
 )
@@ -77,7 +78,7 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 		return nilIfStopped(ctx, err)
 	}
 	if options.ListenEvictions != "" {
-		stopReviewing, err := t.reviewer().serve(ctx, options.ListenEvictions, options.leaseNamespace(), options.Scope.Namespaces, clients.dynamic)
+		stopReviewing, err := t.reviewer().Serve(ctx, options.ListenEvictions, options.leaseNamespace(), options.Scope.Namespaces, clients.dynamic)
 		if err != nil {
 			return err
 		}
@@ -114,8 +115,8 @@ func New(store Store, sink Poster, options Options, health *Health, metrics *Met
 }
 
 // reviewer returns the webhook for evictions, which shares the trigger's cache and sink.
-func (t *Trigger) reviewer() *evictionReviewer {
-	return &evictionReviewer{Store: t.Store, Sink: t.Sink, Metrics: t.Metrics, Log: t.Log, Outage: &t.outage}
+func (t *Trigger) reviewer() *webhook.Reviewer {
+	return &webhook.Reviewer{Store: t.Store, Sink: t.Sink, Metrics: t.Metrics, Log: t.Log, Outage: &t.outage}
 }
 
 // sendEvents sends events until ctx ends. With leader election, it sends them only while it holds the lease.

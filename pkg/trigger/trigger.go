@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/etcdroll/etcdroll/internal/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -48,7 +49,7 @@ type Trigger struct {
 	// Unauthenticated says that roll-fn accepts events from anybody.
 	Unauthenticated bool
 
-	outage outage // of roll-fn
+	outage webhook.Outage // of roll-fn
 
 	queue workqueue.TypedDelayingInterface[string]
 	delay workqueue.TypedRateLimiter[string]
@@ -73,7 +74,7 @@ type setState struct {
 // If roll-fn itself made the change, the trigger first waits for its response, which contains the next event.
 func (t *Trigger) Changed(key string, byRollFn bool) {
 	if byRollFn {
-		t.outage.end()
+		t.outage.End()
 	}
 	_, _, idle := t.refresh(key)
 	t.delay.Forget(key)

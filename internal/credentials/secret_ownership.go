@@ -1,0 +1,46 @@
+package credentials
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// belongsTo reports whether etcdroll may use the Secret for this StatefulSet. Either the
+// pod template uses the Secret, or an annotation of the Secret names the StatefulSet. A
+// person who may only edit the ConfigMap can change neither.
+func belongsTo(secret *corev1.Secret, set *appsv1.StatefulSet) bool {
+	return slices.Contains(podspec.UsedObjects("Secret", &set.Spec.Template.Spec), secret.Name) || slices.Contains(allowedSets(secret), set.Name)
+}
+
+// allowedSets returns the StatefulSets that may use the Secret according to its annotation.
+func allowedSets(secret *corev1.Secret) []string {
+	var names []string
+	for name := range strings.SplitSeq(secret.Annotations[events.AnnotationStatefulSet], ",") {
+		if name = strings.TrimSpace(name); len(validation.IsDNS1123Subdomain(name)) == 0 {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// ForeignSecret returns a problem if the Secret does not belong to the StatefulSet. The
+// message has the command with which the owner of the Secret can allow its use.
+func ForeignSecret(secret *corev1.Secret, set *appsv1.StatefulSet) *roll.ConfigProblem {
+	if belongsTo(secret, set) {
+		return nil
+	}
+	names := strings.Join(append(allowedSets(secret), set.Name), ",") // other StatefulSets may still use the Secret
+	command := fmt.Sprintf("kubectl -n %s annotate secret %s --overwrite %s=%s", set.Namespace, secret.Name, events.AnnotationStatefulSet, names)
+	return &roll.ConfigProblem{Reason: roll.ReasonForeignSecret, Command: command, Message: fmt.Sprintf(
+		"Secret %s does not belong to StatefulSet %s: the pod template does not use the Secret, and the Secret does not name the StatefulSet; to allow it, run: %s",
+		secret.Name, set.Name, command)}
+}

@@ -1,0 +1,2 @@
+// Package lookup finds elements of slices and maps.
+package lookup

@@ -1,0 +1,17 @@
+package lookup
+
+import (
+	"maps"
+	"slices"
+)
+
+func SortedKeys[T any](m map[string]T) []string { return slices.Sorted(maps.Keys(m)) }
+
+// Find returns the first element that matches, or nil if there is none.
+func Find[T any](list []T, matches func(T) bool) *T {
+	i := slices.IndexFunc(list, matches)
+	if i < 0 {
+		return nil
+	}
+	return &list[i]
+}

@@ -1,0 +1,54 @@
+package members
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/etcdroll/etcdroll/pkg/etcd"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// API sends requests to the etcd members. probe.Prober implements it.
+type API interface {
+	Probe(ctx context.Context, endpoints []etcd.Endpoint, login etcd.Credentials) etcd.Reading
+	MoveLeader(ctx context.Context, leader etcd.Endpoint, login etcd.Credentials, to guard.ID) error
+	Leads(ctx context.Context, e etcd.Endpoint, login etcd.Credentials) guard.Answer
+}
+
+// Connection has the addresses of the members, and the credentials for them. The zero value reaches no member.
+type Connection struct {
+	API       API
+	Endpoints []etcd.Endpoint // by the index of the pod
+	Login     etcd.Credentials
+}
+
+// Probe asks all members for their state.
+func (c Connection) Probe(ctx context.Context) etcd.Reading {
+	return c.API.Probe(ctx, c.Endpoints, c.Login)
+}
+
+func (c Connection) reaches(index int) bool {
+	return c.API != nil && index >= 0 && index < len(c.Endpoints)
+}
+
+// MayNeedMove asks the member at this index whether it leads. before is its last answer.
+func (c Connection) MayNeedMove(ctx context.Context, index int, before guard.Member) bool {
+	if !c.reaches(index) {
+		return true // the member was never asked
+	}
+	switch c.API.Leads(ctx, c.Endpoints[index], c.Login) {
+	case guard.Yes:
+		return !before.CannotMoveLeadership() // a leader as old as this hands over by itself when it stops
+	case guard.No:
+		return false
+	}
+	return before.Reached
+}
+
+// MoveLeader asks the member at this index to transfer the leadership.
+func (c Connection) MoveLeader(ctx context.Context, index int, to guard.ID) error {
+	if !c.reaches(index) {
+		return fmt.Errorf("move leader: the member at index %d has no address", index)
+	}
+	return c.API.MoveLeader(ctx, c.Endpoints[index], c.Login, to)
+}

@@ -1,0 +1,2 @@
+// Package ownership says which field managers own the partition.
+package ownership

@@ -1,0 +1,41 @@
+package ownership
+
+import (
+	"bytes"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+// Partition is the path of the partition field in a StatefulSet.
+var Partition = fieldpath.MakePathOrDie("spec", "updateStrategy", "rollingUpdate", "partition")
+
+// PartitionOwners reports whether etcdroll owns the field partition, and returns the names
+// of the other field managers that own it. Such a tool may undo what etcdroll writes.
+func PartitionOwners(entries []metav1.ManagedFieldsEntry) (ownedByEtcdroll bool, others []string) {
+	for _, e := range entries {
+		switch {
+		case !OwnedFields(e).Has(Partition):
+		case e.Manager == events.FieldManager:
+			ownedByEtcdroll = true
+		default:
+			others = append(others, safetext.OneLine(e.Manager, 80))
+		}
+	}
+	slices.Sort(others)
+	return ownedByEtcdroll, slices.Compact(others)
+}
+
+// OwnedFields returns the fields that a field manager owns, or no fields if the entry is
+// unreadable.
+func OwnedFields(e metav1.ManagedFieldsEntry) *fieldpath.Set {
+	fields := fieldpath.NewSet()
+	if e.FieldsV1 == nil || fields.FromJSON(bytes.NewReader(e.FieldsV1.GetRawBytes())) != nil {
+		return fieldpath.NewSet()
+	}
+	return fields
+}

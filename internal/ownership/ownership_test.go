@@ -1,0 +1,26 @@
+package ownership
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+)
+
+// Another tool that owns the partition may undo what etcdroll writes, so etcdroll names these tools:
+// each once, in alphabetical order. It ignores entries that it cannot read.
+func TestPartitionOwnersAreReadFromManagedFields(t *testing.T) {
+	ours, others := PartitionOwners([]metav1.ManagedFieldsEntry{
+		observetest.PartitionSetBy("pulumi"), observetest.PartitionSetBy(events.FieldManager), observetest.PartitionSetBy("argocd"), observetest.PartitionSetBy("argocd"),
+		{Manager: "kube-controller-manager", FieldsV1: metav1.NewFieldsV1(`{"f:status":{"f:replicas":{}}}`)}, {Manager: "broken", FieldsV1: metav1.NewFieldsV1("{")}, {Manager: "empty"},
+	})
+	if !ours || !cmp.Equal(others, []string{"argocd", "pulumi"}) {
+		t.Errorf("ours %t, others %v", ours, others)
+	}
+	if ours, others := PartitionOwners(nil); ours || others != nil {
+		t.Errorf("no entries: %t, %v", ours, others)
+	}
+}

@@ -1,0 +1,89 @@
+package patch
+
+import (
+	"encoding/json"
+	"fmt"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// ForWrite turns the write of a decision into one request.
+//
+// Invariant: the patch contains the UID and the resourceVersion of the observed
+// StatefulSet. So the API server refuses it if the StatefulSet has changed since.
+func ForWrite(set *appsv1.StatefulSet, w *roll.Write) (Patch, error) {
+	annotations, err := AnnotationsFor(w)
+	if err != nil {
+		return Patch{}, err
+	}
+	if w.GiveUpPartitionOwnership {
+		return patchThatGivesUpPartitionOwnership(set, annotations)
+	}
+	if w.SetPartition {
+		return Merge(set, annotations, SpecWithPartition(w.Partition))
+	}
+	return Merge(set, annotations, nil)
+}
+
+// SpecWithPartition is the part of a merge patch that sets the partition of a StatefulSet.
+func SpecWithPartition(partition int) map[string]any {
+	return map[string]any{"updateStrategy": map[string]any{"rollingUpdate": map[string]any{"partition": partition}}}
+}
+
+// Merge changes annotations and parts of the spec. An annotation with the value nil
+// is removed.
+func Merge(set *appsv1.StatefulSet, annotations, spec map[string]any) (Patch, error) {
+	body := map[string]any{"metadata": map[string]any{
+		"resourceVersion": set.ResourceVersion,
+		"uid":             set.UID,
+		"annotations":     annotations,
+	}}
+	if spec != nil {
+		body["spec"] = spec
+	}
+	text, err := json.Marshal(body)
+	if err != nil {
+		return Patch{}, fmt.Errorf("encode patch: %w", err)
+	}
+	return Patch{types.MergePatchType, text}, nil
+}
+
+// AnnotationsFor returns the new values of all annotations of etcdroll; nil removes one.
+// Each write sets all of them, so that no outdated one remains.
+func AnnotationsFor(w *roll.Write) (map[string]any, error) {
+	record, err := stored.EncodeRecord(w.Record)
+	if err != nil {
+		return nil, err
+	}
+	annotations := map[string]any{events.AnnotationRollout: record, events.AnnotationEvictionRefused: nil}
+	others := stored.StatusAnnotations(w.Status)
+	others[events.AnnotationHistory] = stored.EncodeHistory(w.Record.History)
+	for name, value := range others {
+		annotations[name] = value
+		if value == "" {
+			annotations[name] = nil
+		}
+	}
+	if w.ClearResume {
+		annotations[events.AnnotationResume] = nil
+	}
+	return annotations, nil
+}
+
+// WritesAnnotation reports whether roll-fn writes the annotation with this key.
+func WritesAnnotation(key string) bool {
+	annotations, _ := AnnotationsFor(&roll.Write{}) // an empty record can always be encoded
+	_, found := annotations[key]
+	return found
+}
+
+// Patch is a change to the StatefulSet, as the API server accepts it.
+type Patch struct {
+	Type types.PatchType
+	Body []byte
+}

@@ -1,0 +1,88 @@
+package adopt
+
+import (
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/client-go/util/cert"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+)
+
+// checkMemberCertificate reports a certificate of the members that etcdroll would refuse. Without -f, the connection
+// to the members shows this.
+func checkMemberCertificate(facts adoptFacts) []check.Finding {
+	config := facts.observed.TLSConfig()
+	chain, err := cert.ParseCertsPEM(facts.etcdFiles["cert-file"])
+	if !facts.fromManifest || config == nil || err != nil {
+		return nil
+	}
+	const refused = "etcdroll would refuse the members' certificate: "
+	if err := chain[0].VerifyHostname(config.ServerName); err != nil {
+		remedy := "add the name " + config.ServerName + " to the certificate"
+		names := slices.Clone(chain[0].DNSNames)
+		for _, address := range chain[0].IPAddresses {
+			names = append(names, address.String())
+		}
+		if len(names) > 0 {
+			forEachPod := strings.NewReplacer("*", "{pod}", facts.observed.Set.PodName(0), "{pod}").Replace(names[0])
+			remedy += fmt.Sprintf(". Or write tls: {serverName: %q} into %s", forEachPod, observe.ConfigKey)
+		}
+		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateName", What: refused + err.Error(), Remedy: remedy}}
+	}
+	if err := verifyServer(chain, config.RootCAs); err != nil {
+		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateInvalid", What: refused + err.Error(),
+			Remedy: "issue a new certificate. If only its authority is unknown, put the CA into ca.crt of the Secret in tls.secretName. Without that setting, set tls.caFile in " + observe.ConfigKey}}
+	}
+	return nil
+}
+
+// checkPeerCertificate reports a certificate with which a member could not connect to the others after its restart.
+// Running members do not show this, because they keep their connections.
+func checkPeerCertificate(facts adoptFacts) []check.Finding {
+	chain, chainErr := cert.ParseCertsPEM(facts.etcdFiles["peer-cert-file"])
+	trusted, caErr := cert.NewPoolFromBytes(facts.etcdFiles["peer-trusted-ca-file"])
+	usesTLS := strings.Contains(facts.observed.EtcdSetting("listen-peer-urls"), "https:")
+	if chainErr != nil || caErr != nil || !usesTLS || facts.observed.Set.Replicas < 2 {
+		return nil
+	}
+	if err := verifyServer(chain, trusted); err != nil {
+		return []check.Finding{{Severity: check.Stop, Code: "PeerCertificateInvalid", What: "the other members would refuse the certificate in --peer-cert-file: " + err.Error(),
+			Remedy: "issue a new certificate with the CA in --peer-trusted-ca-file"}}
+	}
+	return nil
+}
+
+// verifyServer checks the certificate of a server as a client would, except for its names.
+func verifyServer(chain []*x509.Certificate, trusted *x509.CertPool) error {
+	intermediates := x509.NewCertPool()
+	for _, c := range chain[1:] {
+		intermediates.AddCert(c)
+	}
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: trusted, Intermediates: intermediates})
+	return err
+}
+
+// checkClientCertificate reports a certificate of etcdroll that the members would refuse. Without -f, the connection
+// to the members shows this.
+func checkClientCertificate(facts adoptFacts) []check.Finding {
+	o := facts.observed
+	isRequired := o.EtcdSetting("client-cert-auth") == "true" || o.EtcdSetting("trusted-ca-file") != "" // each flag alone has this effect
+	if !facts.fromManifest || o.TLSConfig() == nil || !isRequired {
+		return nil
+	}
+	client := o.TLSConfig().Certificates[0]
+	refused := fmt.Sprintf("etcd would refuse the client certificate of etcdroll (%s), because ", o.Certificates().Certificate)
+	const useAnother = "set tls.secretName in " + observe.ConfigKey + " to the name of a Secret with a client certificate"
+	usages := client.Leaf.ExtKeyUsage // if there are none, every usage is allowed
+	if len(usages) > 0 && !slices.Contains(usages, x509.ExtKeyUsageClientAuth) && !slices.Contains(usages, x509.ExtKeyUsageAny) {
+		return []check.Finding{{Severity: check.Stop, Code: "ClientCertificateUsage", What: refused + "it is only for servers", Remedy: `issue the certificate with the usage "client auth" as well. Or ` + useAnother}}
+	}
+	if trusted, err := cert.NewPoolFromBytes(facts.etcdFiles["trusted-ca-file"]); err == nil && !observe.IsSignedBy(client, trusted, o.Now) {
+		return []check.Finding{{Severity: check.Stop, Code: "ClientCertificateUntrusted", What: refused + "the CA in --trusted-ca-file has not signed it", Remedy: useAnother}}
+	}
+	return nil
+}

@@ -1,0 +1,134 @@
+package adopt
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/patch"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+)
+
+// adoptChange is what adopt writes to adopt a StatefulSet. It never lowers the partition.
+type adoptChange struct {
+	partition    *int32            // new value; nil if Kubernetes replaces no pods by itself already
+	annotations  map[string]string // only new and changed ones
+	configMap    *corev1.ConfigMap // to create; nil if there is none
+	descriptions []string          // one for each change, with the old value
+}
+
+// newChange returns what adopt must change in the StatefulSet so that etcdroll can manage it.
+func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) {
+	c := &adoptChange{annotations: map[string]string{}, descriptions: []string{}} // in JSON, no descriptions are [] and not null
+	describe := func(format string, args ...any) {
+		c.descriptions = append(c.descriptions, fmt.Sprintf(format, args...))
+	}
+	annotate := func(key, value string) {
+		if old := set.Annotations[key]; old != value {
+			c.annotations[key] = value
+			describe("annotation %s: %q -> %q", key, old, value)
+		}
+	}
+	configName := o.configMap
+	if o.configFile != "" {
+		text, err := os.ReadFile(o.configFile)
+		if err != nil {
+			return nil, fmt.Errorf("--config-file: %w", err)
+		}
+		if configName == "" {
+			configName = defaultConfigName(set)
+		}
+		c.configMap = &corev1.ConfigMap{
+			ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: configName},
+			Data:       map[string]string{observe.ConfigKey: string(text)},
+		}
+		describe("ConfigMap %s with key %s", configName, observe.ConfigKey)
+	}
+	if !events.IsManaged(set.Labels) { // write always sets the label, so c has no field for it
+		describe("label %s: %q -> \"true\"", events.LabelManaged, set.Labels[events.LabelManaged])
+	}
+	if configName != "" {
+		annotate(events.AnnotationConfig, configName)
+	}
+	if o.adoptPaused {
+		annotate(events.AnnotationPaused, "true")
+	}
+	// With a partition as high as the number of replicas, Kubernetes replaces no pod until etcdroll lowers the partition.
+	if current := plugin.ReadSet(set); current.Unlocked() {
+		c.partition = new(int32(current.Replicas))
+		describe("spec.updateStrategy.rollingUpdate.partition: %d -> %d (locked)", current.Partition, current.Replicas)
+	}
+	return c, nil
+}
+
+// defaultConfigName returns the name of the ConfigMap for config.yaml if the user chose none.
+func defaultConfigName(set *appsv1.StatefulSet) string { return set.Name + "-etcdroll" }
+
+// preview returns a copy of the StatefulSet as it will be after the change.
+func (c *adoptChange) preview(set *appsv1.StatefulSet) *appsv1.StatefulSet {
+	set = set.DeepCopy()
+	metav1.SetMetaDataLabel(&set.ObjectMeta, events.LabelManaged, "true")
+	for key, value := range c.annotations {
+		metav1.SetMetaDataAnnotation(&set.ObjectMeta, key, value)
+	}
+	if c.partition != nil {
+		if set.Spec.UpdateStrategy.RollingUpdate == nil {
+			set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{}
+		}
+		set.Spec.UpdateStrategy.RollingUpdate.Partition = c.partition
+	}
+	return set
+}
+
+// write creates the ConfigMap, if there is one, and changes the StatefulSet in one request. The
+// resourceVersion makes this request fail if the StatefulSet was scaled meanwhile, because the
+// partition would then be wrong.
+func (c *adoptChange) write(ctx context.Context, cluster *plugin.Cluster, set *appsv1.StatefulSet, dryRun []string) error {
+	if c.configMap != nil {
+		if err := c.createConfigMap(ctx, cluster, dryRun); err != nil {
+			return err
+		}
+	}
+	metadata := map[string]any{
+		"resourceVersion": set.ResourceVersion,
+		"uid":             set.UID,
+		"labels":          map[string]string{events.LabelManaged: "true"},
+	}
+	if len(c.annotations) > 0 {
+		metadata["annotations"] = c.annotations
+	}
+	body := map[string]any{"metadata": metadata}
+	if c.partition != nil {
+		body["spec"] = patch.SpecWithPartition(int(*c.partition))
+	}
+	return plugin.PatchStatefulSet(ctx, cluster, set, body, dryRun)
+}
+
+// createConfigMap creates the ConfigMap for config.yaml. It accepts one that exists with the same
+// text, because an earlier adopt may have failed after it had created the ConfigMap.
+func (c *adoptChange) createConfigMap(ctx context.Context, cluster *plugin.Cluster, dryRun []string) error {
+	name := c.configMap.Name
+	api := cluster.Client.CoreV1().ConfigMaps(c.configMap.Namespace)
+	_, err := api.Create(ctx, c.configMap, metav1.CreateOptions{FieldManager: plugin.FieldManager, DryRun: dryRun})
+	if err == nil {
+		return nil
+	}
+	if !apierrors.IsAlreadyExists(err) {
+		return plugin.WithRemedy("create configmap "+name, err)
+	}
+	existing, err := api.Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return plugin.WithRemedy("get configmap "+name, err)
+	}
+	if existing.Data[observe.ConfigKey] != c.configMap.Data[observe.ConfigKey] {
+		return fmt.Errorf("--config-file: ConfigMap %[1]s exists, and its %[2]s is different: to use it, run the command with --config=%[1]s and without --config-file; to create another ConfigMap, add --config=NEW-NAME", name, observe.ConfigKey)
+	}
+	return nil
+}

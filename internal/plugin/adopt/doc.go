@@ -1,0 +1,2 @@
+// Package adopt is the command kubectl etcdroll adopt.
+package adopt

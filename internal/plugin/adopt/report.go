@@ -1,0 +1,194 @@
+package adopt
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/hashicorp/go-multierror"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+)
+
+// readiness says whether etcdroll can manage the StatefulSet.
+type readiness string
+
+// The answers of kubectl etcdroll adopt.
+const (
+	ready                readiness = "ready"
+	readyAfterCommands   readiness = "ready after exactly these commands"    // adopt prints them below
+	unknownUntilCommands readiness = "unknown until these commands have run" // adopt may then find more
+	notPossible          readiness = "not possible"
+)
+
+// adoptReport is what adopt prints about one StatefulSet.
+type adoptReport struct {
+	Namespace string           `json:"namespace"`
+	Name      string           `json:"name"`
+	Answer    readiness        `json:"answer"`
+	Commands  []string         `json:"commands,omitempty"` // to run in this order
+	Findings  []check.Finding  `json:"findings"`
+	Derived   *derivedSettings `json:"derived,omitempty"`
+	Changes   []string         `json:"changes"`
+	Result    string           `json:"result"`
+
+	next []string // what to do afterwards
+}
+
+// newReport checks the StatefulSet, and decides whether etcdroll can manage it.
+func newReport(facts adoptFacts, change *adoptChange) adoptReport {
+	r := adoptReport{
+		Namespace: facts.set.Namespace, Name: facts.set.Name, Answer: ready, Findings: judge(facts), Derived: newDerivedSettings(facts.observed),
+		Changes: change.descriptions, Result: "Nothing was changed.",
+	}
+	for _, found := range r.Findings {
+		r.Commands = append(r.Commands, found.Commands...)
+	}
+	if facts.lacksOwnConfig() { // the missing config.yaml may change these settings
+		r.Derived = nil
+	}
+	switch {
+	case slices.ContainsFunc(r.Findings, check.Finding.NeedsPerson):
+		r.Answer, r.Commands = notPossible, nil
+	case len(r.Commands) > 0:
+		r.Answer, r.Commands = readyAfterCommands, append(r.Commands, facts.lastCommand())
+		if slices.ContainsFunc(r.Findings, func(f check.Finding) bool { return f.Unproven }) {
+			r.Answer = unknownUntilCommands
+		}
+	}
+	// The most severe finding comes first. The commands keep the order in which they must run.
+	order := []check.Severity{check.Stop, check.Warn, check.Note}
+	slices.SortStableFunc(r.Findings, func(a, b check.Finding) int { return slices.Index(order, a.Severity) - slices.Index(order, b.Severity) })
+	return r
+}
+
+// notReadyError lists why the StatefulSets are not ready. It returns nil if all are.
+func notReadyError(reports ...adoptReport) error {
+	code, reasons := plugin.ExitCommands, &multierror.Error{}
+	for _, r := range reports {
+		switch r.Answer {
+		case readyAfterCommands, unknownUntilCommands:
+			reasons = multierror.Append(reasons, fmt.Errorf("%s/%s is not ready yet. Run the printed commands in their order", r.Namespace, r.Name))
+		case notPossible:
+			code = plugin.ExitStop
+			for _, f := range r.Findings {
+				if f.NeedsPerson() {
+					reasons = multierror.Append(reasons, fmt.Errorf("etcdroll cannot manage %s/%s: %s", r.Namespace, r.Name, f.What))
+				}
+			}
+		}
+	}
+	if reasons.Len() == 0 {
+		return nil
+	}
+	return plugin.WithCode(code, reasons)
+}
+
+// derivedSettings are the settings for the connection to etcd that etcdroll found in the StatefulSet,
+// the Secrets and the ConfigMaps. PortFrom and TLSFrom say where.
+type derivedSettings struct {
+	Container    string                `json:"container"` // the one that runs etcd; empty if it was not found
+	Version      string                `json:"version,omitempty"`
+	Port         int                   `json:"port"`
+	PortFrom     string                `json:"portFrom"`
+	TLS          bool                  `json:"tls"`
+	TLSFrom      string                `json:"tlsFrom"`
+	Certificates *observe.Certificates `json:"certificates,omitempty"`
+	UserSecret   string                `json:"userFrom,omitempty"` // has the etcd user; empty if no user is sent
+	Data         string                `json:"data"`               // persistent, lost with the pod, or unknown
+}
+
+// newDerivedSettings lists the settings that etcdroll has found by itself, so that the user can check them.
+func newDerivedSettings(observed *observe.Observation) *derivedSettings {
+	if observed.Set.Deleting { // then etcdroll does not read the settings
+		return nil
+	}
+	from := map[string]string{}
+	for _, setting := range observed.Settings.Explain() {
+		from[setting.Key] = string(setting.Origin)
+	}
+	storage := map[guard.Storage]string{guard.Persistent: "persistent", guard.Ephemeral: "lost with the pod", guard.StorageUnknown: "unknown"}
+	d := &derivedSettings{
+		Version: observed.Template.Version, Port: observed.Settings.Port, PortFrom: from["clientPort"], TLS: observed.Settings.TLS, TLSFrom: from["tls.enabled"],
+		Certificates: observed.Certificates(), UserSecret: observed.Settings.AuthSecret, Data: storage[observed.Template.Data],
+	}
+	if etcd := observed.EtcdContainer(); etcd != nil {
+		d.Container = etcd.Name
+	}
+	return d
+}
+
+// lines returns the settings as a table with one row for each setting that has a value.
+func (d *derivedSettings) lines(style terminal.Style) []string {
+	protocol := "http"
+	if d.TLS {
+		protocol = "https"
+	}
+	from := d.TLSFrom
+	if d.PortFrom != d.TLSFrom {
+		from += " and " + d.PortFrom
+	}
+	user := "none"
+	if d.UserSecret != "" {
+		user = "from Secret " + d.UserSecret
+	}
+	certificates := cmp.Or(d.Certificates, &observe.Certificates{})
+	lines := []string{"etcdroll has found these settings"}
+	for _, row := range [][2]string{
+		{"container", cmp.Or(d.Container, "not found")},
+		{"version", cmp.Or(d.Version, "unknown")},
+		{"address", fmt.Sprintf("%s, port %d (%s)", protocol, d.Port, from)},
+		{"server name", certificates.ServerName}, {"ca", certificates.CA}, {"certificate", certificates.Certificate}, {"key", certificates.Key},
+		{"user", user},
+		{"data", d.Data},
+	} {
+		if row[1] != "" {
+			lines = append(lines, style.Wrap(fmt.Sprintf("  %-13s", row[0]), "               ", terminal.OneLine(row[1]))...)
+		}
+	}
+	return lines
+}
+
+// headline says what has happened.
+func (r adoptReport) headline() string {
+	switch {
+	case r.Answer == readyAfterCommands:
+		return "not ready yet. Run these commands in this order:"
+	case r.Answer == unknownUntilCommands:
+		return "not ready yet, and not everything could be checked. Run these commands in this order:"
+	case r.Answer == notPossible:
+		return "etcdroll cannot manage this StatefulSet yet. Solve each problem below first."
+	case r.Result == adopted:
+		return "adopted. From now on, Kubernetes replaces a pod only when etcdroll allows it. This has restarted no pod."
+	}
+	return "ready. " + r.Result
+}
+
+// lines returns the report as text for a terminal.
+func (r adoptReport) lines(style terminal.Style) []string {
+	colours := map[readiness]terminal.Colour{ready: terminal.Good, readyAfterCommands: terminal.Warning, unknownUntilCommands: terminal.Warning, notPossible: terminal.Bad}
+	lines := style.Wrap(style.Paint(colours[r.Answer], r.Namespace+"/"+r.Name)+": ", "  ", r.headline())
+	for _, command := range r.Commands {
+		lines = append(lines, "  "+command) // never wrapped, so that it can be pasted
+	}
+	for _, f := range r.Findings {
+		lines = append(lines, f.Lines(style)...)
+	}
+	if r.Answer == ready && len(r.Changes) > 0 {
+		lines = append(lines, "changes")
+		for _, change := range r.Changes {
+			lines = append(lines, style.Wrap("  ", "    ", terminal.OneLine(change))...)
+		}
+	}
+	if r.Derived != nil {
+		lines = append(lines, r.Derived.lines(style)...)
+	}
+	for _, next := range r.next {
+		lines = append(lines, style.Wrap("next: ", "      ", next)...)
+	}
+	return lines
+}

@@ -1,0 +1,71 @@
+package plugin
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/etcdroll/etcdroll/internal/patch"
+)
+
+var dryRunChoices = []string{"none", "client", "server"}
+
+func AddDryRunFlag(command *cobra.Command, value *string) {
+	command.Flags().StringVar(value, "dry-run", "none", "client: change nothing; server: change nothing, and let the API server check the change")
+	_ = command.RegisterFlagCompletionFunc("dry-run", cobra.FixedCompletions(dryRunChoices, cobra.ShellCompDirectiveNoFileComp))
+}
+
+func CheckDryRun(value string) error {
+	if !slices.Contains(dryRunChoices, value) {
+		return fmt.Errorf("--dry-run=%s is unknown: use none, client or server", value)
+	}
+	return nil
+}
+
+// PatchStatefulSet sends the change, and then gives up the ownership of the partition field. The body
+// must contain the resourceVersion, so that the request fails if another client has changed the StatefulSet.
+func PatchStatefulSet(ctx context.Context, cluster *Cluster, set *appsv1.StatefulSet, body map[string]any, dryRun []string) error {
+	text, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	api := cluster.Client.AppsV1().StatefulSets(set.Namespace)
+	written, err := api.Patch(ctx, set.Name, types.MergePatchType, text, metav1.PatchOptions{FieldManager: FieldManager, DryRun: dryRun})
+	if apierrors.IsConflict(err) {
+		return fmt.Errorf("statefulset %s/%s was changed by another client at the same time: run the command again", set.Namespace, set.Name)
+	}
+	if err != nil {
+		return WithRemedy(fmt.Sprintf("patch statefulset %s/%s", set.Namespace, set.Name), err)
+	}
+	if len(dryRun) > 0 {
+		return nil
+	}
+	return GiveUpPartitionField(ctx, cluster, written)
+}
+
+// GiveUpPartitionField removes the plugin from the field managers of the partition. Otherwise the
+// tool that applies the manifest would get a conflict. The value of the partition stays.
+func GiveUpPartitionField(ctx context.Context, cluster *Cluster, set *appsv1.StatefulSet) error {
+	for {
+		disown, owned, err := patch.DisownPartition(set, FieldManager)
+		if err != nil || !owned {
+			return err
+		}
+		_, err = cluster.Client.AppsV1().StatefulSets(set.Namespace).Patch(ctx, set.Name, disown.Type, disown.Body, metav1.PatchOptions{FieldManager: FieldManager})
+		if !apierrors.IsConflict(err) {
+			return WithRemedy(fmt.Sprintf("remove field manager %s of partition from statefulset %s/%s", FieldManager, set.Namespace, set.Name), err)
+		}
+		// Another client has changed the StatefulSet: read it again, and repeat.
+		set, err = cluster.StatefulSet(ctx, set.Name)
+		if err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,2 @@
+// Package check has the finding that adopt and doctor report.
+package check

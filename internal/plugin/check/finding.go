@@ -1,0 +1,56 @@
+package check
+
+import (
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+type Severity string
+
+const (
+	Stop Severity = "stop" // the next rollout would not work, or would do harm
+	Warn Severity = "warn" // a rollout works, but is less safe than it could be
+	Note Severity = "note"
+)
+
+// Finding is one result of adopt or doctor, for example a problem and how to fix it.
+type Finding struct {
+	Severity Severity      `json:"severity"`
+	Code     guard.Code    `json:"code"`             // for programs; What and Remedy are for people
+	Setting  guard.Setting `json:"setting,omitzero"` // of config.yaml, which solves the problem
+	What     string        `json:"what"`
+	Remedy   string        `json:"remedy,omitempty"`
+	// Commands fix the whole problem. A problem without commands must be fixed by hand.
+	Commands []string `json:"commands,omitempty"`
+	// Unproven says that the commands may not be enough: they only wait or fetch, or the problem has kept other checks from running.
+	Unproven bool `json:"unproven,omitempty"`
+}
+
+// NeedsPerson reports whether the finding prevents rollouts, and no command fixes it.
+func (f Finding) NeedsPerson() bool { return f.Severity == Stop && len(f.Commands) == 0 }
+
+// Lines returns the finding without its commands.
+func (f Finding) Lines(style terminal.Style) []string {
+	colours := map[Severity]terminal.Colour{Passed: terminal.Good, Stop: terminal.Bad, Unknown: terminal.Warning, Warn: terminal.Warning, Note: terminal.Faint}
+	label := string(f.Severity)
+	switch f.Severity {
+	case Stop:
+		label = "problem"
+	case Warn:
+		label = "warning"
+	}
+	const indent = "           "
+	lines := style.Wrap("  "+style.Paint(colours[f.Severity], label)+strings.Repeat(" ", len(indent)-len("  ")-len(label)), indent, terminal.OneLine(f.What))
+	if f.Remedy != "" {
+		lines = append(lines, style.Wrap(indent+"What to do: ", indent, terminal.OneLine(f.Remedy))...)
+	}
+	return lines
+}
+
+// Results of a check that only doctor has. The others are the constants stop (a problem) and note.
+const (
+	Passed  Severity = "ok"
+	Unknown Severity = "unknown" // never counts as ok
+)

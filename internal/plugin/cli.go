@@ -1,0 +1,156 @@
+package plugin
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+	"k8s.io/cli-runtime/pkg/genericiooptions"
+	"sigs.k8s.io/yaml"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/reach"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+)
+
+// CLI has what all commands share: flags, streams and the connection to a cluster.
+type CLI struct {
+	genericiooptions.IOStreams
+	Flags   *genericclioptions.ConfigFlags
+	Getenv  func(string) string
+	Connect func() (*Cluster, error) // tests replace it
+
+	output string // the flag --output
+	via    string // the flag --via: how to connect to etcd
+}
+
+func New(streams genericiooptions.IOStreams) *CLI {
+	c := &CLI{IOStreams: streams, Flags: genericclioptions.NewConfigFlags(true), Getenv: os.Getenv}
+	c.Connect = c.connectByFlags
+	return c
+}
+
+// connectByFlags returns the cluster that the flags and the kubeconfig choose. It sends no
+// request yet.
+func (c *CLI) connectByFlags() (*Cluster, error) {
+	if !slices.Contains(reach.ViaChoices, c.via) {
+		return nil, fmt.Errorf("--via=%s is unknown: use one of %s", c.via, strings.Join(reach.ViaChoices, ", "))
+	}
+	namespace, _, err := c.Flags.ToRawKubeConfigLoader().Namespace()
+	if err != nil {
+		return nil, fmt.Errorf("kubeconfig: %w: check --kubeconfig and --context", err)
+	}
+	config, err := c.Flags.ToRESTConfig()
+	if err != nil {
+		return nil, fmt.Errorf("kubeconfig: %w: check --kubeconfig and --context", err)
+	}
+	return newCluster(config, c.ClusterFlags(), namespace, c.via)
+}
+
+func (c *CLI) AddViaFlag(command *cobra.Command) {
+	command.Flags().StringVar(&c.via, "via", reach.ViaAuto, "how to connect to etcd: direct (to the pods), port-forward (through the API server), or auto (the first that works)")
+	_ = command.RegisterFlagCompletionFunc("via", cobra.FixedCompletions(reach.ViaChoices, cobra.ShellCompDirectiveNoFileComp))
+}
+
+// AddOutputFlag adds the flag -o with the formats that the command offers in addition to text.
+func (c *CLI) AddOutputFlag(command *cobra.Command, formats ...string) {
+	names := strings.Join(formats, ", ")
+	command.Flags().FuncP("output", "o", "`format` of the output: "+names, func(value string) error {
+		if !slices.Contains(formats, value) {
+			return fmt.Errorf("use one of %s", names)
+		}
+		c.output = value
+		return nil
+	})
+	_ = command.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formats, cobra.ShellCompDirectiveNoFileComp))
+}
+
+func (c *CLI) Wide() bool { return c.output == "wide" }
+
+// Structured reports whether the output is for programs.
+func (c *CLI) Structured() bool { return c.output == "json" || c.output == "yaml" }
+
+// Encode prints the value as YAML or JSON.
+func (c *CLI) Encode(value any) error {
+	var text []byte
+	var err error
+	if c.output == "yaml" {
+		text, err = yaml.Marshal(value)
+	} else {
+		text, err = json.MarshalIndent(value, "", "  ")
+	}
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(c.Out, strings.TrimSuffix(string(text), "\n"))
+	return err
+}
+
+func (c *CLI) Style() terminal.Style { return terminal.StyleOf(c.Out, c.Getenv) }
+
+func (c *CLI) Printf(format string, args ...any) { _, _ = fmt.Fprintf(c.Out, format+"\n", args...) }
+
+func (c *CLI) PrintLines(lines []string) { c.Printf("%s", strings.Join(lines, "\n")) }
+
+// OneName requires exactly one argument, the name of a StatefulSet.
+func OneName(command *cobra.Command, args []string) error {
+	if len(args) == 1 && args[0] != "" {
+		return nil
+	}
+	return fmt.Errorf("%s needs the name of one StatefulSet, but got %d arguments: use %s", command.CommandPath(), len(args), command.UseLine())
+}
+
+// lister lists the objects whose names the shell can complete.
+type lister func(context.Context, *Cluster, metav1.ListOptions) (runtime.Object, error)
+
+// CompleteNamespace lets the shell complete the flag --namespace.
+func (c *CLI) CompleteNamespace(command *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	list := func(ctx context.Context, cluster *Cluster, o metav1.ListOptions) (runtime.Object, error) {
+		return cluster.Client.CoreV1().Namespaces().List(ctx, o)
+	}
+	return c.namesWithPrefix(command.Context(), prefix, list), cobra.ShellCompDirectiveNoFileComp
+}
+
+// CompleteStatefulSet lets the shell complete the first argument with the name of a
+// StatefulSet that has the labels.
+func (c *CLI) CompleteStatefulSet(labelSelector string) cobra.CompletionFunc {
+	list := func(ctx context.Context, cluster *Cluster, o metav1.ListOptions) (runtime.Object, error) {
+		o.LabelSelector = labelSelector
+		return cluster.Client.AppsV1().StatefulSets(cluster.Namespace).List(ctx, o)
+	}
+	return func(command *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return c.namesWithPrefix(command.Context(), prefix, list), cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// namesWithPrefix returns the names of the listed objects that begin with the prefix. After an
+// error it returns none, because the user is still typing the command.
+func (c *CLI) namesWithPrefix(ctx context.Context, prefix string, list lister) []string {
+	cluster, err := c.Connect()
+	if err != nil {
+		return nil
+	}
+	objects, err := list(ctx, cluster, metav1.ListOptions{TimeoutSeconds: new(int64(3))})
+	if err != nil {
+		return nil
+	}
+	var names []string
+	_ = meta.EachListItem(objects, func(object runtime.Object) error {
+		name := object.(metav1.Object).GetName()
+		if strings.HasPrefix(name, prefix) {
+			names = append(names, name)
+		}
+		return nil
+	})
+	return names
+}

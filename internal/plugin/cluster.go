@@ -1,0 +1,147 @@
+package plugin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/reach"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/fn/apiserver"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// Cluster is a Kubernetes cluster as the commands use it.
+type Cluster struct {
+	Namespace string       // of the command line or the kubeconfig
+	Flags     ClusterFlags // repeated in each printed command
+	Client    kubernetes.Interface
+	API       observe.API                        // reads as roll-fn does
+	Members   func(guard.Limits) observe.EtcdAPI // connects to etcd as the flag --via says
+	Evict     func(ctx context.Context, pod *corev1.Pod, dryRun bool) (warnings []string, err error)
+	Clock     func() time.Time // the local time
+}
+
+// FieldManager is the field manager of the plugin. roll-fn uses another name, because
+// it removes the fields of its own name after each rollout.
+const FieldManager = "kubectl-etcdroll"
+
+// newCluster prepares the connections to the API server and to etcd. via is the flag --via, one of ViaChoices.
+func newCluster(config *rest.Config, flags ClusterFlags, namespace, via string) (*Cluster, error) {
+	config = rest.CopyConfig(config)
+	config.QPS = -1 // no limit, because a command makes few requests
+	config.UserAgent = FieldManager
+	config.WarningHandler = rest.NoWarnings{} // evict returns the only warning that matters
+	client, err := kubernetes.NewForConfig(config)
+	if err != nil {
+		return nil, err
+	}
+	api, err := apiserver.New(config)
+	if err != nil {
+		return nil, err
+	}
+	connector := reach.NewConnector(via, reach.PortForwarder{Config: config, Client: client, Namespace: namespace}.Dial)
+	return &Cluster{Namespace: namespace, Flags: flags, Client: client, API: api, Members: connector.Members, Evict: evictor{client}.evict, Clock: time.Now}, nil
+}
+
+// In returns the same cluster with another namespace. Do not ask members with it, because
+// port-forwards still go to the first namespace.
+func (c *Cluster) In(namespace string) *Cluster {
+	other := *c
+	other.Namespace = namespace
+	return &other
+}
+
+// Observe reads the StatefulSet, its pods and its members as roll-fn does,
+// and decides by the same rules.
+func (c *Cluster) Observe(ctx context.Context, name string) (*observe.Observation, roll.Decision, error) {
+	return c.Observer(c.API).Measure(ctx, events.Target{Namespace: c.Namespace, Name: name})
+}
+
+func (c *Cluster) Observer(api observe.API) *observe.Observer {
+	return &observe.Observer{API: api, NewEtcdAPI: c.Members, Clock: c.Clock, Log: slog.New(slog.DiscardHandler)}
+}
+
+func (c *Cluster) StatefulSet(ctx context.Context, name string) (*appsv1.StatefulSet, error) {
+	set, err := c.Client.AppsV1().StatefulSets(c.Namespace).Get(ctx, name, metav1.GetOptions{})
+	return set, WithRemedy(fmt.Sprintf("get statefulset %s/%s", c.Namespace, name), err)
+}
+
+var errUnmanaged = errors.New("not managed by etcdroll")
+
+// ManagedStatefulSet returns errUnmanaged, with the command that helps, if the StatefulSet does
+// not have the label of etcdroll.
+func (c *Cluster) ManagedStatefulSet(ctx context.Context, name string) (*appsv1.StatefulSet, error) {
+	set, err := c.StatefulSet(ctx, name)
+	if err == nil && !events.IsManaged(set.Labels) {
+		err = fmt.Errorf("StatefulSet %s/%s is %w, because it does not have the label %s=true. To let etcdroll manage it, run: %s",
+			c.Namespace, name, errUnmanaged, events.LabelManaged, c.Flags.PluginCommand("adopt", c.Namespace, name))
+	}
+	return set, err
+}
+
+// ConnectTo connects to the cluster and reads a StatefulSet that etcdroll manages.
+func (c *CLI) ConnectTo(ctx context.Context, name string) (*Cluster, *appsv1.StatefulSet, error) {
+	cluster, err := c.Connect()
+	if err != nil {
+		return nil, nil, err
+	}
+	set, err := cluster.ManagedStatefulSet(ctx, name)
+	return cluster, set, err
+}
+
+// Annotate changes annotations of the StatefulSet; nil removes one. The patch has no
+// resourceVersion, so it succeeds even if another program changes the StatefulSet at the
+// same time.
+func (c *Cluster) Annotate(ctx context.Context, set *appsv1.StatefulSet, annotations map[string]any) error {
+	body, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": annotations}})
+	if err != nil {
+		return err
+	}
+	_, err = c.Client.AppsV1().StatefulSets(set.Namespace).Patch(ctx, set.Name, types.MergePatchType, body, metav1.PatchOptions{FieldManager: FieldManager})
+	return WithRemedy(fmt.Sprintf("patch statefulset %s/%s", set.Namespace, set.Name), err)
+}
+
+// ReadSet converts the StatefulSet to the type that the checks of etcdroll use. Defaults are filled in.
+func ReadSet(set *appsv1.StatefulSet) guard.Set {
+	return observe.Read(set, nil, time.Time{}).Set
+}
+
+// IsMarked reports whether the StatefulSet has a label or an annotation of etcdroll.
+func IsMarked(set *appsv1.StatefulSet) bool {
+	return len(KeysOfEtcdroll(set.Labels))+len(KeysOfEtcdroll(set.Annotations)) > 0
+}
+
+// KeysOfEtcdroll returns the keys of the labels or annotations that belong to etcdroll, in alphabetical
+// order.
+func KeysOfEtcdroll(values map[string]string) []string {
+	var keys []string
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		if strings.HasPrefix(key, events.Prefix) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+func NamespaceText(namespace string) string {
+	if namespace == metav1.NamespaceAll {
+		return "any namespace"
+	}
+	return "namespace " + namespace
+}

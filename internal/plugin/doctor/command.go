@@ -1,0 +1,84 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+)
+
+type doctorOptions struct{ *plugin.CLI }
+
+func Command(c *plugin.CLI) *cobra.Command {
+	o := doctorOptions{c}
+	command := &cobra.Command{
+		Use: "doctor", Short: "Check the installation of etcdroll, for example if no rollout begins",
+		Long: `Checks the installation of etcdroll for a namespace, and prints how to repair what is missing.
+Then it looks in all namespaces for StatefulSets that changes of the template do not reach.
+
+To check one StatefulSet and its members, run kubectl etcdroll adopt NAME --dry-run=client.
+
+Exit codes:
+  0  no problem
+  1  error
+  2  there is a problem, or the result of a check is unknown`,
+		Example: "  kubectl etcdroll doctor -n prod",
+		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
+	}
+	c.AddOutputFlag(command, "json", "yaml")
+	return command
+}
+
+// run prints the result of each check. It returns an error if not every check is ok.
+func (o doctorOptions) run(ctx context.Context) error {
+	cluster, err := o.Connect()
+	if err != nil {
+		return err
+	}
+	facts, err := gatherDoctorFacts(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	report := newDoctorReport(facts)
+	if o.Structured() {
+		err = o.Encode(report)
+	} else {
+		o.PrintLines(report.lines(o.Style()))
+	}
+	if err != nil || report.OK {
+		return err
+	}
+	return plugin.Fail(plugin.ExitStop, "not every check for namespace %s is ok. Do what the output says", report.Namespace)
+}
+
+// doctorReport is what doctor prints.
+type doctorReport struct {
+	Namespace string          `json:"namespace"`
+	RunsIn    string          `json:"runsIn"` // the namespace of the trigger and the function
+	OK        bool            `json:"ok"`
+	Checks    []check.Finding `json:"checks"`
+}
+
+func newDoctorReport(facts doctorFacts) doctorReport {
+	r := doctorReport{Namespace: facts.namespace, RunsIn: facts.installation.Namespace, Checks: judgeInstallation(facts)}
+	r.OK = !slices.ContainsFunc(r.Checks, func(f check.Finding) bool { return f.Severity == check.Stop || f.Severity == check.Unknown })
+	return r
+}
+
+// lines returns the report as text for a terminal.
+func (r doctorReport) lines(style terminal.Style) []string {
+	lines := []string{fmt.Sprintf("checks for %s", style.Paint(terminal.Bold, "namespace "+r.Namespace))}
+	for _, c := range r.Checks {
+		lines = append(lines, c.Lines(style)...)
+		for _, command := range c.Commands {
+			lines = append(lines, "             "+command) // never wrapped, so that it can be pasted
+		}
+	}
+	return lines
+}

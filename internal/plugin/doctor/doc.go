@@ -1,0 +1,2 @@
+// Package doctor is the command kubectl etcdroll doctor.
+package doctor

@@ -1,0 +1,84 @@
+package plugin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+
+	"github.com/hashicorp/go-multierror"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+)
+
+// The exit codes. The help of each command explains those that it uses.
+const (
+	ExitDone  = 0
+	ExitError = 1 // for wait: not converged in time
+	ExitStop  = 2 // for wait: halted; for adopt and plan: something prevents a rollout
+
+	ExitCannotWait = 3 // for wait: the StatefulSet cannot be read
+	ExitCommands   = 3 // for adopt: ready after the printed commands
+)
+
+// Failure is an error with its own exit code.
+type Failure struct {
+	Code int
+	error
+}
+
+// WithCode gives an error its own exit code.
+func WithCode(code int, err error) error { return &Failure{code, err} }
+
+// Fail returns an error with which the program ends with this exit code.
+func Fail(code int, format string, args ...any) error {
+	return &Failure{code, fmt.Errorf(format, args...)}
+}
+
+func (f *Failure) Unwrap() error { return f.error }
+
+// ErrorText returns one line, or a list if there are several errors.
+func ErrorText(err error) string {
+	var several *multierror.Error
+	if !errors.As(err, &several) {
+		return terminal.OneLine(err.Error())
+	}
+	if several.Len() == 1 {
+		return terminal.OneLine(several.Errors[0].Error())
+	}
+	text := fmt.Sprintf("%d problems", several.Len())
+	for _, err := range several.Errors {
+		text += "\n  - " + terminal.OneLine(err.Error())
+	}
+	return text
+}
+
+// WithRemedy adds to an error of the API server which action failed, and what the user can
+// do about it.
+func WithRemedy(action string, err error) error {
+	var noResponse *url.Error
+	var noConnection *net.OpError
+	switch {
+	case err == nil:
+		return nil
+	case apierrors.IsNotFound(err):
+		return fmt.Errorf("%s: %w: check the name, --namespace and --context", action, err)
+	case apierrors.IsForbidden(err):
+		return fmt.Errorf("%s: %w: ask an administrator for this right, or choose another user with --context or --as", action, err)
+	case apierrors.IsUnauthorized(err):
+		return fmt.Errorf("%s: the API server does not know you (%w): log in again, or check --kubeconfig and --context", action, err)
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("%s: no answer in time (%w): check --server and the network, or raise --request-timeout", action, err)
+	case errors.As(err, &noResponse), errors.As(err, &noConnection):
+		return fmt.Errorf("%s: the API server cannot be reached (%w): check --kubeconfig, --context and --server", action, err)
+	}
+	return fmt.Errorf("%s: %w", action, err)
+}
+
+// IsPermanent reports whether an error ends the wait. Other errors are temporary, for
+// example while an API server restarts.
+func IsPermanent(err error) bool {
+	return errors.Is(err, errUnmanaged) || apierrors.IsNotFound(err) || apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err)
+}

@@ -1,0 +1,2 @@
+// Package install finds the installation of etcdroll that manages a namespace.
+package install

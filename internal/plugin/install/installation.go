@@ -1,0 +1,182 @@
+package install
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// etcdroll has two programs: the trigger notices changes, and the function (roll-fn) replaces pods.
+// Their objects in Kubernetes have these names.
+const (
+	TriggerName  = "etcdroll-trigger"
+	FunctionName = "etcdroll-roll-fn"
+)
+
+// Installation describes the trigger and the function that manage a namespace.
+type Installation struct {
+	Namespace   string                    // in which they run
+	Found       guard.Answer              // Unknown if the user has no right to look for them
+	Missing     string                    // the first part that does not exist; or ""
+	unavailable []string                  // Deployments without an available pod
+	Updating    []string                  // Deployments with an available pod, but not all pods are new and available
+	HelmRelease string                    // "" if etcdroll was not installed with Helm
+	Pods        map[string]corev1.PodSpec // by Deployment
+	Rights      []Right
+}
+
+// Right is something that the function or the trigger must be allowed to do in the namespace
+// of a StatefulSet.
+type Right struct {
+	Account              string // the ServiceAccount that needs the right; empty: that of the function
+	Group                string // API group of the resource
+	Verb, Resource, Name string // an empty name means all objects
+	Allowed              guard.Answer
+}
+
+// Find finds the installation that manages the namespace, and checks whether it has
+// the rights. The installation may run in another namespace, which the trigger's RoleBinding names.
+func Find(ctx context.Context, c *plugin.Cluster, rights []Right) (*Installation, error) {
+	in := &Installation{Namespace: c.Namespace, Pods: map[string]corev1.PodSpec{}, Rights: rights}
+	binding, err := getTriggerBinding(ctx, c)
+	forbidden := apierrors.IsForbidden(err)
+	switch {
+	case err == nil:
+		in.HelmRelease = binding.Annotations["meta.helm.sh/release-name"]
+		// The API server accepts any text as this namespace, and adopt prints it in commands.
+		if len(binding.Subjects) > 0 && len(validation.IsDNS1123Label(binding.Subjects[0].Namespace)) == 0 {
+			in.Namespace = binding.Subjects[0].Namespace
+		}
+	case apierrors.IsNotFound(err):
+		in.Found, in.Missing = guard.No, err.Error()
+		return in, nil
+	case forbidden: // look in the managed namespace itself, because most installations run there
+	default:
+		return nil, plugin.WithRemedy("get rolebinding "+TriggerName, err)
+	}
+	if err := in.findParts(ctx, c); err != nil {
+		return nil, err
+	}
+	if in.Found == guard.No {
+		if forbidden { // the installation may run in another namespace
+			in.Found = guard.Unknown
+		}
+		return in, nil
+	}
+	for i := range in.Rights {
+		if err := in.checkRight(ctx, c, &in.Rights[i]); err != nil {
+			return nil, err
+		}
+	}
+	return in, nil
+}
+
+// getTriggerBinding returns the RoleBinding that lets the trigger watch the namespace. It shows where the
+// trigger runs. An installation for all namespaces has a ClusterRoleBinding, returned in the same form.
+func getTriggerBinding(ctx context.Context, c *plugin.Cluster) (*rbacv1.RoleBinding, error) {
+	binding, err := c.Client.RbacV1().RoleBindings(c.Namespace).Get(ctx, TriggerName, metav1.GetOptions{})
+	if !apierrors.IsNotFound(err) {
+		return binding, err
+	}
+	forAll, errForAll := c.Client.RbacV1().ClusterRoleBindings().Get(ctx, TriggerName, metav1.GetOptions{})
+	if apierrors.IsNotFound(errForAll) {
+		return nil, err // names the RoleBinding, because most installations have one
+	}
+	if errForAll != nil {
+		return nil, errForAll
+	}
+	return &rbacv1.RoleBinding{ObjectMeta: forAll.ObjectMeta, Subjects: forAll.Subjects}, nil
+}
+
+// RestoreRelease returns a Helm command that creates the deleted objects of etcdroll again. It rolls
+// the release back to its latest revision. If kubectl created the objects, the next helm upgrade could
+// end with a conflict.
+func (in *Installation) RestoreRelease(flags plugin.ClusterFlags) string {
+	helm := "helm" + flags.ForHelm()
+	return fmt.Sprintf(`%[1]s -n %[2]s rollback %[3]s "$(%[1]s -n %[2]s history %[3]s --max 1 | awk 'END {print $1}')"`, helm, in.Namespace, in.HelmRelease)
+}
+
+// findParts finds out whether the trigger and the function are installed in in.namespace.
+func (in *Installation) findParts(ctx context.Context, c *plugin.Cluster) error {
+	err := in.readParts(ctx, c)
+	switch {
+	case err == nil:
+		in.Found = guard.Yes
+	case apierrors.IsNotFound(err):
+		in.Found, in.Missing = guard.No, err.Error()
+	case apierrors.IsForbidden(err):
+		in.Found = guard.Unknown
+	default:
+		return plugin.WithRemedy("look for etcdroll in namespace "+in.Namespace, err)
+	}
+	return nil
+}
+
+// readParts reads the function's Service and both Deployments. It returns the error of the first one
+// that it cannot read.
+func (in *Installation) readParts(ctx context.Context, c *plugin.Cluster) error {
+	if _, err := c.Client.CoreV1().Services(in.Namespace).Get(ctx, FunctionName, metav1.GetOptions{}); err != nil {
+		return err
+	}
+	if err := in.readDeployment(ctx, c, TriggerName); err != nil {
+		return err
+	}
+	err := in.readDeployment(ctx, c, FunctionName)
+	if apierrors.IsNotFound(err) {
+		return nil // the function can be a Knative Service, which has no Deployment of this name
+	}
+	return err
+}
+
+// readDeployment records the pod template of a Deployment, and whether its pods are available and
+// up to date.
+func (in *Installation) readDeployment(ctx context.Context, c *plugin.Cluster, name string) error {
+	d, err := c.Client.AppsV1().Deployments(in.Namespace).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	in.Pods[name] = d.Spec.Template.Spec
+	s := d.Status
+	switch {
+	case s.AvailableReplicas == 0:
+		in.unavailable = append(in.unavailable, name)
+	case s.ObservedGeneration < d.Generation || s.UpdatedReplicas < s.Replicas || s.AvailableReplicas < s.UpdatedReplicas:
+		in.Updating = append(in.Updating, name)
+	}
+	return nil
+}
+
+// checkRight asks the API server whether the ServiceAccount has the right, and records the answer in
+// r.allowed.
+func (in *Installation) checkRight(ctx context.Context, c *plugin.Cluster, r *Right) error {
+	account := fmt.Sprintf("system:serviceaccount:%s:%s", in.Namespace, cmp.Or(r.Account, FunctionName))
+	// Kubernetes puts every ServiceAccount into these groups, and a RoleBinding can name a group.
+	groups := []string{"system:serviceaccounts", "system:serviceaccounts:" + in.Namespace, "system:authenticated"}
+	review, err := c.Client.AuthorizationV1().LocalSubjectAccessReviews(c.Namespace).Create(ctx, &authorizationv1.LocalSubjectAccessReview{
+		ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace},
+		Spec: authorizationv1.SubjectAccessReviewSpec{
+			User: account, Groups: groups,
+			ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: c.Namespace, Verb: r.Verb, Group: r.Group, Resource: r.Resource, Name: r.Name},
+		},
+	}, metav1.CreateOptions{})
+	switch {
+	case apierrors.IsForbidden(err): // the user may not ask, so r.allowed stays Unknown
+	case err != nil:
+		return plugin.WithRemedy("check the rights of "+account, err)
+	case review.Status.Allowed:
+		r.Allowed = guard.Yes
+	default:
+		r.Allowed = guard.No
+	}
+	return nil
+}

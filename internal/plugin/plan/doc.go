@@ -1,0 +1,2 @@
+// Package plan is the command kubectl etcdroll plan.
+package plan

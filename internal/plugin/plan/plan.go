@@ -1,0 +1,233 @@
+package plan
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// Plan is what roll-fn would do now, and why.
+type Plan struct {
+	Namespace string     `json:"namespace"`
+	Name      string     `json:"name"`
+	Phase     roll.Phase `json:"phase"`
+	Updated   int        `json:"updated"`
+	Replicas  int        `json:"replicas"`
+
+	CurrentRevision string `json:"currentRevision,omitempty"`
+	UpdateRevision  string `json:"updateRevision,omitempty"`
+
+	Next     nextStep `json:"next"`
+	WaitsFor string   `json:"waitsFor,omitempty"` // NAMESPACE/NAME of the StatefulSet that comes first
+	// Problem is set if the configuration or the credentials cannot be used. It
+	// prevents the next rollout even if nothing is to be done now.
+	Problem       *configProblem `json:"problem,omitempty"`
+	PodsToReplace []string       `json:"podsToReplace"` // in this order
+	MovesToCome   *int           `json:"leaderMovesToCome,omitempty"`
+
+	GatesFor      string                     `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
+	Gates         []gateResult               `json:"gates"`
+	Configuration []observe.ExplainedSetting `json:"configuration"`
+	Notes         []string                   `json:"notes,omitempty"`
+}
+
+// nextStep is the next step of the rollout, and why.
+type nextStep struct {
+	Outcome   string `json:"outcome"`          // such as "waiting" or "stepped"
+	Rule      string `json:"rule"`             // the rule that decided, such as "a gate fails"
+	Reason    string `json:"reason"`           // one of roll.Reasons
+	Message   string `json:"message"`          // the reason in one sentence, with the names of pods
+	Remedy    string `json:"remedy,omitempty"` // what a person can do
+	Step      string `json:"step,omitempty"`   // such as "replace"; "" if etcdroll only waits
+	Pod       string `json:"pod,omitempty"`
+	Partition *int   `json:"partition,omitempty"`
+	Call      string `json:"call,omitempty"` // the leader move or the deletion of a pod, if the step needs one
+}
+
+type configProblem struct {
+	Reason  string `json:"reason"`
+	Message string `json:"message"`
+	Remedy  string `json:"remedy,omitempty"`
+}
+
+// gateResult is the result of one gate, a check that must pass before a pod is taken down.
+type gateResult struct {
+	Name      string `json:"gate"`
+	Verdict   string `json:"verdict"` // pass, fail or overridden
+	Kind      string `json:"kind"`    // soft: a person may override a failure; hard: no override is possible
+	Measured  string `json:"measured"`
+	Threshold string `json:"threshold"`
+	Note      string `json:"note,omitempty"`
+
+	// Only if the gate fails:
+	Code    guard.Code    `json:"code,omitempty"`
+	Setting guard.Setting `json:"setting,omitzero"`
+	Remedy  string        `json:"remedy,omitempty"`
+	Command string        `json:"command,omitempty"`
+}
+
+func Command(c *plugin.CLI) *cobra.Command {
+	command := &cobra.Command{
+		Use: "plan NAME", Short: "Show what etcdroll does next, and what it waits for",
+		Long: `Shows the next step of the rollout, and each gate that prevents it. A gate is a condition
+that must be met before etcdroll stops a member. The command changes nothing.
+
+With -o wide, it also shows the gates that pass, and every setting of etcdroll.
+
+Exit codes:
+  0  the rollout continues, or there is nothing to do
+  1  error
+  2  the rollout cannot continue; the output says why`,
+		Example: "  kubectl etcdroll plan etcd -n prod",
+		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		RunE: func(command *cobra.Command, args []string) error { return showPlan(command.Context(), c, args[0]) },
+	}
+	c.AddOutputFlag(command, "wide", "json", "yaml")
+	c.AddViaFlag(command)
+	return command
+}
+
+// planTimeout limits the whole command, which normally takes far less.
+const planTimeout = 30 * time.Second
+
+func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, planTimeout)
+	defer cancel()
+	cluster, set, err := c.ConnectTo(ctx, name)
+	if err != nil {
+		return err
+	}
+	observed, decision, err := cluster.Observe(ctx, name)
+	if err != nil {
+		return plugin.WithRemedy("observe "+cluster.Namespace+"/"+name, err)
+	}
+	p := newPlan(observed, decision, status.New(cluster.Flags, set, observed.Observed))
+	if c.Structured() {
+		err = c.Encode(p)
+	} else {
+		c.PrintLines(p.Lines(c.Style(), c.Wide()))
+	}
+	if err != nil {
+		return err
+	}
+	if reason := p.blockingReason(); reason != "" {
+		return plugin.Fail(plugin.ExitStop, "the rollout of %s/%s cannot continue: %s", p.Namespace, p.Name, reason)
+	}
+	return nil
+}
+
+// newPlan describes the decision that roll-fn would make now, and the rest of the rollout.
+func newPlan(observed *observe.Observation, decision roll.Decision, s status.Status) Plan {
+	p := Plan{
+		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Updated: s.Updated, Replicas: s.Replicas,
+		WaitsFor:        s.WaitsFor,
+		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []observe.ExplainedSetting{},
+	}
+	p.Next.Message, p.Next.Remedy = s.Flags.AddTo(p.Next.Message), s.Flags.AddTo(p.Next.Remedy)
+	if !observed.Set.Managed {
+		return p
+	}
+	prediction := roll.Predict(observed.Observed)
+	for _, i := range prediction.Order {
+		p.PodsToReplace = append(p.PodsToReplace, observed.Set.PodName(i))
+	}
+	if prediction.Moves >= 0 {
+		p.MovesToCome = &prediction.Moves
+	}
+	if prediction.Plan.Pod >= 0 {
+		p.GatesFor = observed.Set.PodName(prediction.Plan.Pod)
+	}
+	if c := observed.ConfigProblem; c != nil {
+		p.Problem = &configProblem{string(c.Reason), s.Flags.AddTo(c.Message), roll.Explain(c.Reason).Remedy}
+	}
+	// etcdroll asks no member if it cannot use the configuration. Most gates would fail only for
+	// that reason, so leave them out.
+	if p.Problem == nil || len(observed.Members) > 0 {
+		for _, f := range prediction.Verdict {
+			p.Gates = append(p.Gates, newGateResult(f, s.Flags))
+		}
+	}
+	p.Configuration = observed.Settings.Explain()
+	p.Notes = planNotes(observed, decision, s)
+	return p
+}
+
+// planNotes says where the function's rights can lead to another plan than the user's rights,
+// and how to continue a halted or paused rollout.
+func planNotes(observed *observe.Observation, decision roll.Decision, s status.Status) []string {
+	notes := slices.Clone(observed.Notes)
+	if observed.ConfigProblem != nil {
+		notes = append(notes, "this command reads Secrets with your own rights. To use those of etcdroll, add --as=system:serviceaccount:NAMESPACE:"+install.FunctionName)
+	}
+	if decision.Step == roll.StepRecover || decision.Step == roll.StepDelete || decision.Reason == roll.ReasonDeleteNeeded {
+		notes = append(notes, "this command checks whether you may delete pods, and not whether etcdroll may")
+	}
+	if s.HaltID != "" {
+		notes = append(notes, s.ResumeAdvice())
+	}
+	if observed.Paused {
+		notes = append(notes, "the StatefulSet is paused. To continue, run: "+s.Command("resume"))
+	}
+	return notes
+}
+
+func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep {
+	n := nextStep{Outcome: decision.Outcome.String(), Rule: decision.Rule, Reason: string(decision.Reason), Message: decision.Message, Step: string(decision.Step)}
+	showRemedy := decision.Outcome == roll.Blocked || decision.Outcome == roll.Halted ||
+		decision.Reason == roll.ReasonPaused || decision.Reason == roll.ReasonNotApproved || observed.Halted() || status.IsHeld(observed.Observed)
+	if showRemedy {
+		n.Remedy = decision.Advice(observed.Observed).String()
+	}
+	if decision.Pod >= 0 {
+		n.Pod = observed.Set.PodName(decision.Pod)
+	}
+	if decision.Write != nil && decision.Write.SetPartition {
+		n.Partition = &decision.Write.Partition
+	}
+	switch decision.Effect.Kind {
+	case roll.MoveLeader:
+		n.Call = "ask member " + decision.Effect.From.String() + " to hand leadership to " + decision.Effect.To.String()
+	case roll.DeletePod:
+		n.Call = "delete pod " + observed.Set.PodName(decision.Effect.Index)
+	}
+	return n
+}
+
+// newGateResult converts the result of a gate for the output. If a person has overridden the gate, the note
+// is the reason that this person gave.
+func newGateResult(f guard.Finding, flags plugin.ClusterFlags) gateResult {
+	g := gateResult{Name: string(f.Gate), Verdict: "fail", Kind: "hard", Measured: f.Measured, Threshold: f.Threshold, Note: f.Note}
+	if f.Kind == guard.Soft {
+		g.Kind = "soft"
+	}
+	switch {
+	case f.Passed:
+		g.Verdict = "pass"
+	case f.Override != "":
+		g.Verdict, g.Note = "overridden", f.Override
+	default:
+		g.Code, g.Setting, g.Remedy, g.Command = f.Code, f.Setting, f.Advice.Text, flags.AddTo(f.Advice.Command)
+	}
+	return g
+}
+
+// blockingReason returns why the rollout cannot continue, or "" if it can.
+func (p Plan) blockingReason() string {
+	switch {
+	case p.Next.Outcome == roll.Blocked.String(), p.Next.Outcome == roll.Halted.String(), p.Phase == roll.PhaseHalted:
+		return p.Next.Reason
+	case p.Problem != nil:
+		return p.Problem.Reason
+	}
+	return ""
+}

@@ -1,0 +1,111 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// Lines shows the next step and the gates that prevent it. If all is true, it shows every gate and every setting.
+func (p Plan) Lines(style terminal.Style, all bool) []string {
+	lines := []string{fmt.Sprintf("%s  %s  %d of %d pods updated", style.Paint(terminal.Bold, p.Namespace+"/"+p.Name), style.Paint(status.PhaseColours[p.Phase], string(p.Phase)), p.Updated, p.Replicas)}
+	add := func(label, text string) { lines = append(lines, style.Wrap("  "+label+": ", "    ", text)...) }
+	message := p.Next.Message
+	if p.Next.Reason == string(roll.ReasonGatesFailed) {
+		message = "etcdroll waits until the gates below pass" // they have the same measurements as the message
+	}
+	add(p.Next.label(), p.Next.Reason+": "+message)
+	if p.Next.Remedy != "" {
+		add("what to do", p.Next.Remedy)
+	}
+	if p.Problem != nil && p.Problem.Reason != p.Next.Reason {
+		add("but", "the next rollout cannot start: "+style.Paint(terminal.Bad, p.Problem.Reason)+": "+p.Problem.Message)
+		add("what to do", p.Problem.Remedy)
+	}
+	if len(p.PodsToReplace) > 0 {
+		add("still to replace", p.stepsToCome())
+	}
+	lines = append(lines, p.gateLines(style, all)...)
+	if all && len(p.Configuration) > 0 {
+		lines = append(append(lines, "  settings"), p.configurationTable(style)...)
+	}
+	for _, n := range p.Notes {
+		add("note", n)
+	}
+	if !all {
+		lines = append(lines, "  To see all gates and settings, add -o wide.")
+	}
+	return lines
+}
+
+// label is the question that the reason and the message answer.
+func (n nextStep) label() string {
+	switch n.Outcome {
+	case roll.Stepped.String():
+		return "next step"
+	case roll.Blocked.String(), roll.Halted.String():
+		return "why"
+	}
+	return "now"
+}
+
+// stepsToCome returns text such as "etcd-2, etcd-1, etcd-0; leader moves to come: 2".
+func (p Plan) stepsToCome() string {
+	moves := "unknown, because the leader is not known"
+	if p.MovesToCome != nil {
+		moves = fmt.Sprint(*p.MovesToCome)
+	}
+	return fmt.Sprintf("%s; leader moves to come: %s", strings.Join(p.PodsToReplace, ", "), moves)
+}
+
+// gateLines shows how many gates pass, and a line for each that does not. If all is true, each gate gets a line.
+func (p Plan) gateLines(style terminal.Style, all bool) []string {
+	if len(p.Gates) == 0 && p.Problem != nil {
+		return []string{"  gates: not checked, because etcdroll asks no member until this is corrected"}
+	}
+	if len(p.Gates) == 0 {
+		return nil
+	}
+	var lines []string
+	passed := 0
+	colours := map[string]terminal.Colour{"pass": terminal.Good, "fail": terminal.Bad, "overridden": terminal.Warning}
+	for _, g := range p.Gates {
+		if g.Verdict == "pass" {
+			passed++
+			if !all {
+				continue
+			}
+		}
+		text := g.Measured
+		if g.Threshold != "" {
+			text += " (needed: " + g.Threshold + ")"
+		}
+		if g.Note != "" {
+			text += "; note: " + g.Note
+		}
+		verdict := style.Paint(colours[g.Verdict], g.Verdict) + strings.Repeat(" ", len("overridden")-len(g.Verdict))
+		lines = append(lines, style.Wrap(fmt.Sprintf("    %s %-20s ", verdict, g.Name), strings.Repeat(" ", 36), text)...) // 36 columns are before the text
+	}
+	title := fmt.Sprintf("  gates: %d of %d pass", passed, len(p.Gates))
+	if p.GatesFor != "" {
+		title = fmt.Sprintf("  gates before %s can be replaced: %d of %d pass", p.GatesFor, passed, len(p.Gates))
+	}
+	return append([]string{title}, lines...)
+}
+
+func (p Plan) configurationTable(style terminal.Style) []string {
+	t := &terminal.Table{Indent: "    ", Columns: []terminal.Column{{Title: "KEY", Optional: terminal.NeverLeftOut}, {Title: "VALUE", Optional: terminal.NeverLeftOut}, {Title: "FROM", Optional: terminal.NeverLeftOut}, {Title: "MEANING", Optional: terminal.NeverLeftOut}}}
+	for _, s := range p.Configuration {
+		source := terminal.Cell{Text: string(s.Origin), Colour: terminal.Plain}
+		if s.Origin == "default" {
+			source.Colour = terminal.Faint
+		}
+		t.Rows = append(t.Rows, []terminal.Cell{{Text: s.Key, Colour: terminal.Plain}, {Text: cmp.Or(s.Value, "-"), Colour: terminal.Plain}, source, {Text: s.About, Colour: terminal.Faint}})
+	}
+	const allColumns = true
+	return t.Lines(style, allColumns)
+}

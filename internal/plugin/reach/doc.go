@@ -1,0 +1,2 @@
+// Package reach connects to members from outside the cluster.
+package reach

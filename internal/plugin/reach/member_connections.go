@@ -1,0 +1,122 @@
+package reach
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/etcd"
+	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+)
+
+// The choices of the flag --via: how the command connects to the members of etcd.
+const (
+	ViaAuto        = "auto"
+	viaDirect      = "direct"
+	viaPortForward = "port-forward"
+)
+
+var ViaChoices = []string{ViaAuto, viaDirect, viaPortForward}
+
+// dialPod connects to a port inside a pod.
+type dialPod func(ctx context.Context, pod string, port int) (net.Conn, error)
+
+// connector connects to the members in the way that --via chooses.
+type connector struct {
+	via     string
+	forward dialPod // through the API server
+
+	mu          sync.Mutex
+	unreachable map[string]bool // addresses that need a port-forward
+}
+
+func NewConnector(via string, forward dialPod) *connector {
+	return &connector{via: via, forward: forward, unreachable: map[string]bool{}}
+}
+
+// memberClient asks the members as roll-fn does. But it connects in the way that --via chooses, because
+// kubectl often cannot reach the pods directly.
+type memberClient struct {
+	probe.Prober
+	*connector
+}
+
+// Members returns a client for all members.
+func (c *connector) Members(limits guard.Limits) observe.EtcdAPI {
+	return memberClient{probe.New(limits), c}
+}
+
+// Probe reads the state of the members, through port-forwards where this is necessary.
+func (m memberClient) Probe(ctx context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) etcd.Reading {
+	endpoints = slices.Clone(endpoints) // the caller's slice must not change
+	for i := range endpoints {
+		endpoints[i] = m.withDial(endpoints[i])
+	}
+	return m.Prober.Probe(ctx, endpoints, who)
+}
+
+// MoveLeader refuses, because the plugin only reads from etcd.
+func (memberClient) MoveLeader(context.Context, etcd.Endpoint, etcd.Credentials, guard.ID) error {
+	return errors.New("the plugin moves no leader")
+}
+
+// withDial sets the endpoint's function Dial, unless a direct connection to its address is
+// enough.
+func (c *connector) withDial(e etcd.Endpoint) etcd.Endpoint {
+	if c.via == viaDirect || e.Absent {
+		return e
+	}
+	_, text, _ := net.SplitHostPort(e.Address)
+	port, err := strconv.Atoi(text)
+	if err != nil {
+		return e // the probe reports the wrong address
+	}
+	e.Dial = func(ctx context.Context) (net.Conn, error) {
+		if c.via == viaPortForward || c.isUnreachable(e.Address) {
+			return c.forward(ctx, e.PodName, port)
+		}
+		return c.dialAuto(ctx, e, port)
+	}
+	return e
+}
+
+// isUnreachable reports whether an earlier connection to the address failed, so that it is not
+// tried again.
+func (c *connector) isUnreachable(address string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.unreachable[address]
+}
+
+// directTimeout is how long to try the pod's address before the port-forward. Pods that
+// can be reached answer within milliseconds.
+const directTimeout = 700 * time.Millisecond
+
+// dialAuto tries the pod's address first, and then a port-forward.
+func (c *connector) dialAuto(ctx context.Context, e etcd.Endpoint, port int) (net.Conn, error) {
+	directCtx, cancel := context.WithTimeout(ctx, directTimeout)
+	defer cancel()
+	var d net.Dialer
+	conn, err := d.DialContext(directCtx, "tcp", e.Address)
+	// If the pod refuses the connection, its address works. A port-forward would not help.
+	refused := errors.Is(err, syscall.ECONNREFUSED)
+	if err == nil || refused || ctx.Err() != nil {
+		return conn, err
+	}
+	conn, forwardErr := c.forward(ctx, e.PodName, port)
+	if forwardErr != nil {
+		return nil, fmt.Errorf("%w; and through the API server: %w", err, forwardErr)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.unreachable[e.Address] = true
+	return conn, nil
+}

@@ -1,0 +1,126 @@
+package reach
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"sync/atomic"
+
+	"github.com/go-logr/logr"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/portforward"
+	"k8s.io/client-go/transport/spdy"
+	"k8s.io/streaming/pkg/httpstream"
+)
+
+// PortForwarder connects to pods through the API server, as kubectl port-forward does.
+type PortForwarder struct {
+	Config    *rest.Config
+	Client    kubernetes.Interface
+	Namespace string
+}
+
+// Dial starts a port-forward for this one connection. Closing the connection ends it. client-go only logs why a
+// port-forward fails, so the connection keeps the logger, and returns the last logged error.
+func (f PortForwarder) Dial(ctx context.Context, pod string, port int) (net.Conn, error) {
+	log := &lastErrorLogger{}
+	lifetime, stop := context.WithCancel(logr.NewContext(context.Background(), logr.New(log)))
+	conn, err := f.startAndConnect(ctx, lifetime, pod, port)
+	if err != nil {
+		stop()
+		return nil, fmt.Errorf("port-forward to %s: %w", pod, err)
+	}
+	return &forwardedConn{conn, pod, stop, log}, nil
+}
+
+// startAndConnect starts a port-forward that runs until lifetime is done, and connects to it.
+// ctx limits only how long this may take.
+func (f PortForwarder) startAndConnect(ctx, lifetime context.Context, pod string, port int) (net.Conn, error) {
+	dialer, err := f.dialer(pod)
+	if err != nil {
+		return nil, err
+	}
+	ready, ended := make(chan struct{}), make(chan error, 1)
+	ports := []string{fmt.Sprintf(":%d", port)} // any free local port, and this one in the pod
+	forwarder, err := portforward.NewOnAddressesForStreamingWithContext(lifetime, dialer, []string{"127.0.0.1"}, ports, ready, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	go func() { ended <- forwarder.ForwardPorts() }()
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case err := <-ended:
+		return nil, err
+	case <-ready:
+	}
+	forwarded, err := forwarder.GetPorts()
+	if err != nil {
+		return nil, err
+	}
+	var d net.Dialer
+	return d.DialContext(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", forwarded[0].Local))
+}
+
+// dialer uses WebSocket, or SPDY for older API servers.
+func (f PortForwarder) dialer(pod string) (httpstream.Dialer, error) {
+	url := f.Client.CoreV1().RESTClient().Post().Resource("pods").Namespace(f.Namespace).Name(pod).SubResource("portforward").URL()
+	transport, upgrader, err := spdy.RoundTripperFor(f.Config)
+	if err != nil {
+		return nil, err
+	}
+	overSPDY := spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: transport}, http.MethodPost, url)
+	overWebSocket, err := portforward.NewSPDYOverWebsocketDialerForStreaming(url, f.Config)
+	if err != nil {
+		return nil, err
+	}
+	return portforward.NewFallbackDialerForStreaming(overWebSocket, overSPDY, func(err error) bool {
+		return httpstream.IsUpgradeFailure(err) || httpstream.IsHTTPSProxyError(err)
+	}), nil
+}
+
+// forwardedConn is a connection through a port-forward.
+type forwardedConn struct {
+	net.Conn
+	pod  string
+	stop func()           // ends the port-forward
+	log  *lastErrorLogger // knows why the port-forward has failed
+}
+
+// Read replaces an error with the reason why the port-forward failed, if that is known.
+func (c *forwardedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if reason := c.log.lastError.Load(); err != nil && reason != nil {
+		err = fmt.Errorf("port-forward to %s: %w", c.pod, *reason)
+	}
+	return n, err
+}
+
+// Close also ends the port-forward.
+func (c *forwardedConn) Close() error {
+	defer c.stop()
+	return c.Conn.Close()
+}
+
+// lastErrorLogger is a logger that only keeps the last error.
+type lastErrorLogger struct{ lastError atomic.Pointer[error] }
+
+// Error implements logr.LogSink. client-go only logs why a port-forward has failed, and does not return this
+// error. So the logger keeps it for our own message.
+func (l *lastErrorLogger) Error(err error, message string, _ ...any) {
+	if err == nil {
+		err = errors.New(message)
+	}
+	l.lastError.Store(&err)
+}
+
+// The other methods of a logger do nothing.
+
+func (*lastErrorLogger) Init(logr.RuntimeInfo)            {}
+func (*lastErrorLogger) Enabled(int) bool                 { return false }
+func (*lastErrorLogger) Info(int, string, ...any)         {}
+func (l *lastErrorLogger) WithValues(...any) logr.LogSink { return l }
+func (l *lastErrorLogger) WithName(string) logr.LogSink   { return l }

@@ -1,0 +1,190 @@
+package remove
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/go-multierror"
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// removeOptions has the flags of kubectl etcdroll remove.
+type removeOptions struct {
+	*plugin.CLI
+	all           bool
+	allNamespaces bool
+	force         bool
+	dryRun        string   // one of dryRunChoices
+	next          []string // what to do afterwards, printed once for all StatefulSets
+}
+
+func Command(c *plugin.CLI) *cobra.Command {
+	o := removeOptions{CLI: c}
+	command := &cobra.Command{
+		Use: "remove NAME... | --all | -A", Short: "Let Kubernetes update StatefulSets by itself again",
+		Long: `Unlocks each StatefulSet, and removes the label and all annotations of etcdroll. From then on,
+Kubernetes updates the pods by itself. This restarts no pod. Run the command before you
+uninstall etcdroll. Otherwise, the StatefulSets stay locked, and ignore each new template.
+
+During a rollout, the command changes nothing, because Kubernetes would then replace the
+remaining pods without any check. The error says what to do first.
+
+Exit codes:
+  0  removed, or there was nothing to remove
+  1  error
+  2  a StatefulSet stays as it is, for example during a rollout`,
+		Example: "  kubectl etcdroll remove etcd -n prod\n  kubectl etcdroll remove -A --dry-run=server",
+		Args:    o.checkArguments, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		RunE: func(command *cobra.Command, args []string) error { return o.run(command.Context(), args) },
+	}
+	command.Flags().BoolVar(&o.all, "all", false, "remove etcdroll from all StatefulSets of the namespace")
+	command.Flags().BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "remove etcdroll from the StatefulSets of all namespaces")
+	command.Flags().BoolVar(&o.force, "force", false, "remove etcdroll also during a rollout. Kubernetes then replaces pods without any check, which can stop etcd. Needs NAME")
+	plugin.AddDryRunFlag(command, &o.dryRun)
+	return command
+}
+
+// checkArguments accepts either names or a flag that means all StatefulSets, but not both.
+func (o *removeOptions) checkArguments(_ *cobra.Command, names []string) error {
+	all := o.all || o.allNamespaces
+	named := len(names) > 0
+	if all == named {
+		return errors.New("use either names of StatefulSets, or --all for the namespace, or -A for all namespaces")
+	}
+	if o.force && len(names) == 0 {
+		return errors.New("--force needs the names of StatefulSets. Run the command without --force first")
+	}
+	return plugin.CheckDryRun(o.dryRun)
+}
+
+// run removes etcdroll from the StatefulSets, one after the other. If it cannot do this for one of them, it
+// goes on with the others and returns all errors at the end.
+func (o *removeOptions) run(ctx context.Context, names []string) error {
+	cluster, err := o.Connect()
+	if err != nil {
+		return err
+	}
+	targets, err := o.targets(ctx, cluster, names)
+	if err != nil {
+		return err
+	}
+	code := plugin.ExitStop
+	problems := &multierror.Error{}
+	for _, target := range targets {
+		err := o.giveBack(ctx, cluster.In(target.Namespace), target.Name)
+		if err == nil {
+			continue
+		}
+		problems = multierror.Append(problems, err)
+		refused := errors.As(err, new(*plugin.Failure)) // the StatefulSet must stay locked
+		if !refused {
+			code = plugin.ExitError
+		}
+	}
+	slices.Sort(o.next)
+	for _, next := range slices.Compact(o.next) {
+		o.PrintLines(o.Style().Wrap("next: ", "      ", next))
+	}
+	if len(targets) == 0 {
+		o.Printf("no StatefulSet has a label or an annotation of etcdroll")
+	}
+	if problems.Len() > 0 {
+		return plugin.WithCode(code, problems)
+	}
+	return nil
+}
+
+// targets returns the named StatefulSets. Without names, it returns all that have a label or an
+// annotation of etcdroll. A StatefulSet that has lost the label can still be locked, so selecting by the
+// label would miss it.
+func (o *removeOptions) targets(ctx context.Context, c *plugin.Cluster, names []string) ([]events.Target, error) {
+	var list []events.Target
+	if len(names) > 0 {
+		for _, name := range names {
+			list = append(list, events.Target{Namespace: c.Namespace, Name: name})
+		}
+		return list, nil
+	}
+	namespace := c.Namespace
+	if o.allNamespaces {
+		namespace = metav1.NamespaceAll
+	}
+	sets, err := c.Client.AppsV1().StatefulSets(namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return nil, plugin.WithRemedy("list statefulsets in "+plugin.NamespaceText(namespace), err)
+	}
+	for i := range sets.Items {
+		if plugin.IsMarked(&sets.Items[i]) {
+			list = append(list, events.Target{Namespace: sets.Items[i].Namespace, Name: sets.Items[i].Name})
+		}
+	}
+	return list, nil
+}
+
+// giveBack lets Kubernetes manage a StatefulSet without etcdroll, and prints the changes. It returns an error
+// if the StatefulSet must stay locked.
+func (o *removeOptions) giveBack(ctx context.Context, c *plugin.Cluster, name string) error {
+	live, err := status.NewLiveSet(ctx, c, name)
+	if err != nil {
+		return err
+	}
+	facts := newRemoveFacts(live)
+	change := facts.change()
+	if len(change.lines) == 0 {
+		o.Printf("%s/%s: nothing to remove", c.Namespace, name)
+		if o.dryRun != "none" {
+			return nil
+		}
+		// PatchStatefulSet ends with this step. An earlier remove may have been interrupted before it.
+		return plugin.GiveUpPartitionField(ctx, c, live.Set)
+	}
+	if !o.force {
+		if err := facts.checkUnlocking(ctx, c); err != nil {
+			return err
+		}
+	}
+	result := "etcdroll no longer manages this StatefulSet"
+	switch o.dryRun {
+	case "client":
+		result = "this is a dry run, so nothing was changed"
+	case "server":
+		result = "this is a dry run, so nothing was changed. The API server accepts the change"
+		err = plugin.PatchStatefulSet(ctx, c, live.Set, change.patch, []string{metav1.DryRunAll})
+	default:
+		err = plugin.PatchStatefulSet(ctx, c, live.Set, change.patch, nil)
+	}
+	if err != nil {
+		return err
+	}
+	o.Printf("%s/%s: %s\n  %s", c.Namespace, name, result, strings.Join(change.lines, "\n  "))
+	o.next = append(o.next, facts.next()...)
+	return nil
+}
+
+// checkUnlocking returns an error if the StatefulSet must stay locked, because Kubernetes would
+// otherwise replace pods without the checks of etcdroll.
+func (f removeFacts) checkUnlocking(ctx context.Context, c *plugin.Cluster) error {
+	hasLabel := f.observed.Set.Managed
+	reason, remedy := f.refusal(hasLabel)
+	if reason != "" && hasLabel { // the reason may not count if etcdroll is not installed, so find this out
+		in, err := install.Find(ctx, c, nil)
+		if err != nil {
+			return err
+		}
+		isInstalled := in.Found != guard.No
+		reason, remedy = f.refusal(isInstalled)
+	}
+	if reason == "" {
+		return nil
+	}
+	return plugin.Fail(plugin.ExitStop, "%s/%s was not changed, because %s. %s", f.set.Namespace, f.set.Name, reason, remedy)
+}

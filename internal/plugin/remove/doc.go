@@ -1,0 +1,2 @@
+// Package remove is the command kubectl etcdroll remove.
+package remove

@@ -1,0 +1,167 @@
+package remove
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+
+	"github.com/etcdroll/etcdroll/internal/ownership"
+	"github.com/etcdroll/etcdroll/internal/patch"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// removeFacts has everything on which the answer of remove depends.
+type removeFacts struct {
+	set      *appsv1.StatefulSet
+	observed roll.Observed
+	outdated []string // pods that run an older template
+	notReady string   // the first pod that is missing, terminating or not Ready; or ""
+	flags    plugin.ClusterFlags
+}
+
+// newRemoveFacts finds the outdated pods and the first pod that is not Ready. If the StatefulSet were
+// unlocked now, Kubernetes would replace all outdated pods without the checks of etcdroll.
+func newRemoveFacts(live *status.LiveSet) removeFacts {
+	f := removeFacts{set: live.Set, observed: observe.Read(live.Set, live.Pod, live.Now()), flags: live.Cluster.Flags}
+	for i := range f.observed.Set.Replicas { // f.observed.Pods lacks the pods of a StatefulSet that is too large for etcdroll
+		name := f.observed.Set.PodName(i)
+		pod := observe.Pod(live.Pod(name), live.Set.UID)
+		if !pod.Usable() && f.notReady == "" {
+			f.notReady = name
+		}
+		if !pod.Missing() && f.observed.Set.Outdated(pod) {
+			f.outdated = append(f.outdated, name)
+		}
+	}
+	return f
+}
+
+// refusal returns why the StatefulSet must stay locked, so that Kubernetes replaces no pod by itself,
+// and the command that helps. Both are empty if unlocking restarts no pod. etcdrollWorks says that etcdroll
+// can still finish a rollout of the StatefulSet.
+func (f removeFacts) refusal(etcdrollWorks bool) (reason, remedy string) {
+	command := func(verb string) string { return f.flags.PluginCommand(verb, f.set.Namespace, f.set.Name) }
+	o := f.observed
+	var finishRollout string // the remedy for an unfinished rollout
+	var orForce string       // a remedy without etcdroll, only offered if etcdroll cannot help
+	switch {
+	case !etcdrollWorks:
+		orForce = " or, if you accept this risk, run: " + command("remove") + " --force"
+		finishRollout = "To let etcdroll replace them first, install it and run: " + command("adopt") + orForce
+	case o.Paused:
+		finishRollout = "The rollout is paused. To continue, run: " + command("resume")
+	case o.NeedsApproval():
+		finishRollout = "The template is not approved. To see how to approve it, run: " + command("status")
+	default:
+		finishRollout = "Wait until etcdroll has finished: " + command("wait")
+	}
+	switch {
+	case !o.Set.StatusCurrent():
+		return "Kubernetes has not processed its latest change yet", "In a few seconds, run again: " + command("remove")
+	case etcdrollWorks && status.IsHalted(o): // without etcdroll, nothing can resume the rollout
+		return fmt.Sprintf("its rollout is halted (%s)", o.Status.Reason), "Correct the template. Or try the same template again: " + command("resume")
+	case etcdrollWorks && o.Record.Eviction != nil:
+		return "pod " + o.Set.PodName(o.Record.Eviction.Index) + " is being evicted", finishRollout
+	case len(f.outdated) > 0:
+		return "Kubernetes would otherwise replace these outdated pods now, without any check: " + strings.Join(f.outdated, ", "), finishRollout
+	case f.notReady != "":
+		wait := fmt.Sprintf("kubectl -n %s wait statefulset/%s --for=jsonpath='{.status.readyReplicas}'=%d --timeout=5m", f.set.Namespace, f.set.Name, o.Set.Replicas)
+		return "pod " + f.notReady + " is missing or not Ready", "Wait for it: " + f.flags.AddTo(wait) + orForce
+	case etcdrollWorks && status.IsRolling(o):
+		return "etcdroll still checks the new pods", finishRollout
+	}
+	return "", ""
+}
+
+// removeChange is what remove changes in the StatefulSet.
+type removeChange struct {
+	patch map[string]any // for the API server
+	lines []string       // one for each change, with the old value; empty if there is nothing to change
+}
+
+// change returns a patch that unlocks the StatefulSet and removes all labels and annotations of
+// etcdroll.
+func (f removeFacts) change() removeChange {
+	var c removeChange
+	if f.observed.Set.Deleting {
+		return c
+	}
+	removedLabels := map[string]any{}
+	for _, key := range plugin.KeysOfEtcdroll(f.set.Labels) {
+		removedLabels[key] = nil
+		c.lines = append(c.lines, fmt.Sprintf("label %s: %q -> removed", key, f.set.Labels[key]))
+	}
+	removedAnnotations := map[string]any{}
+	count := 0 // of those that etcdroll wrote
+	for _, key := range plugin.KeysOfEtcdroll(f.set.Annotations) {
+		removedAnnotations[key] = nil
+		if patch.WritesAnnotation(key) {
+			count++
+		} else { // a person wrote this one, and may want to set it again
+			c.lines = append(c.lines, fmt.Sprintf("annotation %s: %q -> removed", key, terminal.OneLine(f.set.Annotations[key])))
+		}
+	}
+	if count > 0 {
+		c.lines = append(c.lines, fmt.Sprintf("annotations that etcdroll wrote: %d -> removed", count))
+	}
+	c.patch = map[string]any{"metadata": map[string]any{
+		"resourceVersion": f.set.ResourceVersion, // the API server refuses the patch if the template has changed since the pods were read
+		"uid":             f.set.UID,
+		"labels":          removedLabels,
+		"annotations":     removedAnnotations,
+	}}
+	// Without the label, a partition that does not lock the StatefulSet belongs to its owner.
+	s := f.observed.Set
+	hasPartition := s.Strategy == guard.RollingUpdate && s.Partition > 0
+	if s.LockedByPartition() || s.Managed && hasPartition {
+		c.patch["spec"] = patch.SpecWithPartition(0)
+		c.lines = append(c.lines, fmt.Sprintf("spec.updateStrategy.rollingUpdate.partition: %d -> 0 (unlocked)", s.Partition))
+	}
+	return c
+}
+
+var managedLabel = fieldpath.MakePathOrDie("metadata", "labels", events.LabelManaged)
+
+// next says how the StatefulSet is updated from now on, and what its owner must still change outside the
+// cluster.
+func (f removeFacts) next() []string {
+	list := []string{"Kubernetes now updates the pods by itself when you change the template"}
+	if f.observed.Set.Strategy == guard.OnDelete {
+		list[0] = "when you have changed the template, delete each pod, so that it gets the new template"
+	} else if len(f.outdated) > 0 {
+		list = append(list, "Kubernetes now replaces "+strings.Join(f.outdated, ", ")+". To wait for this, run: "+f.flags.AddTo(fmt.Sprintf("kubectl -n %s rollout status statefulset/%s", f.set.Namespace, f.set.Name)))
+	}
+	from := "your manifest too"
+	if tools := f.toolsThatLock(); len(tools) > 0 {
+		from = "the manifest too, which " + strings.Join(tools, " and ") + " applied"
+	}
+	list = append(list, "remove the label "+events.LabelManaged+" and the partition from "+from+". Otherwise, the next deployment locks the StatefulSet again")
+	if strings.Contains(f.set.Annotations["pulumi.com/waitFor"], events.Prefix) {
+		list = append(list, "remove the annotation pulumi.com/waitFor from the Pulumi program. Otherwise, Pulumi waits for etcdroll")
+	}
+	return list
+}
+
+// toolsThatLock returns the tools, such as argocd-controller, that applied the label of etcdroll or the
+// partition from a manifest. They would do so again.
+func (f removeFacts) toolsThatLock() []string {
+	byHand := []string{plugin.FieldManager, events.FieldManager, "kubectl-label", "kubectl-patch", "kubectl-edit"}
+	var tools []string
+	for _, entry := range f.set.ManagedFields {
+		fields := ownership.OwnedFields(entry)
+		locks := fields.Has(managedLabel) || fields.Has(ownership.Partition)
+		if locks && !slices.Contains(byHand, entry.Manager) {
+			tools = append(tools, terminal.OneLine(entry.Manager))
+		}
+	}
+	return tools
+}

@@ -1,0 +1,103 @@
+package status
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+// statusOptions are the argument and the flags of kubectl etcdroll status.
+type statusOptions struct {
+	*plugin.CLI
+	name          string // empty for a list
+	allNamespaces bool
+	watch         bool
+}
+
+func Command(c *plugin.CLI) *cobra.Command {
+	o := statusOptions{CLI: c}
+	command := &cobra.Command{
+		Use: "status [NAME]", Short: "Show how far a rollout is, why it waits, and what to do",
+		Long: `With NAME, shows the rollout of one StatefulSet and each of its members. Without NAME, shows a
+line for each StatefulSet that etcdroll manages.
+
+LAG is the number of entries that a member is behind the leader. A role of ? means that the
+command could not ask the member, and silent that the member did not answer.
+
+Exit codes: 0 shown, 1 error.`,
+		Example: "  kubectl etcdroll status -A\n  kubectl etcdroll status etcd -n prod -w",
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		RunE: func(command *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				o.name = args[0]
+			}
+			return o.run(command.Context())
+		},
+	}
+	command.Flags().BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "show the StatefulSets of all namespaces")
+	command.Flags().BoolVarP(&o.watch, "watch", "w", false, "show each change until you press Ctrl-C")
+	c.AddOutputFlag(command, "wide", "json", "yaml")
+	c.AddViaFlag(command)
+	return command
+}
+
+func (o statusOptions) run(ctx context.Context) error {
+	if o.name != "" && o.allNamespaces {
+		return fmt.Errorf("use either NAME or --all-namespaces. For one StatefulSet, add -n NAMESPACE")
+	}
+	cluster, err := o.Connect()
+	if err != nil {
+		return err
+	}
+	namespace := cluster.Namespace
+	if o.allNamespaces {
+		namespace = metav1.NamespaceAll
+	}
+	switch {
+	case o.watch && o.name != "":
+		return o.watchOne(ctx, cluster)
+	case o.watch:
+		return o.watchAll(ctx, cluster, namespace)
+	case o.name != "":
+		return o.showOne(ctx, cluster)
+	}
+	return o.showAll(ctx, cluster, namespace)
+}
+
+func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster, namespace string) error {
+	list, err := c.Client.AppsV1().StatefulSets(namespace).List(ctx, metav1.ListOptions{LabelSelector: events.ManagedSelector})
+	if err != nil {
+		return plugin.WithRemedy("list statefulsets in "+plugin.NamespaceText(namespace), err)
+	}
+	sets := make([]Status, 0, len(list.Items))
+	for i := range list.Items {
+		sets = append(sets, Of(c, &list.Items[i]))
+	}
+	if o.Structured() {
+		return o.Encode(map[string]any{"items": sets})
+	}
+	if len(sets) == 0 {
+		_, _ = fmt.Fprintf(o.ErrOut, "etcdroll manages no StatefulSet in %s. To let it manage one, run: %s\n", plugin.NamespaceText(namespace), c.Flags.AddTo("kubectl etcdroll adopt NAME -n NAMESPACE"))
+		return nil
+	}
+	o.PrintLines(Table(sets, o.Style(), o.allNamespaces, o.Wide()))
+	return nil
+}
+
+func (o statusOptions) showOne(ctx context.Context, c *plugin.Cluster) error {
+	live, err := NewLiveSet(ctx, c, o.name)
+	if err != nil {
+		return err
+	}
+	live.Answer = AskMembers(ctx, c, o.name)
+	if o.Structured() {
+		return o.Encode(live.Status())
+	}
+	o.PrintLines(live.Status().Lines(o.Style(), o.Wide()))
+	return nil
+}

@@ -1,0 +1,2 @@
+// Package status is the command kubectl etcdroll status.
+package status

@@ -1,0 +1,159 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// LiveSet has the latest state of one StatefulSet. With --watch, its parts have different
+// ages: the StatefulSet comes from the watch, the pods are read after a change, and the
+// members are asked every second.
+type LiveSet struct {
+	Cluster  *plugin.Cluster
+	Set      *appsv1.StatefulSet
+	Pods     map[string]*corev1.Pod // by name
+	Answer   membersAnswer
+	watchErr error
+}
+
+// NewLiveSet reads the StatefulSet and its pods. It does not ask the members.
+func NewLiveSet(ctx context.Context, c *plugin.Cluster, name string) (*LiveSet, error) {
+	set, err := c.StatefulSet(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	v := &LiveSet{Cluster: c, Set: set}
+	return v, v.readPods(ctx)
+}
+
+func (v *LiveSet) readPods(ctx context.Context) error {
+	selector, err := metav1.LabelSelectorAsSelector(v.Set.Spec.Selector)
+	if err != nil {
+		return fmt.Errorf("selector of statefulset %s: %w", v.Set.Name, err)
+	}
+	list, err := v.Cluster.Client.CoreV1().Pods(v.Set.Namespace).List(ctx, metav1.ListOptions{LabelSelector: selector.String()})
+	if err != nil {
+		return plugin.WithRemedy("list pods in namespace "+v.Set.Namespace, err)
+	}
+	v.Pods = map[string]*corev1.Pod{}
+	for i := range list.Items {
+		v.Pods[list.Items[i].Name] = &list.Items[i]
+	}
+	return nil
+}
+
+// takeFrom takes the newer StatefulSet from the watch. It returns an error if the StatefulSet
+// was deleted.
+func (v *LiveSet) takeFrom(watch *plugin.StatefulSetWatch) error {
+	sets, listed := watch.List()
+	if len(sets) == 1 {
+		v.Set = sets[0]
+		return nil
+	}
+	if listed {
+		return fmt.Errorf("statefulset %s/%s was deleted", v.Set.Namespace, v.Set.Name)
+	}
+	return nil
+}
+
+// Now is the API server's time, as far as it is known.
+func (v *LiveSet) Now() time.Time { return v.Cluster.Clock().Add(v.Answer.clockSkew) }
+
+func (v *LiveSet) Pod(name string) *corev1.Pod { return v.Pods[name] }
+
+// Status combines the latest state of the StatefulSet, its pods and its members. Notes say what
+// is missing or may be out of date.
+func (v *LiveSet) Status() Status {
+	var notes []string
+	observed := observe.Read(v.Set, v.Pod, v.Now())
+	if observed.Set.Managed {
+		v.Answer.copyTo(&observed)
+		if asked := v.Answer.observed; asked != nil {
+			notes = append(notes, asked.Notes...)
+		}
+		if v.Answer.problem != "" {
+			notes = append(notes, v.Answer.problem)
+		}
+	} else {
+		notes = append(notes, "etcdroll does not manage this StatefulSet. To change this, run: "+v.Cluster.Flags.PluginCommand("adopt", v.Set.Namespace, v.Set.Name))
+	}
+	if v.watchErr != nil {
+		notes = append(notes, watchNote(v.watchErr))
+	}
+	return New(v.Cluster.Flags, v.Set, observed, notes...)
+}
+
+func watchNote(err error) string {
+	return "this can be out of date, because the connection to the API server is interrupted: " + terminal.OneLine(err.Error())
+}
+
+// ConnectionKey returns another text when the command must connect to the members again, because a pod, an
+// address or a setting has changed.
+func (v *LiveSet) ConnectionKey() string {
+	text := fmt.Sprint(v.Set.Generation, v.Set.Annotations[events.AnnotationConfig])
+	for _, name := range slices.Sorted(maps.Keys(v.Pods)) {
+		text += " " + string(v.Pods[name].UID) + " " + observe.MemberIP(v.Pods[name], v.Now())
+	}
+	return text
+}
+
+// membersAnswer is an observation with the answers of the members.
+type membersAnswer struct {
+	observed  *observe.Observation // nil if the members were not asked
+	problem   string               // why they were not asked, or not all could be read
+	clockSkew time.Duration        // how far the API server's clock is ahead of the local clock
+}
+
+// AskMembers asks the members as roll-fn does, but with the rights of the user. The user may lack a right that
+// roll-fn has, so a problem can exist only for this command.
+func AskMembers(ctx context.Context, c *plugin.Cluster, name string) membersAnswer {
+	observed, _, err := c.Observe(ctx, name)
+	if err != nil {
+		return membersAnswer{problem: "the members were not asked: " + terminal.OneLine(plugin.WithRemedy("observe", err).Error())}
+	}
+	a := membersAnswer{observed: observed}
+	if p := observed.ConfigProblem; p != nil {
+		a.problem = "this command reads with your own rights, and has a problem: " + string(p.Reason) + ": " + c.Flags.AddTo(p.Message)
+	}
+	// The API server's time has whole seconds only, so ignore a small difference.
+	if skew := observed.Now.Sub(c.Clock()); skew.Abs() > 2*time.Second {
+		a.clockSkew = skew
+	}
+	return a
+}
+
+// copyTo copies the answers into a newer observation, except for members whose pod has
+// been replaced since.
+func (a membersAnswer) copyTo(o *roll.Observed) {
+	asked := a.observed
+	if asked == nil || !asked.Set.Managed {
+		return
+	}
+	o.Limits, o.Budget, o.MayDelete, o.ConfigProblem = asked.Limits, asked.Budget, asked.MayDelete, asked.ConfigProblem
+	o.WhyNotCreated = asked.WhyNotCreated
+	o.Template = asked.Template // only asked.Template includes the ConfigMaps, and the hooks of old pods
+	if asked.Members == nil {
+		return
+	}
+	o.Probed, o.Members = true, make([]guard.Member, len(asked.Members))
+	for i, m := range asked.Members {
+		if o.Pod(i).UID == asked.Pod(i).UID {
+			o.Members[i] = m
+		}
+	}
+	o.Commit, o.AlarmsRead, o.Alarms, o.Auth = asked.Commit, asked.AlarmsRead, asked.Alarms, asked.Auth
+}

@@ -1,0 +1,89 @@
+package status
+
+import (
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// memberStatus is what the status shows of a member and its pod.
+type memberStatus struct {
+	Pod string `json:"pod"`
+	// Revision is old or new during a rollout, current if there is none, and - without a pod.
+	Revision     string `json:"revision"`
+	RevisionName string `json:"revisionName,omitempty"`
+	Ready        string `json:"ready"` // yes, no, terminating or missing
+	// Role is leader, follower, learner, silent (the member did not answer) or ?
+	// (it was not asked).
+	Role    string   `json:"role"`
+	Lag     *uint64  `json:"lag,omitempty"` // raft entries behind the leader's commit index
+	Version string   `json:"version,omitempty"`
+	ID      string   `json:"memberID,omitempty"`
+	Node    string   `json:"node,omitempty"`
+	Age     *float64 `json:"ageSeconds,omitempty"`
+	Detail  string   `json:"detail,omitempty"`
+}
+
+func newMemberStatuses(observed roll.Observed) []memberStatus {
+	leader := observed.LeaderIndex()
+	list := make([]memberStatus, 0, observed.Set.PodCount())
+	for i := range observed.Set.PodCount() {
+		m := podStatus(observed, i)
+		if observed.Probed && observed.Pod(i).Exists {
+			m.addAnswer(observed.Snapshot, i, leader)
+		}
+		list = append(list, m)
+	}
+	return list
+}
+
+// podStatus returns what the pod shows of the member, without asking the member.
+func podStatus(observed roll.Observed, i int) memberStatus {
+	pod := observed.Pod(i)
+	m := memberStatus{Pod: observed.Set.PodName(i), Revision: "-", Ready: "missing", Role: "?", Node: pod.Node, Detail: pod.Detail}
+	if !pod.Exists {
+		return m
+	}
+	m.RevisionName = pod.Revision
+	switch {
+	case observed.OutdatedAt(i):
+		m.Revision = "old"
+	case observed.Set.CurrentRevision == observed.Set.UpdateRevision && !IsRolling(observed):
+		m.Revision = "current"
+	default:
+		m.Revision = "new"
+	}
+	switch {
+	case pod.Terminating:
+		m.Ready = "terminating"
+	case pod.Ready:
+		m.Ready = "yes"
+	default:
+		m.Ready = "no"
+	}
+	m.Age = new(max(0, observed.Now.Sub(pod.Created).Round(time.Second).Seconds()))
+	return m
+}
+
+// addAnswer adds what the member at index i answered. leader is the index of the leader.
+func (m *memberStatus) addAnswer(s guard.Snapshot, i, leader int) {
+	answer := s.Member(i)
+	if !answer.Reached {
+		m.Role = "silent"
+		if m.Detail == "" {
+			m.Detail = answer.Detail
+		}
+		return
+	}
+	m.Role, m.Version, m.ID = "follower", answer.Version, answer.ID.String()
+	switch {
+	case i == leader:
+		m.Role = "leader"
+	case answer.Learner:
+		m.Role = "learner"
+	}
+	if s.Commit > 0 && answer.Last.Applied > 0 { // both are known
+		m.Lag = new(guard.Lag(s, answer))
+	}
+}

@@ -1,0 +1,95 @@
+package status
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// stepStatus is how far the present step of a rollout has come.
+type stepStatus struct {
+	Kind    string    `json:"kind"`
+	Pod     string    `json:"pod,omitempty"`
+	State   string    `json:"state"`
+	Started time.Time `json:"started"`
+	// Left is how many seconds the state may still last. Then etcdroll locks the
+	// StatefulSet again and repeats the step, or halts the rollout.
+	Left float64 `json:"secondsLeft"`
+
+	detail string // what Kubernetes says about the pod, if State has it
+}
+
+// newStepStatus describes the running step of the rollout. It returns nil between two steps.
+func newStepStatus(observed roll.Observed) *stepStatus {
+	s := observed.Record.Step
+	if s == nil {
+		return nil
+	}
+	step := &stepStatus{Kind: string(s.Kind), Pod: observed.Set.PodName(s.Index), Started: s.Started}
+	var until time.Time
+	switch s.Kind {
+	case roll.StepMove:
+		step.State = fmt.Sprintf("moving the leader from %s to %s", step.Pod, observed.Set.PodName(s.ToIndex))
+		until = s.Started.Add(observed.Limits.CallWindow)
+	case roll.StepAwaitMissingPod:
+		step.Pod = "" // this step does not record the index of a pod
+		step.State = "waiting for a missing pod, because another tool has lowered the partition"
+		until = s.Started.Add(observed.Limits.ReadyTimeout)
+	default:
+		step.State, until = replacement(observed, *s)
+		if pod := observed.Pod(s.Index); !pod.Missing() && pod.UID != s.PodUID {
+			step.detail = pod.Detail
+		}
+	}
+	step.Left = max(0, until.Sub(observed.Now).Seconds())
+	return step
+}
+
+// replacement returns how far the replacement of a pod has come, and until when this state
+// may last.
+func replacement(observed roll.Observed, s roll.Step) (state string, until time.Time) {
+	pod, name := observed.Pod(s.Index), observed.Set.PodName(s.Index)
+	deadline := s.Started.Add(observed.Limits.ReadyTimeout)
+	isOldPod := pod.UID == s.PodUID
+	switch {
+	case len(observed.Pods) == 0: // the command has not read the pods
+		return "replacing " + name, deadline
+	case pod.Exists && !pod.Terminating && isOldPod:
+		return "waiting until Kubernetes deletes the old " + name, s.Started.Add(observed.Limits.ReplaceWindow)
+	case pod.Missing(), !pod.Ready:
+		return WhyNotReady(name, pod), deadline
+	}
+	return afterReady(observed, pod, s.Index)
+}
+
+// WhyNotReady says what a deleted pod or its successor waits for. name is what the text calls the pod.
+func WhyNotReady(name string, pod guard.Pod) string {
+	switch {
+	case !pod.Exists:
+		return "waiting until Kubernetes creates the new " + name
+	case pod.Terminating:
+		return "waiting until the old " + name + " has stopped"
+	case pod.Detail != "":
+		return "waiting until the new " + name + " is Ready: " + pod.Detail
+	}
+	return "waiting until the new " + name + " is Ready"
+}
+
+// afterReady describes a new pod that is Ready. Before the next step, all members must
+// become healthy, and the cool-down must end.
+func afterReady(observed roll.Observed, pod guard.Pod, index int) (state string, until time.Time) {
+	if observed.Probed {
+		health := guard.Judge(observed.Snapshot, guard.HealthOnly).For(guard.ForHealth)
+		if failed := health.Objections(); len(failed) > 0 {
+			return fmt.Sprintf("waiting until all members are healthy: %s: %s", failed[0].Gate, failed[0].Measured), pod.UpSince().Add(observed.Limits.HealthTimeout)
+		}
+	}
+	coolDown := observed.Limits.ReadyTime(observed.Set.MinReady)
+	left := coolDown - guard.ReadyFor(observed.Snapshot, index)
+	if left > 0 {
+		return "waiting for the cool-down of " + observed.Set.PodName(index), observed.Now.Add(left)
+	}
+	return observed.Set.PodName(index) + " is updated, and the next step begins", observed.Now
+}

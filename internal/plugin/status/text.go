@@ -1,0 +1,224 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+var PhaseColours = map[roll.Phase]terminal.Colour{
+	roll.PhaseConverged: terminal.Good, roll.PhaseRolling: terminal.Busy, roll.PhaseBlocked: terminal.Warning, roll.PhaseHalted: terminal.Bad, roll.PhasePaused: terminal.Warning,
+	phasePending: terminal.Busy, phaseNew: terminal.Busy, phaseUnmanaged: terminal.Faint, phaseDeleting: terminal.Faint,
+}
+
+// Lines shows the StatefulSet with its members. If wide, no column is left out.
+func (s Status) Lines(style terminal.Style, wide bool) []string {
+	lines := []string{s.title(style)}
+	add := func(label, text string) { lines = append(lines, style.Wrap("  "+label+": ", "    ", text)...) }
+	// During a step, its state is newer than the message of the last write.
+	if s.Message != "" && s.Phase != roll.PhaseConverged && !s.isInStep() {
+		add(s.question(), s.why(style))
+	}
+	if s.Step != nil && s.Phase != roll.PhaseHalted {
+		add("now", s.Step.String())
+	}
+	if s.Remedy != "" {
+		add("what to do", s.Remedy)
+	}
+	if s.HaltID != "" {
+		lines = append(lines, style.Wrap("  ", "    ", s.ResumeAdvice())...)
+	}
+	if s.Lock == "open" && s.Step == nil { // otherwise the step says why
+		lines = append(lines, fmt.Sprintf("  unlocked, so Kubernetes may replace pods now (partition %d)", s.Partition))
+	}
+	if s.Started != nil || s.MovesToCome != nil {
+		lines = append(lines, "  "+s.leaderMoves())
+	}
+	lines = append(lines, s.memberTable().Lines(style, wide)...)
+	for _, n := range s.Notes {
+		lines = append(lines, style.Wrap("  ", "  ", style.Paint(terminal.Faint, "note: "+n))...)
+	}
+	return lines
+}
+
+func (s Status) isInStep() bool { return s.Step != nil && s.Phase == roll.PhaseRolling }
+
+func (s Status) title(style terminal.Style) string {
+	title := fmt.Sprintf("%s  %s  %s  %s", style.Paint(terminal.Bold, s.Namespace+"/"+s.Name), style.Paint(PhaseColours[s.Phase], string(s.Phase)),
+		style.Bar(s.Updated, s.Replicas, 12), s.progress())
+	if s.Started != nil {
+		title += " after " + ShortDuration(s.Seconds)
+	}
+	return title
+}
+
+func (s Status) progress() string { return fmt.Sprintf("%d of %d pods updated", s.Updated, s.Replicas) }
+
+// leaderMoves says how often the leader has moved in this rollout, and how often it will still move.
+func (s Status) leaderMoves() string {
+	text := fmt.Sprintf("leader moves: %d done", s.Moves)
+	if s.MovesToCome != nil {
+		text += fmt.Sprintf(", %d to come", *s.MovesToCome)
+	}
+	return fmt.Sprintf("%s; unplanned elections: %d", text, s.Unplanned)
+}
+
+// question is what a person wants to know first about the phase.
+func (s Status) question() string {
+	if s.WaitsFor != "" || slices.Contains([]roll.Phase{roll.PhaseBlocked, roll.PhaseHalted, roll.PhasePaused}, s.Phase) {
+		return "why"
+	}
+	return "now"
+}
+
+// why returns the reason and the message. If gates fail, the message of etcdroll has old measurements, so
+// why replaces it by new ones.
+func (s Status) why(style terminal.Style) string {
+	if s.Reason == "" {
+		return s.Message
+	}
+	message := s.Message
+	newMeasurements := len(s.Gates) > 0 && s.Gates[0].Measured != ""
+	if s.Reason == roll.ReasonGatesFailed && newMeasurements {
+		var gates []string
+		for _, g := range s.Gates {
+			gates = append(gates, fmt.Sprintf("%s: %s (needed: %s)", g.Name, g.Measured, g.Threshold))
+		}
+		message = strings.Join(gates, "; ")
+	}
+	return style.Paint(PhaseColours[s.Phase], string(s.Reason)) + ": " + message
+}
+
+// String returns text such as "waiting for the cool-down of etcd-2 (at most 12s more)".
+func (s stepStatus) String() string {
+	left := ""
+	if s.Left >= 1 {
+		left = " (at most " + ShortDuration(s.Left) + " more)"
+	}
+	return terminal.OneLine(s.State + left)
+}
+
+// ResumeAdvice returns the command that ends a halt, and when to run it.
+func (s Status) ResumeAdvice() string {
+	if s.Reason.NeedsNewTemplate() { // a new template ends the halt without this command
+		return "To try the same template again, run: " + s.Command("resume")
+	}
+	return "When the cause is fixed, run: " + s.Command("resume")
+}
+
+// memberTable shows a line for each member. On a narrow terminal, the columns with the highest
+// numbers are left out first.
+func (s Status) memberTable() *terminal.Table {
+	t := &terminal.Table{Indent: "  ", Columns: []terminal.Column{
+		{Title: "MEMBER", Optional: terminal.NeverLeftOut}, {Title: "TEMPLATE", Optional: terminal.NeverLeftOut}, {Title: "READY", Optional: terminal.NeverLeftOut}, {Title: "ROLE", Optional: terminal.NeverLeftOut}, {Title: "LAG", Optional: terminal.NeverLeftOut}, {Title: "AGE", Optional: terminal.NeverLeftOut},
+		{Title: "VERSION", Optional: 1}, {Title: "MEMBER ID", Optional: 4}, {Title: "NODE", Optional: 2}, {Title: "REVISION", Optional: 3}, {Title: "", Optional: terminal.NeverLeftOut}, // the last one has the details
+	}}
+	hasDetails := false
+	for _, m := range s.Members {
+		if s.Step != nil && s.Step.Pod == m.Pod && s.Step.detail == m.Detail { // it is above the table already
+			m.Detail = ""
+		}
+		hasDetails = hasDetails || m.Detail != ""
+		t.Rows = append(t.Rows, m.row())
+	}
+	if hasDetails {
+		t.MinLastWidth = 36
+	} else {
+		t.Drop(len(t.Columns) - 1)
+	}
+	return t
+}
+
+var memberColours = map[string]terminal.Colour{"new": terminal.Good, "yes": terminal.Good, "no": terminal.Warning, "terminating": terminal.Warning, "missing": terminal.Warning, "leader": terminal.Bold, "silent": terminal.Warning, "learner": terminal.Warning}
+
+// row returns the cells for memberTable.
+func (m memberStatus) row() []terminal.Cell {
+	lag, age := "-", "-"
+	if m.Lag != nil {
+		lag = fmt.Sprint(*m.Lag)
+	}
+	if m.Age != nil {
+		age = duration.HumanDuration(time.Duration(*m.Age * float64(time.Second)))
+	}
+	row := []terminal.Cell{{Text: m.Pod, Colour: terminal.Plain}, {Text: m.Revision, Colour: memberColours[m.Revision]}, {Text: m.Ready, Colour: memberColours[m.Ready]}, {Text: m.Role, Colour: memberColours[m.Role]}, {Text: lag, Colour: terminal.Plain}, {Text: age, Colour: terminal.Plain}}
+	for _, text := range []string{m.Version, m.ID, m.Node, m.RevisionName, m.Detail} {
+		row = append(row, terminal.Cell{Text: cmp.Or(text, "-"), Colour: terminal.Faint})
+	}
+	return row
+}
+
+// Table shows a line for each StatefulSet. On a narrow terminal, the columns with the
+// highest numbers are left out first.
+func Table(sets []Status, style terminal.Style, withNamespace, wide bool) []string {
+	t := &terminal.Table{Columns: []terminal.Column{
+		{Title: "NAMESPACE", Optional: terminal.NeverLeftOut}, {Title: "NAME", Optional: terminal.NeverLeftOut}, {Title: "PHASE", Optional: terminal.NeverLeftOut}, {Title: "UPDATED", Optional: terminal.NeverLeftOut},
+		{Title: "READY", Optional: 2}, {Title: "LOCK", Optional: 1}, {Title: "REVISION", Optional: 4}, {Title: "AGE", Optional: 3}, {Title: "REASON", Optional: terminal.NeverLeftOut}, {Title: "MESSAGE", Optional: 5},
+	}}
+	for _, s := range sets {
+		t.Rows = append(t.Rows, s.row(style))
+	}
+	if !withNamespace {
+		t.Drop(0) // the column NAMESPACE
+	}
+	lines := t.Lines(style, wide)
+	if slices.ContainsFunc(sets, func(s Status) bool { return s.Unauthenticated }) {
+		lines = append(lines, style.Wrap("", "", style.Paint(terminal.Faint, "note: "+unauthenticated))...)
+	}
+	return lines
+}
+
+// row returns the cells for Table.
+func (s Status) row(style terminal.Style) []terminal.Cell {
+	reason, message := string(s.Reason), s.Message
+	switch {
+	case s.Converged && s.Paused:
+		reason, message = "Paused", "to allow the next rollout, run: "+s.Command("resume")
+	case s.Converged:
+		reason, message = "", ""
+	case s.isInStep():
+		message = s.Step.String()
+	}
+	updated := fmt.Sprintf("%s %d/%d", style.Bar(s.Updated, s.Replicas, 6), s.Updated, s.Replicas)
+	row := []terminal.Cell{{Text: s.Namespace, Colour: terminal.Plain}, {Text: s.Name, Colour: terminal.Plain}, {Text: string(s.Phase), Colour: PhaseColours[s.Phase]}, {Text: updated, Colour: terminal.Plain}, {Text: fmt.Sprintf("%d/%d", s.Ready, s.Replicas), Colour: terminal.Plain}}
+	lock := s.Lock
+	if lock == "open" {
+		lock = "unlocked"
+	}
+	for _, text := range []string{lock, s.UpdateRevision, duration.HumanDuration(s.age), reason, message} {
+		row = append(row, terminal.Cell{Text: cmp.Or(text, "-"), Colour: terminal.Plain})
+	}
+	return row
+}
+
+// Line shows the StatefulSet in one line of a log.
+func (s Status) Line() string {
+	line := fmt.Sprintf("%s/%s: %s, %s", s.Namespace, s.Name, s.Phase, s.progress())
+	switch {
+	case s.Converged:
+		return line
+	case s.Reason != "":
+		return line + ": " + string(s.Reason) + ": " + s.Message
+	case s.Message != "":
+		return line + ": " + s.Message
+	}
+	return line
+}
+
+// ShortDuration returns text such as 45s, 4m12s or 1h20m.
+func ShortDuration(seconds float64) string {
+	d := time.Duration(seconds * float64(time.Second)).Round(time.Second)
+	switch {
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%ds", int(d.Seconds()))
+	case d < time.Hour:
+		return fmt.Sprintf("%dm%02ds", int(d.Minutes()), int(d.Seconds())%60)
+	}
+	return fmt.Sprintf("%dh%02dm", int(d.Hours()), int(d.Minutes())%60)
+}

@@ -1,0 +1,237 @@
+package status
+
+import (
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// These phases are never in the annotations. The plugin shows them if the annotations say
+// nothing about the present template.
+const (
+	phaseUnmanaged roll.Phase = "Unmanaged"
+	phaseNew       roll.Phase = "New"     // managed, and roll-fn has not written a phase yet
+	phasePending   roll.Phase = "Pending" // changed, and roll-fn has not acted on it yet, or others come first
+	phaseDeleting  roll.Phase = "Deleting"
+)
+
+// Status is what the commands show of a StatefulSet. Unknown values are left out.
+type Status struct {
+	Namespace string     `json:"namespace"`
+	Name      string     `json:"name"`
+	Phase     roll.Phase `json:"phase"`
+	Paused    bool       `json:"paused,omitempty"`
+	// Unauthenticated means that everyone who can reach roll-fn may send it events.
+	Unauthenticated bool        `json:"unauthenticated,omitempty"`
+	Converged       bool        `json:"converged"`
+	Reason          roll.Reason `json:"reason,omitempty"`
+	Message         string      `json:"message,omitempty"`
+	Remedy          string      `json:"remedy,omitempty"`
+	HaltID          string      `json:"haltID,omitempty"`
+	WaitsFor        string      `json:"waitsFor,omitempty"` // NAMESPACE/NAME of the StatefulSet that comes first
+
+	Replicas  int    `json:"replicas"`
+	Updated   int    `json:"updated"`
+	Ready     int    `json:"ready"`
+	Partition int    `json:"partition"`
+	Lock      string `json:"lock"` // locked, open (Kubernetes may replace pods) or none (OnDelete)
+
+	CurrentRevision string `json:"currentRevision,omitempty"`
+	UpdateRevision  string `json:"updateRevision,omitempty"`
+	Release         string `json:"release,omitempty"` // what the user calls the latest change, such as "v42"
+
+	Sequence    int64      `json:"sequence"` // how often etcdroll has changed the StatefulSet
+	Moves       int        `json:"leaderMoves"`
+	MovesToCome *int       `json:"leaderMovesToCome,omitempty"`
+	Unplanned   int        `json:"unplannedElections"` // leader elections that etcdroll has not caused
+	Started     *time.Time `json:"started,omitempty"`
+	Seconds     float64    `json:"secondsRolling,omitempty"`
+
+	Step    *stepStatus    `json:"step,omitempty"`
+	Members []memberStatus `json:"members,omitempty"`
+	Gates   []failedGate   `json:"blockedBy,omitempty"`
+	Notes   []string       `json:"notes,omitempty"`
+
+	age   time.Duration
+	Flags plugin.ClusterFlags
+}
+
+// failedGate is a gate that prevents the next step.
+type failedGate struct {
+	Name      string `json:"gate"`
+	Measured  string `json:"measured,omitempty"`
+	Threshold string `json:"threshold,omitempty"`
+
+	CanBeOverridden bool `json:"canBeOverridden"` // by a person
+}
+
+const unauthenticated = "events are not authenticated, so everyone who can reach the function can start rollouts (--authentication=none)"
+
+// New returns what the commands show of this StatefulSet. It leaves out the pods and
+// members if the observation does not contain them.
+func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Observed, notes ...string) Status {
+	s := Status{
+		Namespace: observed.Set.Namespace, Name: observed.Set.Name,
+		Phase: phaseOf(observed), Paused: observed.Paused, Converged: IsConverged(observed),
+		Replicas: observed.Set.Replicas, Partition: observed.Set.Partition, Lock: "locked",
+		CurrentRevision: observed.Set.CurrentRevision, UpdateRevision: observed.Set.UpdateRevision, Release: observed.Release,
+		Sequence: observed.Record.Seq, Notes: notes,
+		Updated: int(set.Status.UpdatedReplicas), Ready: int(set.Status.ReadyReplicas),
+		age: observed.Now.Sub(set.CreationTimestamp.Time), Flags: flags,
+	}
+	switch {
+	case observed.Set.Strategy != guard.RollingUpdate:
+		s.Lock = "none"
+	case observed.Set.Unlocked():
+		s.Lock = "open"
+	}
+	if observed.Status.Unauthenticated {
+		s.Unauthenticated = true
+		s.Notes = append(s.Notes, unauthenticated)
+	}
+	if observed.Record.Target == observed.Set.UpdateRevision { // otherwise the record is about an earlier rollout
+		s.Moves, s.Unplanned = observed.Record.LeaderMoves, observed.Record.UnplannedElections
+	}
+	s.addReason(observed)
+	if IsRolling(observed) {
+		started := observed.Record.Started
+		s.Started, s.Seconds = &started, max(0, observed.Now.Sub(started).Seconds())
+		s.Step = newStepStatus(observed)
+	}
+	if len(observed.Pods) > 0 {
+		s.countPods(observed)
+		s.Members = newMemberStatuses(observed)
+	}
+	s.addPrediction(observed)
+	return s
+}
+
+// Command returns a command of the plugin for this StatefulSet.
+func (s Status) Command(verb string) string {
+	return s.Flags.PluginCommand(verb, s.Namespace, s.Name)
+}
+
+func (s Status) installationAdvice() string {
+	return "If this takes minutes, check the installation of etcdroll: " + s.Flags.DoctorCommand(s.Namespace)
+}
+
+// IsRolling reports whether a rollout of this StatefulSet has begun and has not ended.
+func IsRolling(observed roll.Observed) bool {
+	r := observed.Record
+	hasBegun := r.Seq > 0 && !r.Started.IsZero()
+	return observed.Set.Managed && hasBegun && observed.RecordUnfinished()
+}
+
+func IsConverged(observed roll.Observed) bool { return observed.Converged() && !observed.Set.Deleting }
+
+// IsHalted returns false until the controller has seen the latest template, because a
+// new template ends a halt.
+func IsHalted(observed roll.Observed) bool { return observed.Halted() && observed.Set.StatusCurrent() }
+
+// IsHeld reports whether the rollout waits for that of another StatefulSet.
+func IsHeld(observed roll.Observed) bool {
+	reason := observed.Status.Reason
+	return observed.Held() && (reason == roll.ReasonWaitingForWave || reason == roll.ReasonWaitingForTurn)
+}
+
+// phaseOf returns the phase in the annotation, unless it is out of date.
+func phaseOf(observed roll.Observed) roll.Phase {
+	phase := observed.Status.Phase
+	switch {
+	case observed.Set.Deleting:
+		return phaseDeleting
+	case !observed.Set.Managed:
+		return phaseUnmanaged
+	case IsHalted(observed):
+		return roll.PhaseHalted
+	case phase == "":
+		return phaseNew
+	case phase == roll.PhaseConverged && !IsConverged(observed),
+		phase == roll.PhaseHalted: // but a new template has ended the halt
+		return phasePending
+	case observed.Paused && phase != roll.PhaseConverged:
+		return roll.PhasePaused
+	case IsHeld(observed):
+		return phasePending
+	default:
+		return phase
+	}
+}
+
+// addReason adds why the StatefulSet is in its phase, and what to do about it. If etcdroll has not acted on a
+// new template yet, the reason in the annotations is about the old one, so it is not shown.
+func (s *Status) addReason(observed roll.Observed) {
+	if s.Phase == roll.PhaseHalted {
+		s.HaltID = observed.Status.HaltID
+	}
+	switch s.Phase {
+	case phaseUnmanaged, phaseDeleting: // etcdroll does nothing, so there is no reason
+	case phasePending:
+		if IsHeld(observed) {
+			s.Reason, s.Message, s.WaitsFor = observed.Status.Reason, observed.Status.Message, observed.Record.Hold.WaitsFor
+			s.Remedy = s.Flags.AddTo(observed.Advice(s.Reason).String())
+		} else if e := observed.Record.Eviction; e != nil {
+			s.Message = observed.Set.PodName(e.Index) + " is being evicted, for example because its node is drained"
+		} else {
+			s.Message, s.Remedy = "the StatefulSet has changed, and etcdroll has not reacted yet", s.installationAdvice()
+		}
+	case phaseNew:
+		s.Message, s.Remedy = "etcdroll waits until all members are healthy and the cool-down is over", s.installationAdvice()
+	default:
+		s.Reason, s.Message = observed.Status.Reason, s.Flags.AddTo(observed.Status.Message)
+		if observed.Blocked() || s.HaltID != "" || s.Reason == roll.ReasonNotApproved {
+			s.Remedy = s.Flags.AddTo(observed.Advice(s.Reason).String())
+		}
+	}
+	if observed.Paused && s.Reason != roll.ReasonPaused {
+		s.Notes = append(s.Notes, "the StatefulSet is paused, so etcdroll restarts no further member. To continue, run: "+s.Command("resume"))
+	}
+}
+
+// countPods counts the pods itself, because the counters in the status of the StatefulSet
+// are updated late and include pods that are terminating.
+func (s *Status) countPods(observed roll.Observed) {
+	s.Updated, s.Ready = 0, 0
+	for i := range observed.Set.Replicas {
+		p := observed.Pod(i)
+		if p.Usable() {
+			s.Ready++
+		}
+		if !p.Missing() && !observed.OutdatedAt(i) {
+			s.Updated++
+		}
+	}
+}
+
+// addPrediction adds how many leader moves are still to come and, if the rollout stands still, the gates that
+// do not pass. If the members were not asked, it only adds the names of the gates that roll-fn has found.
+func (s *Status) addPrediction(observed roll.Observed) {
+	if !observed.Probed {
+		if s.Phase == roll.PhaseBlocked {
+			for _, name := range observed.Record.BlockedBy {
+				s.Gates = append(s.Gates, failedGate{Name: name})
+			}
+		}
+		return
+	}
+	prediction := roll.Predict(observed)
+	movesKnown := prediction.Moves >= 0
+	if movesKnown && len(prediction.Order) > 0 {
+		s.MovesToCome = &prediction.Moves
+	}
+	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted {
+		for _, f := range prediction.Verdict.Causes() {
+			s.Gates = append(s.Gates, failedGate{Name: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, CanBeOverridden: f.Kind == guard.Soft})
+		}
+	}
+}
+
+// Of returns what the StatefulSet itself shows, without its pods and members.
+func Of(c *plugin.Cluster, set *appsv1.StatefulSet) Status {
+	return New(c.Flags, set, observe.Read(set, nil, c.Clock()))
+}

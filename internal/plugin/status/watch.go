@@ -1,0 +1,192 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+const (
+	redrawEvery = time.Second
+	// Some changes of a pod do not change its StatefulSet, such as the reason why a
+	// container waits.
+	readUnreadyPodsEvery = 5 * time.Second
+)
+
+// watchOne shows the StatefulSet again after each change of it, its pods or its members, and at
+// least once a second.
+func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
+	live, err := NewLiveSet(ctx, c, o.name)
+	if err != nil {
+		return err
+	}
+	watch := plugin.WatchSets(ctx, c, c.Namespace, plugin.OnlyNamed(o.name))
+	newAddresses, answers := make(chan struct{}, 1), make(chan membersAnswer)
+	go keepAsking(ctx, c, o.name, newAddresses, answers)
+	redraw := time.NewTicker(redrawEvery)
+	defer redraw.Stop()
+	unready := time.NewTicker(readUnreadyPodsEvery)
+	defer unready.Stop()
+	printer := o.changePrinter()
+	key := ""
+	for {
+		if now := live.ConnectionKey(); now != key {
+			key = now
+			plugin.Notify(newAddresses)
+		}
+		current := live.Status()
+		printer.print([]Status{current}, current.Lines(o.Style(), o.Wide()))
+		readPods := false
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-redraw.C: // the durations have changed
+		case <-unready.C:
+			readPods = slices.ContainsFunc(current.Members, func(m memberStatus) bool { return m.Ready != "yes" })
+		case live.Answer = <-answers:
+		case <-watch.Changed:
+			if err := live.takeFrom(watch); err != nil {
+				return err
+			}
+			readPods = true
+		}
+		live.watchErr = watch.Err()
+		if readPods {
+			if err := live.readPods(ctx); err != nil && live.watchErr == nil {
+				live.watchErr = err
+			}
+		}
+	}
+}
+
+// keepAsking asks the members every second and sends their answers. It runs in the background,
+// because a member that is down delays the answer by seconds.
+func keepAsking(ctx context.Context, c *plugin.Cluster, name string, newAddresses <-chan struct{}, answers chan<- membersAnswer) {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	var last membersAnswer
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-newAddresses:
+			last = AskMembers(ctx, c, name)
+		case <-tick.C:
+			if last.observed != nil {
+				last.observed = last.observed.AskMembersAgain(ctx)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case answers <- last:
+		}
+	}
+}
+
+// watchAll shows the table of all managed StatefulSets again after each change of one of them,
+// and at least once a second.
+func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster, namespace string) error {
+	watch := plugin.WatchSets(ctx, c, namespace, metav1.ListOptions{LabelSelector: events.ManagedSelector})
+	printer := o.changePrinter()
+	redraw := time.NewTicker(redrawEvery)
+	defer redraw.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-redraw.C:
+		case <-watch.Changed:
+		}
+		sets, listed := watch.List()
+		watchErr := watch.Err()
+		if !listed && watchErr != nil {
+			return plugin.WithRemedy("watch statefulsets in "+plugin.NamespaceText(namespace), watchErr)
+		}
+		if !listed {
+			continue
+		}
+		list := make([]Status, len(sets))
+		for i, set := range sets {
+			list[i] = Of(c, set)
+		}
+		lines := []string{"etcdroll manages no StatefulSet in " + plugin.NamespaceText(namespace)}
+		if len(list) > 0 {
+			lines = Table(list, o.Style(), o.allNamespaces, o.Wide())
+		}
+		if watchErr != nil {
+			lines = append(lines, watchNote(watchErr))
+		}
+		printer.print(list, lines)
+	}
+}
+
+// changePrinter redraws a terminal. To other outputs it adds a line for each change.
+type changePrinter struct {
+	statusOptions
+	terminal.Redrawer
+	printed map[string]string // the last text about each StatefulSet and member
+}
+
+func (o statusOptions) changePrinter() *changePrinter {
+	return &changePrinter{o, terminal.Redrawer{Out: o.Out}, map[string]string{}}
+}
+
+// print redraws the lines on a terminal. To a file or a pipe, it only writes what has changed in the sets.
+func (p *changePrinter) print(sets []Status, lines []string) {
+	style := p.Style()
+	if !style.Terminal || p.Structured() {
+		for _, set := range sets {
+			p.printChanges(set)
+		}
+		return
+	}
+	if style.Height > 1 && len(lines) >= style.Height { // lines that have scrolled out cannot be redrawn
+		lines = append(lines[:style.Height-2], "...") // the last line stays free for the cursor
+	}
+	for i, line := range lines {
+		lines[i] = style.Fit(line)
+	}
+	p.Draw(lines)
+}
+
+// printChanges prints what is different from the last call, except for durations.
+func (p *changePrinter) printChanges(set Status) {
+	var lines []string
+	name := set.Namespace + "/" + set.Name
+	if p.storeIfNew(name, fmt.Sprint(set.Phase, set.Reason, set.Updated, set.Lock, set.Partition, set.HaltID, set.Converged)) {
+		lines = append(lines, set.Line())
+	}
+	for _, m := range set.Members {
+		text := fmt.Sprintf("template %s, ready %s, %s", m.Revision, m.Ready, m.Role)
+		if p.storeIfNew(name+" "+m.Pod, text) {
+			lines = append(lines, name+" "+m.Pod+": "+text)
+		}
+	}
+	if p.Structured() {
+		if len(lines) > 0 {
+			_ = p.Encode(set)
+		}
+		return
+	}
+	for _, line := range lines {
+		p.Printf("%s %s", time.Now().UTC().Format(time.RFC3339), line)
+	}
+}
+
+// storeIfNew stores the text about a StatefulSet or member. It returns false if the last text
+// was the same.
+func (p *changePrinter) storeIfNew(name, text string) bool {
+	if p.printed[name] == text {
+		return false
+	}
+	p.printed[name] = text
+	return true
+}

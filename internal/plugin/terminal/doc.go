@@ -1,0 +1,2 @@
+// Package terminal wraps, colours and aligns text.
+package terminal

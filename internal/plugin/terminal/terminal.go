@@ -1,0 +1,166 @@
+package terminal
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/term"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
+)
+
+// Style is what the output can show. The zero style is plain text of any width.
+type Style struct {
+	Width    int // columns; 0 is unlimited
+	Height   int // lines; 0 is unlimited
+	Terminal bool
+	Coloured bool
+	Unicode  bool
+}
+
+// StyleOf returns what the output can show. NO_COLOR with any value and TERM=dumb switch
+// colours off.
+func StyleOf(out io.Writer, getenv func(string) string) Style {
+	file, isFile := out.(*os.File)
+	if !isFile || !term.IsTerminal(int(file.Fd())) || getenv("TERM") == "dumb" {
+		return Style{}
+	}
+	s := Style{Terminal: true, Coloured: getenv("NO_COLOR") == "", Width: 80}
+	if width, height, err := term.GetSize(int(file.Fd())); err == nil && width > 0 {
+		s.Width, s.Height = width, height
+	}
+	locale := strings.ToUpper(cmp.Or(getenv("LC_ALL"), getenv("LC_CTYPE"), getenv("LANG")))
+	s.Unicode = strings.Contains(locale, "UTF-8") || strings.Contains(locale, "UTF8")
+	return s
+}
+
+// Colour is the parameter of the terminal's colour code.
+type Colour string
+
+const (
+	Plain   Colour = ""
+	Good    Colour = "32"   // green
+	Busy    Colour = "36"   // cyan
+	Warning Colour = "33"   // yellow
+	Bad     Colour = "31;1" // red and bold
+	Faint   Colour = "2"
+	Bold    Colour = "1"
+)
+
+const resetColour = "\x1b[0m"
+
+func (s Style) Paint(c Colour, text string) string {
+	if !s.Coloured || c == Plain || text == "" {
+		return text
+	}
+	return "\x1b[" + string(c) + "m" + text + resetColour
+}
+
+// Bar draws a progress bar.
+func (s Style) Bar(done, all, width int) string {
+	full, empty := "#", "."
+	if s.Unicode {
+		full, empty = "█", "░"
+	}
+	filled := 0
+	if all > 0 {
+		filled = max(0, min(width, done*width/all))
+	}
+	return strings.Repeat(full, filled) + strings.Repeat(empty, width-filled)
+}
+
+var colourCode = regexp.MustCompile("\x1b\\[[0-9;]*m")
+
+// columnsOf is how many columns the text takes; colours take none.
+func columnsOf(text string) int {
+	return utf8.RuneCountInString(colourCode.ReplaceAllString(text, ""))
+}
+
+// Fit cuts a line at the width. The terminal would break a longer line into two,
+// and redrawing would then leave old text.
+func (s Style) Fit(line string) string {
+	if s.Width <= 0 || columnsOf(line) <= s.Width {
+		return line
+	}
+	end := "..."
+	if s.Width <= len(end) {
+		end = ""
+	}
+	var b strings.Builder
+	room := s.Width - len(end)
+	for room > 0 {
+		code := colourCode.FindStringIndex(line)
+		if code != nil && code[0] == 0 { // the rest of the line begins with it, and it takes no room
+			b.WriteString(line[:code[1]])
+			line = line[code[1]:]
+			continue
+		}
+		_, size := utf8.DecodeRuneInString(line)
+		b.WriteString(line[:size])
+		line = line[size:]
+		room--
+	}
+	b.WriteString(end)
+	if s.Coloured {
+		b.WriteString(resetColour)
+	}
+	return b.String()
+}
+
+// Wrap breaks the text at spaces into lines of the width. The first line starts with
+// first, the others with rest. A kubectl command at the end of the text stays in one line,
+// because half of a pasted command could do something else.
+func (s Style) Wrap(first, rest, text string) []string {
+	words := strings.Fields(text)
+	if i := slices.Index(words, "kubectl"); i >= 0 {
+		words = append(words[:i], strings.Join(words[i:], " ")) // the command counts as one word
+	}
+	var lines []string
+	line, hasWord := first, false
+	for _, word := range words {
+		isFull := s.Width > 0 && columnsOf(line)+1+columnsOf(word) > s.Width
+		if hasWord && isFull {
+			lines = append(lines, line)
+			line, hasWord = rest, false
+		}
+		if hasWord {
+			line += " "
+		}
+		line += word
+		hasWord = true
+	}
+	return append(lines, line)
+}
+
+// Redrawer replaces the lines that it has drawn before.
+type Redrawer struct {
+	Out   io.Writer
+	drawn int // lines on the terminal
+}
+
+// Draw writes everything at once, so that nothing flickers, and clears the rest of the old
+// lines.
+func (r *Redrawer) Draw(lines []string) {
+	const clearRestOfLine, clearLinesBelow = "\x1b[K", "\x1b[J"
+	var text strings.Builder
+	if r.drawn > 0 {
+		fmt.Fprintf(&text, "\x1b[%dA", r.drawn) // moves the cursor up
+	}
+	text.WriteString("\r")
+	for _, line := range lines {
+		text.WriteString(line + clearRestOfLine + "\n")
+	}
+	text.WriteString(clearLinesBelow)
+	r.drawn = len(lines)
+	_, _ = io.WriteString(r.Out, text.String())
+}
+
+// OneLine makes text from outside safe for a terminal and for the rows of a table.
+func OneLine(text string) string { return safetext.OneLine(text, math.MaxInt) }

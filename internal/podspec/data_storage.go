@@ -1,0 +1,232 @@
+package podspec
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe/script"
+)
+
+// dataStorage returns the kind of storage that holds the data of etcd, and says where it is.
+// Every directory that etcd may use must be persistent. This includes the directory of the
+// write-ahead log, because the data is useless without the log.
+//
+// etcdroll may not see all settings, for example those in a Secret. Then the answer is known only if
+// the template names the data directory.
+func dataStorage(set *appsv1.StatefulSet, etcd Process) (kind guard.Storage, where string) {
+	dir, _ := etcd.Setting("data-dir")
+	switch {
+	case dir == "" && !mayKeepData(set, etcd.Container):
+		return guard.Ephemeral, "container " + etcd.Container.Name + " has no persistent volume"
+	case dir == "" && etcd.whySettingsIncomplete != "":
+		return guard.StorageUnknown, etcd.whySettingsIncomplete
+	case dir == "":
+		dir = defaultDataDir(etcd)
+	}
+	kind, where = storageOf(set, etcd, dir)
+	for _, other := range etcd.otherDataDirs {
+		if other != "" && kind == guard.Persistent {
+			kind, where = storageOf(set, etcd, other)
+		}
+	}
+	if wal, _ := etcd.Setting("wal-dir"); wal != "" && kind == guard.Persistent {
+		return storageOf(set, etcd, wal)
+	}
+	return kind, where
+}
+
+// defaultDataDir is etcd's own default, ${name}.etcd in the working directory.
+func defaultDataDir(etcd Process) string {
+	name, _ := etcd.Setting("name")
+	return cmp.Or(name, "default") + ".etcd"
+}
+
+// storageOf returns the kind of storage that holds a file or directory of the etcd
+// container. The second result says where the file is, for messages. If the storage is not
+// persistent, it also says why.
+func storageOf(set *appsv1.StatefulSet, etcd Process, file string) (kind guard.Storage, where string) {
+	c := etcd.Container
+	file, isComplete := etcd.absolutePath(file)
+	if !isComplete {
+		return guard.StorageUnknown, file + " is in the working directory of the image"
+	}
+	if script.IsUnknown(file) {
+		start := strings.Index(file, "$(")
+		known, unknown := file[:start], file[start:]
+		if _, _, found := mountOf(c, known); !found {
+			return guard.StorageUnknown, "the value of " + unknown + " is not known"
+		}
+	}
+	mount, _, found := mountOf(c, file)
+	if !found {
+		return guard.Ephemeral, file + " is on no volume"
+	}
+	volume := volumeNamed(&set.Spec.Template.Spec, mount.Name)
+	where = file + " is on volume " + mount.Name
+	changing := variableChangedByRestart(set, c, file+mount.SubPathExpr)
+	switch {
+	case isPersistent(set, mount.Name) && changing != "":
+		return guard.Ephemeral, where + ", but in a new directory after each restart, because " + changing + " changes"
+	case isPersistent(set, mount.Name):
+		return guard.Persistent, where
+	case volume == nil:
+		return guard.StorageUnknown, where + ", which does not exist"
+	case volume.EmptyDir != nil, volume.Ephemeral != nil, volume.CSI != nil:
+		return guard.Ephemeral, where + ", which is deleted with the pod"
+	case volume.HostPath != nil:
+		return guard.StorageUnknown, where + ", a directory of the node: use a PersistentVolumeClaim, or set gates.templateSafe.allowEphemeral to true in config.yaml if each pod always starts on the same node"
+	}
+	return guard.StorageUnknown, where
+}
+
+// variableChangedByRestart returns a variable in a path or address that gets another value when the pod
+// restarts, such as the pod's IP address. etcd would then not find its data, or the other members
+// would not find etcd. It returns "" if there is none.
+func variableChangedByRestart(set *appsv1.StatefulSet, c *corev1.Container, pathOrAddress string) string {
+	if !script.IsUnknown(pathOrAddress) {
+		return ""
+	}
+	text := expandVariables(pathOrAddress, OfTemplate(set, 0, nil).Environment(c))
+	changing := []string{"date", "uuidgen", "mktemp", "RANDOM", "SRANDOM", "EPOCHSECONDS"} // programs and variables of the shell
+	changingFields := []string{"metadata.uid"}
+	if !set.Spec.Template.Spec.HostNetwork { // otherwise the pod has the address of the node, which does not change
+		changing = append(changing, "hostname") // from hostname -i, which prints the IP address; the name itself is known
+		changingFields = append(changingFields, "status.podIP", "status.podIPs")
+	}
+	for _, e := range c.Env {
+		if e.ValueFrom != nil && e.ValueFrom.FieldRef != nil && slices.Contains(changingFields, e.ValueFrom.FieldRef.FieldPath) {
+			changing = append(changing, e.Name)
+		}
+	}
+	for _, name := range changing {
+		if variable := script.UnknownValue(name); strings.Contains(text, variable) {
+			return variable
+		}
+	}
+	return ""
+}
+
+// isPersistent reports whether the volume with this name keeps its data when the pod is
+// deleted.
+func isPersistent(set *appsv1.StatefulSet, name string) bool {
+	volume := volumeNamed(&set.Spec.Template.Spec, name)
+	return volume != nil && volume.PersistentVolumeClaim != nil ||
+		slices.ContainsFunc(set.Spec.VolumeClaimTemplates, func(c corev1.PersistentVolumeClaim) bool { return c.Name == name })
+}
+
+// mayKeepData reports whether the container mounts a persistent volume or a directory of the node.
+func mayKeepData(set *appsv1.StatefulSet, c *corev1.Container) bool {
+	return slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool {
+		return outlivesPod(&set.Spec.Template.Spec, m.Name) || isPersistent(set, m.Name)
+	})
+}
+
+// outlivesPod reports whether the files of a volume still exist after the pod is deleted. With hostPath, the next pod may
+// start on a node without these files.
+func outlivesPod(spec *corev1.PodSpec, name string) bool {
+	volume := volumeNamed(spec, name) // nil for one of volumeClaimTemplates
+	return volume == nil || volume.PersistentVolumeClaim != nil || volume.HostPath != nil
+}
+
+// absolutePath adds the working directory of etcd to a relative path. isComplete is false if only the
+// image knows this directory. A path may also begin with a variable such as $(DIR), which usually
+// has an absolute path.
+func (p Process) absolutePath(file string) (full string, isComplete bool) {
+	switch {
+	case path.IsAbs(file), strings.HasPrefix(file, "$("):
+		return file, true
+	case path.IsAbs(p.workingDir), script.IsUnknown(p.workingDir):
+		return path.Join(p.workingDir, file), true
+	}
+	return file, false
+}
+
+// workingDir is the directory in which the container starts; "" if it is not known. A relative --data-dir is inside
+// it. In official etcd images, the directory depends on the version.
+func workingDir(c *corev1.Container) string {
+	switch {
+	case c.WorkingDir != "":
+		return c.WorkingDir
+	case worksInVarLibEtcd.MatchString(c.Image):
+		return "/var/lib/etcd"
+	case officialImage.MatchString(c.Image) && imageVersion(c.Image) != "": // an older version, or an image of Kubernetes
+		return "/"
+	}
+	return ""
+}
+
+// A relative --data-dir starts in the working directory of the image. In official etcd images, this is /, and since
+// 3.4.24 and 3.5.7 /var/lib/etcd. In the images that Kubernetes publishes, it is always /.
+var (
+	officialImage     = regexp.MustCompile(`(^|/)(coreos|etcd-development|k8s\.gcr\.io|registry\.k8s\.io|google_containers)/etcd(-amd64)?:`)
+	worksInVarLibEtcd = regexp.MustCompile(`(^|/)(coreos|etcd-development)/etcd:v3\.(4\.(2[4-9]|[3-9]\d)|5\.([7-9]|\d\d)|[6-9]\.|\d\d)`)
+)
+
+// volumePath is a path on a volume. Two containers may mount the same volume at different
+// paths, but the path on the volume is the same.
+type volumePath struct{ volume, path string }
+
+// toVolumePath returns where a file of the container is on its volume, so that it can be found in
+// another container, which may mount the volume at another path. It returns the zero value if the
+// file is on no volume.
+func toVolumePath(c *corev1.Container, file string) volumePath {
+	mount, rest, found := mountOf(c, file)
+	if !found {
+		return volumePath{}
+	}
+	return volumePath{mount.Name, path.Join("/", mount.SubPath, mount.SubPathExpr, rest)}
+}
+
+// dataDir returns the data directory of etcd, or the zero value if it is not known.
+func (p Process) dataDir() volumePath {
+	if p.Container == nil {
+		return volumePath{}
+	}
+	dir, _ := p.Setting("data-dir")
+	if dir == "" && p.whySettingsIncomplete != "" {
+		return volumePath{}
+	}
+	dir, _ = p.absolutePath(cmp.Or(dir, defaultDataDir(p)))
+	return toVolumePath(p.Container, dir)
+}
+
+// holdsData reports whether etcd has data at a path of the container. A script that deletes this path
+// then destroys the member. The path may have wildcards, such as /data/*.
+func holdsData(c *corev1.Container, pattern string, dataDir volumePath) bool {
+	for _, created := range []string{"member/wal/0.wal", "member/snap/db"} { // etcd always has such files
+		file := volumePath{dataDir.volume, path.Join(dataDir.path, created)}
+		for _, m := range c.VolumeMounts {
+			if seen, isMounted := pathInContainer(m, file); isMounted && isAtOrBelow(seen, pattern) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// pathInContainer returns the path at which a container with this mount sees the file, if it does.
+func pathInContainer(m corev1.VolumeMount, file volumePath) (inContainer string, isMounted bool) {
+	mounted := strings.TrimSuffix(path.Join("/", m.SubPath, m.SubPathExpr), "/") + "/"
+	rest, isMounted := strings.CutPrefix(file.path, mounted)
+	return path.Join("/", m.MountPath, rest), isMounted && m.Name == file.volume
+}
+
+// isAtOrBelow reports whether the pattern matches the file or a directory above it. The command rm -r with this
+// pattern would then delete the file.
+func isAtOrBelow(file, pattern string) bool {
+	for ; ; file = path.Dir(file) {
+		if matches, _ := path.Match(path.Clean(pattern), file); matches {
+			return true
+		}
+		if file == "/" {
+			return false
+		}
+	}
+}

@@ -1,0 +1,160 @@
+package podspec
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+)
+
+// KeyRef names one key of a Secret or ConfigMap. A volume shows the key as a file.
+type KeyRef struct {
+	Kind string // "Secret" or "ConfigMap"
+	Name string
+	Key  string
+}
+
+// Object returns the kind and the name of the Secret or ConfigMap.
+func (r KeyRef) Object() string { return r.Kind + "/" + r.Name }
+
+// String names the object and the key, for messages. It never has the value.
+func (r KeyRef) String() string {
+	if r == (KeyRef{}) {
+		return ""
+	}
+	return fmt.Sprintf("%s %s key %s", r.Kind, r.Name, r.Key)
+}
+
+// SecretOrConfigMapOf finds the key of a Secret or ConfigMap that the container mounts as this file. etcdroll cannot
+// read files in a container, so it reads this key instead. If there is none, the error says where the file is.
+func (pod Start) SecretOrConfigMapOf(c *corev1.Container, file string) (KeyRef, error) {
+	mount, rest, found := mountOf(c, file)
+	if !found || !path.IsAbs(file) {
+		return KeyRef{}, fmt.Errorf("lies on no volume of container %s", c.Name)
+	}
+	sub := mount.SubPath
+	if mount.SubPathExpr != "" {
+		sub = expandVariables(mount.SubPathExpr, pod.Environment(c))
+	}
+	inVolume := strings.Trim(path.Join(sub, rest), "/")
+	volume := volumeNamed(pod.spec, mount.Name)
+	if volume == nil { // it comes from volumeClaimTemplates
+		return KeyRef{}, fmt.Errorf("lies on volume %s, which is no Secret or ConfigMap", mount.Name)
+	}
+	for _, p := range projections(volume) {
+		if key, has := keyOf(p.items, inVolume); has {
+			return KeyRef{p.kind, p.name, key}, nil
+		}
+	}
+	return KeyRef{}, fmt.Errorf("lies on volume %s, which has no Secret or ConfigMap for %s", mount.Name, inVolume)
+}
+
+// projection is a Secret or ConfigMap that a volume shows as files. If items is empty, the
+// files have the names of the keys.
+type projection struct {
+	kind, name string
+	items      []corev1.KeyToPath
+}
+
+// projections lists the Secrets and ConfigMaps of a volume, in the order in which to look for a
+// file. Those with items come first, because they name their files. The others may have any file.
+func projections(v *corev1.Volume) []projection {
+	switch {
+	case v.Secret != nil:
+		return []projection{{"Secret", v.Secret.SecretName, v.Secret.Items}}
+	case v.ConfigMap != nil:
+		return []projection{{"ConfigMap", v.ConfigMap.Name, v.ConfigMap.Items}}
+	case v.Projected == nil:
+		return nil
+	}
+	var withItems, others []projection
+	for _, s := range v.Projected.Sources {
+		var p projection
+		switch {
+		case s.Secret != nil:
+			p = projection{"Secret", s.Secret.Name, s.Secret.Items}
+		case s.ConfigMap != nil:
+			p = projection{"ConfigMap", s.ConfigMap.Name, s.ConfigMap.Items}
+		default: // such as a token
+			continue
+		}
+		if len(p.items) > 0 {
+			withItems = append(withItems, p)
+		} else {
+			others = append(others, p)
+		}
+	}
+	return append(withItems, others...)
+}
+
+// keyOf finds the key of a Secret or ConfigMap that a volume shows as this file, because etcdroll reads the object and
+// not the file. Without items, each file has the name of its key.
+func keyOf(items []corev1.KeyToPath, file string) (key string, found bool) {
+	if len(items) == 0 {
+		return file, file != "" && !strings.Contains(file, "/")
+	}
+	i := slices.IndexFunc(items, func(k corev1.KeyToPath) bool { return path.Clean(k.Path) == file })
+	if i < 0 {
+		return "", false
+	}
+	return items[i].Key, true
+}
+
+// mountOf finds the volume mount that a file of the container is in, to find out which Secret or volume the file comes
+// from. rest is the path of the file below the mount. If several mounts contain the file, the deepest one counts.
+func mountOf(c *corev1.Container, file string) (mount corev1.VolumeMount, rest string, found bool) {
+	file = path.Clean(file)
+	for _, m := range c.VolumeMounts {
+		at := path.Clean(m.MountPath)
+		inside := at == "/" || file == at || strings.HasPrefix(file, at+"/")
+		if inside && (!found || len(at) > len(path.Clean(mount.MountPath))) {
+			mount, found = m, true
+			rest = strings.TrimPrefix(strings.TrimPrefix(file, at), "/")
+		}
+	}
+	return mount, rest, found
+}
+
+func volumeNamed(spec *corev1.PodSpec, name string) *corev1.Volume {
+	return lookup.Find(spec.Volumes, func(v corev1.Volume) bool { return v.Name == name })
+}
+
+// UsedObjects returns the names of the Secrets or ConfigMaps that the containers use in volumes or
+// environment variables. etcdroll reads these ConfigMaps, and may use these Secrets. kind says which
+// of the two to return.
+func UsedObjects(kind string, spec *corev1.PodSpec) []string {
+	var names []string
+	add := func(objectKind, name string) {
+		if objectKind == kind && name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	for i := range spec.Volumes {
+		for _, p := range projections(&spec.Volumes[i]) {
+			add(p.kind, p.name)
+		}
+	}
+	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
+		for _, from := range c.EnvFrom {
+			if from.SecretRef != nil {
+				add("Secret", from.SecretRef.Name)
+			}
+			if from.ConfigMapRef != nil {
+				add("ConfigMap", from.ConfigMapRef.Name)
+			}
+		}
+		for _, e := range c.Env {
+			if e.ValueFrom != nil && e.ValueFrom.SecretKeyRef != nil {
+				add("Secret", e.ValueFrom.SecretKeyRef.Name)
+			}
+			if e.ValueFrom != nil && e.ValueFrom.ConfigMapKeyRef != nil {
+				add("ConfigMap", e.ValueFrom.ConfigMapKeyRef.Name)
+			}
+		}
+	}
+	return names
+}

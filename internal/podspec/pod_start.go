@@ -1,0 +1,262 @@
+package podspec
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/pkg/observe/script"
+)
+
+// ConfigMaps has the data of ConfigMaps, by name.
+type ConfigMaps map[string]map[string]string
+
+// NoConfigMaps is for a caller that wants to know only what the pod template itself shows.
+var NoConfigMaps ConfigMaps
+
+// Start has everything that decides which programs the containers of a pod start. etcdroll
+// reads the settings of etcd from it, and looks for scripts that would destroy a member.
+type Start struct {
+	Meta       metav1.ObjectMeta
+	spec       *corev1.PodSpec
+	service    string     // governing service
+	configMaps ConfigMaps // ConfigMaps that the pod uses
+
+	alreadyRunning bool              // the ConfigMaps may have changed since the pod got its environment
+	assumeMissing  bool              // a mounted file counts as missing if etcdroll cannot know whether it exists
+	existingData   func() volumePath // where scripts find data of etcd from an earlier start; nil for the first start
+	simulatedLines *int              // simulated command lines so far, to limit the work; shared by all copies
+}
+
+// OfTemplate describes how a new pod with this index would start, so that etcdroll can check the template before
+// the pod exists.
+func OfTemplate(set *appsv1.StatefulSet, index int, maps ConfigMaps) Start {
+	meta := *set.Spec.Template.ObjectMeta.DeepCopy()
+	if set.Spec.Ordinals != nil {
+		index += int(set.Spec.Ordinals.Start)
+	}
+	meta.Name, meta.Namespace = set.Name+"-"+strconv.Itoa(index), set.Namespace
+	return Start{
+		Meta: meta, spec: &set.Spec.Template.Spec, service: set.Spec.ServiceName, configMaps: maps,
+		simulatedLines: new(int), // all copies of this Start share the counter
+	}
+}
+
+// OfPod describes how Kubernetes has started this pod. With this, etcdroll simulates the pod's scripts, to find the
+// container of etcd, and to know what happens when the pod stops.
+func OfPod(pod *corev1.Pod, maps ConfigMaps) Start {
+	return Start{
+		Meta: pod.ObjectMeta, spec: &pod.Spec, service: pod.Spec.Subdomain, configMaps: maps, alreadyRunning: true,
+		simulatedLines: new(int), // all copies of this Start share the counter
+	}
+}
+
+// withExistingData describes the same pod when it starts again. Its scripts then find the data of etcd, and may do
+// something else than at the first start.
+func (pod Start) withExistingData(dataDir func() volumePath) Start {
+	pod.existingData = dataDir
+	return pod
+}
+
+// Environment returns the variables of a container. As in Kubernetes, a value may refer to
+// the variables before it.
+func (pod Start) Environment(c *corev1.Container) map[string]string {
+	env := map[string]string{"HOSTNAME": pod.hostname()}
+	for _, from := range c.EnvFrom {
+		if from.ConfigMapRef != nil {
+			for key, value := range pod.configMaps[from.ConfigMapRef.Name] {
+				if pod.alreadyRunning { // the ConfigMap may have changed since then
+					value = script.UnknownValue(from.Prefix + key)
+				}
+				env[from.Prefix+key] = value
+			}
+		}
+	}
+	for _, e := range c.Env {
+		if e.ValueFrom == nil {
+			env[e.Name] = expandVariables(e.Value, env)
+		} else {
+			env[e.Name] = pod.valueFrom(e.Name, e.ValueFrom)
+		}
+	}
+	return env
+}
+
+// hostname returns the value of the variable HOSTNAME in the containers.
+func (pod Start) hostname() string {
+	if pod.spec.HostNetwork {
+		return script.UnknownValue("HOSTNAME") // the name of the node
+	}
+	return pod.Meta.Name
+}
+
+// valueFrom returns the value of a variable that comes from a ConfigMap or a field of the pod.
+// Other values, such as those from Secrets, are unknown. So are values from a ConfigMap in a
+// running pod, because the ConfigMap may have changed since the pod started.
+func (pod Start) valueFrom(name string, from *corev1.EnvVarSource) string {
+	switch {
+	case from.ConfigMapKeyRef != nil:
+		if value, has := pod.configMaps[from.ConfigMapKeyRef.Name][from.ConfigMapKeyRef.Key]; has && !pod.alreadyRunning {
+			return value
+		}
+	case from.FieldRef != nil:
+		field, key, _ := strings.Cut(strings.TrimSuffix(from.FieldRef.FieldPath, "']"), "['") // metadata.labels['KEY']
+		switch field {
+		case "metadata.name":
+			return pod.Meta.Name
+		case "metadata.namespace":
+			return pod.Meta.Namespace
+		case "metadata.annotations":
+			return pod.Meta.Annotations[key]
+		case "metadata.labels":
+			switch key {
+			case appsv1.StatefulSetPodNameLabel:
+				return pod.Meta.Name
+			case appsv1.PodIndexLabel:
+				return pod.Meta.Name[strings.LastIndexByte(pod.Meta.Name, '-')+1:]
+			}
+			return pod.Meta.Labels[key]
+		}
+	}
+	return script.UnknownValue(name)
+}
+
+// expandVariables replaces $(NAME) with its value and $$ with $. As in Kubernetes, an
+// unknown name stays unchanged.
+func expandVariables(text string, env map[string]string) string {
+	var out strings.Builder
+	for {
+		dollar := strings.IndexByte(text, '$')
+		if dollar < 0 || dollar == len(text)-1 {
+			out.WriteString(text)
+			return out.String()
+		}
+		out.WriteString(text[:dollar])
+		rest := text[dollar+1:]
+		end := strings.IndexByte(rest, ')')
+		switch {
+		case rest[0] == '$':
+			out.WriteByte('$')
+			text = rest[1:]
+		case rest[0] == '(' && end > 0:
+			if value, known := env[rest[1:end]]; known {
+				out.WriteString(value)
+			} else {
+				out.WriteString("$" + rest[:end+1])
+			}
+			text = rest[end+1:]
+		default:
+			out.WriteByte('$')
+			text = rest
+		}
+	}
+}
+
+func commandLine(c *corev1.Container) []string { return slices.Concat(c.Command, c.Args) }
+
+// calls lists the programs that a command line starts in the container.
+func (pod Start) calls(c *corev1.Container, line []string) []script.Call {
+	list, _ := pod.simulate(c, line)
+	return list
+}
+
+// maxSimulatedLines limits how many command lines of one pod etcdroll simulates. No real pod has so many.
+const maxSimulatedLines = 100
+
+// simulate finds out, without running anything, which programs a command line would start in the container, and the
+// text of the files that it would write. This shows the settings of etcd, and scripts that would remove the member or
+// delete its data.
+func (pod Start) simulate(c *corev1.Container, line []string) ([]script.Call, map[string]string) {
+	*pod.simulatedLines++
+	if *pod.simulatedLines > maxSimulatedLines { // this counts as a script that etcdroll cannot read, so it may be a risk
+		return []script.Call{{Words: []string{"too-many-scripts.sh"}}}, nil
+	}
+	env := pod.Environment(c)
+	words := make([]string, len(line))
+	for i := range line {
+		words[i] = expandVariables(line[i], env)
+	}
+	host := script.Host{Env: env, Dir: workingDir(c), File: func(name string) (string, bool) { return pod.mountedFile(c, name) }}
+	host.OutlivesPod = func(file string) bool {
+		mount, _, mounted := mountOf(c, file)
+		return mounted && outlivesPod(pod.spec, mount.Name)
+	}
+	if !pod.spec.HostNetwork {
+		host.Name, host.Domain = pod.Meta.Name, fmt.Sprintf("%s.%s.svc.cluster.local", pod.service, pod.Meta.Namespace)
+	}
+	if pod.existingData != nil {
+		host.HasData = func(file string) bool { return holdsData(c, file, pod.existingData()) }
+	}
+	return script.Simulate(host, words)
+}
+
+// fileFromInitContainer returns the text of a file, such as etcd's configuration file, that an
+// init container writes to a shared volume. It returns "" if there is none.
+func (pod Start) fileFromInitContainer(c *corev1.Container, name string) string {
+	wanted := toVolumePath(c, name)
+	if wanted.volume == "" {
+		return ""
+	}
+	for i := range pod.spec.InitContainers {
+		init := &pod.spec.InitContainers[i]
+		_, written := pod.simulate(init, commandLine(init))
+		for _, file := range lookup.SortedKeys(written) {
+			if toVolumePath(init, file) == wanted {
+				return written[file]
+			}
+		}
+	}
+	return ""
+}
+
+// ProbeCertificates finds a client certificate that etcdroll can use: the one that the
+// container's own probes pass to etcdctl. It returns the paths by the names of the flags: cert,
+// key and cacert. It leaves out files that are not mounted from Secrets.
+func (pod Start) ProbeCertificates(c *corev1.Container) map[string]string {
+	files := map[string]string{}
+	for _, probe := range []*corev1.Probe{c.ReadinessProbe, c.LivenessProbe, c.StartupProbe} {
+		if probe == nil || probe.Exec == nil {
+			continue
+		}
+		for _, call := range pod.calls(c, probe.Exec.Command) {
+			if path.Base(call.Words[0]) != "etcdctl" {
+				continue
+			}
+			flags := parseFlags(call.Words[1:])
+			for _, name := range []string{"cert", "key", "cacert"} {
+				file := cmp.Or(flags[name], call.Env["ETCDCTL_"+strings.ToUpper(name)])
+				if source, err := pod.SecretOrConfigMapOf(c, file); err == nil && source.Kind == "Secret" && files[name] == "" {
+					files[name] = file
+				}
+			}
+		}
+	}
+	return files
+}
+
+// mountedFile returns the text of a file that is mounted from a ConfigMap or Secret, and whether the file exists. For a
+// Secret, or a ConfigMap that was not found, etcdroll cannot know this. The text is then unknown, and the file counts
+// as existing, unless assumeMissing is set to find the worst case.
+func (pod Start) mountedFile(c *corev1.Container, name string) (text string, mounted bool) {
+	source, err := pod.SecretOrConfigMapOf(c, name)
+	if err != nil {
+		return "", false
+	}
+	if source.Kind == "ConfigMap" {
+		if text, has := pod.configMaps[source.Name][source.Key]; has {
+			return text, true
+		}
+		if pod.configMaps[source.Name] != nil {
+			return "", false
+		}
+	}
+	return script.UnknownValue(path.Clean(name)), !pod.assumeMissing
+}

@@ -1,0 +1,83 @@
+package podspec
+
+import (
+	"cmp"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// defaultGrace is the grace period if the pod template does not set one.
+const defaultGrace = 30 * time.Second
+
+// Template returns what the gates, the checks before each step, need to know about the pod
+// template.
+func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
+	firstPod := OfTemplate(set, 0, maps)
+	t := guard.Template{Grace: defaultGrace}
+	t.SetRisk(stopRisk(set, maps))
+	if s := firstPod.spec.TerminationGracePeriodSeconds; s != nil {
+		t.Grace = time.Duration(*s) * time.Second
+	}
+	processes := firstPod.etcdProcesses()
+	etcd := firstPod.mainEtcd(processes)
+	if etcd.Container == nil {
+		t.DataDetail = "no container runs etcd"
+		return t
+	}
+	t.SetRisk(cmp.Or(firstPod.membershipRisk(set, etcd), startRisk(set, maps)))
+	t.Flags = etcd.flags
+	t.Version = imageVersion(etcd.Container.Image)
+	t.QuotaBytes = quotaBytes(etcd)
+	t.Data, t.DataDetail = dataStorage(set, etcd)
+	// A second member in another container has data of its own, which must be persistent too. An etcd that
+	// listens on loopback only is a helper and not a member.
+	for _, other := range processes {
+		if other.Container != etcd.Container && !other.ListensOnLoopbackOnly() && t.Data == guard.Persistent {
+			t.Data, t.DataDetail = dataStorage(set, other)
+			t.DataDetail = "container " + other.Container.Name + " also runs etcd: " + t.DataDetail
+		}
+	}
+	t.DataDetail = safetext.OneLine(t.DataDetail, 300) // it may come from a ConfigMap
+	return t
+}
+
+// imageVersion returns the version in the tag of an image, or else in its name, as
+// in etcd-v3.5.9. It returns "" for a digest, "latest" or a partial version.
+func imageVersion(image string) string {
+	image, _, _ = strings.Cut(image, "@")
+	name, tag, _ := strings.Cut(image[strings.LastIndexByte(image, '/')+1:], ":")
+	for _, text := range []string{tag, name[strings.LastIndexByte(name, '-')+1:]} {
+		v := guard.ParseVersion(text)
+		// An image that contains etcd may have the version of another product, such as 1.15.4.
+		isOfEtcd := v.Major == 3 || v.Major == 2 && strings.Contains(name, "etcd") || officialImage.MatchString(image)
+		if v.Known() && isOfEtcd {
+			return v.String()
+		}
+	}
+	return ""
+}
+
+// quotaBytes returns the quota that the template sets, or 0 if it sets none. For
+// etcd, a negative quota means no limit.
+func quotaBytes(etcd Process) int64 {
+	text, _ := etcd.Setting("quota-backend-bytes")
+	n, err := strconv.ParseInt(text, 10, 64)
+	switch {
+	case err != nil:
+		return 0
+	case n < 0:
+		return math.MaxInt64
+	}
+	return n
+}
+
+// Replicas is the wanted number of pods. Kubernetes uses 1 if it is not set.
+func Replicas(set *appsv1.StatefulSet) int { return int(ptr.Deref(set.Spec.Replicas, 1)) }

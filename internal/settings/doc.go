@@ -1,0 +1,2 @@
+// Package settings works out the settings of a StatefulSet from its config.yaml and its pod template.
+package settings

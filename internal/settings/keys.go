@@ -1,0 +1,217 @@
+package settings
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/oldnames"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// key is one key of config.yaml.
+type key struct {
+	path     string // such as tls.enabled
+	about    string // what the key means, for kubectl etcdroll plan and for the documentation
+	derived  string // where the value comes from if config.yaml does not set it, for the documentation; "" means the default
+	min, max float64
+	unit     time.Duration       // seconds or milliseconds, for a duration
+	at       func(*Settings) any // returns a pointer to the field that holds the value
+}
+
+const day = 24 * 3600 // in seconds
+
+// MaxRevisionsPerHour is the largest value of steps.revisionsPerHour.
+const MaxRevisionsPerHour = 40
+
+// keys lists all keys of config.yaml. The first eleven have the same names as in the shell
+// scripts that many people used before, so that their configuration still works.
+var keys = []key{
+	{path: "stsName", about: "if you set this, etcdroll checks that it is the name of the StatefulSet", at: func(s *Settings) any { return &s.setName }},
+	{path: "namespace", about: "if you set this, etcdroll checks that it is the namespace of the StatefulSet", at: func(s *Settings) any { return &s.namespace }},
+	{path: "serviceName", derived: "`spec.serviceName`", about: "replaces {service} in tls.serverName", at: func(s *Settings) any { return &s.Service }},
+	{path: "clientPort", derived: "the port in `--listen-client-urls` or `--advertise-client-urls`, else the container port named `client`", about: "port on which etcd serves clients", min: 1, max: 65535, at: func(s *Settings) any { return &s.Port }},
+	{path: "tls.enabled", derived: "`true` if the client URLs of etcd begin with `https`, or if `--cert-file` is set", about: "connect to the members with TLS", at: func(s *Settings) any { return &s.TLS }},
+	{path: "tls.caFile", derived: "`--cacert` in a probe that runs etcdctl, else `--trusted-ca-file`, else the CA in the Secret with the certificate", about: "CA of the members' certificates, as a path in the etcd container", at: func(s *Settings) any { return &s.CAFile }},
+	{path: "tls.certFile", derived: "`--cert` in a probe that runs etcdctl, else `--cert-file`", about: "client certificate for etcdroll, as a path in the etcd container", at: func(s *Settings) any { return &s.CertFile }},
+	{path: "tls.keyFile", derived: "`--key` in a probe that runs etcdctl, else `--key-file`", about: "private key of the client certificate, as a path in the etcd container", at: func(s *Settings) any { return &s.KeyFile }},
+	{path: "cooldownSeconds", about: "before the next step, all pods must have been Ready for this time", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.Cooldown }},
+	{path: "readyTimeoutSeconds", about: "the rollout halts if a new pod is not Ready after this time", min: 1, max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.ReadyTimeout }},
+	{path: "healthTimeoutSeconds", about: "the rollout halts if a pod has been Ready for this time, but its member is not healthy", min: 1, max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.HealthTimeout }},
+
+	{path: "tls.secretName", about: "Secret with the client certificate for etcdroll, instead of tls.caFile, tls.certFile and tls.keyFile", at: func(s *Settings) any { return &s.TLSSecret }},
+	{path: "tls.serverName", derived: "the host in `--advertise-client-urls`", about: "name in the members' certificates. It can contain {pod}, {service} and {namespace}", at: func(s *Settings) any { return &s.ServerName }},
+	{path: "auth.secretName", derived: "the Secret of `ETCD_ROOT_PASSWORD` or `ETCD_ROOT_PASSWORD_FILE`", about: "Secret with the password of an etcd user", at: func(s *Settings) any { return &s.AuthSecret }},
+	{path: "allowDowntime", about: "update clusters with one or two members, although this interrupts etcd", at: func(s *Settings) any { return &s.Limits.AllowDowntime }},
+
+	{path: "gates.noRecentElection.quietSeconds", about: "etcdroll waits for this time after an unplanned election of a leader", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.NoElectionFor }},
+	{path: "gates.caughtUp.maxLag", about: "if a member is at most this many entries behind the leader, etcdroll waits up to two seconds for it. If the member is further behind, the gate fails at once", max: math.MaxInt32, at: func(s *Settings) any { return &s.Limits.MaxLag }},
+	{path: "gates.databaseBelowQuota.note", about: "etcdroll warns if a database uses this share of its quota", max: 1, at: func(s *Settings) any { return &s.Limits.QuotaNote }},
+	{path: "gates.databaseBelowQuota.stop", about: "etcdroll replaces no pod if a database uses this share of its quota", max: 1, at: func(s *Settings) any { return &s.Limits.QuotaStop }},
+	{path: "gates.templateSafe.minGraceSeconds", about: "etcdroll replaces no pod if terminationGracePeriodSeconds in the pod template is smaller", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.MinGrace }},
+	{path: "gates.templateSafe.allowEphemeral", about: "update the pods even if etcdroll is not sure that their data is on a persistent volume", at: func(s *Settings) any { return &s.Limits.AllowEphemeral }},
+	{path: "gates.othersReachable.dnsCacheSeconds", about: "how long clients and peers cache the name of a pod. With 0, etcdroll asks the cluster's DNS, and assumes 30 if it gets no answer", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.DNSCache }},
+	{path: "gates.othersReachable.reconnectSeconds", about: "how long a client needs after that to connect to a new pod. With 0, etcdroll allows for gRPC's defaults: 25, and up to 144 if the pod was slow to start", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.Reconnect }},
+	{path: "steps.replaceWindowSeconds", about: "if Kubernetes has not replaced the pod after this time, etcdroll cancels the step and tries again later", min: 1, max: 600, unit: time.Second, at: func(s *Settings) any { return &s.Limits.ReplaceWindow }},
+	{path: "steps.candidateUpSeconds", about: "when etcdroll moves the leadership, it prefers a member that has been running for this time", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.CandidateUp }},
+	{path: "steps.slowReadMilliseconds", about: "when etcdroll moves the leadership, it avoids a member whose reads take longer than this", max: 60000, unit: time.Millisecond, at: func(s *Settings) any { return &s.Limits.SlowRead }},
+	{path: "steps.attempts", about: "how many times etcdroll tries to replace a pod before the rollout halts", min: 1, max: 100, at: func(s *Settings) any { return &s.Limits.Attempts }},
+	{path: "steps.moveTries", about: "how many times etcdroll tries to move the leadership to the same member", min: 1, max: 100, at: func(s *Settings) any { return &s.Limits.MoveTries }},
+	{path: "steps.revisionsPerHour", about: "the rollout halts if the template changes more often than this within an hour, and no rollout finishes", min: 1, max: MaxRevisionsPerHour, at: func(s *Settings) any { return &s.Limits.RevisionsPerHour }},
+}
+
+// readConfig reads config.yaml strictly. The problem lists all invalid keys.
+func readConfig(text string) (Settings, *roll.ConfigProblem) {
+	s := Defaults()
+	var document map[string]any
+	if err := safetext.ParseStrictly(text, &document); err != nil {
+		return Defaults(), Invalid("%s: not a YAML mapping with unique keys: %s", ConfigKey, safetext.OneLine(err.Error(), 300))
+	}
+	values, errs := flatten("", document), []error{}
+	for _, path := range lookup.SortedKeys(values) {
+		old, isOld := oldnames.Find(oldnames.Setting, path)
+		if !isOld {
+			errs = append(errs, s.set(path, values[path]))
+			continue
+		}
+		s.Notes = append(s.Notes, old.Note())
+		if _, both := values[old.New]; both && old.New != "" {
+			errs = append(errs, fmt.Errorf("key %s is the old name of %s: remove one of them", old.Old, old.New))
+		} else if old.New != "" && values[path] != nil {
+			if err := s.set(old.New, values[path]); err != nil {
+				errs = append(errs, fmt.Errorf("key %s is the old name of %w", old.Old, err))
+			}
+		}
+	}
+	if err := safetext.JoinErrors(errs...); err != nil {
+		return Defaults(), Invalid("%s: %s", ConfigKey, err)
+	}
+	return s, nil
+}
+
+// flatten turns the YAML in config.yaml into a flat map with keys such as tls.enabled. It skips known keys without a
+// value. A mapping in the place of a single value stays a mapping, so that readConfig reports it as an error.
+func flatten(prefix string, document map[string]any) map[string]any {
+	values := map[string]any{}
+	for name, value := range document {
+		path := prefix + name
+		inner, isMapping := value.(map[string]any)
+		switch {
+		case value == nil && (isGroup(path) || keyAt(path) != nil):
+		case isMapping && isGroup(path):
+			maps.Copy(values, flatten(path+".", inner))
+		default:
+			values[path] = value
+		}
+	}
+	return values
+}
+
+// isGroup reports whether the path, such as tls, only contains other keys.
+func isGroup(path string) bool {
+	return slices.ContainsFunc(keys, func(k key) bool { return strings.HasPrefix(k.path, path+".") }) ||
+		slices.ContainsFunc(oldnames.All, func(n oldnames.Name) bool { return n.Kind == oldnames.Setting && strings.HasPrefix(n.Old, path+".") })
+}
+
+func keyAt(path string) *key {
+	return lookup.Find(keys, func(k key) bool { return k.path == path })
+}
+
+// set stores one value. Its error says what is wrong and what to write instead.
+func (s *Settings) set(path string, value any) error {
+	k := keyAt(path)
+	switch {
+	case k == nil && isGroup(path):
+		return fmt.Errorf("key %s must be a mapping with the keys %s", path, keysOf(path))
+	case k == nil:
+		return fmt.Errorf("unknown key %s: remove it or use one of %s", safetext.Quoted(path), keysOf(parent(path)))
+	}
+	if _, isMapping := value.(map[string]any); isMapping { // do not print it, because it may contain a password
+		return fmt.Errorf("key %s: write a single value, not a mapping", path)
+	}
+	if err := k.assign(k.at(s), value); err != nil {
+		return fmt.Errorf("key %s: value %s: %w", path, safetext.Quoted(fmt.Sprint(value)), err)
+	}
+	s.origins[path] = fromConfigYAML(path)
+	return nil
+}
+
+// parent returns the group of a key: tls for tls.enabled, and "" for clientPort.
+func parent(path string) string {
+	return path[:max(0, strings.LastIndexByte(path, '.'))]
+}
+
+// keysOf lists the keys that config.yaml may have in a group such as tls, for messages. If a person
+// has invented a group, it lists the keys at the top.
+func keysOf(group string) string {
+	prefix := ""
+	if group != "" {
+		prefix = group + "."
+	}
+	var names []string
+	for _, k := range keys {
+		rest, inGroup := strings.CutPrefix(k.path, prefix)
+		name, _, _ := strings.Cut(rest, ".")
+		if inGroup && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return keysOf("")
+	}
+	return strings.Join(names, ", ")
+}
+
+// maxTextLength is the longest text in config.yaml. No name in Kubernetes or DNS is longer.
+const maxTextLength = 253
+
+// assign stores the value in the field, if the type is right. Numbers and booleans may be in
+// quotes, because some existing configurations have them.
+func (k key) assign(field, value any) error {
+	switch field := field.(type) {
+	case *string:
+		text, ok := value.(string)
+		if !ok || text != safetext.OneLine(text, maxTextLength) {
+			return fmt.Errorf("write a text of one line")
+		}
+		*field = text
+		return nil
+	case *bool:
+		b, err := strconv.ParseBool(fmt.Sprint(value))
+		if err != nil {
+			return fmt.Errorf("write true or false")
+		}
+		*field = b
+		return nil
+	}
+	n, err := strconv.ParseFloat(fmt.Sprint(value), 64)
+	_, mayBeFraction := field.(*float64)
+	inBounds := n >= k.min && n <= k.max // false for NaN
+	if err != nil || !inBounds || (!mayBeFraction && n != math.Trunc(n)) {
+		return fmt.Errorf("write a %s from %v to %v", numberKind(mayBeFraction), k.min, k.max)
+	}
+	switch field := field.(type) {
+	case *int:
+		*field = int(n)
+	case *uint64:
+		*field = uint64(n)
+	case *time.Duration:
+		*field = time.Duration(n) * k.unit
+	case *float64:
+		*field = n
+	}
+	return nil
+}
+
+func numberKind(mayBeFraction bool) string {
+	if mayBeFraction {
+		return "number"
+	}
+	return "whole number"
+}

@@ -1,0 +1,2 @@
+// Package stored reads and writes the annotations of a StatefulSet, in every released format.
+package stored

@@ -1,0 +1,40 @@
+package webhook
+
+import (
+	"sync"
+	"time"
+)
+
+// Outage measures for how long roll-fn has not answered events about evictions. After OutageLimit, evictions are allowed
+// without it. Any answer ends the outage: a response or, also behind a broker, a change of a StatefulSet.
+type Outage struct {
+	mu          sync.Mutex
+	since, last time.Time // the first and the last event without an answer
+}
+
+// noAnswer records an event without a response.
+func (o *Outage) noAnswer(now time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if now.Sub(o.last) > time.Minute { // nothing is known about the time in between
+		o.since = now
+	}
+	o.last = now
+}
+
+// End is called when roll-fn has shown that it works. From now on, evictions need its permission again.
+func (o *Outage) End() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.since, o.last = time.Time{}, time.Time{}
+}
+
+// length returns for how long the outage has lasted; 0 if there is none.
+func (o *Outage) length(now time.Time) time.Duration {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.since.IsZero() {
+		return 0
+	}
+	return now.Sub(o.since)
+}
