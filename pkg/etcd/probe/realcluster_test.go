@@ -23,17 +23,22 @@ import (
 const binariesVariable = "ETCDROLL_ETCD"
 
 // etcdBinaries reads ETCDROLL_ETCD. It returns the versions in the order of the variable, and
-// the path of each version. If the variable is not set, the test is skipped.
+// the path of each version. Without the variable, the test is skipped. make test-etcd sets
+// it, and then a missing version is a failure.
 func etcdBinaries(t *testing.T) (versions []string, paths map[string]string) {
 	t.Helper()
+	list, isSet := os.LookupEnv(binariesVariable)
+	if !isSet {
+		t.Skip("needs real etcd programs: run make test-etcd")
+	}
 	paths = map[string]string{}
-	for entry := range strings.SplitSeq(os.Getenv(binariesVariable), ",") {
+	for entry := range strings.SplitSeq(list, ",") {
 		if version, path, found := strings.Cut(entry, "="); found {
 			versions, paths[version] = append(versions, version), path
 		}
 	}
 	if len(versions) == 0 {
-		t.Skipf("%s names no etcd program (v3.6.16=/path,...)", binariesVariable)
+		t.Fatalf("%s names no etcd program (v3.6.16=/path,...)", binariesVariable)
 	}
 	return versions, paths
 }
@@ -47,7 +52,7 @@ func etcdBinary(t *testing.T, version string) string {
 			return paths[v]
 		}
 	}
-	t.Skipf("%s names no etcd %s", binariesVariable, version)
+	t.Fatalf("%s names no etcd %s", binariesVariable, version)
 	return ""
 }
 
