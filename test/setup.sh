@@ -39,6 +39,7 @@ check_kernel() {
 }
 
 [[ $(uname -s) == Linux ]] || fail "The Kubernetes nodes need Linux. $advice"
+# shellcheck disable=SC2016 # the user pastes $PATH
 has go || fail 'Go is not in PATH. Install it from https://go.dev/dl. If only sudo does not find it, use: sudo env "PATH=$PATH" make ...'
 [[ -z $target ]] || is_root || fail "make $target starts Kubernetes nodes, which needs root: sudo env \"PATH=\$PATH\" make $target. $advice"
 install_packages
