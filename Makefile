@@ -17,6 +17,12 @@ SHARED_FLAGS := -trimpath -tags=$(TAGS)
 export GOFLAGS := $(SHARED_FLAGS) $(filter-out $(SHARED_FLAGS),$(shell go env GOFLAGS 2>/dev/null))
 # For commands that can be silent for minutes.
 HEARTBEAT := test/heartbeat.sh
+# For commands that need npm. It is installed if it is missing.
+WITH_NPM := $(CURDIR)/test/with.sh npm
+
+# Packages and modules are discovered: test-unit runs each one that needs no cluster, and test-e2e the others.
+# These are left out, because they have a target of their own.
+OWN_TARGET := $(addprefix ./test/,charts differential gitops knative knative/install mutations nodes pulumi scale sim) ./tools/release
 
 .PHONY: help
 help: ## Show this list
@@ -43,23 +49,23 @@ demo: ## Three upgrades of etcd under load: two by Kubernetes alone, one with et
 ROLLOUTS ?= test-promises
 
 .PHONY: test
-test: needs-root test-unit $(ROLLOUTS) ## Unit tests, a short simulation, and a real rollout for each guarantee in docs/evidence.md (root)
+test: needs-root lint test-unit test-mutations test-alerts test-npm test-etcd $(ROLLOUTS) test-knative-serving ## What CI runs: linters, fast tests, a real rollout for each guarantee in docs/evidence.md, and one with Knative (root)
 
 .PHONY: needs-root
 needs-root:
 	@[[ -n "$${ETCDROLL_E2E_KUBECONFIG:-}" ]] || test/setup.sh test 'Without root: make test-unit'
 
+# What make test leaves out belongs in .github/workflows/scheduled.yaml too.
 .PHONY: test-all
-test-all: lint test-unit test-mutations test-race test-sim test-nodes test-e2e test-oldest test-charts test-etcd test-scale test-gitops test-alerts test-knative test-pulumi ## All tests (hours, root)
+test-all: lint test-unit test-mutations test-race test-sim test-nodes test-e2e test-oldest test-upgrade test-charts test-etcd test-scale test-gitops test-alerts test-knative test-pulumi ## All tests (hours, root)
 
 .PHONY: test-unit
 test-unit: ## Unit and property tests, and a short simulation
 	$(HEARTBEAT) go vet ./...
-	$(HEARTBEAT) go test -timeout 30m ./pkg/guard/ ./pkg/roll/ ./pkg/observe/... ./pkg/etcd/... ./pkg/fn/... ./pkg/events/... ./pkg/trigger/... ./pkg/kubectl/... ./pkg/otlp/ ./pkg/server/ ./internal/... ./cmd/... ./test/abuse/ ./test/bench/ ./test/cases/ ./test/chaos/... ./test/demo/ ./test/dependencies/ ./test/docs/... ./test/e2e/cmd/footprint/ ./test/e2e/writer/ ./test/measure/ ./test/monitoring/ ./test/scale/cmd/scale/ ./test/scripts/ ./test/terminal/ ./test/waits/
+	packages=$$(test/packages.sh unit $(OWN_TARGET)); $(HEARTBEAT) go test -timeout 30m $$packages
 	$(HEARTBEAT) go test -short ./test/sim/
-	$(HEARTBEAT) go test -C test/kind ./...
-	$(HEARTBEAT) go test -C test/docs/schemas ./...
-	$(HEARTBEAT) go test -C test/gitops/engines ./...
+	$(WITH_NPM) test/docs/schemas/asyncapi-schema.sh > /dev/null # without the schema, its test would be skipped
+	modules=$$(test/packages.sh modules $(OWN_TARGET)); for m in $$modules; do $(HEARTBEAT) go test -C $$m ./...; done
 	$(MAKE) test-release
 
 .PHONY: test-mutations
@@ -67,8 +73,8 @@ test-mutations: ## Remove safety rules from etcdroll one by one; a test must fai
 	go test -count=1 -timeout 30m ./test/mutations/
 
 .PHONY: test-race
-test-race: ## The concurrent parts under the race detector
-	CGO_ENABLED=1 go test -race -timeout 30m ./pkg/fn/ ./pkg/fn/apiserver/ ./pkg/fn/serve/ ./pkg/server/ ./pkg/trigger/... ./pkg/etcd/probe/
+test-race: ## The unit tests of the product under the race detector
+	packages=$$(test/packages.sh unit | grep -v '^./test/'); CGO_ENABLED=1 $(HEARTBEAT) go test -race -timeout 60m $$packages
 
 .PHONY: test-differential
 test-differential: ## Compare the simulation's StatefulSet controller with the real one
@@ -80,8 +86,8 @@ test-sim: test-differential ## 20,000 random simulated rollouts
 
 .PHONY: test-etcd
 test-etcd: ## What etcdroll asks members of etcd, with each supported version of etcd
-	ETCDROLL_ETCD="$$(for v in v3.5.35 v3.6.16 v3.7.3; do printf '%s=%s,' $$v "$$(go run -C test/nodes . build etcd-$$v)"; done)" \
-	  go test -timeout 30m ./pkg/etcd/probe/
+	list=; for v in v3.5.24 v3.5.35 v3.6.16 v3.7.3; do list+=$$v=$$($(HEARTBEAT) go run -C test/nodes . build etcd-$$v),; done; \
+	  ETCDROLL_ETCD=$$list $(HEARTBEAT) go test -count=1 -timeout 30m ./pkg/etcd/probe/
 
 .PHONY: nodes-programs
 nodes-programs: ## Download or build the programs of a cluster with real nodes (cached)
@@ -110,8 +116,12 @@ test-oldest: ## The rollouts of test-promises on the oldest supported Kubernetes
 
 .PHONY: test-e2e
 test-e2e: nodes-programs release-tool ## All rollouts of real etcd, and the installation, on real nodes (root)
-	$(ON_NODES) $(E2E_FLAGS) ./test/e2e/... ./test/config/...
+	packages=$$(test/packages.sh cluster $(OWN_TARGET)); $(ON_NODES) $(E2E_FLAGS) $$packages
 	ETCDROLL_E2E_FEATURE_GATES=MaxUnavailableStatefulSet=false $(ON_NODES) $(E2E_FLAGS) ./test/e2e -run 'TestABrokenTemplateUnderParallel|TestMaxUnavailableTwo'
+
+.PHONY: test-upgrade
+test-upgrade: nodes-programs release-tool ## A released version of etcdroll begins a rollout, and this one finishes it (root)
+	$(ON_NODES) ./test/config -run TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt -args -upgrade
 
 .PHONY: test-charts
 test-charts: nodes-programs ## Rollouts for StatefulSets of well-known charts, on real nodes (root); writes docs/charts.md
@@ -160,7 +170,7 @@ abuse: ## 100,000 hostile requests at the running function
 
 .PHONY: test-alerts
 test-alerts: ## Alert rules under promtool (taken from Debian's package if there is none)
-	PROMTOOL="$$(test/monitoring/promtool.sh)" go test ./test/monitoring/
+	promtool=$$(test/monitoring/promtool.sh); PROMTOOL=$$promtool go test ./test/monitoring/
 
 .PHONY: knative-manifests
 knative-manifests: # the tests read them on the nodes, which have no internet access
@@ -176,16 +186,20 @@ test-knative: nodes-programs knative-manifests ## Rollouts with Knative Serving 
 test-knative-serving: nodes-programs knative-manifests ## One rollout with Knative Serving, from zero pods of the function and back to zero (root)
 	$(ON_NODES) ./test/knative -serving
 
+.PHONY: npm-modules
+npm-modules:
+	cd pulumi && $(WITH_NPM) npm ci --ignore-scripts --no-audit --no-fund
+
 .PHONY: test-npm
-test-npm: ## The npm package for Pulumi: build and unit tests
-	cd pulumi && npm ci --ignore-scripts --no-audit --no-fund && npm run build && npm test
+test-npm: npm-modules ## The npm package for Pulumi: tsc and unit tests
+	cd pulumi && $(WITH_NPM) npm run build && $(WITH_NPM) npm test
 
 .PHONY: test-pulumi
 test-pulumi: nodes-programs test-npm ## Rollouts with the real Pulumi, on real nodes (root; about 10 minutes; its first build takes 40 CPU minutes)
 	@echo 'test-pulumi: Pulumi and its Kubernetes provider are built first. This takes 40 CPU minutes, unless they are in the cache'
 	go run -C test/pulumi/build . > /dev/null
 	go test -C test/pulumi/build/provider ./test/waits/
-	$(ON_NODES) ./test/pulumi
+	$(WITH_NPM) $(ON_NODES) ./test/pulumi
 
 .PHONY: sim
 sim: ## Simulate TICKS ticks on all cores (default 10000000)
@@ -197,7 +211,7 @@ bench-footprint: nodes-programs image ## Measure the time, memory and requests t
 
 .PHONY: fuzz
 fuzz: ## Fuzz every parser and the decision, 60 s each
-	@for p in $$(grep -rl --include='*_test.go' '^func Fuzz' pkg | xargs -n1 dirname | sort -u); do \
+	@for p in $$(grep -rl --include='*_test.go' '^func Fuzz' cmd internal pkg | xargs -n1 dirname | sort -u); do \
 	  for f in $$(grep -rhoE '^func Fuzz[A-Za-z0-9_]+' $$p/*_test.go | sed 's/func //'); do \
 	    echo "$$p $$f"; go test ./$$p -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(FUZZTIME),60s) -fuzzminimizetime 3s; done; done
 
@@ -228,7 +242,7 @@ release: ## Build and publish a release, except the signatures (VERSION=v1.2.3 R
 
 .PHONY: test-release
 test-release: ## A release to registries on loopback (PLATFORMS='linux/amd64 linux/arm64'; without it, for this machine only)
-	$(HEARTBEAT) go test -C tools/release -count=1 -timeout 30m ./...
+	$(WITH_NPM) $(HEARTBEAT) go test -C tools/release -count=1 -timeout 30m ./...
 
 .PHONY: dependencies
 dependencies: ## Write docs/dependencies: the modules and licences in each command
@@ -250,11 +264,13 @@ generate: ## Write the generated documents (gates, reasons, configuration, kubec
 	cp config/components/evictions/webhook.yaml deploy/charts/etcdroll/files/evictions.yaml
 
 .PHONY: lint
-lint: ## gofmt, vet and staticcheck (exceptions: staticcheck.conf)
+lint: npm-modules ## gofmt, vet and staticcheck; golangci-lint, ShellCheck and ESLint for files that are not in test/lint/old-files.txt
 	@test -z "$$(gofmt -l cmd deploy internal pkg test tools)" || { gofmt -l cmd deploy internal pkg test tools; echo 'run gofmt -w on these'; exit 1; }
 	go vet ./...
-	for m in test/{nodes,kind,differential,docs/schemas,gitops/engines} tools/release; do go vet -C $$m ./...; done
+	modules=$$(test/packages.sh modules); for m in $$modules; do go vet -C $$m ./...; done
 	go tool -modfile=tools/go.mod staticcheck ./...
+	$(HEARTBEAT) test/lint/new-files.sh
+	cd pulumi && $(WITH_NPM) npm run lint
 
 .PHONY: verify
 verify: lint vulncheck ## What a pull request must pass besides the tests
