@@ -16,8 +16,8 @@ jobs:
       with: {go-version-file: go.mod}
     - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
-        path: ~/.cache/etcdroll # the programs of the nodes
-        key: etcdroll-${{ runner.os }}-${{ hashFiles('test/nodes/binaries/**') }}
+        path: ~/.cache/etcdroll # the programs of the nodes, and the linters
+        key: etcdroll-${{ runner.os }}-${{ hashFiles('test/nodes/binaries/**', 'test/with.sh') }}
     - run: sudo env "PATH=$PATH" "HOME=$HOME" .ci/run # it starts Kubernetes nodes
   verify:
     runs-on: ubuntu-latest
@@ -25,7 +25,7 @@ jobs:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with: {go-version-file: go.mod}
-    - run: make verify test-race
+    - run: make verify
   release: # as release.yaml makes it, to registries on loopback
     runs-on: ubuntu-latest
     steps:

@@ -1,0 +1,40 @@
+# The suites of make test-all that do not fit into make test. Each has a machine to itself.
+name: scheduled
+on:
+  schedule:
+  - cron: '17 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  suite:
+    name: ${{ matrix.target }}
+    strategy:
+      fail-fast: false
+      matrix:
+        target:
+        - test-charts
+        - test-e2e
+        - test-gitops
+        - test-knative
+        - test-nodes
+        - test-oldest
+        - test-pulumi
+        - test-race
+        - test-scale
+        - test-sim # and test-differential
+        - test-upgrade
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    env:
+      TARGET: ${{ matrix.target }}
+    steps:
+    - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      with: {fetch-depth: 0} # test-upgrade builds an earlier commit
+    - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      with: {go-version-file: go.mod}
+    - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ~/.cache/etcdroll # the programs of the nodes
+        key: etcdroll-${{ runner.os }}-${{ matrix.target }}-${{ hashFiles('test/nodes/binaries/**', 'test/pulumi/build/**') }}
+    - run: sudo env "PATH=$PATH" "HOME=$HOME" KUBERNETES=newest make "$TARGET" # most start Kubernetes nodes
