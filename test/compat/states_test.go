@@ -1,0 +1,137 @@
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// meaning is what etcdroll must conclude from a stored state.
+type meaning struct {
+	phase  roll.Phase
+	halted bool
+	step   roll.StepKind
+	next   decision
+	late   decision // if nothing has changed after an hour; it shows that a step still has its deadline
+}
+
+type decision struct {
+	Outcome roll.Outcome
+	Reason  roll.Reason
+}
+
+// atRest is the meaning of a state in which etcdroll does nothing, however long it lasts.
+func atRest(phase roll.Phase, reason roll.Reason, step roll.StepKind) meaning {
+	nothing := decision{roll.Done, reason}
+	return meaning{phase: phase, halted: phase == "Halted", step: step, next: nothing, late: nothing}
+}
+
+// podIsStarting is the meaning of a state whose new pod is not Ready yet.
+var podIsStarting = meaning{
+	phase: "Rolling", step: "replace", next: decision{roll.Waiting, "NotReady"}, late: decision{roll.Halted, "NotReady"},
+}
+
+// The code of c3e97f3 comes to the same conclusions.
+var statesOfC3e97f3 = map[string]meaning{
+	"converged-after-restart": atRest("Converged", "Converged", ""),
+	"converged-history-long":  atRest("Converged", "Converged", ""),
+	"halted":                  atRest("Halted", "Unschedulable", ""),
+	"halted-deleteneeded":     atRest("Halted", "DeleteNeeded", ""),
+	"halted-podbroken":        atRest("Halted", "PodBroken", ""),
+	"paused":                  atRest("Paused", "Paused", "replace"),
+	"paused-notapproved":      atRest("Paused", "NotApproved", ""),
+	"rolling-cooldown":        podIsStarting,
+	"rolling-midstep": {
+		phase: "Rolling", step: "replace", next: decision{roll.Waiting, "Replacing"}, late: decision{roll.Stepped, "NotReplaced"},
+	},
+}
+
+func TestTheStatesOfC3e97f3AreReadWhole(t *testing.T) {
+	checkStates(t, "c3e97f3", statesOfC3e97f3, func(*testing.T, map[string]string) {})
+}
+
+// checkStates reads each state of a version, and encodes it again. translate changes the stored annotations to those
+// that the present version must write.
+func checkStates(t *testing.T, version string, states map[string]meaning, translate func(*testing.T, map[string]string)) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join("testdata", version, "states", "*.yaml"))
+	must(t, err)
+	if len(files) != len(states) {
+		t.Errorf("%d files, but %d meanings", len(files), len(states))
+	}
+	for name, want := range states {
+		t.Run(name, func(t *testing.T) {
+			set, observed := readState(t, version, name)
+			if got := meaningOf(observed); got != want {
+				t.Errorf("understood as %+v, want %+v", got, want)
+			}
+			translate(t, set.Annotations)
+			checkNothingIsLost(t, set.Annotations, observed)
+		})
+	}
+}
+
+func meaningOf(o roll.Observed) meaning {
+	m := meaning{phase: o.Status.Phase, halted: o.Halted(), next: decide(o)}
+	if o.Record.Step != nil {
+		m.step = o.Record.Step.Kind
+	}
+	o.Now = o.Now.Add(time.Hour)
+	m.late = decide(o)
+	return m
+}
+
+func decide(o roll.Observed) decision {
+	d := roll.Next(o)
+	return decision{d.Outcome, d.Reason}
+}
+
+func checkNothingIsLost(t *testing.T, stored map[string]string, o roll.Observed) {
+	t.Helper()
+	for key, value := range observe.StatusAnnotations(o.Status) {
+		if value != stored[key] {
+			t.Errorf("%s is %q, want %q", key, value, stored[key])
+		}
+	}
+	record, err := observe.EncodeRecord(o.Record)
+	must(t, err)
+	checkContains(t, "rollout", decode[any](t, record), decode[any](t, stored[events.AnnotationRollout]))
+	checkContains(t, "history", decode[any](t, observe.EncodeHistory(o.Record.History)), decode[any](t, stored[events.AnnotationHistory]))
+}
+
+// checkContains compares two JSON values. An object may have gained fields.
+func checkContains(t *testing.T, path string, got, want any) {
+	t.Helper()
+	gotObject, _ := got.(map[string]any)
+	gotList, _ := got.([]any)
+	if object, ok := want.(map[string]any); ok && gotObject != nil {
+		for key, value := range object {
+			checkContains(t, path+"."+key, gotObject[key], value)
+		}
+	} else if list, ok := want.([]any); ok && len(list) == len(gotList) {
+		for i, value := range list {
+			checkContains(t, fmt.Sprintf("%s[%d]", path, i), gotList[i], value)
+		}
+	} else if !reflect.DeepEqual(got, want) {
+		t.Errorf("%s is %v, want %v", path, got, want)
+	}
+}
+
+func decode[T any](t *testing.T, text string) (value T) {
+	t.Helper()
+	if text == "" {
+		return value
+	}
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.UseNumber()
+	must(t, decoder.Decode(&value))
+	return value
+}

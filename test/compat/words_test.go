@@ -1,0 +1,69 @@
+package compat
+
+import (
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+func TestEverySettingIsStillAccepted(t *testing.T) {
+	checkNames(t, "settings", "steps.invented=1", func(words []string) error {
+		path, config, _ := strings.Cut(words[0], "=")
+		for _, key := range slices.Backward(strings.Split(path, ".")) {
+			config = "{" + key + ": " + config + "}"
+		}
+		if _, problem := observe.Configure(observetest.StatefulSet(3), config, nil); problem != nil {
+			return problem
+		}
+		return nil
+	})
+}
+
+func TestAnnotationsAndLabelsKeepTheirNames(t *testing.T) {
+	names := slices.AppendSeq([]string{
+		events.LabelManaged, events.AnnotationConfig, events.AnnotationPaused, events.AnnotationRelease, events.AnnotationResume,
+		events.AnnotationOverride, events.AnnotationWave, events.AnnotationPriority, events.AnnotationApproved,
+		events.AnnotationStatefulSet, events.AnnotationRollout, events.AnnotationHistory, events.AnnotationEvictionRefused,
+		events.AnnotationOnlyReviewed,
+	}, maps.Keys(observe.StatusAnnotations(roll.Status{})))
+	checkNames(t, "annotationsAndLabels", "etcdroll.dev/invented", isAmong(names...))
+}
+
+func TestEveryGateStillExists(t *testing.T) {
+	var names []string
+	for _, gate := range guard.Gates() {
+		names = append(names, string(gate.Gate))
+	}
+	checkNames(t, "gates", "Invented", isAmong(names...))
+}
+
+func TestEveryReasonIsStillExplained(t *testing.T) {
+	checkNames(t, "reasons", "Invented", func(words []string) error { return pluginExits("0", "explain", words[0]) })
+}
+
+func TestEveryEventTypeIsStillSent(t *testing.T) {
+	target, now := events.Target{Namespace: "db", Name: "etcd"}, time.Now()
+	sent := []string{
+		events.NewDiverged(target, events.Diverged{}, now).Type(),
+		events.NewContinue(target, 1, now, now, nil).Type(),
+		events.NewResume(target, "etcd-a-1", now).Type(),
+	}
+	for _, report := range []events.Report{events.Stepped{}, events.Blocked{}, events.Halted{}, events.Converged{}} {
+		sent = append(sent, events.NewReport(target, report, now, nil).Type())
+	}
+	checkNames(t, "eventTypes", "dev.etcdroll.rollout.invented.v1", func(words []string) error {
+		_, err := os.Stat(filepath.Join(root, "pkg", "events", "schemas", words[0]+".json"))
+		return errors.Join(err, isAmong(sent...)(words))
+	})
+}
