@@ -1,0 +1,165 @@
+package config
+
+import (
+	"flag"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
+	"github.com/etcdroll/etcdroll/test/e2e/observer"
+	"github.com/etcdroll/etcdroll/test/e2e/product"
+	"github.com/etcdroll/etcdroll/test/e2e/writer"
+)
+
+var fromRelease = flag.Bool("upgrade", false, "also test the upgrade from "+releasedCommit+", which needs the history of this repository")
+
+// The tags of the images. Kubernetes pulls no image that a node has, unless its tag is latest.
+const (
+	releasedCommit = "c3e97f3"
+	presentTag     = "present"
+)
+
+// The programs and the chart of the released version replace the first pod. Then Helm upgrades etcdroll, and the
+// present programs go on from the record of that step.
+func TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt(t *testing.T) {
+	if !*fromRelease {
+		t.Skip("needs the flag -upgrade")
+	}
+	if !shared.OnNodes() {
+		t.Fatal("a test cannot load images into the nodes of this cluster")
+	}
+	u, ns := newUser(t), newNamespace(t)
+	defer func() {
+		if t.Failed() {
+			shared.SavePodLogs(u.ctx, ns)
+		}
+		u.tries("helm uninstall etcdroll --namespace " + ns)
+	}()
+	set, err := etcdset.Create(u.ctx, shared.Client, etcdset.Options{
+		Namespace: ns, MoreArgs: []string{etcdset.LongElectionTimeout}, Config: map[string]any{"cooldownSeconds": 1},
+	})
+	must(t, err)
+	releasedChart := loadBothVersions(u) // the members start meanwhile
+	u.types("helm install etcdroll '" + releasedChart + "' --namespace " + ns + " --set-string image.tag=" + releasedCommit + " --wait")
+	watch, err := observer.Start(u.ctx, shared.Client, ns, set.Name)
+	must(t, err)
+	defer watch.Stop()
+	must(t, watch.Until(u.ctx, rolloutTimeout, "the released version has not taken over", observer.View.Converged))
+
+	endpoints, err := set.Endpoints(u.ctx)
+	must(t, err)
+	const writesPerSecond = 50
+	writes, err := writer.Start(slices.Collect(maps.Values(endpoints)), writesPerSecond)
+	must(t, err)
+	defer func() {
+		if err := writes.Stop(u.ctx); err != nil { // an acknowledged write is lost
+			t.Error(err)
+		}
+	}()
+	begin := watch.Mark()
+	must(t, set.Edit(u.ctx, etcdset.WithEnv("RESTART", "1")))
+	last := set.Replicas - 1
+	must(t, watch.Until(u.ctx, rolloutTimeout, "the released version has replaced no pod", func(v observer.View) bool {
+		return v.Set.UpdateRevision != v.Set.CurrentRevision && v.Pods[last].Revision == v.Set.UpdateRevision
+	}))
+	// The step cannot end during a long cooldown, however slow the upgrade is.
+	configure(u, watch, ns, map[string]any{"cooldownSeconds": 3600})
+
+	u.types("helm upgrade etcdroll deploy/charts/etcdroll --namespace " + ns + " --reuse-values --set-string image.tag=" + presentTag + " --wait")
+	waitOnlyPresentPods(u, ns)
+	if v := watch.View(); v.Pods[0].Revision == v.Set.UpdateRevision {
+		t.Fatalf("the released version has replaced all pods, so this test proves nothing: %s", v)
+	}
+	configure(u, watch, ns, etcdset.ShortTimeouts())
+	// The trigger watches no ConfigMap. A change of the StatefulSet saves the ten seconds until its next event.
+	u.types("kubectl annotate statefulset " + set.Name + " --namespace " + ns + " " + events.AnnotationRelease + "=upgraded")
+	must(t, watch.Until(u.ctx, rolloutTimeout, "the present version has not finished", observer.View.Converged))
+
+	report, err := watch.Report(begin)
+	must(t, err)
+	checkOneRollout(t, report)
+	stats := writes.Stats(time.Time{})
+	t.Logf("%d writes, %d failed, longest pause %s", stats.Sent, stats.Failed, stats.LongestPause.Took.Round(time.Millisecond))
+	if stats.Acked == 0 {
+		t.Error("no write was acknowledged")
+	}
+}
+
+// loadBothVersions builds the images of the released and of the present version, and loads them into the nodes. It
+// returns the directory of the released chart.
+func loadBothVersions(u *user) string {
+	u.Helper()
+	dir := u.TempDir()
+	if out, code := u.tries("git archive --output '" + dir + "/source.tar' " + releasedCommit); code != 0 {
+		u.Fatalf("cannot read commit %s. In a shallow clone, run: git fetch --unshallow\n%s", releasedCommit, out)
+	}
+	// With the flags of BuildShipped, Go takes the dependencies from its cache.
+	u.types("cd '" + dir + "'; tar -xf source.tar; " +
+		"CGO_ENABLED=0 go build -trimpath -tags=grpcnotrace -buildvcs=false -ldflags '-s -w' -o bin/ ./cmd/trigger ./cmd/roll-fn")
+	present, err := product.BuildShipped(u.ctx, filepath.Join(shared.Dir, "shipped"))
+	must(u.T, err)
+	image := func(name, tag, program string) string { return "ghcr.io/etcdroll/" + name + ":" + tag + "=" + program }
+	must(u.T, shared.NodesCommand(u.ctx, "load",
+		image("trigger", releasedCommit, filepath.Join(dir, "bin", "trigger")), image("trigger", presentTag, present.Trigger),
+		image("roll-fn", releasedCommit, filepath.Join(dir, "bin", "roll-fn")), image("roll-fn", presentTag, present.Function)))
+	return filepath.Join(dir, "deploy", "charts", "etcdroll")
+}
+
+// configure replaces the config.yaml of the observed StatefulSet.
+func configure(u *user, watch *observer.Observer, ns string, config map[string]any) {
+	u.Helper()
+	text, err := yaml.Marshal(config)
+	must(u.T, err)
+	_, err = shared.Client.CoreV1().ConfigMaps(ns).Update(u.ctx, &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Name: watch.Set().Annotations[events.AnnotationConfig]},
+		Data:       map[string]string{observe.ConfigKey: string(text)},
+	}, metav1.UpdateOptions{})
+	must(u.T, err)
+}
+
+// waitOnlyPresentPods is needed because Helm does not wait for the end of the old pods.
+func waitOnlyPresentPods(u *user, ns string) {
+	u.Helper()
+	eventually(u.T, "pods of the released version still run", func() bool {
+		pods, err := shared.Client.CoreV1().Pods(ns).List(u.ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/part-of=etcdroll"})
+		must(u.T, err)
+		return len(pods.Items) > 0 && !slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool {
+			return !strings.HasSuffix(pod.Spec.Containers[0].Image, ":"+presentTag)
+		})
+	})
+}
+
+// checkOneRollout checks that each pod was replaced once and safely, and that the history has all of them in one rollout.
+func checkOneRollout(t *testing.T, report observer.Report) {
+	t.Helper()
+	for _, problem := range report.Problems() {
+		t.Error(problem)
+	}
+	history, err := observe.ParseHistory(report.Final.Set.Annotations[events.AnnotationHistory])
+	must(t, err)
+	if len(history) == 0 {
+		t.Fatal("the history is empty")
+	}
+	rollout := history[len(history)-1]
+	if rollout.UnplannedElections != 0 {
+		t.Errorf("etcdroll reports %d unplanned elections", rollout.UnplannedElections)
+	}
+	for i := range report.Final.Set.Replicas {
+		if report.Deletions[i] != 1 {
+			t.Errorf("pod %d was replaced %d times, want once", i, report.Deletions[i])
+		}
+		if rollout.Pods[i].Began.IsZero() {
+			t.Errorf("the last rollout in the history lacks pod %d: %+v", i, rollout)
+		}
+	}
+}
