@@ -43,7 +43,7 @@ patches:
     # Knative sends each event with the ServiceAccount that it made for the Trigger.
     - op: add
       path: /spec/template/spec/containers/0/args/-
-      value: --senders=etcdroll-diverged-oidc-eventing.knative.dev-trigger,etcdroll-continue-oidc-eventing.knative.dev-trigger
+      value: --senders=etcdroll-diverged-oidc-eventing.knative.dev-trigger,etcdroll-held-oidc-eventing.knative.dev-trigger,etcdroll-continue-oidc-eventing.knative.dev-trigger
     - op: add
       path: /spec/template/spec/containers/0/args/-
       value: --resumers=etcdroll-resume-oidc-eventing.knative.dev-trigger

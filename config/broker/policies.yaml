@@ -12,6 +12,7 @@ spec:
   - sub: system:serviceaccount:$(BROKER_NAMESPACE):etcdroll-trigger
   # Knative sends the answers of the function with the ServiceAccount that it has created for the Trigger.
   - sub: system:serviceaccount:$(BROKER_NAMESPACE):etcdroll-diverged-oidc-eventing.knative.dev-trigger
+  - sub: system:serviceaccount:$(BROKER_NAMESPACE):etcdroll-held-oidc-eventing.knative.dev-trigger
   - sub: system:serviceaccount:$(BROKER_NAMESPACE):etcdroll-continue-oidc-eventing.knative.dev-trigger
   - sub: system:serviceaccount:$(BROKER_NAMESPACE):etcdroll-resume-oidc-eventing.knative.dev-trigger
 ---

@@ -14,7 +14,7 @@ import (
 func TestTheCommandsNameTheStatefulSetThatIsWaitedFor(t *testing.T) {
 	const other = "staging/first"
 	held := newStatefulSet(changeTemplate, func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = string(roll.PhaseRolling), string(roll.ReasonWaitingForWave)
+		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = string(roll.PhasePending), string(roll.ReasonWaitingForWave)
 		s.Annotations[events.AnnotationMessage] = other
 		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","hold":{"waitsFor":"` + other + `"}}`
 	})

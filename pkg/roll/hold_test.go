@@ -41,8 +41,8 @@ func TestAHoldBindsEveryEventUntilTheTriggerLiftsIt(t *testing.T) {
 
 func TestAHeldRolloutStartsWhenItsTurnComes(t *testing.T) {
 	o := afterStep(with(outdated(3), triggerSays(Hold{WaitsFor: "staging/etcd"})))
-	if got := o.Advice(o.Status.Reason).Command; got != "kubectl etcdroll status etcd -n staging" {
-		t.Errorf("the command is %q", got)
+	if got := o.Advice(o.Status.Reason).Command; got != "kubectl etcdroll status etcd -n staging" || o.Status.Phase != PhasePending {
+		t.Errorf("the command is %q in phase %s", got, o.Status.Phase)
 	}
 	if d := Next(afterStep(with(o, triggerSays(Hold{})), continued)); d.Step != StepReplace {
 		t.Errorf("%s", d)

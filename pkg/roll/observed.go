@@ -12,6 +12,7 @@ type Phase string
 // The phases of a rollout.
 const (
 	PhaseConverged Phase = "Converged" // the rollout is finished
+	PhasePending   Phase = "Pending"   // the rollout waits for those of other StatefulSets
 	PhaseRolling   Phase = "Rolling"
 	PhaseBlocked   Phase = "Blocked" // the next step waits for a precondition, such as a healthy member
 	PhaseHalted    Phase = "Halted"  // a step failed; a person or a new template must clear the halt

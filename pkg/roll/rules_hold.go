@@ -26,8 +26,8 @@ func (o Observed) Held() bool {
 	return o.RecordUnfinished() && o.Record.Hold.WaitsFor != ""
 }
 
-// heldRollout reports for which StatefulSet the rollout waits, and when this is over. The phase is Rolling, because
-// tools and alerts take Blocked for a fault, and Paused for the act of a person.
+// heldRollout reports for which StatefulSet the rollout waits, and when this is over. It has a phase of its own,
+// because tools count Rolling as a running rollout, and take Blocked for a fault and Paused for the act of a person.
 func heldRollout(v *view) (Decision, bool) {
 	hold := v.rec.Hold
 	switch {
@@ -40,7 +40,7 @@ func heldRollout(v *view) (Decision, bool) {
 	if hold.MaxRolling > 0 {
 		d = v.step(StepNote, ReasonWaitingForTurn, noPod, fmt.Sprintf("%s comes first, because --max-rolling is %d", hold.WaitsFor, hold.MaxRolling))
 	}
-	d.Outcome, d.After = Done, 0
+	d.Outcome, d.After, d.Write.Status.Phase = Done, 0, PhasePending
 	if d.Write.Status.equalExceptMessage(v.o.Status) && hold == v.o.Record.Hold && v.rec.Target == v.o.Record.Target {
 		d.Write, d.Step = nil, NoStep
 	}
@@ -49,7 +49,7 @@ func heldRollout(v *view) (Decision, bool) {
 
 // onlyAHint keeps an event that knows no holds from starting or resuming a rollout. The trigger sees the same change.
 func onlyAHint(v *view) (Decision, bool) {
-	underWay := len(v.rec.Pods) > 0 && v.o.Status.Phase != PhasePaused && !v.o.Halted()
+	underWay := len(v.rec.Pods) > 0 && v.o.Status.Phase != PhasePaused && !v.o.Halted() && !v.o.Held()
 	if v.o.Intent.Kind != Hint || underWay || len(v.o.Outdated()) == 0 {
 		return Decision{}, false
 	}

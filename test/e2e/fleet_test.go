@@ -11,6 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/scale/rollouts"
@@ -46,6 +47,10 @@ func TestFleetRollsInWaves(t *testing.T) {
 	for _, s := range sets {
 		s.must(s.set.Edit(s.ctx, etcdset.ToVersion("3.7.3")))
 	}
+	second := sets[1] // the first StatefulSet of the second wave
+	second.must(second.observer.Until(second.ctx, rolloutTimeout, "the StatefulSet does not show that it waits", func(v observer.View) bool {
+		return v.Set.Annotations[events.AnnotationReason] == string(roll.ReasonWaitingForWave)
+	}))
 	timeout := rolloutTimeout + time.Duration(*fleetSize)*time.Minute
 	for _, s := range sets {
 		s.must(s.observer.Until(s.ctx, timeout, "the rollout has not converged", func(v observer.View) bool {

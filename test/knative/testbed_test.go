@@ -85,7 +85,7 @@ func (s *testbed) waitReady(folder string) {
 	s.kubectl("rollout", "status", "deployment/etcdroll-trigger", "--timeout=2m")
 	parts := []string{"services.serving.knative.dev/etcdroll-roll-fn"}
 	if folder == "broker" {
-		parts = append(parts, "broker/etcdroll", "trigger/etcdroll-diverged", "trigger/etcdroll-continue", "trigger/etcdroll-resume")
+		parts = append(parts, "broker/etcdroll", "trigger/etcdroll-diverged", "trigger/etcdroll-held", "trigger/etcdroll-continue", "trigger/etcdroll-resume")
 	}
 	s.kubectl(append([]string{"wait", "--for=condition=Ready", "--timeout=2m"}, parts...)...)
 }

@@ -15,7 +15,7 @@ import (
 
 var PhaseColours = map[roll.Phase]terminal.Colour{
 	roll.PhaseConverged: terminal.Good, roll.PhaseRolling: terminal.Busy, roll.PhaseBlocked: terminal.Warning, roll.PhaseHalted: terminal.Bad, roll.PhasePaused: terminal.Warning,
-	phasePending: terminal.Busy, phaseNew: terminal.Busy, phaseUnmanaged: terminal.Faint, phaseDeleting: terminal.Faint,
+	roll.PhasePending: terminal.Busy, phaseNew: terminal.Busy, phaseUnmanaged: terminal.Faint, phaseDeleting: terminal.Faint,
 }
 
 // Lines shows the StatefulSet with its members. If wide, no column is left out.

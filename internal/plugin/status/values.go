@@ -11,12 +11,11 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// These phases are never in the annotations. The plugin shows them if the annotations say
+// These phases are never in the annotations. The plugin shows them, or Pending, if the annotations say
 // nothing about the present template.
 const (
 	phaseUnmanaged roll.Phase = "Unmanaged"
-	phaseNew       roll.Phase = "New"     // managed, and roll-fn has not written a phase yet
-	phasePending   roll.Phase = "Pending" // changed, and roll-fn has not acted on it yet, or others come first
+	phaseNew       roll.Phase = "New" // managed, and roll-fn has not written a phase yet
 	phaseDeleting  roll.Phase = "Deleting"
 )
 
@@ -135,8 +134,7 @@ func IsHalted(observed roll.Observed) bool { return observed.Halted() && observe
 
 // IsHeld reports whether the rollout waits for that of another StatefulSet.
 func IsHeld(observed roll.Observed) bool {
-	reason := observed.Status.Reason
-	return observed.Held() && (reason == roll.ReasonWaitingForWave || reason == roll.ReasonWaitingForTurn)
+	return observed.Held() && observed.Status.Phase == roll.PhasePending
 }
 
 // phaseOf returns the phase in the annotation, unless it is out of date.
@@ -153,11 +151,9 @@ func phaseOf(observed roll.Observed) roll.Phase {
 		return phaseNew
 	case phase == roll.PhaseConverged && !IsConverged(observed),
 		phase == roll.PhaseHalted: // but a new template has ended the halt
-		return phasePending
+		return roll.PhasePending
 	case observed.Paused && phase != roll.PhaseConverged:
 		return roll.PhasePaused
-	case IsHeld(observed):
-		return phasePending
 	default:
 		return phase
 	}
@@ -171,7 +167,7 @@ func (s *Status) addReason(observed roll.Observed) {
 	}
 	switch s.Phase {
 	case phaseUnmanaged, phaseDeleting: // etcdroll does nothing, so there is no reason
-	case phasePending:
+	case roll.PhasePending:
 		if IsHeld(observed) {
 			s.Reason, s.Message, s.WaitsFor = observed.Status.Reason, observed.Status.Message, observed.Record.Hold.WaitsFor
 			s.Remedy = s.Flags.AddTo(observed.Advice(s.Reason).String())
