@@ -2,8 +2,4 @@ package stored
 
 import "github.com/etcdroll/etcdroll/pkg/observe/observetest"
 
-var (
-	etcdSet, etcdPod = observetest.StatefulSet, observetest.Pod
-	forbidden        = observetest.Forbidden
-	noon             = observetest.Noon
-)
+var noon = observetest.Noon

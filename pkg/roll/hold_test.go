@@ -15,6 +15,7 @@ func triggerSays(hold Hold) func(*Observed) {
 func continued(o *Observed) { o.Intent = Intent{Kind: Continue, Seq: o.Record.Seq} }
 func hinted(o *Observed)    { o.Intent = Intent{Kind: Hint} }
 
+// Case SS-29 in test/cases.
 func TestAHoldBindsEveryEventUntilTheTriggerLiftsIt(t *testing.T) {
 	for reason, hold := range map[Reason]Hold{
 		ReasonWaitingForWave: {WaitsFor: "staging/etcd"},

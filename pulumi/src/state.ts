@@ -36,7 +36,7 @@ export function stateOf({ metadata = {}, spec = {}, status = {} }: StatefulSet):
   if (phase === "Paused" && written("reason") === "NotApproved") { // a person may approve while Pulumi waits
     return { phase: "unfinished", text: reason, remedy: `To see how to approve the template, ${command("status")}` };
   }
-  if (phase === "Rolling" || phase === "Blocked") {
+  if (phase === "Rolling" || phase === "Blocked" || phase === "Pending") {
     return { phase: "unfinished", text: reason, remedy: `To see why, ${command("plan")}` };
   }
   const [ready, replicas] = [status.readyReplicas ?? 0, spec.replicas ?? 1];

@@ -39,6 +39,7 @@ for (const [situation, phase, name, change] of [
   ["the new template has not been rolled out", "silent", "converged", (set: any) => { set.status.updateRevision = "etcd-new"; }],
   ["the new release has not been marked", "silent", "converged", annotate("release", "v9")],
   ["the template is not approved", "unfinished", "paused", (set: any) => { annotate("paused", "")(set); annotate("reason", "NotApproved")(set); }],
+  ["other StatefulSets come first", "unfinished", "rolling", annotate("phase", "Pending")],
   ["the pause has just ended", "silent", "paused", annotate("paused", "false")],
 ] as const) {
   test(`the rollout is ${phase} if ${situation}`, () => {

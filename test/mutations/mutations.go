@@ -162,6 +162,10 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/roll.strandedFollower", First: noMatch},
 		TestPackage: rollPackage, Test: "TestTheLeaderMovesBackIfAFollowerLosesTheNewOne"},
 
+	{Case: "SS-29", Rule: "A rollout that waits for its wave or its turn takes no step, whichever event arrives.",
+		Edit:        Edit{Func: "pkg/roll.heldRollout", First: noMatch},
+		TestPackage: rollPackage, Test: "TestAHoldBindsEveryEventUntilTheTriggerLiftsIt"},
+
 	{Case: "KN-04", Rule: "Every write raises the sequence number.",
 		Edit:        Edit{Func: "pkg/roll.view.finish", First: "v.o.Record.Seq--"},
 		TestPackage: rollPackage, Test: "TestEveryWriteRaisesTheSequence"},

@@ -7,8 +7,10 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
+// Severity says how bad a finding is.
 type Severity string
 
+// The severities.
 const (
 	Stop Severity = "stop" // the next rollout would not work, or would do harm
 	Warn Severity = "warn" // a rollout works, but is less safe than it could be
