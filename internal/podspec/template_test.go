@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -153,25 +154,25 @@ func TestRiskAtStopIsFound(t *testing.T) {
 	const remove = "etcdctl member remove $(cat /id)"
 	for name, c := range map[string]struct {
 		preStop []string
-		message string
+		isRisk  bool
 	}{
-		"a command":                  {[]string{"etcdctl", "member", "remove", "$(ID)"}, "removes the member"},
-		"a script":                   {[]string{"/bin/sh", "-c", remove}, "removes the member"},
-		"a script in a ConfigMap":    {[]string{"/bin/bash", "-eu", "/hooks/pre-stop.sh"}, "removes the member"},
-		"a script of the image":      {[]string{"/opt/bitnami/scripts/etcd/prestop.sh"}, "/opt/bitnami/scripts/etcd/prestop.sh"},
-		"only pods beyond the third": {[]string{"/bin/sh", "-c", "if [ ${HOSTNAME##*-} -ge 3 ]; then " + remove + "; fi"}, ""},
-		"flags between the words":    {[]string{"etcdctl", "member", "--endpoints=http://etcd:2379", "remove", "1"}, "removes the member"},
-		"the data":                   {[]string{"rm", "-rf", "/var/lib/etcd/data"}, "deletes the data"},
-		"the data, if it exists":     {[]string{"/bin/sh", "-c", "if [ -d /var/lib/etcd/data ]; then rm -rf /var/lib/etcd/data; fi"}, "deletes the data"},
-		"only if there is no error":  {[]string{"/bin/sh", "-c", `[ -z "$(etcdctl endpoint health | grep error)" ] && ` + remove}, "removes the member"},
-		"a program of the image":     {[]string{"/usr/local/bin/etcd-manager", "leave"}, "runs /usr/local/bin/etcd-manager"},
-		"a program with a timeout":   {[]string{"timeout", "5", "leave-cluster"}, "leave-cluster"},
-		"the member and its data":    {[]string{"/bin/sh", "-c", remove + "; rm -rf /var/lib/etcd/data"}, "save a snapshot"},
-		"a move of the leader":       {[]string{"/bin/sh", "-c", "etcdctl move-leader $(etcdctl member list | grep -v $HOSTNAME | head -1 | cut -d, -f1); timeout 9 sleep 5"}, ""},
-		"a snapshot":                 {[]string{"etcdctl", "snapshot", "save", "/backup/pre-stop.db"}, ""},
-		"a request to etcd":          {[]string{"curl", "http://localhost:2379/health"}, ""},
-		"a pause":                    {[]string{"sleep", "5"}, ""},
-		"a list of the members":      {[]string{"etcdctl", "member", "list"}, ""},
+		"a command":                  {[]string{"etcdctl", "member", "remove", "$(ID)"}, true},
+		"a script":                   {[]string{"/bin/sh", "-c", remove}, true},
+		"a script in a ConfigMap":    {[]string{"/bin/bash", "-eu", "/hooks/pre-stop.sh"}, true},
+		"a script of the image":      {[]string{"/opt/bitnami/scripts/etcd/prestop.sh"}, true},
+		"only pods beyond the third": {[]string{"/bin/sh", "-c", "if [ ${HOSTNAME##*-} -ge 3 ]; then " + remove + "; fi"}, false},
+		"flags between the words":    {[]string{"etcdctl", "member", "--endpoints=http://etcd:2379", "remove", "1"}, true},
+		"the data":                   {[]string{"rm", "-rf", "/var/lib/etcd/data"}, true},
+		"the data, if it exists":     {[]string{"/bin/sh", "-c", "if [ -d /var/lib/etcd/data ]; then rm -rf /var/lib/etcd/data; fi"}, true},
+		"only if there is no error":  {[]string{"/bin/sh", "-c", `[ -z "$(etcdctl endpoint health | grep error)" ] && ` + remove}, true},
+		"a program of the image":     {[]string{"/usr/local/bin/etcd-manager", "leave"}, true},
+		"a program with a timeout":   {[]string{"timeout", "5", "leave-cluster"}, true},
+		"the member and its data":    {[]string{"/bin/sh", "-c", remove + "; rm -rf /var/lib/etcd/data"}, true},
+		"a move of the leader":       {[]string{"/bin/sh", "-c", "etcdctl move-leader $(etcdctl member list | grep -v $HOSTNAME | head -1 | cut -d, -f1); timeout 9 sleep 5"}, false},
+		"a snapshot":                 {[]string{"etcdctl", "snapshot", "save", "/backup/pre-stop.db"}, false},
+		"a request to etcd":          {[]string{"curl", "http://localhost:2379/health"}, false},
+		"a pause":                    {[]string{"sleep", "5"}, false},
+		"a list of the members":      {[]string{"etcdctl", "member", "list"}, false},
 	} {
 		set := etcdSet(3)
 		spec := &set.Spec.Template.Spec
@@ -180,7 +181,7 @@ func TestRiskAtStopIsFound(t *testing.T) {
 		etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: "hooks", MountPath: "/hooks"})
 		etcd.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: c.preStop}}}
 		got := Template(set, ConfigMaps{"hooks": {"pre-stop.sh": remove}}).RestartRisk
-		if (got == "") != (c.message == "") || !strings.Contains(got, c.message) {
+		if (got != "") != c.isRisk || !golden.Matches(t, name, got) {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}
@@ -193,14 +194,14 @@ func TestRiskAtStopIsFound(t *testing.T) {
 	} {
 		set := etcdSet(3)
 		set.Spec.Template.Spec.Containers[0].Command = []string{"sh", "-c", script}
-		if got := Template(set, NoConfigMaps).RestartRisk; !strings.Contains(got, "when it stops") {
+		if got := Template(set, NoConfigMaps).RestartRisk; !golden.Matches(t, name, got) {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}
 	hook := &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{"etcdctl", "member", "remove", "1"}}}}
 	set := etcdSet(3)
 	set.Spec.Template.Spec.InitContainers = []corev1.Container{{Name: "agent", RestartPolicy: new(corev1.ContainerRestartPolicyAlways), Lifecycle: hook}}
-	if got := Template(set, NoConfigMaps).RestartRisk; !strings.Contains(got, "container agent") {
+	if got := Template(set, NoConfigMaps).RestartRisk; !golden.Matches(t, "an init container", got) {
 		t.Errorf("an init container that keeps running: got %q", got)
 	}
 	set = etcdSet(3)
@@ -221,44 +222,40 @@ func riskOfInitContainer(script string) string {
 
 // The scripts start in the directory /vol. The data directory of etcd is /vol/data.
 func TestRiskAtStartIsFound(t *testing.T) {
-	const (
-		deletes = "deletes the data"
-		removes = "removes the member"
-	)
-	for script, message := range map[string]string{
-		"rm -rf /vol/data":                    deletes,
-		"rm -r /vol/*":                        deletes,
-		"rm -rf /*":                           deletes,
-		"rm -rf data":                         deletes,
-		"cd /vol && rm -rf data/member":       deletes,
-		"rm -rf /vol/data/member/wal/*":       deletes,
-		"sudo -u etcd rm -rf /vol/data":       deletes,
-		"busybox rm -rf /vol/data":            deletes,
-		"mv /vol/data /vol/old || true":       deletes,
-		"find /vol/data -mindepth 1 -delete":  deletes,
-		"cd data && find -mindepth 1 -delete": deletes,
-		"find -L /vol/data -print -delete":    deletes,
-		"find /vol/data -maxdepth 1 ! -name lost+found -exec rm -rf {} +": deletes,
-		"ls /vol | xargs -I{} rm -rf /vol/{}":                             deletes,
-		"for f in $(ls /vol); do rm -rf /vol/$f; done":                    deletes,
-		"etcdctl member remove $ID":                                       removes,
+	for _, script := range []string{
+		"rm -rf /vol/data",
+		"rm -r /vol/*",
+		"rm -rf /*",
+		"rm -rf data",
+		"cd /vol && rm -rf data/member",
+		"rm -rf /vol/data/member/wal/*",
+		"sudo -u etcd rm -rf /vol/data",
+		"busybox rm -rf /vol/data",
+		"mv /vol/data /vol/old || true",
+		"find /vol/data -mindepth 1 -delete",
+		"cd data && find -mindepth 1 -delete",
+		"find -L /vol/data -print -delete",
+		"find /vol/data -maxdepth 1 ! -name lost+found -exec rm -rf {} +",
+		"ls /vol | xargs -I{} rm -rf /vol/{}",
+		"for f in $(ls /vol); do rm -rf /vol/$f; done",
+		"etcdctl member remove $ID",
 
 		// These conditions are true for some of the pods.
-		"[ $HOSTNAME = etcd-0 ] || rm -rf /vol/data":  deletes,
-		"[ $HOSTNAME != etcd-1 ] || rm -rf /vol/data": deletes,
+		"[ $HOSTNAME = etcd-0 ] || rm -rf /vol/data",
+		"[ $HOSTNAME != etcd-1 ] || rm -rf /vol/data",
 
 		// These conditions are usually true when a member restarts.
-		"if etcdctl --endpoints=etcd:2379 endpoint health; then etcdctl member remove $ID; fi":            removes,
-		"cd data; [ -d member ] && rm -rf member":                                                         deletes,
-		"mkdir /vol/x || exit 1; rm -rf /vol/data":                                                        deletes,
-		"set -e; [ -d /vol/data ]; rm -rf /vol/data":                                                      deletes,
-		"set -e; [ -x /bin/bash ]; rm -rf /vol/data":                                                      deletes,
-		`ID=$(etcdctl member list | grep $HOSTNAME); if [ -n "$ID" ]; then etcdctl member remove $ID; fi`: removes,
+		"if etcdctl --endpoints=etcd:2379 endpoint health; then etcdctl member remove $ID; fi",
+		"cd data; [ -d member ] && rm -rf member",
+		"mkdir /vol/x || exit 1; rm -rf /vol/data",
+		"set -e; [ -d /vol/data ]; rm -rf /vol/data",
+		"set -e; [ -x /bin/bash ]; rm -rf /vol/data",
+		`ID=$(etcdctl member list | grep $HOSTNAME); if [ -n "$ID" ]; then etcdctl member remove $ID; fi`,
 
 		// The script ignores the result of this condition.
-		"set -e; f() { [ -f /vol/a ]; }; f || true; rm -rf /vol/data": deletes,
+		"set -e; f() { [ -f /vol/a ]; }; f || true; rm -rf /vol/data",
 	} {
-		if got := riskOfInitContainer(script); !strings.Contains(got, message) {
+		if got := riskOfInitContainer(script); !golden.Matches(t, script, got) {
 			t.Errorf("%s: got %q", script, got)
 		}
 	}
@@ -298,12 +295,12 @@ func TestRiskAtStartIsFoundInEveryContainer(t *testing.T) {
 	remove := []string{"etcdctl", "member", "remove", "1"}
 	set := etcdSet(3)
 	set.Spec.Template.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PostStart: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: remove}}}
-	if got := Template(set, NoConfigMaps).RestartRisk; !strings.Contains(got, "removes the member from the cluster at every start") {
+	if got := Template(set, NoConfigMaps).RestartRisk; !golden.Matches(t, "a postStart hook", got) {
 		t.Errorf("a postStart hook: got %q", got)
 	}
 	set = etcdSet(3)
 	set.Spec.Template.Spec.Containers = append(set.Spec.Template.Spec.Containers, corev1.Container{Name: "join", Command: remove})
-	if got := Template(set, NoConfigMaps).RestartRisk; !strings.Contains(got, "container join removes the member") {
+	if got := Template(set, NoConfigMaps).RestartRisk; !golden.Matches(t, "another container", got) {
 		t.Errorf("another container: got %q", got)
 	}
 }
@@ -339,7 +336,7 @@ func TestAPeerAddressThatChangesIsARisk(t *testing.T) {
 		etcd := &set.Spec.Template.Spec.Containers[0]
 		etcd.Command, etcd.Args = []string{"sh", "-c", c.script}, nil
 		etcd.Env = []corev1.EnvVar{{Name: "IP", ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: "status.podIP"}}}}
-		if got := Template(set, NoConfigMaps).RestartRisk; strings.Contains(got, "peer address") != c.isRisk {
+		if got := Template(set, NoConfigMaps).RestartRisk; (got != "") != c.isRisk || !golden.Matches(t, name, got) {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -203,48 +204,46 @@ steps: {replaceWindowSeconds: 4, candidateUpSeconds: 8, slowReadMilliseconds: 25
 
 // Each config.yaml has a mistake. The message must contain all texts that follow it.
 func TestAnInvalidConfigurationNamesKeyValueAndRemedy(t *testing.T) {
-	for text, names := range map[string][]string{
-		"cooldownSecond: 3":                                   {`"cooldownSecond"`, "unknown key", "cooldownSeconds"},
-		"tls: {cafile: /x}":                                   {`"tls.cafile"`, "unknown key", "caFile"},
-		"gates: {caughtUp: {lag: 3}}":                         {`"gates.caughtUp.lag"`, "maxLag"},
-		"gates: {unheardOf: {x: 1}}":                          {`"gates.unheardOf"`, "caughtUp"},
-		"cooldownSeconds: soon":                               {"cooldownSeconds", `"soon"`, "whole number"},
-		"cooldownSeconds: -1":                                 {"cooldownSeconds", `"-1"`, "from 0"},
-		"cooldownSeconds: 1.5":                                {"cooldownSeconds", `"1.5"`, "whole number"},
-		"clientPort: 70000":                                   {"clientPort", `"70000"`, "65535"},
-		"clientPort: .nan":                                    {"NaN"},
-		"tls: {enabled: maybe}":                               {"tls.enabled", `"maybe"`, "true or false"},
-		"tls: yes":                                            {"tls", "must be a mapping", "caFile"},
-		"gates: {databaseBelowQuota: {stop: 2}}":              {"gates.databaseBelowQuota.stop", `"2"`, "from 0 to 1"},
-		"gates: {databaseBelowQuota: {note: 0.9, stop: 0.5}}": {"gates.databaseBelowQuota.note", "0.9", "lower it"},
-		"stsName: other":                                      {"stsName", `"other"`, `"etcd"`},
-		"namespace: elsewhere":                                {"namespace", `"elsewhere"`, `"db"`},
-		"serviceName: [a]":                                    {"serviceName", "text"},
-		"auth: {secretName: 3}":                               {"auth.secretName", `"3"`, "text"},
-		"tls: {enabled: false, secretName: s}":                {"tls.secretName", "tls.enabled", "remove one"},
-		"tls: {enabled: true}":                                {"tls.enabled", "true", "http", "correct or remove"},
-		"clientPort: 2379\nclientPort: 2380":                  {"unique keys", "clientPort"},
-		"cooldownSeconds: 5\n---\nclientPort: 9":              {"second document", "---"},
-		"  cooldownSeconds: 5\nclientPort: 9":                 {"second document", "indentation"},
-		"- a":                                                 {"mapping"},
-		"just text":                                           {"mapping"},
-		"tls: {serverName: '{host}.x'}":                       {"tls.serverName", "{host}", "{pod}"},
-		"a: 1\nb: 2":                                          {`"a"`, `"b"`},
-		"tls: {enabled: true, secretName: s, caFile: /x}\nclientPort: 9": {"tls.caFile", "tls.secretName", "remove one"},
-		"tls: {enabled: true, certFile: /x}\nclientPort: 9":              {"tls.certFile", "tls.keyFile"},
-		"tls: {enabled: true}\nclientPort: 9":                            {"tls.secretName", "--cert-file"},
-		"clientPort: 9":                                                  {"clientPort is 9", "config.yaml key clientPort", "ports [2379] only", "containerPort 9"},
-		"auth: root:password":                                            {"auth", "must be a mapping", "secretName"},
+	for _, text := range []string{
+		"cooldownSecond: 3",
+		"tls: {cafile: /x}",
+		"gates: {caughtUp: {lag: 3}}",
+		"gates: {unheardOf: {x: 1}}",
+		"cooldownSeconds: soon",
+		"cooldownSeconds: -1",
+		"cooldownSeconds: 1.5",
+		"clientPort: 70000",
+		"clientPort: .nan",
+		"tls: {enabled: maybe}",
+		"tls: yes",
+		"gates: {databaseBelowQuota: {stop: 2}}",
+		"gates: {databaseBelowQuota: {note: 0.9, stop: 0.5}}",
+		"stsName: other",
+		"namespace: elsewhere",
+		"serviceName: [a]",
+		"auth: {secretName: 3}",
+		"tls: {enabled: false, secretName: s}",
+		"tls: {enabled: true}",
+		"clientPort: 2379\nclientPort: 2380",
+		"cooldownSeconds: 5\n---\nclientPort: 9",
+		"  cooldownSeconds: 5\nclientPort: 9",
+		"- a",
+		"just text",
+		"tls: {serverName: '{host}.x'}",
+		"a: 1\nb: 2",
+		"tls: {enabled: true, secretName: s, caFile: /x}\nclientPort: 9",
+		"tls: {enabled: true, certFile: /x}\nclientPort: 9",
+		"tls: {enabled: true}\nclientPort: 9",
+		"clientPort: 9",
+		"auth: root:password",
 	} {
 		s, problem := Configure(etcdSet(3), text, podspec.NoConfigMaps)
 		if problem == nil || problem.Reason != roll.ReasonConfigInvalid {
 			t.Errorf("%q is accepted: %+v", text, s)
 			continue
 		}
-		for _, name := range names {
-			if !strings.Contains(problem.Message, name) {
-				t.Errorf("%q: %s does not name %s", text, problem.Message, name)
-			}
+		if !golden.Matches(t, text, problem.Message) {
+			t.Errorf("%q: %s", text, problem.Message)
 		}
 	}
 }
@@ -321,24 +320,25 @@ func TestAnEtcdThatListensOnLoopbackOnlyIsRefused(t *testing.T) {
 func TestThePasswordIsFoundIfTheImageEnablesAuthentication(t *testing.T) {
 	fromSecret := []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "root-password"}}}}
 	for name, c := range map[string]struct {
-		container       corev1.Container
-		secret, message string
+		container corev1.Container
+		secret    string
+		refused   bool
 	}{
 		"a Secret has it": {
-			corev1.Container{Image: "bitnami/etcd:3.6.4", EnvFrom: fromSecret}, "root-password", ""},
+			corev1.Container{Image: "bitnami/etcd:3.6.4", EnvFrom: fromSecret}, "root-password", false},
 		"authentication is switched off": {
-			corev1.Container{Image: "bitnami/etcd:3.6.4", EnvFrom: fromSecret, Env: []corev1.EnvVar{{Name: "ALLOW_NONE_AUTHENTICATION", Value: "yes"}}}, "", ""},
+			corev1.Container{Image: "bitnami/etcd:3.6.4", EnvFrom: fromSecret, Env: []corev1.EnvVar{{Name: "ALLOW_NONE_AUTHENTICATION", Value: "yes"}}}, "", false},
 		"it is in no Secret": {
-			corev1.Container{Image: "bitnami/etcd:3.6.4", Env: []corev1.EnvVar{{Name: "ETCD_ROOT_PASSWORD", Value: "x"}}}, "", "plain value"},
+			corev1.Container{Image: "bitnami/etcd:3.6.4", Env: []corev1.EnvVar{{Name: "ETCD_ROOT_PASSWORD", Value: "x"}}}, "", true},
 		"the image ignores it": {
-			corev1.Container{Image: "quay.io/coreos/etcd:v3.6.4", Env: []corev1.EnvVar{{Name: "ETCD_ROOT_PASSWORD", Value: "x"}}}, "", ""},
+			corev1.Container{Image: "quay.io/coreos/etcd:v3.6.4", Env: []corev1.EnvVar{{Name: "ETCD_ROOT_PASSWORD", Value: "x"}}}, "", false},
 	} {
 		set := etcdSet(3)
 		c.container.Name = "etcd"
 		c.container.Env = append(c.container.Env, corev1.EnvVar{Name: "ETCD_LISTEN_CLIENT_URLS", Value: "http://0.0.0.0:2379"})
 		set.Spec.Template.Spec.Containers = []corev1.Container{c.container}
 		s, problem := Configure(set, noConfigYAML, podspec.NoConfigMaps)
-		if s.AuthSecret != c.secret || (problem == nil) != (c.message == "") || problem != nil && !strings.Contains(problem.Message, c.message) {
+		if s.AuthSecret != c.secret || (problem != nil) != c.refused || problem != nil && !golden.Matches(t, name, problem.Message) {
 			t.Errorf("%s: Secret %q, problem %v", name, s.AuthSecret, problem)
 		}
 	}

@@ -2,9 +2,10 @@ package guard
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
 // reachable is a healthy cluster without a cool-down. Its names resolve, are cached for 5 seconds, and all
@@ -67,42 +68,42 @@ func TestAPodStopsOnlyWhenClientsAndPeersCanReachTheOthers(t *testing.T) {
 	for name, c := range map[string]struct {
 		s         Snapshot
 		pod       int
-		message   string
+		blocks    bool
 		temporary bool
 	}{
-		"the old address may be cached":           {reachable(3, readyFor(2, 4)), 1, "old address of etcd-2 until it has been Ready for 5s (measured)", temporary},
+		"the old address may be cached":           {reachable(3, readyFor(2, 4)), 1, true, temporary},
 		"the caches have expired":                 {s: reachable(3, readyFor(2, 5)), pod: 1},
-		"a longer TTL":                            {reachable(3, readyFor(2, 59), cachedFor(60)), 1, "1m0s (measured)", temporary},
-		"a TTL below the minimum of CoreDNS":      {reachable(3, readyFor(2, 4), cachedFor(1)), 1, "5s", temporary},
+		"a longer TTL":                            {reachable(3, readyFor(2, 59), cachedFor(60)), 1, true, temporary},
+		"a TTL below the minimum of CoreDNS":      {reachable(3, readyFor(2, 4), cachedFor(1)), 1, true, temporary},
 		"the pod that stops may be new":           {s: reachable(3, readyFor(2, 0)), pod: 2},
-		"DNS does not answer":                     {reachable(3, readyFor(2, 29), noDNS), 1, "30s (assumed)", temporary},
+		"DNS does not answer":                     {reachable(3, readyFor(2, 29), noDNS), 1, true, temporary},
 		"DNS never answers":                       {s: reachable(3, readyFor(2, 30), noDNS), pod: 1},
 		"DNS has answered earlier":                {s: reachable(3, readyFor(2, 5), noDNS, func(s *Snapshot) { s.Baseline.DNSCache = 5 * time.Second }), pod: 1},
-		"one name is late":                        {reachable(3, readyFor(2, 29), resolves(2, Name{})), 1, "etcd-2 does not resolve yet", temporary},
+		"one name is late":                        {reachable(3, readyFor(2, 29), resolves(2, Name{})), 1, true, temporary},
 		"one name never resolves":                 {s: reachable(3, readyFor(2, 30), resolves(2, Name{})), pod: 1},
-		"the name still has the old address":      {reachable(3, readyFor(2, 6), resolves(2, oldAddress)), 1, "resolves to 10.0.0.9", temporary},
-		"the name keeps the old address":          {reachable(3, resolves(2, oldAddress)), 1, "resolves to 10.0.0.9", lasting},
-		"ET-43 the dials to all others may hang":  {reachable(3, readyFor(2, 29), readyFor(1, 10)), 0, "reconnected to etcd-2 until it has been Ready for 30s", temporary},
+		"the name still has the old address":      {reachable(3, readyFor(2, 6), resolves(2, oldAddress)), 1, true, temporary},
+		"the name keeps the old address":          {reachable(3, resolves(2, oldAddress)), 1, true, lasting},
+		"ET-43 the dials to all others may hang":  {reachable(3, readyFor(2, 29), readyFor(1, 10)), 0, true, temporary},
 		"one dial has certainly ended":            {s: reachable(3, readyFor(2, 30), readyFor(1, 5)), pod: 0},
-		"a long backoff after a slow start":       {reachable(3, readyFor(2, 79), slowStart(2, 95*time.Second), readyFor(1, 10), slowStart(1, time.Hour)), 0, "1m20s", temporary},
+		"a long backoff after a slow start":       {reachable(3, readyFor(2, 79), slowStart(2, 95*time.Second), readyFor(1, 10), slowStart(1, time.Hour)), 0, true, temporary},
 		"the longest backoff":                     {s: reachable(3, readyFor(2, 149), slowStart(2, time.Hour), readyFor(1, 10)), pod: 0},
 		"the default cool-down is enough":         {s: reachable(3, readyFor(2, 62), readyFor(1, 30), cachedFor(30)), pod: 0},
 		"it is enough without DNS and metrics":    {s: reachable(3, readyFor(2, 62), readyFor(1, 30), noDNS, noMetrics), pod: 0},
-		"new followers have not met yet":          {reachable(3, readyFor(2, 40), readyFor(1, 6), lost(1, 2)), 0, "etcd-1 and etcd-2 are not connected", temporary},
-		"old followers are apart":                 {reachable(3, lost(2, 1)), 0, "etcd-1 and etcd-2 are not connected", lasting},
-		"followers of five are apart":             {reachable(5, lost(1, 2)), 4, "etcd-1 and etcd-2 are not connected", lasting},
+		"new followers have not met yet":          {reachable(3, readyFor(2, 40), readyFor(1, 6), lost(1, 2)), 0, true, temporary},
+		"old followers are apart":                 {reachable(3, lost(2, 1)), 0, true, lasting},
+		"followers of five are apart":             {reachable(5, lost(1, 2)), 4, true, lasting},
 		"only the follower that stops is apart":   {s: reachable(3, lost(1, 2), lost(2, 1)), pod: 2},
 		"the leader's view of a peer is ignored":  {s: reachable(3, lost(0, 1)), pod: 2},
-		"no metrics, and two new followers":       {reachable(5, readyFor(4, 29), readyFor(3, 10), noMetrics), 2, "etcd-3 and etcd-4 may not be connected", temporary},
+		"no metrics, and two new followers":       {reachable(5, readyFor(4, 29), readyFor(3, 10), noMetrics), 2, true, temporary},
 		"no metrics, and the bound is over":       {s: reachable(5, readyFor(4, 30), readyFor(3, 5), noMetrics), pod: 2},
 		"the settings replace both bounds":        {s: reachable(3, readyFor(2, 3), readyFor(1, 1), configured), pod: 0},
-		"the bounds of the settings are not over": {reachable(3, readyFor(2, 2), readyFor(1, 1), configured), 0, "Ready for 3s", temporary},
+		"the bounds of the settings are not over": {reachable(3, readyFor(2, 2), readyFor(1, 1), configured), 0, true, temporary},
 		"a single member has no others":           {s: reachable(1, readyFor(0, 0)), pod: 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := JudgeGate(OthersReachable, c.s, Plan{Pod: c.pod})
-			if f.Passed != (c.message == "") || !strings.Contains(f.Measured, c.message) || f.Temporary != c.temporary {
-				t.Errorf("%+v, want %q, temporary %t", f, c.message, c.temporary)
+			if f.Passed == c.blocks || !golden.Matches(t, "", f.Measured) || f.Temporary != c.temporary {
+				t.Errorf("%+v, want blocks %t, temporary %t", f, c.blocks, c.temporary)
 			}
 		})
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -46,7 +48,7 @@ func TestEveryGatePassesOnAHealthyCluster(t *testing.T) {
 	}
 }
 
-// Each line has one fault, the gates that fail because of it, and a part of the message.
+// Each line has one fault and the gates that fail because of it.
 // id is the number of the case in test/cases, if it has one. Messages have the ids of
 // members in hex: 65 is member 1, whose id is 101.
 func TestEachFaultFailsItsGate(t *testing.T) {
@@ -54,54 +56,53 @@ func TestEachFaultFailsItsGate(t *testing.T) {
 		id, when   string
 		causeFault func(*Snapshot)
 		failed     []Gate
-		message    string
 	}{
-		{"SS-13", "status lags", func(s *Snapshot) { s.Set.ObservedGeneration = 1 }, []Gate{StatusCurrent}, "observed generation 1 of 2"},
-		{"SS-10", "maxUnavailable 2", func(s *Snapshot) { s.Set.MaxUnavailable = 2 }, []Gate{StatefulSetSupported}, "resolves to 2"},
-		{"", "scaling down", func(s *Snapshot) { s.Set.StatusReplicas = 4 }, []Gate{StatefulSetSupported}, "scaling"},
-		{"", "unknown strategy", func(s *Snapshot) { s.Set.Strategy = StrategyUnknown }, []Gate{StatefulSetSupported}, "strategy"},
-		{"SS-23", "a terminating pod shows Ready", func(s *Snapshot) { s.Pods[1].Terminating = true }, []Gate{PodsReady, ReadyLongEnough, QuorumRemains}, "etcd-1 is terminating"},
-		{"SS-02", "a lower pod is not Ready", func(s *Snapshot) { s.Pods[0].Ready = false }, []Gate{PodsReady, ReadyLongEnough, QuorumRemains}, "etcd-0 is not Ready"},
-		{"", "a pod of another owner", func(s *Snapshot) { s.Pods[1].Owned = false }, []Gate{PodsReady, ReadyLongEnough, QuorumRemains}, "another owner"},
-		{"SS-22", "a pod has been Ready for a short time only", func(s *Snapshot) { s.Pods[1].ReadyChanged = noon.Add(-29 * time.Second) }, []Gate{ReadyLongEnough, OthersReachable}, "29s"},
-		{"SS-22", "minReadySeconds counts", func(s *Snapshot) { s.Set.MinReady = 2 * time.Hour }, []Gate{ReadyLongEnough}, "2h0m0s"},
-		{"", "a container has restarted", func(s *Snapshot) { s.Pods[1].Started = noon.Add(-time.Second) }, []Gate{ReadyLongEnough, OthersReachable}, "1s"},
-		{"", "a Ready time in the future", func(s *Snapshot) { s.Pods[1].ReadyChanged = noon.Add(time.Hour) }, []Gate{ReadyLongEnough, OthersReachable}, "0s"},
+		{"SS-13", "status lags", func(s *Snapshot) { s.Set.ObservedGeneration = 1 }, []Gate{StatusCurrent}},
+		{"SS-10", "maxUnavailable 2", func(s *Snapshot) { s.Set.MaxUnavailable = 2 }, []Gate{StatefulSetSupported}},
+		{"", "scaling down", func(s *Snapshot) { s.Set.StatusReplicas = 4 }, []Gate{StatefulSetSupported}},
+		{"", "unknown strategy", func(s *Snapshot) { s.Set.Strategy = StrategyUnknown }, []Gate{StatefulSetSupported}},
+		{"SS-23", "a terminating pod shows Ready", func(s *Snapshot) { s.Pods[1].Terminating = true }, []Gate{PodsReady, ReadyLongEnough, QuorumRemains}},
+		{"SS-02", "a lower pod is not Ready", func(s *Snapshot) { s.Pods[0].Ready = false }, []Gate{PodsReady, ReadyLongEnough, QuorumRemains}},
+		{"", "a pod of another owner", func(s *Snapshot) { s.Pods[1].Owned = false }, []Gate{PodsReady, ReadyLongEnough, QuorumRemains}},
+		{"SS-22", "a pod has been Ready for a short time only", func(s *Snapshot) { s.Pods[1].ReadyChanged = noon.Add(-29 * time.Second) }, []Gate{ReadyLongEnough, OthersReachable}},
+		{"SS-22", "minReadySeconds counts", func(s *Snapshot) { s.Set.MinReady = 2 * time.Hour }, []Gate{ReadyLongEnough}},
+		{"", "a container has restarted", func(s *Snapshot) { s.Pods[1].Started = noon.Add(-time.Second) }, []Gate{ReadyLongEnough, OthersReachable}},
+		{"", "a Ready time in the future", func(s *Snapshot) { s.Pods[1].ReadyChanged = noon.Add(time.Hour) }, []Gate{ReadyLongEnough, OthersReachable}},
 		{"ET-10", "a member does not answer", func(s *Snapshot) { s.Members[1] = Member{Detail: "Status: deadline exceeded"} },
-			[]Gate{MembersReachable, LinearizableRead, MembershipMatches, NoLearners, LeaderAgreed, CaughtUp, QuorumRemains, UpgradeSupported}, "deadline exceeded"},
-		{"ET-32", "no linearizable read", func(s *Snapshot) { s.Members[1].Read = No }, []Gate{LinearizableRead, QuorumRemains}, "etcd-1 gave no linearizable read"},
-		{"ET-07", "a member that never started", func(s *Snapshot) { s.Members[0].Peers = append(slices.Clone(s.Members[0].Peers), Peer{ID: 9}) }, []Gate{MembershipMatches, QuorumRemains}, "never started"},
+			[]Gate{MembersReachable, LinearizableRead, MembershipMatches, NoLearners, LeaderAgreed, CaughtUp, QuorumRemains, UpgradeSupported}},
+		{"ET-32", "no linearizable read", func(s *Snapshot) { s.Members[1].Read = No }, []Gate{LinearizableRead, QuorumRemains}},
+		{"ET-07", "a member that never started", func(s *Snapshot) { s.Members[0].Peers = append(slices.Clone(s.Members[0].Peers), Peer{ID: 9}) }, []Gate{MembershipMatches, QuorumRemains}},
 		{"ET-25", "the member lists differ", func(s *Snapshot) {
 			s.Members[2].Peers = slices.Clone(s.Members[2].Peers)
 			s.Members[2].Peers[0].ID = 55
-		}, []Gate{MembershipMatches}, "other members"},
-		{"ET-04", "another cluster id", func(s *Snapshot) { s.Members[2].Cluster = 8 }, []Gate{MembershipMatches}, "cluster id 8"},
-		{"", "another member than at the start", func(s *Snapshot) { s.Baseline = Baseline{Cluster: 7, Members: map[int]ID{1: 5}} }, []Gate{MembershipMatches}, "was 5"},
-		{"", "another cluster than at the start", func(s *Snapshot) { s.Baseline.Cluster = 6 }, []Gate{MembershipMatches}, "was 6"},
+		}, []Gate{MembershipMatches}},
+		{"ET-04", "another cluster id", func(s *Snapshot) { s.Members[2].Cluster = 8 }, []Gate{MembershipMatches}},
+		{"", "another member than at the start", func(s *Snapshot) { s.Baseline = Baseline{Cluster: 7, Members: map[int]ID{1: 5}} }, []Gate{MembershipMatches}},
+		{"", "another cluster than at the start", func(s *Snapshot) { s.Baseline.Cluster = 6 }, []Gate{MembershipMatches}},
 		{"ET-24", "one member lists a learner", func(s *Snapshot) {
 			s.Members[1].Peers = append(slices.Clone(s.Members[1].Peers), Peer{ID: 9, Name: "l", Learner: true})
-		}, []Gate{MembershipMatches, NoLearners}, "learner 9"},
-		{"ET-04", "two leaders", func(s *Snapshot) { s.Members[1].Leader = 101 }, []Gate{LeaderAgreed}, "others 64"},
-		{"ET-04", "terms differ", func(s *Snapshot) { s.Members[1].Term = 6 }, []Gate{LeaderAgreed}, "term 6"},
+		}, []Gate{MembershipMatches, NoLearners}},
+		{"ET-04", "two leaders", func(s *Snapshot) { s.Members[1].Leader = 101 }, []Gate{LeaderAgreed}},
+		{"ET-04", "terms differ", func(s *Snapshot) { s.Members[1].Term = 6 }, []Gate{LeaderAgreed}},
 		{"", "the leader runs in no pod", func(s *Snapshot) {
 			for i := range s.Members {
 				s.Members[i].Leader = 77
 			}
-		}, []Gate{LeaderAgreed}, "does not run in exactly one pod"},
-		{"", "two pods answer as one follower", func(s *Snapshot) { s.Members[2].ID = 101 }, []Gate{MembershipMatches}, "etcd-2 answers as member 65, and so does etcd-1"},
-		{"ET-04", "two pods answer as the leader", func(s *Snapshot) { s.Members[1].ID = 100 }, []Gate{MembershipMatches, LeaderAgreed}, "does not run in exactly one pod"},
-		{"ET-20", "an unexplained election", func(s *Snapshot) { s.Baseline.UnplannedAt = noon.Add(-59 * time.Second) }, []Gate{NoRecentElection}, "59s ago"},
-		{"ET-18", "one entry behind", func(s *Snapshot) { s.Members[1].Last.Applied = 999 }, []Gate{CaughtUp}, "1 entries behind"},
-		{"", "the leader's commit index is unknown", func(s *Snapshot) { s.Commit = 0 }, []Gate{CaughtUp}, "unknown"},
-		{"ET-16", "equal progress, unequal revisions", func(s *Snapshot) { s.Members[1].First.Revision, s.Members[1].Last.Revision = 1, 1 }, []Gate{RevisionsConsistent}, "revisions 900 and 1"},
-		{"ET-14", "NOSPACE", func(s *Snapshot) { s.Alarms = []Alarm{{102, AlarmNoSpace, "NOSPACE"}} }, []Gate{NoAlarms}, "NOSPACE on member 66"},
-		{"", "alarms could not be read", func(s *Snapshot) { s.AlarmsRead = Unknown }, []Gate{NoAlarms}, "could not be read"},
-		{"", "the database is nearly full", func(s *Snapshot) { s.Members[0].DBSize = 1020 << 20 }, []Gate{DatabaseBelowQuota}, "100 %"},
-		{"SS-27", "the budget allows no disruption", func(s *Snapshot) { s.Budget = Budget{Read: Yes, Found: true, Name: "pdb"} }, []Gate{DisruptionAllowed}, "pdb allows 0"},
-		{"ET-06", "data on an empty directory", func(s *Snapshot) { s.Template.Data = Ephemeral }, []Gate{TemplateSafe}, "persistent volume"},
-		{"ET-22", "a short grace period", func(s *Snapshot) { s.Template.Grace = time.Second }, []Gate{TemplateSafe}, "terminationGracePeriodSeconds 1"},
-		{"", "preStop removes the member", func(s *Snapshot) { s.Template.RestartRisk = "preStop removes the member" }, []Gate{TemplateSafe}, "preStop"},
-		{"ET-26", "a flag that the target version removed", func(s *Snapshot) { s.Template.Version, s.Template.Flags = "3.7.3", []string{"experimental-x"} }, []Gate{TemplateSafe}, "--experimental-x"},
+		}, []Gate{LeaderAgreed}},
+		{"", "two pods answer as one follower", func(s *Snapshot) { s.Members[2].ID = 101 }, []Gate{MembershipMatches}},
+		{"ET-04", "two pods answer as the leader", func(s *Snapshot) { s.Members[1].ID = 100 }, []Gate{MembershipMatches, LeaderAgreed}},
+		{"ET-20", "an unexplained election", func(s *Snapshot) { s.Baseline.UnplannedAt = noon.Add(-59 * time.Second) }, []Gate{NoRecentElection}},
+		{"ET-18", "one entry behind", func(s *Snapshot) { s.Members[1].Last.Applied = 999 }, []Gate{CaughtUp}},
+		{"", "the leader's commit index is unknown", func(s *Snapshot) { s.Commit = 0 }, []Gate{CaughtUp}},
+		{"ET-16", "equal progress, unequal revisions", func(s *Snapshot) { s.Members[1].First.Revision, s.Members[1].Last.Revision = 1, 1 }, []Gate{RevisionsConsistent}},
+		{"ET-14", "NOSPACE", func(s *Snapshot) { s.Alarms = []Alarm{{102, AlarmNoSpace, "NOSPACE"}} }, []Gate{NoAlarms}},
+		{"", "alarms could not be read", func(s *Snapshot) { s.AlarmsRead = Unknown }, []Gate{NoAlarms}},
+		{"", "the database is nearly full", func(s *Snapshot) { s.Members[0].DBSize = 1020 << 20 }, []Gate{DatabaseBelowQuota}},
+		{"SS-27", "the budget allows no disruption", func(s *Snapshot) { s.Budget = Budget{Read: Yes, Found: true, Name: "pdb"} }, []Gate{DisruptionAllowed}},
+		{"ET-06", "data on an empty directory", func(s *Snapshot) { s.Template.Data = Ephemeral }, []Gate{TemplateSafe}},
+		{"ET-22", "a short grace period", func(s *Snapshot) { s.Template.Grace = time.Second }, []Gate{TemplateSafe}},
+		{"", "preStop removes the member", func(s *Snapshot) { s.Template.RestartRisk = "preStop removes the member" }, []Gate{TemplateSafe}},
+		{"ET-26", "a flag that the target version removed", func(s *Snapshot) { s.Template.Version, s.Template.Flags = "3.7.3", []string{"experimental-x"} }, []Gate{TemplateSafe}},
 	}
 	for _, c := range cases {
 		t.Run(strings.TrimSpace(c.id+" "+c.when), func(t *testing.T) {
@@ -115,8 +116,8 @@ func TestEachFaultFailsItsGate(t *testing.T) {
 			if !slices.Equal(failed, c.failed) {
 				t.Errorf("failed: %v, want %v", failed, c.failed)
 			}
-			if text := strings.Join(messages, "\n"); !strings.Contains(text, c.message) {
-				t.Errorf("no message contains %q:\n%s", c.message, text)
+			if text := strings.Join(messages, "\n"); !golden.Matches(t, "", text) {
+				t.Errorf("the messages have changed:\n%s", text)
 			}
 		})
 	}
@@ -197,23 +198,19 @@ func TestAnOverrideOfASoftGateIsHonoured(t *testing.T) {
 	}
 }
 
-// Each override has one mistake, so the gate still blocks. note is a part of the hint that
-// names the mistake.
+// Each override has one mistake, so the gate still blocks. The note names the mistake.
 func TestAnOverrideNeedsGateRevisionTimeAndReason(t *testing.T) {
-	for name, c := range map[string]struct {
-		makeMistake func(*Override)
-		note        string
-	}{
-		"another revision": {func(o *Override) { o.Revision = "c" }, `is for revision "c"`},
-		"expired":          {func(o *Override) { o.Until = noon }, "ended at 2026-03-01T12:00:00Z"},
-		"no reason":        {func(o *Override) { o.Reason = "" }, ""},
-		"another gate":     {func(o *Override) { o.Gate = DatabaseBelowQuota }, ""},
+	for name, makeMistake := range map[string]func(*Override){
+		"another revision": func(o *Override) { o.Revision = "c" },
+		"expired":          func(o *Override) { o.Until = noon },
+		"no reason":        func(o *Override) { o.Reason = "" },
+		"another gate":     func(o *Override) { o.Gate = DatabaseBelowQuota },
 	} {
 		s := healthy(3)
 		s.Pods[1].ReadyChanged = noon // fails ReadyLongEnough
 		s.Overrides = []Override{newOverride(ReadyLongEnough)}
-		c.makeMistake(&s.Overrides[0])
-		if f := Judge(s, Plan{Pod: 2}).Get(ReadyLongEnough); !f.Blocks() || !strings.Contains(f.Note, c.note) {
+		makeMistake(&s.Overrides[0])
+		if f := Judge(s, Plan{Pod: 2}).Get(ReadyLongEnough); !f.Blocks() || !golden.Matches(t, name, f.Note) {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}

@@ -3,6 +3,8 @@ package guard
 import (
 	"strings"
 	"testing"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
 // Each line has the target version, the versions of the three members, a further change,
@@ -16,32 +18,31 @@ func TestUpgradeSupported(t *testing.T) {
 		members      string
 		change       func(*Snapshot)
 		passes       bool
-		message      string
 	}{
-		{"a patch version", "v3.6.17", "3.6.16 3.6.16 3.6.16", nil, true, ""},
-		{"the next minor version", "3.6.16", "3.5.35 3.5.35 3.5.35", nil, true, ""},
-		{"3.7 may need a snapshot first", "3.7.3", "3.6.16 3.6.16 3.6.16", nil, true, "first roll out ETCD_SNAPSHOT_COUNT=1"},
-		{"ET-25 one member needs a patch first", "3.6.16", "3.5.35 3.5.24 3.5.35", nil, false, "needs at least 3.5.26"},
-		{"ET-24 all members need a patch first", "3.6.16", "3.5.19 3.5.19 3.5.19", nil, false, "needs at least 3.5.26 on every member"},
-		{"a patch is recommended first", "3.6.16", "3.5.26 3.5.26 3.5.26", nil, true, "3.5.32 is recommended"},
-		{"ET-26 one member needs a patch first", "3.7.0", "3.6.10 3.6.16 3.6.16", nil, false, "3.6.11"},
-		{"ET-27 two minor versions up", "3.7.3", "3.5.35 3.5.35 3.5.35", nil, false, "skips a minor"},
-		{"ET-27 two minor versions up", "3.6.16", "3.4.34 3.4.34 3.4.34", nil, false, "skips a minor"},
-		{"ET-27 members two minor versions apart", "", "3.4.34 3.4.34 3.6.16", nil, false, "members run"},
-		{"ET-28 downgrade not enabled", "3.5.35", "3.6.16 3.6.16 3.6.16", nil, false, "downgrade enable 3.5"},
-		{"ET-28 back to the version of a member that was not upgraded", "3.5.35", "3.6.16 3.6.16 3.5.35", nil, true, ""},
-		{"ET-28 downgrade enabled and data converted", "3.5.35", "3.6.16 3.6.16 3.6.16", downgrading("3.5", "3.5", "3.5"), true, ""},
-		{"ET-28 one member downgraded", "3.5.35", "3.6.16 3.6.16 3.5.35", downgrading("3.5", "3.5", ""), true, ""},
-		{"ET-28 data of one member not converted", "3.5.35", "3.6.16 3.6.16 3.6.16", downgrading("3.5", "3.6", "3.5"), false, "etcd-1 has not converted its data to 3.5 yet"},
-		{"ET-28 downgrade known to one member", "3.5.35", "3.6.16 3.6.16 3.6.16", func(s *Snapshot) { s.Members[0].DowngradeTo = "3.5" }, false, "downgrade"},
-		{"ET-28 two minor versions down", "3.5.35", "3.7.3 3.7.3 3.7.3", nil, false, "down more than one"},
-		{"another major version", "4.0.0", "3.7.3 3.7.3 3.7.3", nil, false, "skips"},
-		{"3.4 members and authentication off", "3.5.35", "3.4.34 3.4.34 3.4.34", nil, true, ""},
-		{"3.4 members and authentication on", "3.5.35", "3.4.34 3.4.34 3.4.34", func(s *Snapshot) { s.Auth = Yes }, false, "3.4 members cannot read"},
-		{"3.4 members and authentication unknown", "3.5.35", "3.4.34 3.4.34 3.4.34", func(s *Snapshot) { s.Auth = Unknown }, false, "3.4 members cannot read"},
-		{"SS-31 no member updated yet", "", "3.6.16 3.6.16 3.6.16", nil, true, "names no version"},
-		{"SS-31 one member updated", "", "3.5.35 3.5.35 3.6.16", updated, true, ""},
-		{"SS-31 one member updated, the others need a patch first", "", "3.5.24 3.5.24 3.6.16", updated, false, "3.5.26"},
+		{"a patch version", "v3.6.17", "3.6.16 3.6.16 3.6.16", nil, true},
+		{"the next minor version", "3.6.16", "3.5.35 3.5.35 3.5.35", nil, true},
+		{"3.7 may need a snapshot first", "3.7.3", "3.6.16 3.6.16 3.6.16", nil, true},
+		{"ET-25 one member needs a patch first", "3.6.16", "3.5.35 3.5.24 3.5.35", nil, false},
+		{"ET-24 all members need a patch first", "3.6.16", "3.5.19 3.5.19 3.5.19", nil, false},
+		{"a patch is recommended first", "3.6.16", "3.5.26 3.5.26 3.5.26", nil, true},
+		{"ET-26 one member needs a patch first", "3.7.0", "3.6.10 3.6.16 3.6.16", nil, false},
+		{"ET-27 two minor versions up", "3.7.3", "3.5.35 3.5.35 3.5.35", nil, false},
+		{"ET-27 two minor versions up", "3.6.16", "3.4.34 3.4.34 3.4.34", nil, false},
+		{"ET-27 members two minor versions apart", "", "3.4.34 3.4.34 3.6.16", nil, false},
+		{"ET-28 downgrade not enabled", "3.5.35", "3.6.16 3.6.16 3.6.16", nil, false},
+		{"ET-28 back to the version of a member that was not upgraded", "3.5.35", "3.6.16 3.6.16 3.5.35", nil, true},
+		{"ET-28 downgrade enabled and data converted", "3.5.35", "3.6.16 3.6.16 3.6.16", downgrading("3.5", "3.5", "3.5"), true},
+		{"ET-28 one member downgraded", "3.5.35", "3.6.16 3.6.16 3.5.35", downgrading("3.5", "3.5", ""), true},
+		{"ET-28 data of one member not converted", "3.5.35", "3.6.16 3.6.16 3.6.16", downgrading("3.5", "3.6", "3.5"), false},
+		{"ET-28 downgrade known to one member", "3.5.35", "3.6.16 3.6.16 3.6.16", func(s *Snapshot) { s.Members[0].DowngradeTo = "3.5" }, false},
+		{"ET-28 two minor versions down", "3.5.35", "3.7.3 3.7.3 3.7.3", nil, false},
+		{"another major version", "4.0.0", "3.7.3 3.7.3 3.7.3", nil, false},
+		{"3.4 members and authentication off", "3.5.35", "3.4.34 3.4.34 3.4.34", nil, true},
+		{"3.4 members and authentication on", "3.5.35", "3.4.34 3.4.34 3.4.34", func(s *Snapshot) { s.Auth = Yes }, false},
+		{"3.4 members and authentication unknown", "3.5.35", "3.4.34 3.4.34 3.4.34", func(s *Snapshot) { s.Auth = Unknown }, false},
+		{"SS-31 no member updated yet", "", "3.6.16 3.6.16 3.6.16", nil, true},
+		{"SS-31 one member updated", "", "3.5.35 3.5.35 3.6.16", updated, true},
+		{"SS-31 one member updated, the others need a patch first", "", "3.5.24 3.5.24 3.6.16", updated, false},
 	}
 	for _, c := range cases {
 		t.Run(strings.TrimSpace(c.name+" "+c.members+" to "+c.target), func(t *testing.T) {
@@ -54,7 +55,7 @@ func TestUpgradeSupported(t *testing.T) {
 				c.change(&s)
 			}
 			f := Judge(s, Plan{Pod: 1}).Get(UpgradeSupported)
-			if f.Passed != c.passes || !strings.Contains(f.Measured+f.Note, c.message) {
+			if f.Passed != c.passes || !golden.Matches(t, "", f.Measured+"\n"+f.Note) {
 				t.Errorf("passes %t, measured %q, note %q", f.Passed, f.Measured, f.Note)
 			}
 		})

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -111,7 +112,7 @@ func TestAPodThatCannotBeCreatedHaltsWithTheReasonOfKubernetes(t *testing.T) {
 		"missing when etcdroll found a lowered partition": afterStep(with(outdated(3), missing(2), partitionSet(2))),
 	} {
 		d := Next(with(o, later(pastReadyTimeout)))
-		if d.Outcome != Halted || d.Reason != ReasonPodNotRecreated || !strings.Contains(d.Message, "exceeded quota; to see more, run: kubectl -n db describe statefulset etcd") {
+		if d.Outcome != Halted || d.Reason != ReasonPodNotRecreated || !golden.Matches(t, which, d.Message) {
 			t.Errorf("%s: %s", which, d)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -73,7 +74,7 @@ func TestAPodThatBecomesTheLeaderLocksDespiteAnOverride(t *testing.T) {
 		t.Fatalf("another follower became the leader: %s", d)
 	}
 	d := Next(with(o, elected(2)))
-	if d.Step != StepLock || d.Reason != ReasonNotReplaced || d.Write.Partition != 3 || !strings.Contains(d.Message, "became the leader") {
+	if d.Step != StepLock || d.Reason != ReasonNotReplaced || d.Write.Partition != 3 || !golden.Matches(t, "", d.Message) {
 		t.Errorf("the member to replace became the leader: %s", d)
 	}
 }
@@ -107,7 +108,7 @@ func TestAnAlarmAfterHealthTimeoutHaltsAtOnce(t *testing.T) {
 // Case ET-14 in test/cases.
 func TestTheRolloutContinuesWhenTheAlarmIsGone(t *testing.T) {
 	blocked := Next(with(outdated(3), outOfSpace))
-	if blocked.Outcome != Blocked || !strings.Contains(blocked.Message, "member 65") { // 101 in hex
+	if blocked.Outcome != Blocked || !golden.Matches(t, "", blocked.Message) { // 101 in hex
 		t.Fatalf("got %s", blocked)
 	}
 	if d := Next(with(outdated(3), written(blocked))); d.Step != StepReplace {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -42,43 +43,42 @@ func TestAnEvictionIsAllowedOnlyIfTheOthersCanDoWithoutTheMember(t *testing.T) {
 		o    Observed
 		pod  int      // to evict
 		step StepKind // NoStep: refused
-		says string   // part of the message
 	}{
-		{"a follower may go at once", converged(3), 2, StepEvict, "etcd-2 may be evicted now"},
-		{"a leader hands over first", converged(3), 0, StepMove, "leadership moves from etcd-0"},
-		{"while another member is down, no pod may be evicted", with(converged(3), down(1)), 2, NoStep, "etcd-1 is not Ready"},
-		{"while another member is behind, no pod may be evicted", with(converged(3), func(o *Observed) { o.Members[1].Last.Applied = 990 }), 2, NoStep, "etcd-1 is 10 entries behind"},
-		{"the next one waits for the cool-down of the last one", with(converged(3), recreated(1, 10*time.Second)), 2, NoStep, "etcd-1 Ready for 10s"},
-		{"a member that is down may go, because the others have a quorum", with(converged(3), down(2)), 2, StepEvict, "may be evicted"},
-		{"a member that is down must stay if the quorum needs it", with(converged(3), down(1), down(2)), 2, NoStep, "etcd-1 is not Ready"},
+		{"a follower may go at once", converged(3), 2, StepEvict},
+		{"a leader hands over first", converged(3), 0, StepMove},
+		{"while another member is down, no pod may be evicted", with(converged(3), down(1)), 2, NoStep},
+		{"while another member is behind, no pod may be evicted", with(converged(3), func(o *Observed) { o.Members[1].Last.Applied = 990 }), 2, NoStep},
+		{"the next one waits for the cool-down of the last one", with(converged(3), recreated(1, 10*time.Second)), 2, NoStep},
+		{"a member that is down may go, because the others have a quorum", with(converged(3), down(2)), 2, StepEvict},
+		{"a member that is down must stay if the quorum needs it", with(converged(3), down(1), down(2)), 2, NoStep},
 		{"a budget that allows none is respected before the leadership moves", with(converged(3), func(o *Observed) {
 			o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "strict"}
-		}), 0, NoStep, "strict allows 0"},
-		{"one of two members stays", converged(2), 1, NoStep, "QuorumRemains"},
-		{"one of two members may go with allowDowntime", with(converged(2), allowDowntime), 1, StepEvict, "may be evicted"},
-		{"one of two members stays if the other is down", with(converged(2), down(1), withoutQuorum), 1, NoStep, "set allowDowntime"},
-		{"a member that is down may go with allowDowntime, although the other one has no quorum", with(converged(2), allowDowntime, down(1), withoutQuorum), 1, StepEvict, "may be evicted"},
-		{"the healthy one of two members stays while the other is down", with(converged(2), allowDowntime, down(1), withoutQuorum), 0, NoStep, "etcd-1 is not Ready"},
-		{"the only member may go with allowDowntime when it is down", with(converged(1), allowDowntime, down(0)), 0, StepEvict, "may be evicted"},
-		{"the only member stays", converged(1), 0, NoStep, "allowDowntime"},
-		{"the only member may go with allowDowntime", with(converged(1), allowDowntime), 0, StepEvict, "may be evicted"},
+		}), 0, NoStep},
+		{"one of two members stays", converged(2), 1, NoStep},
+		{"one of two members may go with allowDowntime", with(converged(2), allowDowntime), 1, StepEvict},
+		{"one of two members stays if the other is down", with(converged(2), down(1), withoutQuorum), 1, NoStep},
+		{"a member that is down may go with allowDowntime, although the other one has no quorum", with(converged(2), allowDowntime, down(1), withoutQuorum), 1, StepEvict},
+		{"the healthy one of two members stays while the other is down", with(converged(2), allowDowntime, down(1), withoutQuorum), 0, NoStep},
+		{"the only member may go with allowDowntime when it is down", with(converged(1), allowDowntime, down(0)), 0, StepEvict},
+		{"the only member stays", converged(1), 0, NoStep},
+		{"the only member may go with allowDowntime", with(converged(1), allowDowntime), 0, StepEvict},
 		{"unknown credentials allow nothing", with(converged(3), func(o *Observed) {
 			o.ConfigProblem = &ConfigProblem{Reason: ReasonCredentialsInvalid, Message: "no such Secret"}
-		}), 2, NoStep, "no such Secret"},
+		}), 2, NoStep},
 
-		{"before a rollout has begun, a drain comes first", outdated(3), 1, StepEvict, "may be evicted"},
+		{"before a rollout has begun, a drain comes first", outdated(3), 1, StepEvict},
 		{"a halted rollout does not stop a drain", with(outdated(3), func(o *Observed) {
 			o.Status = Status{Phase: PhaseHalted, HaltedRevision: newRev, HaltID: "h"}
-		}), 1, StepEvict, "may be evicted"},
-		{"a paused rollout does not stop a drain", with(outdated(3), func(o *Observed) { o.Paused = true }), 1, StepEvict, "may be evicted"},
-		{"an updated pod may go, and gets the old version again, as long as other members run it", with(outdated(3), updated(1, 2)), 2, StepEvict, "may be evicted"},
-		{"with OnDelete, Kubernetes always creates pods on the new revision", with(outdated(3), updated(2), onDelete), 2, StepEvict, "may be evicted"},
+		}), 1, StepEvict},
+		{"a paused rollout does not stop a drain", with(outdated(3), func(o *Observed) { o.Paused = true }), 1, StepEvict},
+		{"an updated pod may go, and gets the old version again, as long as other members run it", with(outdated(3), updated(1, 2)), 2, StepEvict},
+		{"with OnDelete, Kubernetes always creates pods on the new revision", with(outdated(3), updated(2), onDelete), 2, StepEvict},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			o := with(c.o, evict(c.pod))
 			d := Next(o)
-			if d.Step != c.step || !strings.Contains(d.Message, c.says) || d.Pod != c.pod {
+			if d.Step != c.step || !golden.Matches(t, "", d.Message) || d.Pod != c.pod {
 				t.Fatalf("step %q for pod %d (rule %q): %s", d.Step, d.Pod, d.Rule, d)
 			}
 			if c.step == NoStep {
@@ -141,7 +141,7 @@ func TestAnEvictionOfTheLeaderFromTheRequestToTheEnd(t *testing.T) {
 // Three nodes are drained at once. As soon as one pod may go, the others must wait.
 func TestOnlyOnePodMayBeEvictedAtATime(t *testing.T) {
 	o := afterStep(with(converged(3), evict(2)))
-	if d := Next(with(o, evict(1))); d.Outcome != Blocked || !strings.Contains(d.Message, "etcd-2 is being evicted") {
+	if d := Next(with(o, evict(1))); d.Outcome != Blocked || !golden.Matches(t, "being evicted", d.Message) {
 		t.Errorf("another request: %s", d)
 	}
 	if d := Next(with(o, ordinaryEvent, newTemplate("etcd-c"))); d.Write != nil || d.Reason != ReasonEvicting {
@@ -150,7 +150,7 @@ func TestOnlyOnePodMayBeEvictedAtATime(t *testing.T) {
 	if d := Next(with(o, ordinaryEvent, partitionSet(0))); d.Step != StepLock || d.Write.Record.Eviction == nil {
 		t.Errorf("another tool unlocks the StatefulSet: %s", d)
 	}
-	if d := Next(with(o, evict(1), missing(2))); d.Outcome != Blocked || !strings.Contains(d.Message, "etcd-2 is missing") {
+	if d := Next(with(o, evict(1), missing(2))); d.Outcome != Blocked || !golden.Matches(t, "gone", d.Message) {
 		t.Errorf("another request when the pod is gone: %s", d)
 	}
 }
@@ -254,7 +254,7 @@ func TestTheLastPodOfARolloutMayLeaveABrokenNode(t *testing.T) {
 // pod from the first template.
 func TestAnEvictedPodGetsNoTemplateThatNoPodRuns(t *testing.T) {
 	o := with(outdated(3), updated(0, 1, 2), newTemplate("etcd-c"), evict(1))
-	if d := Next(o); d.Outcome != Blocked || !strings.Contains(d.Message, "which no pod runs any more") {
+	if d := Next(o); d.Outcome != Blocked || !golden.Matches(t, "", d.Message) {
 		t.Errorf("%s", d)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -159,7 +160,7 @@ func TestBlockedWritesOnlyWhenOtherGatesFail(t *testing.T) {
 	o := outdated(3)
 	o.Members[1].Last.Applied = 990
 	first := Next(o)
-	if first.Write == nil || !strings.Contains(first.Message, "CaughtUp: etcd-1 is 10 entries behind") {
+	if first.Write == nil || !golden.Matches(t, "", first.Message) {
 		t.Fatalf("first check: %s", first)
 	}
 	o = with(o, written(first))

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -104,7 +105,7 @@ func TestTheLeaderMovesBackIfAFollowerLosesTheNewOne(t *testing.T) {
 	for _, after := range []time.Duration{findsNewLeaderWithin, pastCallWindow} {
 		o := with(movingToMember2(), stranded, later(after))
 		d := Next(o)
-		if d.Effect != back || d.Outcome != Halted || !strings.Contains(d.Message, "between etcd-1 and etcd-2") {
+		if d.Effect != back || d.Outcome != Halted || !golden.Matches(t, after.String(), d.Message) {
 			t.Fatalf("after %s: %s", after, d)
 		}
 		o = afterStep(afterStep(o, func(o *Observed) { o.ResumeToken = o.Status.HaltID }))

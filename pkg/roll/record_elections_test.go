@@ -1,9 +1,10 @@
 package roll
 
 import (
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
 // movingToMember2 is a rollout that has just asked member 0 to hand over to member 2.
@@ -69,12 +70,12 @@ func TestAnElectionDuringAStopIsNotReportedAsNew(t *testing.T) {
 			t.Errorf("%s after an hour: %s", name, d)
 		}
 		o.Pods[1].Started = o.Now.Add(-40 * time.Second) // it cannot have won before it started
-		if d := Next(o); !strings.Contains(d.Message, "election 40s ago") {
+		if d := Next(o); !golden.Matches(t, name+" with a new pod", d.Message) {
 			t.Errorf("%s with a new leader's pod: %s", name, d)
 		}
 	}
 	for name, o := range resumedAfter(20 * time.Second) {
-		if d := Next(o); d.Outcome != Blocked || !strings.Contains(d.Message, "election 20s ago") {
+		if d := Next(o); d.Outcome != Blocked || !golden.Matches(t, name+" after 20 s", d.Message) {
 			t.Errorf("%s after 20 s: %s", name, d)
 		}
 	}
@@ -84,7 +85,7 @@ func TestAnElectionDuringAStopIsNotReportedAsNew(t *testing.T) {
 func TestAnElectionAfterAResumeIsNew(t *testing.T) {
 	o := resumedAfter(time.Hour)["a resume"]
 	o.Members, o.Pods[2].ReadyChanged = outdated(3).Members, o.Now
-	if d := Next(afterStep(o, later(pastCooldown), elected(0))); d.Outcome != Blocked || !strings.Contains(d.Message, "election 0s ago") {
+	if d := Next(afterStep(o, later(pastCooldown), elected(0))); d.Outcome != Blocked || !golden.Matches(t, "during a rollout", d.Message) {
 		t.Errorf("%s", d)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -21,7 +22,8 @@ func memberReplaced(o *Observed) {
 // must accept the new member id after a resume.
 func TestARolloutContinuesAfterAMemberWasReplacedByHand(t *testing.T) {
 	refusesNewID := func(d Decision) bool { // the gate that compares the member ids
-		return d.Outcome == Blocked && strings.Contains(d.Message, "when the rollout began")
+		return d.Outcome == Blocked && !d.Verdict.Get(guard.MembershipMatches).Passed && golden.Matches(t, "", d.Verdict.Get(guard.MembershipMatches).Measured) &&
+			strings.Contains(d.Message, d.Verdict.Get(guard.MembershipMatches).Measured)
 	}
 	halt := Next(newPodNotReady())
 	if halt.Outcome != Halted {
@@ -56,7 +58,7 @@ func TestABlockedRolloutAcceptsANewMemberWithoutItsRecord(t *testing.T) {
 	}
 	blocked := afterStep(onePodReplaced(), later(time.Hour), allowed(0))
 	o := afterStep(blocked, memberReplaced, allowed(1))
-	if d := Next(o); d.Outcome != Blocked || !strings.Contains(d.Message, "when the rollout began") {
+	if d := Next(o); d.Outcome != Blocked || !golden.Matches(t, "", d.Message) {
 		t.Fatalf("setup: %s", d)
 	}
 	o.Record = Record{}
