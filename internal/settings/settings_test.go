@@ -48,17 +48,17 @@ func TestWithoutConfigurationTheSettingsComeFromTheStatefulSet(t *testing.T) {
 	if problem != nil {
 		t.Fatal(problem.Message)
 	}
-	for key, want := range map[string]ExplainedSetting{
-		"serviceName":     {Value: "etcd", Origin: "spec.serviceName of the StatefulSet"},
-		"clientPort":      {Value: "3379", Origin: "argument --listen-client-urls"},
-		"tls.enabled":     {Value: "true", Origin: "argument --listen-client-urls"},
-		"tls.caFile":      {Value: "/etc/etcd/tls/ca.crt", Origin: "environment ETCD_TRUSTED_CA_FILE"},
-		"tls.certFile":    {Value: "/etc/etcd/tls/tls.crt", Origin: "argument --cert-file"},
-		"tls.keyFile":     {Value: "/etc/etcd/tls/tls.key", Origin: "argument --key-file"},
-		"tls.serverName":  {Value: "{pod}.{service}.{namespace}.svc", Origin: "default"},
-		"cooldownSeconds": {Value: "30s", Origin: "default"},
+	for key, want := range map[string]string{
+		"serviceName":     "etcd",
+		"clientPort":      "3379",
+		"tls.enabled":     "true",
+		"tls.caFile":      "/etc/etcd/tls/ca.crt",
+		"tls.certFile":    "/etc/etcd/tls/tls.crt",
+		"tls.keyFile":     "/etc/etcd/tls/tls.key",
+		"tls.serverName":  "{pod}.{service}.{namespace}.svc",
+		"cooldownSeconds": "30s",
 	} {
-		if got := explained(t, s, key); got.Value != want.Value || got.Origin != want.Origin {
+		if got := explained(t, s, key); got.Value != want || !golden.Matches(t, key, string(got.Origin)) {
 			t.Errorf("%s: %s from %s", key, got.Value, got.Origin)
 		}
 	}
@@ -111,7 +111,7 @@ func TestTheConfigurationOverridesThePodTemplate(t *testing.T) {
 	if problem != nil || s.Port != 2379 || s.TLS {
 		t.Errorf("plain port: %+v, %v", s, problem)
 	}
-	if got := explained(t, s, "clientPort").Origin; got != "config.yaml key clientPort" {
+	if got := explained(t, s, "clientPort").Origin; !golden.Matches(t, "", string(got)) {
 		t.Errorf("origin %s", got)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -135,23 +136,23 @@ func TestOverridesAreReadStrictly(t *testing.T) {
 			t.Errorf("%s: %+v, %+v", text, got, problem)
 		}
 	}
-	for _, c := range []struct{ text, message string }{
-		{"gate=ReadyLongEnough,revision=b,until=tomorrow,reason=r", "tomorrow"},
-		{"gate=ReadyLongEnough,revision=b,until=" + until, "reason is missing"},
-		{"gate=ReadyLongEnough,until=" + until + ",reason=r", "revision is missing"},
-		{"gate=Sneaked,revision=b,until=" + until + ",reason=r", "Sneaked"},
-		{"gate=QuorumRemains,revision=b,until=" + until + ",reason=r", "hard"},
-		{"gate=ReadyLongEnough,gate=DatabaseBelowQuota,revision=b,until=" + until + ",reason=r", "gate"},
-		{"force=yes", "force"},
-		{`[{"gate":"ReadyLongEnough","force":true}]`, "force"},
-		{`[{"gate":"ReadyLongEnough"`, "list"},
-		{`[] []`, "more than one"},
-		{"true", "none of gate="},
+	for _, text := range []string{
+		"gate=ReadyLongEnough,revision=b,until=tomorrow,reason=r",
+		"gate=ReadyLongEnough,revision=b,until=" + until,
+		"gate=ReadyLongEnough,until=" + until + ",reason=r",
+		"gate=Sneaked,revision=b,until=" + until + ",reason=r",
+		"gate=QuorumRemains,revision=b,until=" + until + ",reason=r",
+		"gate=ReadyLongEnough,gate=DatabaseBelowQuota,revision=b,until=" + until + ",reason=r",
+		"force=yes",
+		`[{"gate":"ReadyLongEnough","force":true}]`,
+		`[{"gate":"ReadyLongEnough"`,
+		`[] []`,
+		"true",
 	} {
-		got, _, problem := Overrides(c.text)
+		got, _, problem := Overrides(text)
 		if problem == nil || len(got) != 0 || problem.Reason != roll.ReasonConfigInvalid ||
-			!strings.Contains(problem.Message, c.message) || !strings.Contains(problem.Message, events.AnnotationOverride) {
-			t.Errorf("%s: %+v, %+v", c.text, got, problem)
+			!golden.Matches(t, text, problem.Message) || !strings.Contains(problem.Message, events.AnnotationOverride) {
+			t.Errorf("%s: %+v, %+v", text, got, problem)
 		}
 	}
 	if got, _, problem := Overrides(" "); got != nil || problem != nil {

@@ -18,6 +18,8 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/binding"
 	cehttp "github.com/cloudevents/sdk-go/v2/protocol/http"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
 // wantReply is the argument of Send that asks for an event in the response.
@@ -216,22 +218,19 @@ func TestBadSinkSettingsAreNamed(t *testing.T) {
 	if _, err := NewSender(SinkConfig{}); !errors.Is(err, ErrNoSink) || !strings.Contains(err.Error(), "K_SINK") {
 		t.Errorf("no sink: %v", err)
 	}
-	for name, c := range map[string]struct {
-		config SinkConfig
-		want   string
-	}{
-		"relative":      {SinkConfig{URL: "/broker"}, "K_SINK/--sink"},
-		"no scheme":     {SinkConfig{URL: "broker.svc:80"}, "K_SINK/--sink"},
-		"other scheme":  {SinkConfig{URL: "kafka://x"}, "http or https"},
-		"no URL":        {SinkConfig{URL: "http://[x"}, "K_SINK/--sink"},
-		"password":      {SinkConfig{URL: "http://a:b@c"}, "password"},
-		"overrides":     {SinkConfig{URL: "http://x", Overrides: "{"}, "K_CE_OVERRIDES"},
-		"override name": {SinkConfig{URL: "http://x", Overrides: `{"extensions":{"a-b":"c"}}`}, "K_CE_OVERRIDES"},
-		"override seq":  {SinkConfig{URL: "http://x", Overrides: `{"extensions":{"sequence":"1"}}`}, "sequence"},
-		"ca":            {SinkConfig{URL: "http://x", CACerts: "nothing"}, "K_CA_CERTS"},
+	for name, config := range map[string]SinkConfig{
+		"relative":      {URL: "/broker"},
+		"no scheme":     {URL: "broker.svc:80"},
+		"other scheme":  {URL: "kafka://x"},
+		"no URL":        {URL: "http://[x"},
+		"password":      {URL: "http://a:b@c"},
+		"overrides":     {URL: "http://x", Overrides: "{"},
+		"override name": {URL: "http://x", Overrides: `{"extensions":{"a-b":"c"}}`},
+		"override seq":  {URL: "http://x", Overrides: `{"extensions":{"sequence":"1"}}`},
+		"ca":            {URL: "http://x", CACerts: "nothing"},
 	} {
-		if _, err := NewSender(c.config); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v, want %q in it", name, err, c.want)
+		if _, err := NewSender(config); err == nil || !golden.Matches(t, name, err.Error()) {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

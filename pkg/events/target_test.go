@@ -3,6 +3,8 @@ package events
 import (
 	"strings"
 	"testing"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
 func TestSubjectMustNameExactlyOneStatefulSet(t *testing.T) {
@@ -32,15 +34,15 @@ func TestSubjectMustNameExactlyOneStatefulSet(t *testing.T) {
 }
 
 func TestSubjectErrorSaysWhatIsWrong(t *testing.T) {
-	for subject, want := range map[string]string{
-		"etcd":        "namespace/name",
-		"/etcd":       "namespace is empty",
-		"default/E":   "name \"E\" is not a DNS-1123 label",
-		"default/a/b": "name \"a/b\" is not",
+	for _, subject := range []string{
+		"etcd",
+		"/etcd",
+		"default/E",
+		"default/a/b",
 	} {
 		_, err := ParseSubject(subject)
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("ParseSubject(%q): %v, want %q in it", subject, err, want)
+		if err == nil || !golden.Matches(t, subject, err.Error()) {
+			t.Errorf("ParseSubject(%q): %v", subject, err)
 		}
 	}
 }

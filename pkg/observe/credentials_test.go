@@ -11,7 +11,6 @@ import (
 	"errors"
 	"log/slog"
 	"math/big"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +18,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/credentials"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/members"
 	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/internal/settings"
@@ -83,24 +83,23 @@ func TestInvalidCredentialsNameTheSecretAndTheKey(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*fakeCluster)
 		config string
-		names  []string // texts that the message must contain
 	}{
-		"no secret":    {func(cluster *fakeCluster) { delete(cluster.Secrets, "etcd-tls") }, "", []string{"Secret etcd-tls", "tls.crt", "does not exist", "db"}},
-		"no right":     {func(cluster *fakeCluster) { cluster.Fails["get secret etcd-tls"] = []error{forbidden("secrets")} }, "", []string{"Secret etcd-tls", "right", "Role"}},
-		"missing key":  {func(cluster *fakeCluster) { delete(cluster.Secrets["etcd-tls"].Data, "tls.key") }, "", []string{"Secret etcd-tls", "tls.key", "missing"}},
-		"empty key":    {set("tls.crt", nil), "", []string{"tls.crt", "missing or empty"}},
-		"CA is no PEM": {set("ca.crt", []byte(password)), "", []string{"Secret etcd-tls", "ca.crt", "no PEM"}},
-		"foreign key":  {set("tls.key", foreignKey), "", []string{"tls.crt", "tls.key", "no usable pair"}},
-		"expired":      {func(cluster *fakeCluster) { set("tls.crt", expiredCert)(cluster); set("tls.key", expiredKey)(cluster) }, "", []string{"tls.crt", "valid from"}},
+		"no secret":    {func(cluster *fakeCluster) { delete(cluster.Secrets, "etcd-tls") }, ""},
+		"no right":     {func(cluster *fakeCluster) { cluster.Fails["get secret etcd-tls"] = []error{forbidden("secrets")} }, ""},
+		"missing key":  {func(cluster *fakeCluster) { delete(cluster.Secrets["etcd-tls"].Data, "tls.key") }, ""},
+		"empty key":    {set("tls.crt", nil), ""},
+		"CA is no PEM": {set("ca.crt", []byte(password)), ""},
+		"foreign key":  {set("tls.key", foreignKey), ""},
+		"expired":      {func(cluster *fakeCluster) { set("tls.crt", expiredCert)(cluster); set("tls.key", expiredKey)(cluster) }, ""},
 		"path on no secret": {func(cluster *fakeCluster) {
 			cluster.StatefulSet.Spec.Template.Spec.Volumes[0].VolumeSource = corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}
-		}, "", []string{"/etc/etcd/tls/", "volume tls", "tls.secretName"}},
-		"path on no volume": {func(cluster *fakeCluster) { cluster.StatefulSet.Spec.Template.Spec.Containers[0].VolumeMounts = nil }, "", []string{"/etc/etcd/tls/", "no volume", "container etcd"}},
-		"named secret":      {func(cluster *fakeCluster) {}, "tls: {secretName: other}", []string{"Secret other", "tls.crt"}},
-		"bad name":          {func(cluster *fakeCluster) {}, "tls: {secretName: ../x}", []string{`"../x"`, "Secret"}},
+		}, ""},
+		"path on no volume": {func(cluster *fakeCluster) { cluster.StatefulSet.Spec.Template.Spec.Containers[0].VolumeMounts = nil }, ""},
+		"named secret":      {func(cluster *fakeCluster) {}, "tls: {secretName: other}"},
+		"bad name":          {func(cluster *fakeCluster) {}, "tls: {secretName: ../x}"},
 		"no password": {func(cluster *fakeCluster) {
 			cluster.Secrets["user"] = observetest.OwnSecret(map[string][]byte{"username": []byte("root"), "old-password": []byte(password), "new-password": []byte(password)})
-		}, "auth: {secretName: user}", []string{"Secret user", "key password", "auth.secretName"}},
+		}, "auth: {secretName: user}"},
 	} {
 		cluster := newTLSCluster(t)
 		c.change(cluster)
@@ -109,10 +108,8 @@ func TestInvalidCredentialsNameTheSecretAndTheKey(t *testing.T) {
 			t.Errorf("%s: %v, %v", name, problem, err)
 			continue
 		}
-		for _, want := range c.names {
-			if !strings.Contains(problem.Message, want) {
-				t.Errorf("%s: %q does not name %s", name, problem.Message, want)
-			}
+		if !golden.Matches(t, name, problem.Message) {
+			t.Errorf("%s: %s", name, problem.Message)
 		}
 		if strings.Contains(problem.Message, password) || strings.Contains(problem.Message, "BEGIN") || strings.Contains(problem.Message, "old-user") {
 			t.Errorf("%s: the message contains a secret: %s", name, problem.Message)
@@ -180,7 +177,7 @@ func TestAClientCertificateNeedsNoCAInItsSecret(t *testing.T) {
 	} {
 		cluster.Secrets["client"] = observetest.OwnSecret(data)
 		c, problem, err := readConfigured(t, cluster, "tls: {secretName: client}")
-		if problem != nil || err != nil || !slices.Equal(c.Origins, []string{"trusting Secret etcd-tls key ca.crt", "presenting Secret client key " + name}) {
+		if problem != nil || err != nil || !golden.Matches(t, name, strings.Join(c.Origins, "\n")) {
 			t.Errorf("%s: %s, %v, %v", name, c.Origins, problem, err)
 		}
 	}
@@ -201,7 +198,7 @@ func TestTheCAIsFoundInTheSecretOfTheCertificate(t *testing.T) {
 		cluster := newTLSCluster(t)
 		cluster.StatefulSet.Spec.Template.Spec.Containers[0].Env = nil
 		cluster.Secrets["etcd-tls"].Data = c.data
-		if got, problem, err := readConfigured(t, cluster, noConfigYAML); problem != nil || err != nil || got.Origins[0] != "trusting Secret etcd-tls key "+c.ca {
+		if got, problem, err := readConfigured(t, cluster, noConfigYAML); problem != nil || err != nil || !strings.HasSuffix(got.Origins[0], " "+c.ca) || !golden.Matches(t, name, got.Origins[0]) {
 			t.Errorf("%s: %s, %v, %v", name, got.Origins, problem, err)
 		}
 	}
@@ -266,7 +263,7 @@ func TestCredentialsAreInvalidOnlyIfAllMembersRefuseThem(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if refusing == 3 && (d.Reason != roll.ReasonCredentialsInvalid || !strings.Contains(d.Message, "Secret etcd-tls key ca.crt") || !strings.Contains(d.Message, "etcd-0.etcd.db.svc")) {
+		if refusing == 3 && (d.Reason != roll.ReasonCredentialsInvalid || !golden.Matches(t, name, d.Message) || !strings.Contains(d.Message, "etcd-0.etcd.db.svc")) {
 			t.Errorf("%s: %s: %s", name, d.Reason, d.Message)
 		}
 		if refusing == 1 && (d.Outcome != roll.Blocked || d.Reason == roll.ReasonCredentialsInvalid || s.ConfigProblem != nil || !strings.Contains(d.Message, "etcd-0.etcd.db.svc")) {
@@ -281,7 +278,7 @@ func TestAMissingRightInEtcdNamesTheSecretOfTheUser(t *testing.T) {
 	cluster.Secrets["user"] = observetest.OwnSecret(map[string][]byte{"username": []byte("ops"), "password": []byte("x")})
 	cluster.configure("auth: {secretName: user}")
 	*cluster.Members[1] = guard.Member{Problem: guard.PermissionDenied, Detail: "Status: permission denied"}
-	if _, d := decide(t, cluster); !strings.Contains(d.Message, "permission denied (password from Secret user key password)") {
+	if _, d := decide(t, cluster); !golden.Matches(t, "", d.Message) {
 		t.Errorf("%s: %s", d.Reason, d.Message)
 	}
 }

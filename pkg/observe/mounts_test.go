@@ -5,6 +5,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
 // Each case mounts the certificates in another way. etcd always finds them as ca.crt, tls.crt and
@@ -28,17 +30,16 @@ func TestCertificatesAreFoundThroughTheVolumeMounts(t *testing.T) {
 	for name, c := range map[string]struct {
 		volume corev1.VolumeSource
 		mounts []corev1.VolumeMount
-		ca     string // where ca.crt comes from
 	}{
-		"secret":        {secret(), []corev1.VolumeMount{{MountPath: "/etc/etcd/tls"}}, "Secret etcd-tls key ca.crt"},
-		"items":         {inDirectory("deep"), []corev1.VolumeMount{{MountPath: "/etc/etcd/tls", SubPath: "deep"}}, "Secret etcd-tls key odd-ca"},
-		"items, deeper": {inDirectory("tls"), []corev1.VolumeMount{{MountPath: "/etc/etcd/"}}, "Secret etcd-tls key odd-ca"},
-		"subPathExpr":   {inDirectory("deep"), []corev1.VolumeMount{{MountPath: "/etc/etcd/tls", SubPathExpr: "$(DIRECTORY)"}}, "Secret etcd-tls key odd-ca"},
-		"projected":     {projected(token, wholeSecret), []corev1.VolumeMount{{MountPath: "/etc/etcd/tls"}}, "Secret etcd-tls key ca.crt"},
-		"projected, and another source names the file ca.crt": {projected(wholeSecret, caOfConfigMap), []corev1.VolumeMount{{MountPath: "/etc/etcd/tls"}}, "ConfigMap trust key bundle"},
+		"secret":        {secret(), []corev1.VolumeMount{{MountPath: "/etc/etcd/tls"}}},
+		"items":         {inDirectory("deep"), []corev1.VolumeMount{{MountPath: "/etc/etcd/tls", SubPath: "deep"}}},
+		"items, deeper": {inDirectory("tls"), []corev1.VolumeMount{{MountPath: "/etc/etcd/"}}},
+		"subPathExpr":   {inDirectory("deep"), []corev1.VolumeMount{{MountPath: "/etc/etcd/tls", SubPathExpr: "$(DIRECTORY)"}}},
+		"projected":     {projected(token, wholeSecret), []corev1.VolumeMount{{MountPath: "/etc/etcd/tls"}}},
+		"projected, and another source names the file ca.crt": {projected(wholeSecret, caOfConfigMap), []corev1.VolumeMount{{MountPath: "/etc/etcd/tls"}}},
 		"one file by subPath": {secret(), []corev1.VolumeMount{
 			{MountPath: "/etc/etcd/tls/ca.crt", SubPath: "ca.crt"}, {MountPath: "/etc/etcd/tls/tls.crt", SubPath: "tls.crt"}, {MountPath: "/etc/etcd/tls/tls.key", SubPath: "tls.key"},
-		}, "Secret etcd-tls key ca.crt"},
+		}},
 	} {
 		cluster := newTLSCluster(t)
 		cluster.Secrets["etcd-tls"].Data = data
@@ -57,8 +58,8 @@ func TestCertificatesAreFoundThroughTheVolumeMounts(t *testing.T) {
 			t.Errorf("%s: %v, %v", name, problem, err)
 			continue
 		}
-		if got.Origins[0] != "trusting "+c.ca {
-			t.Errorf("%s: %s, want %s", name, got.Origins[0], c.ca)
+		if !golden.Matches(t, name, got.Origins[0]) {
+			t.Errorf("%s: %s", name, got.Origins[0])
 		}
 		if got.TLS.InsecureSkipVerify {
 			t.Errorf("%s: verification is switched off", name)

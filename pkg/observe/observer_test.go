@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -35,22 +36,21 @@ func TestAnInvalidConfigurationBlocksWithAMessage(t *testing.T) {
 		annotation, value string            // of the StatefulSet
 		configMap         *corev1.ConfigMap // with the name roll; nil if there is none
 		err               error             // when etcdroll reads this ConfigMap
-		message           string
 	}{
-		"no ConfigMap": {events.AnnotationConfig, "roll", nil, nil, "does not exist"},
-		"no key":       {events.AnnotationConfig, "roll", &corev1.ConfigMap{}, nil, "has no key config.yaml"},
-		"no right":     {events.AnnotationConfig, "roll", nil, forbidden("configmaps"), "no right"},
-		"no name":      {events.AnnotationConfig, "../x", nil, nil, "no name of a ConfigMap"},
-		"unknown key":  {events.AnnotationConfig, "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: "x: 1"}}, nil, "unknown key"},
-		"bad override": {events.AnnotationOverride, "yes please", nil, nil, events.AnnotationOverride},
-		"bad release":  {events.AnnotationRelease, "a=b", nil, nil, events.AnnotationRelease},
+		"no ConfigMap": {events.AnnotationConfig, "roll", nil, nil},
+		"no key":       {events.AnnotationConfig, "roll", &corev1.ConfigMap{}, nil},
+		"no right":     {events.AnnotationConfig, "roll", nil, forbidden("configmaps")},
+		"no name":      {events.AnnotationConfig, "../x", nil, nil},
+		"unknown key":  {events.AnnotationConfig, "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: "x: 1"}}, nil},
+		"bad override": {events.AnnotationOverride, "yes please", nil, nil},
+		"bad release":  {events.AnnotationRelease, "a=b", nil, nil},
 	} {
 		cluster := newFakeCluster(3).withNewTemplate()
 		cluster.StatefulSet.Annotations[c.annotation] = c.value
 		cluster.ConfigMaps["roll"] = c.configMap
 		cluster.Fails["get configmap roll"] = []error{c.err}
 		_, d := decide(t, cluster)
-		if d.Outcome != roll.Blocked || d.Reason != roll.ReasonConfigInvalid || !strings.Contains(d.Message, c.message) || d.Disruption() > 0 {
+		if d.Outcome != roll.Blocked || d.Reason != roll.ReasonConfigInvalid || !golden.Matches(t, name, d.Message) || d.Disruption() > 0 {
 			t.Errorf("%s: %s %s: %s", name, d.Outcome, d.Reason, d.Message)
 		}
 	}
@@ -231,7 +231,7 @@ func TestAnUnreadableRecordIsEmptyAndAnError(t *testing.T) {
 func TestAPodWithARiskyOldHookIsNotReplaced(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.Pods["etcd-1"].Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{"etcdctl", "member", "remove", "1"}}}}
-	if _, d := decide(t, cluster); d.Disruption() > 0 || !strings.Contains(d.Message, "pod etcd-1 still runs an older template") {
+	if _, d := decide(t, cluster); d.Disruption() > 0 || !golden.Matches(t, "", d.Message) {
 		t.Errorf("%s: %s", d.Outcome, d.Message)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/members"
 	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
@@ -131,12 +133,15 @@ func (recorder *loginRecorder) expectLogin(t *testing.T, name string, cluster *f
 }
 
 // expectNoLogin checks that neither the function nor the kubectl plugin sends the password to the member. The problem
-// that etcdroll reports instead must contain these texts.
+// that etcdroll reports instead must be the recorded one, and contain these texts.
 func (recorder *loginRecorder) expectNoLogin(t *testing.T, name string, cluster *fakeCluster, texts ...string) {
 	t.Helper()
 	function, plugin, problem := recorder.loginsOf(t, cluster)
 	if len(function)+len(plugin) > 0 {
 		t.Errorf("%s: the function sent %v, the plugin %v", name, function, plugin)
+	}
+	if got := strings.ReplaceAll(problem, strconv.Itoa(recorder.port), "PORT"); !golden.Matches(t, name, got) {
+		t.Errorf("%s: %q", name, problem)
 	}
 	for _, text := range texts {
 		if !strings.Contains(problem, text) {
@@ -185,14 +190,14 @@ func TestASecretIsUsedOnlyForTheStatefulSetItBelongsTo(t *testing.T) {
 		change  func(*fakeCluster)
 		command string
 	}{
-		"not named at all":              {onlyTemplate(func(*corev1.PodSpec) {}), "run: kubectl -n db annotate secret etcd-auth --overwrite etcdroll.dev/statefulset=etcd"},
+		"not named at all":              {onlyTemplate(func(*corev1.PodSpec) {}), "kubectl -n db annotate secret etcd-auth --overwrite etcdroll.dev/statefulset=etcd"},
 		"another StatefulSet's":         {annotated("etcd-b"), "etcdroll.dev/statefulset=etcd-b,etcd"}, // etcd-b may still use the Secret
 		"a similar name":                {annotated("etcd-"), "etcdroll.dev/statefulset=etcd"},
 		"a password for pulling images": {onlyTemplate(func(s *corev1.PodSpec) { s.ImagePullSecrets = []corev1.LocalObjectReference{reference} }), "etcdroll.dev/statefulset=etcd"},
 	} {
 		cluster := newPasswordCluster(recorder)
 		c.change(cluster)
-		recorder.expectNoLogin(t, name, cluster, "Secret etcd-auth does not belong to StatefulSet etcd", c.command)
+		recorder.expectNoLogin(t, name, cluster, c.command)
 	}
 }
 
@@ -214,9 +219,9 @@ func TestCredentialsGoOnlyToPortsOfTheEtcdContainer(t *testing.T) {
 	cluster = newPasswordCluster(recorder)
 	cluster.listenOnlyOn("http://$(POD_IP):2379")
 	cluster.configure(withPort)
-	recorder.expectNoLogin(t, "another program's port", cluster, fmt.Sprintf("clientPort is %d", recorder.port), "ports [2379] only", fmt.Sprintf("add containerPort %d, named client, to the etcd container", recorder.port))
+	recorder.expectNoLogin(t, "another program's port", cluster)
 	cluster.StatefulSet.Spec.Template.Spec.Containers = append(cluster.StatefulSet.Spec.Template.Spec.Containers, corev1.Container{Name: "sidecar", Ports: []corev1.ContainerPort{{ContainerPort: int32(recorder.port)}}})
-	recorder.expectNoLogin(t, "the port of a sidecar", cluster, "ports [2379] only")
+	recorder.expectNoLogin(t, "the port of a sidecar", cluster)
 }
 
 // Otherwise a person who may only edit a ConfigMap could make etcdroll send the password in clear text.
@@ -235,17 +240,17 @@ func TestAPasswordNeedsTLSUnlessTheTemplateShowsPlainHTTP(t *testing.T) {
 	etcd.Args, etcd.Ports = []string{"--data-dir=/var/lib/etcd/data"}, []corev1.ContainerPort{{Name: "client", ContainerPort: int32(recorder.port)}}
 	etcd.Env = []corev1.EnvVar{{Name: "ETCD_LISTEN_CLIENT_URLS", ValueFrom: &corev1.EnvVarSource{ConfigMapKeyRef: &corev1.ConfigMapKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "settings"}, Key: "URL"}}}}
 	cluster.configure("auth: {secretName: etcd-auth}\n")
-	recorder.expectNoLogin(t, "a ConfigMap shows http", cluster, "no password is sent")
-	for name, c := range map[string]struct{ url, message string }{
-		"https":                 {"https://$(POD_IP):%d", "says https on port"},
-		"an unknown scheme":     {"$(SCHEME)://$(POD_IP):%d", "no password is sent"},
-		"http on loopback only": {"http://127.0.0.1:%d", "no password is sent"}, // etcdroll connects to the IP address of the pod
+	recorder.expectNoLogin(t, "a ConfigMap shows http", cluster)
+	for name, url := range map[string]string{
+		"https":                 "https://$(POD_IP):%d",
+		"an unknown scheme":     "$(SCHEME)://$(POD_IP):%d",
+		"http on loopback only": "http://127.0.0.1:%d", // etcdroll connects to the IP address of the pod
 	} {
 		cluster := newPasswordCluster(recorder)
-		cluster.listenOnlyOn(fmt.Sprintf(c.url, recorder.port))
+		cluster.listenOnlyOn(fmt.Sprintf(url, recorder.port))
 		cluster.StatefulSet.Spec.Template.Spec.Containers[0].Ports = []corev1.ContainerPort{{Name: "client", ContainerPort: int32(recorder.port)}}
 		cluster.configure("tls: {enabled: false}\nauth: {secretName: etcd-auth}\n")
-		recorder.expectNoLogin(t, name, cluster, c.message)
+		recorder.expectNoLogin(t, name, cluster)
 	}
 }
 

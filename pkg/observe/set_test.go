@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
@@ -163,29 +164,28 @@ func TestTroubleOfAPodHasTheMessageOfKubernetes(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		change  func(*corev1.Pod)
-		want    guard.Trouble
-		message string
+		change func(*corev1.Pod)
+		want   guard.Trouble
 	}{
-		"crash loop":   {waiting("CrashLoopBackOff", "back-off 40s"), guard.CrashLoop, "last exit code 2"},
-		"image":        {waiting("ImagePullBackOff", "no such tag"), guard.ImageTrouble, "no such tag"},
-		"config":       {waiting("CreateContainerConfigError", "secret missing"), guard.ConfigTrouble, "secret missing"},
-		"just created": {waiting("ContainerCreating", ""), guard.NoTrouble, "ContainerCreating"},
-		"first exit":   {ended(0), guard.NoTrouble, "exit code 1"},
-		"second exit":  {ended(1), guard.CrashLoop, "exit code 1"},
+		"crash loop":   {waiting("CrashLoopBackOff", "back-off 40s"), guard.CrashLoop},
+		"image":        {waiting("ImagePullBackOff", "no such tag"), guard.ImageTrouble},
+		"config":       {waiting("CreateContainerConfigError", "secret missing"), guard.ConfigTrouble},
+		"just created": {waiting("ContainerCreating", ""), guard.NoTrouble},
+		"first exit":   {ended(0), guard.NoTrouble},
+		"second exit":  {ended(1), guard.CrashLoop},
 		"unschedulable": {func(p *corev1.Pod) {
 			p.Status.Phase = corev1.PodPending
 			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", Message: "0/3 nodes:\nvolume node affinity"})
-		}, guard.Unschedulable, "0/3 nodes: volume node affinity"},
+		}, guard.Unschedulable},
 		"evicted": {func(p *corev1.Pod) {
 			p.Status.Phase, p.Status.Reason = corev1.PodFailed, "Evicted"
 			p.Status.ContainerStatuses = nil
-		}, guard.NoTrouble, "Evicted"},
+		}, guard.NoTrouble},
 	} {
 		pod := etcdPod("etcd-1", observetest.OldRevision)
 		pod.Status.Conditions[0].Status = corev1.ConditionFalse
 		c.change(pod)
-		if got := Pod(pod, observetest.SetUID); got.Trouble != c.want || !strings.Contains(got.Detail, c.message) || strings.Contains(got.Detail, "\n") {
+		if got := Pod(pod, observetest.SetUID); got.Trouble != c.want || !golden.Matches(t, name, got.Detail) || strings.Contains(got.Detail, "\n") {
 			t.Errorf("%s: trouble %v, %q", name, got.Trouble, got.Detail)
 		}
 	}

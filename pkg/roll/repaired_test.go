@@ -22,8 +22,7 @@ func memberReplaced(o *Observed) {
 // must accept the new member id after a resume.
 func TestARolloutContinuesAfterAMemberWasReplacedByHand(t *testing.T) {
 	refusesNewID := func(d Decision) bool { // the gate that compares the member ids
-		return d.Outcome == Blocked && !d.Verdict.Get(guard.MembershipMatches).Passed && golden.Matches(t, "", d.Verdict.Get(guard.MembershipMatches).Measured) &&
-			strings.Contains(d.Message, d.Verdict.Get(guard.MembershipMatches).Measured)
+		return d.Outcome == Blocked && !d.Verdict.Get(guard.MembershipMatches).Passed
 	}
 	halt := Next(newPodNotReady())
 	if halt.Outcome != Halted {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -60,7 +61,7 @@ func TestTheReasonForAFailedPortForwardIsReported(t *testing.T) {
 	}
 	defer func() { _ = conn.Close() }()
 	_ = conn.SetReadDeadline(time.Now().Add(5 * time.Second))
-	if _, err := conn.Read(make([]byte, 1)); err == nil || !strings.Contains(err.Error(), "port-forward to etcd-0: error forwarding port: nobody listens") {
+	if _, err := conn.Read(make([]byte, 1)); err == nil || !golden.Matches(t, "", err.Error()) {
 		t.Errorf("%v", err)
 	}
 }
