@@ -13,6 +13,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
@@ -94,61 +95,59 @@ func TestAdoptChecksManifests(t *testing.T) {
 	for name, c := range map[string]struct {
 		manifests []string
 		code      int
-		says      string // part of the output
-		never     string // must not be in the output
 	}{
 		"other kinds may have other names": {[]string{etcdManifest, "{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: 'etcd:reader'}}",
-			"{apiVersion: batch/v1, kind: Job, metadata: {generateName: backup-}}"}, plugin.ExitDone, "db/etcd: ready", "correct the manifest"},
-		"redis next to etcd":               {[]string{etcdManifest, redisManifest}, plugin.ExitDone, "do not seem to run etcd: db/redis", "db/redis: "},
-		"only redis":                       {[]string{redisManifest}, plugin.ExitStop, "no StatefulSet in [-] seems to run etcd", "cannot manage"},
-		"all pods must be available":       {[]string{etcdManifest, budget("minAvailable: 3")}, plugin.ExitCommands, "set maxUnavailable: 1", "no PodDisruptionBudget"},
-		"67 percent must be available":     {[]string{etcdManifest, budget("minAvailable: 67%")}, plugin.ExitCommands, "set maxUnavailable: 1", "no PodDisruptionBudget"},
-		"no pod may be unavailable":        {[]string{etcdManifest, budget("maxUnavailable: 0")}, plugin.ExitCommands, "set maxUnavailable: 1", "no PodDisruptionBudget"},
-		"two pods must be available":       {[]string{etcdManifest, budget("minAvailable: 2")}, plugin.ExitDone, "ready", "PodDisruptionBudget"},
-		"1 percent may be unavailable":     {[]string{etcdManifest, budget("maxUnavailable: 1%")}, plugin.ExitDone, "ready", "PodDisruptionBudget"},
-		"one member":                       {[]string{oneMember}, plugin.ExitCommands, "give the StatefulSet the annotation etcdroll.dev/config: etcd-etcdroll", "%!"},
-		"etcd 2":                           {[]string{change("etcd:v3.6.16", "etcd:2.2.5")}, plugin.ExitStop, "etcd 2.2.5 lacks the v3 API", "ready"},
-		"etcd 3.2":                         {[]string{change("v3.6.16", "v3.2.9")}, plugin.ExitDone, "warning  etcdroll must restart the leader", "  problem  "},
-		"one member and its configuration": {[]string{oneMember, "{apiVersion: v1, kind: ConfigMap, metadata: {name: etcd-etcdroll, namespace: db}, data: {config.yaml: 'cooldownSeconds: 60'}}"}, plugin.ExitCommands, "patch configmap etcd-etcdroll", "create configmap"},
-		"encrypted by sops":                {[]string{withTLS, secret("data: {tls.crt: 'ENC[AES256_GCM,data:x]'}")}, plugin.ExitDone, "encrypted: Secret tls", "cannot be read"},
-		"a reference to Vault":             {[]string{withTLS, secret("stringData: {ca.crt: '<path:etcd#ca>', tls.crt: '<path:etcd#cert>', tls.key: '<path:etcd#key>'}")}, plugin.ExitDone, "encrypted: Secret tls", "CredentialsInvalid"},
-		"the configuration is elsewhere":   {[]string{change("name: etcd,", "name: etcd, annotations: {etcdroll.dev/config: tuned},")}, plugin.ExitStop, "the files lack ConfigMap tuned", "create it"},
-		"codes for the terminal":           {[]string{change("- name: etcd", `- name: "etcd\e[2J"`)}, plugin.ExitDone, "ready", "\x1b"},
-		"a selector that is invalid":       {[]string{change("matchLabels: {app: etcd}", "matchLabels: {app: 'a b'}")}, plugin.ExitDone, "create one with maxUnavailable: 1", "<error>"},
-		"the data does not last":           {[]string{change("--data-dir=/data", "--data-dir=/tmp")}, plugin.ExitStop, "problem  the data directory is not known to be on a persistent volume (/tmp is on no volume)\n           What to do: if etcd runs already, do not edit", "gate"},
-		"a missing ConfigMap may help":     {[]string{change("command: [etcd, --data-dir=/data", variablesFromMissingConfigMap+"command: [etcd")}, plugin.ExitCommands, "the files lack ConfigMap missing", "put the data directory"},
-		"a missing ConfigMap cannot help":  {[]string{change("command: [etcd, --data-dir=/data", variablesFromMissingConfigMap+"command: [etcd, --data-dir=/tmp")}, plugin.ExitStop, "put the data directory", "gate"},
-		"the certificate fits":             {[]string{withTLS, certificate}, plugin.ExitDone, "ready", "  problem  "},
-		"a certificate for another name":   {[]string{withTLS, certificateManifest(t, "etcd.example", x509.ExtKeyUsageClientAuth)}, plugin.ExitStop, "valid for etcd.example, not etcd-0.etcd.db.svc", "client auth"},
+			"{apiVersion: batch/v1, kind: Job, metadata: {generateName: backup-}}"}, plugin.ExitDone},
+		"redis next to etcd":               {[]string{etcdManifest, redisManifest}, plugin.ExitDone},
+		"only redis":                       {[]string{redisManifest}, plugin.ExitStop},
+		"all pods must be available":       {[]string{etcdManifest, budget("minAvailable: 3")}, plugin.ExitCommands},
+		"67 percent must be available":     {[]string{etcdManifest, budget("minAvailable: 67%")}, plugin.ExitCommands},
+		"no pod may be unavailable":        {[]string{etcdManifest, budget("maxUnavailable: 0")}, plugin.ExitCommands},
+		"two pods must be available":       {[]string{etcdManifest, budget("minAvailable: 2")}, plugin.ExitDone},
+		"1 percent may be unavailable":     {[]string{etcdManifest, budget("maxUnavailable: 1%")}, plugin.ExitDone},
+		"one member":                       {[]string{oneMember}, plugin.ExitCommands},
+		"etcd 2":                           {[]string{change("etcd:v3.6.16", "etcd:2.2.5")}, plugin.ExitStop},
+		"etcd 3.2":                         {[]string{change("v3.6.16", "v3.2.9")}, plugin.ExitDone},
+		"one member and its configuration": {[]string{oneMember, "{apiVersion: v1, kind: ConfigMap, metadata: {name: etcd-etcdroll, namespace: db}, data: {config.yaml: 'cooldownSeconds: 60'}}"}, plugin.ExitCommands},
+		"encrypted by sops":                {[]string{withTLS, secret("data: {tls.crt: 'ENC[AES256_GCM,data:x]'}")}, plugin.ExitDone},
+		"a reference to Vault":             {[]string{withTLS, secret("stringData: {ca.crt: '<path:etcd#ca>', tls.crt: '<path:etcd#cert>', tls.key: '<path:etcd#key>'}")}, plugin.ExitDone},
+		"the configuration is elsewhere":   {[]string{change("name: etcd,", "name: etcd, annotations: {etcdroll.dev/config: tuned},")}, plugin.ExitStop},
+		"codes for the terminal":           {[]string{change("- name: etcd", `- name: "etcd\e[2J"`)}, plugin.ExitDone},
+		"a selector that is invalid":       {[]string{change("matchLabels: {app: etcd}", "matchLabels: {app: 'a b'}")}, plugin.ExitDone},
+		"the data does not last":           {[]string{change("--data-dir=/data", "--data-dir=/tmp")}, plugin.ExitStop},
+		"a missing ConfigMap may help":     {[]string{change("command: [etcd, --data-dir=/data", variablesFromMissingConfigMap+"command: [etcd")}, plugin.ExitCommands},
+		"a missing ConfigMap cannot help":  {[]string{change("command: [etcd, --data-dir=/data", variablesFromMissingConfigMap+"command: [etcd, --data-dir=/tmp")}, plugin.ExitStop},
+		"the certificate fits":             {[]string{withTLS, certificate}, plugin.ExitDone},
+		"a certificate for another name":   {[]string{withTLS, certificateManifest(t, "etcd.example", x509.ExtKeyUsageClientAuth)}, plugin.ExitStop},
 		"a certificate without the advertised name": {[]string{strings.Replace(withTLS, "--client-cert-auth", `--client-cert-auth, "--advertise-client-urls=https://etcd.db.svc:2379"`, 1),
-			certificate}, plugin.ExitStop, `tls: {serverName: "{pod}.etcd.db.svc"}`, "client certificate"},
-		"a certificate for servers only": {[]string{withTLS, certificateManifest(t, "*.etcd.db.svc", x509.ExtKeyUsageServerAuth)}, plugin.ExitStop, `the usage "client auth"`, "members' certificate"},
+			certificate}, plugin.ExitStop},
+		"a certificate for servers only": {[]string{withTLS, certificateManifest(t, "*.etcd.db.svc", x509.ExtKeyUsageServerAuth)}, plugin.ExitStop},
 		"etcd trusts another CA": {[]string{strings.Replace(withTLS, "/tls/ca.crt", "/other/ca.crt", 1), certificate, ofAnotherCA},
-			plugin.ExitStop, "the CA in --trusted-ca-file has not signed it", "members' certificate"},
+			plugin.ExitStop},
 		"etcdroll trusts another CA": {[]string{withTLS, certificate, ofAnotherCA, "{apiVersion: v1, kind: ConfigMap, metadata: {name: etcd-etcdroll, namespace: db}, data: {config.yaml: 'tls: {caFile: /other/ca.crt}'}}"},
-			plugin.ExitStop, "signed by unknown authority", "client certificate"},
+			plugin.ExitStop},
 		"the members do not trust each other": {[]string{change("[etcd,", `[etcd, "--listen-peer-urls=https://0.0.0.0:2380", --peer-cert-file=/tls/tls.crt, --peer-trusted-ca-file=/other/ca.crt,`), certificate, ofAnotherCA},
-			plugin.ExitStop, "would refuse the certificate in --peer-cert-file", "client certificate"},
-		"only the default address":        {[]string{change(`, "--listen-client-urls=http://0.0.0.0:2379"`, "")}, plugin.ExitStop, "it has no --listen-client-urls", "separate etcd"},
-		"a new image would lose the data": {[]string{strings.NewReplacer("registry.example", "bitnami", "=/data", "=/tmp").Replace(etcdManifest)}, plugin.ExitStop, "solve the other problems first", "set image"},
-		"a probe for etcd 3.4":            {[]string{change("v3.6.16", "v3.4.13")}, plugin.ExitDone, "tcpSocket", "serializable"},
-		"three pods without peers":        {[]string{change("env: [", "# env: [")}, plugin.ExitStop, "each pod runs a separate etcd", "not checked"},
+			plugin.ExitStop},
+		"only the default address":        {[]string{change(`, "--listen-client-urls=http://0.0.0.0:2379"`, "")}, plugin.ExitStop},
+		"a new image would lose the data": {[]string{strings.NewReplacer("registry.example", "bitnami", "=/data", "=/tmp").Replace(etcdManifest)}, plugin.ExitStop},
+		"a probe for etcd 3.4":            {[]string{change("v3.6.16", "v3.4.13")}, plugin.ExitDone},
+		"three pods without peers":        {[]string{change("env: [", "# env: [")}, plugin.ExitStop},
 		"three pods of bitnami without peers": {[]string{strings.NewReplacer("registry.example", "bitnami", "command:", "#", "env:", "#").Replace(etcdManifest)},
-			plugin.ExitStop, "each pod runs a separate etcd", "form one cluster"},
-		"peers that were added by hand": {[]string{change("ETCD_DISCOVERY_SRV", "UNUSED")}, plugin.ExitDone, "not checked whether the pods form one cluster", "  problem  "},
+			plugin.ExitStop},
+		"peers that were added by hand": {[]string{change("ETCD_DISCOVERY_SRV", "UNUSED")}, plugin.ExitDone},
 		"a restore at each start": {[]string{change("command: [etcd,", `command: [sh, -c, 'if [ -f /data/snapshot.db ]; then rm -rf /data/member; fi; exec etcd "$@"', sh,`)},
-			plugin.ExitDone, "warning  under a condition that etcdroll cannot check, container etcd deletes the data", "  problem  "},
-		"the hook of bitnami": {[]string{withHook("/opt/bitnami/scripts/etcd/prestop.sh")}, plugin.ExitStop, "removeMemberOnContainerTermination: false", "another -f"},
+			plugin.ExitDone},
+		"the hook of bitnami": {[]string{withHook("/opt/bitnami/scripts/etcd/prestop.sh")}, plugin.ExitStop},
 		"a hook in a missing ConfigMap": {[]string{strings.Replace(withHook("/other/stop.sh"), "secret: {secretName: other}", "configMap: {name: hooks}", 1)},
-			plugin.ExitStop, "What to do: if the script depends on ConfigMap 'hooks', pass", "bitnami"},
+			plugin.ExitStop},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster := newTestCluster()
 			cluster.in.WriteString(strings.Join(c.manifests, "\n---\n"))
 			code, failure := cluster.run(t, "adopt", "-f", "-")
 			text := cluster.out.String() + cluster.errOut.String() + failure
-			if code != c.code || !strings.Contains(text, c.says) || strings.Contains(text, c.never) {
-				t.Errorf("exit code %d, want %d with %q and without %q:\n%s", code, c.code, c.says, c.never, text)
+			if code != c.code || strings.Contains(text, "\x1b") || strings.Contains(text, "%!") || strings.Contains(text, "<error>") || !recorded.Matches(t, "", text) {
+				t.Errorf("exit code %d, want %d:\n%s", code, c.code, text)
 			}
 		})
 	}

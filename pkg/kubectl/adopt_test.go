@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	clienttesting "k8s.io/client-go/testing"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -115,14 +116,14 @@ func TestAdoptWithAnInstallationForAllNamespaces(t *testing.T) {
 	installation[triggerBinding] = &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "etcdroll-trigger"}, Subjects: subjects}
 	objects := slices.Concat(withPods(unmanagedStatefulSet(), oldRevision), installation)
 	cluster := newTestCluster(objects...)
-	if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone || strings.Contains(cluster.out.String(), "whether etcdroll runs") {
+	if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone || !recorded.Matches(t, "with all rights", cluster.out.String()) {
 		t.Errorf("exit code %d\n%s", code, cluster.out.String())
 	}
 	cluster = newTestCluster(objects...)
 	cluster.client.PrependReactor("get", "clusterrolebindings", func(clienttesting.Action) (bool, runtime.Object, error) {
 		return true, nil, apierrors.NewForbidden(rbacv1.Resource("clusterrolebindings"), "etcdroll-trigger", nil)
 	})
-	if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone || !strings.Contains(cluster.out.String(), "you have no right to see whether etcdroll runs") {
+	if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone || !recorded.Matches(t, "without the right", cluster.out.String()) {
 		t.Errorf("without the right to read the ClusterRoleBinding: exit code %d\n%s", code, cluster.out.String())
 	}
 }
@@ -147,7 +148,7 @@ func TestADryRunWritesNothing(t *testing.T) {
 	if n := writes(cluster); n != 0 {
 		t.Errorf("%d writes", n)
 	}
-	if !strings.Contains(cluster.out.String(), "partition: 0 -> 3 (locked)") {
+	if !recorded.Matches(t, "", cluster.out.String()) {
 		t.Errorf("%s", cluster.out.String())
 	}
 }
@@ -164,7 +165,7 @@ func TestTheConfigurationIsCheckedBeforeItIsCreated(t *testing.T) {
 	if code, _ := cluster.run(t, "adopt", "etcd", "--config-file="+file); code != plugin.ExitStop || writes(cluster) != 0 {
 		t.Errorf("a wrong configuration: exit code %d, %d writes", code, writes(cluster))
 	}
-	if !strings.Contains(cluster.out.String(), `unknown key "cooldownSecs"`) {
+	if !recorded.Matches(t, "", cluster.out.String()) {
 		t.Errorf("%s", cluster.out.String())
 	}
 	write("cooldownSeconds: 10\n")
@@ -182,28 +183,25 @@ func TestAdoptRefusesIfAPersonMustSolveTheProblem(t *testing.T) {
 	oneSilent.members[1] = guard.Member{Detail: "connection refused"}
 	withoutTLS := clusterWithEtcdroll(unmanagedStatefulSet())
 	withoutTLS.members[1] = guard.Member{Detail: "if etcd serves plain HTTP, set tls.enabled to false", Setting: guard.Setting{Key: "tls.enabled", Value: "false"}}
-	for name, c := range map[string]struct {
-		cluster *testCluster
-		says    string // part of the output
-	}{
-		"no replicas":            {clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { *s.Spec.Replicas = 0 })), "replicas 0"},
-		"a member is silent":     {oneSilent, "a rollout could not begin, because etcd-1 did not answer: connection refused (gate MembersReachable"},
-		"a member has no TLS":    {withoutTLS, "for example `tls: {enabled: false}`. Then run: kubectl etcdroll adopt etcd -n db --config-file=config.yaml"},
-		"the data does not last": {clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Spec.VolumeClaimTemplates = nil })), "persistent volume"},
-		"a ConfigMap names a Secret of others": {clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "tuned"} }),
+	for name, cluster := range map[string]*testCluster{
+		"no replicas":            clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { *s.Spec.Replicas = 0 })),
+		"a member is silent":     oneSilent,
+		"a member has no TLS":    withoutTLS,
+		"the data does not last": clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Spec.VolumeClaimTemplates = nil })),
+		"a ConfigMap names a Secret of others": clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "tuned"} }),
 			&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "tuned"}, Data: map[string]string{"config.yaml": "auth: {secretName: user}"}},
-			&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "user"}}), "ForeignSecret"},
-		"no container runs etcd": {clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) {
+			&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "user"}}),
+		"no container runs etcd": clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) {
 			s.Spec.Template.Spec.Containers = []corev1.Container{{Name: "a", Image: "a"}, {Name: "b", Image: "b"}}
-		})), "ConfigInvalid"},
+		})),
 	} {
 		t.Run(name, func(t *testing.T) {
-			setRollFnRights(c.cluster, granted)
-			if code, _ := c.cluster.run(t, "adopt", "etcd"); code != plugin.ExitStop || writes(c.cluster) != 0 {
-				t.Errorf("exit code %d, %d writes", code, writes(c.cluster))
+			setRollFnRights(cluster, granted)
+			if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitStop || writes(cluster) != 0 {
+				t.Errorf("exit code %d, %d writes", code, writes(cluster))
 			}
-			if text := c.cluster.out.String(); !strings.HasPrefix(text, "db/etcd: etcdroll cannot manage this StatefulSet yet. Solve each problem below first.\n  problem  ") || !strings.Contains(text, c.says) {
-				t.Errorf("%q is missing in %s", c.says, text)
+			if text := cluster.out.String(); !recorded.Matches(t, "", text) {
+				t.Errorf("%s", text)
 			}
 		})
 	}
@@ -288,16 +286,16 @@ func TestAdoptRecommendsAPreStopSleepOnlyWhereItIsMissing(t *testing.T) {
 		return &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: command}}
 	}
 	for name, c := range map[string]struct {
-		hook   *corev1.LifecycleHandler
-		grace  int64
-		advice string
+		hook    *corev1.LifecycleHandler
+		grace   int64
+		advises bool
 	}{
-		"no hook":                          {nil, 30, "{preStop: {sleep: {seconds: 5}}}\n"},
-		"no hook and a short grace period": {nil, 10, "Also set terminationGracePeriodSeconds to 15"},
-		"another hook":                     {exec("true"), 30, "take at least 5 seconds"},
-		"a sleep":                          {sleep, 15, ""},
-		"a sleep in a command":             {exec("sleep", "5"), 30, ""},
-		"a sleep and a short grace period": {sleep, 14, "What to do: set terminationGracePeriodSeconds to 15"},
+		"no hook":                          {nil, 30, true},
+		"no hook and a short grace period": {nil, 10, true},
+		"another hook":                     {exec("true"), 30, true},
+		"a sleep":                          {sleep, 15, false},
+		"a sleep in a command":             {exec("sleep", "5"), 30, false},
+		"a sleep and a short grace period": {sleep, 14, true},
 	} {
 		cluster := clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) {
 			s.Spec.Template.Spec.TerminationGracePeriodSeconds = &c.grace
@@ -305,7 +303,7 @@ func TestAdoptRecommendsAPreStopSleepOnlyWhereItIsMissing(t *testing.T) {
 		}))
 		code, _ := cluster.run(t, "adopt", "etcd", "--dry-run=client")
 		out := cluster.out.String()
-		if code != plugin.ExitDone || !strings.Contains(out, c.advice) || strings.Contains(out, "preStop") != (c.advice != "") {
+		if code != plugin.ExitDone || !recorded.Matches(t, name, out) || strings.Contains(out, "preStop") != c.advises {
 			t.Errorf("%s: exit code %d:\n%s", name, code, out)
 		}
 	}
@@ -335,7 +333,7 @@ func TestAManifestWithoutAStatefulSetIsAnError(t *testing.T) {
 	if err := os.WriteFile(file, []byte("{apiVersion: v1, kind: Service, metadata: {name: etcd}}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, text := newTestCluster().run(t, "adopt", "-f", file); code != plugin.ExitError || !strings.Contains(text, "no StatefulSet") {
+	if code, text := newTestCluster().run(t, "adopt", "-f", file); code != plugin.ExitError || !recorded.Matches(t, "", strings.ReplaceAll(text, file, "FILE")) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 }
@@ -343,10 +341,10 @@ func TestAManifestWithoutAStatefulSetIsAnError(t *testing.T) {
 // adopt reports all files that it cannot read, and all StatefulSets that are not ready.
 func TestAdoptReportsEveryErrorInManifests(t *testing.T) {
 	cluster := newTestCluster()
-	if code, text := cluster.run(t, "adopt", "-f", "missing-a.yaml", "-f", "missing-b.yaml"); code != plugin.ExitError || !strings.Contains(text, "missing-a.yaml") || !strings.Contains(text, "\n  - -f: the path \"missing-b.yaml\"") {
+	if code, text := cluster.run(t, "adopt", "-f", "missing-a.yaml", "-f", "missing-b.yaml"); code != plugin.ExitError || !strings.Contains(text, "missing-a.yaml") || !recorded.Matches(t, "missing files", text) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
-	if _, text := cluster.run(t, "adopt", "-f", "testdata/manifest.yaml"); !strings.Contains(text, "default/single is not ready") || !strings.Contains(text, "cannot manage default/volatile") {
+	if _, text := cluster.run(t, "adopt", "-f", "testdata/manifest.yaml"); !recorded.Matches(t, "two StatefulSets", text) {
 		t.Error(text)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clienttesting "k8s.io/client-go/testing"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
@@ -78,7 +79,7 @@ func TestDoctorIsContentWithAWholeInstallation(t *testing.T) {
 func TestDoctorIsContentWithImagesWithoutAVersion(t *testing.T) {
 	for _, image := range []string{"registry:5000/roll-fn", "registry:5000/roll-fn:latest", "registry:5000/roll-fn@sha256:abc"} {
 		cluster := doctorCluster(func(installed *installedObjects) { installed.function.Spec.Template.Spec.Containers[0].Image = image })
-		if code, text := cluster.run(t, "doctor"); code != plugin.ExitDone || !strings.Contains(cluster.out.String(), "  note     the versions of the trigger and the function were not compared") {
+		if code, text := cluster.run(t, "doctor"); code != plugin.ExitDone || !recorded.Matches(t, image, cluster.out.String()) {
 			t.Errorf("%s: exit code %d: %s\n%s", image, code, text, cluster.out.String())
 		}
 	}
@@ -140,10 +141,10 @@ func TestDoctorChecksTheWebhookForEvictions(t *testing.T) {
 		return &admissionv1.ValidatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: "etcdroll-evictions-db"},
 			Webhooks: []admissionv1.ValidatingWebhook{{ClientConfig: admissionv1.WebhookClientConfig{CABundle: []byte(bundle)}}}}
 	}
-	for want, object := range map[string]*admissionv1.ValidatingWebhookConfiguration{
-		"  ok       the API server asks the trigger before it evicts a pod":          webhook("a certificate"),
-		"  problem  the API server does not trust the trigger yet":                   webhook(""),
-		"  problem  ValidatingWebhookConfiguration etcdroll-evictions-db is missing": nil,
+	for name, object := range map[string]*admissionv1.ValidatingWebhookConfiguration{
+		"trusted":     webhook("a certificate"),
+		"not trusted": webhook(""),
+		"missing":     nil,
 	} {
 		cluster := doctorCluster(func(installed *installedObjects) {
 			container := &installed.trigger.Spec.Template.Spec.Containers[0]
@@ -154,8 +155,8 @@ func TestDoctorChecksTheWebhookForEvictions(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if cluster.run(t, "doctor"); !strings.Contains(cluster.out.String(), want) {
-			t.Errorf("%q is missing in:\n%s", want, cluster.out.String())
+		if cluster.run(t, "doctor"); !recorded.Matches(t, name, cluster.out.String()) {
+			t.Errorf("%s:\n%s", name, cluster.out.String())
 		}
 	}
 }
@@ -168,7 +169,7 @@ func TestWhatDoctorCannotSeeIsUnknown(t *testing.T) {
 			allowed := resource == "statefulsets" && a.GetNamespace() != metav1.NamespaceAll // this user may list only one namespace
 			return !allowed, nil, apierrors.NewForbidden(schema.GroupResource{Resource: resource}, "", nil)
 		})
-		if code, text := cluster.run(t, "doctor"); code != plugin.ExitStop || !strings.Contains(cluster.out.String(), "  unknown  you have no right to") {
+		if code, text := cluster.run(t, "doctor"); code != plugin.ExitStop || !recorded.Matches(t, resource, cluster.out.String()) {
 			t.Errorf("%s: exit code %d: %s\n%s", resource, code, text, cluster.out.String())
 		}
 	}

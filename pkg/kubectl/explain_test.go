@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -36,16 +37,16 @@ func TestEveryReasonAndGateIsExplained(t *testing.T) {
 }
 
 func TestSimilarNamesAreSuggested(t *testing.T) {
-	for name, want := range map[string]string{
-		"Unschedulabel": "did you mean Unschedulable?",
-		"PodBrokn":      "did you mean PodBroken",
-		"caughtUpp":     "CaughtUp",
-		"sched":         "Unschedulable",
-		"quorum":        "NoQuorum",
-		"zzzzzzzz":      "To list all of them, run: kubectl etcdroll explain",
+	for _, name := range []string{
+		"Unschedulabel",
+		"PodBrokn",
+		"caughtUpp",
+		"sched",
+		"quorum",
+		"zzzzzzzz",
 	} {
-		if _, text := runExplain(t, name); !strings.Contains(text, want) {
-			t.Errorf("%s: %s, want %s", name, text, want)
+		if _, text := runExplain(t, name); !recorded.Matches(t, name, text) {
+			t.Errorf("%s: %s", name, text)
 		}
 	}
 }

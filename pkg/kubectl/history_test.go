@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
@@ -70,18 +71,15 @@ func TestTheHaltedRolloutIsTheLastOneInTheHistory(t *testing.T) {
 		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"etcd-c","started":"2026-11-30T11:54:00Z",` +
 			`"stops":[{"phase":"Halted","reason":"PodBroken","message":"etcd-2 is broken","from":"2026-11-30T11:55:00Z"}]}`
 	}))
-	_, last, _ := strings.Cut(out, "rollout to "+oldRevision+": finished")
-	for _, want := range []string{"rollout to etcd-c: halted", "since 2026-11-30T11:54:00Z", "halted at 2026-11-30T11:55:00Z: PodBroken: etcd-2 is broken"} {
-		if !strings.Contains(last, want) {
-			t.Errorf("%q is missing at the end of\n%s", want, out)
-		}
+	if !recorded.Matches(t, "", out) {
+		t.Error(out)
 	}
 }
 
 // A person has edited the annotation, so it is no longer valid JSON.
 func TestHistoryTellsThatItCannotReadTheAnnotation(t *testing.T) {
 	out := showHistory(t, newStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationHistory: "{"} }))
-	if !strings.Contains(out, "note: earlier rollouts cannot be shown") || !strings.Contains(out, events.AnnotationHistory) {
+	if !recorded.Matches(t, "", out) || !strings.Contains(out, events.AnnotationHistory) {
 		t.Error(out)
 	}
 }
@@ -90,10 +88,10 @@ func TestHistoryWithoutARollout(t *testing.T) {
 	forming := newStatefulSet(func(s *appsv1.StatefulSet) {
 		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":1}` // etcdroll has written this, but started no rollout
 	})
-	if out := showHistory(t, forming); strings.Contains(out, "rollout to") {
+	if out := showHistory(t, forming); !recorded.Matches(t, "forming", out) {
 		t.Errorf("a StatefulSet whose first pods start has no rollout: %s", out)
 	}
-	if out := showHistory(t, newStatefulSet()); !strings.Contains(out, "no rollout yet") {
+	if out := showHistory(t, newStatefulSet()); !recorded.Matches(t, "no rollout", out) {
 		t.Error(out)
 	}
 }

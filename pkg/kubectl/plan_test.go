@@ -8,6 +8,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/plan"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -76,7 +77,7 @@ const wrongConfig = "cooldown: 10\n" // the right key is cooldownSeconds
 
 func TestPlanReportsAWrongConfiguration(t *testing.T) {
 	p, code := runPlan(t, clusterWithConfig(changeTemplate, wrongConfig))
-	if code != plugin.ExitStop || p.Next.Reason != "ConfigInvalid" || !strings.Contains(p.Next.Message, `unknown key "cooldown"`) {
+	if code != plugin.ExitStop || p.Next.Reason != "ConfigInvalid" || !recorded.Matches(t, "", p.Next.Message) {
 		t.Errorf("exit code %d: %+v", code, p.Next)
 	}
 }
@@ -87,14 +88,12 @@ func TestPlanReportsAWrongConfigurationOfAConvergedStatefulSet(t *testing.T) {
 	if code != plugin.ExitStop || p.Next.Reason != "Converged" {
 		t.Errorf("exit code %d: %+v", code, p.Next)
 	}
-	if p.Problem == nil || !strings.Contains(p.Problem.Message, `unknown key "cooldown"`) || len(p.Gates) != 0 {
+	if p.Problem == nil || !recorded.Matches(t, "problem", p.Problem.Message) || len(p.Gates) != 0 {
 		t.Errorf("%+v, gates %v", p.Problem, p.Gates)
 	}
 	text := strings.Join(p.Lines(terminal.Style{}, notWide), "\n")
-	for _, want := range []string{"but: the next rollout cannot start: ConfigInvalid: ", "gates: not checked"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("%q is missing in %s", want, text)
-		}
+	if !recorded.Matches(t, "text", text) {
+		t.Error(text)
 	}
 }
 

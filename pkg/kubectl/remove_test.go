@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clienttesting "k8s.io/client-go/testing"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -97,7 +98,7 @@ func TestRemoveFailsIfTheStatefulSetChangesMeanwhile(t *testing.T) {
 	cluster.client.PrependReactor("patch", "statefulsets", func(clienttesting.Action) (bool, runtime.Object, error) {
 		return true, nil, apierrors.NewConflict(schema.GroupResource{Resource: "statefulsets"}, "etcd", nil)
 	})
-	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitError || !strings.Contains(text, "run the command again") || cluster.out.Len() > 0 {
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitError || !recorded.Matches(t, "", text) || cluster.out.Len() > 0 {
 		t.Errorf("exit code %d: %s\n%s", code, text, cluster.out.String())
 	}
 }
@@ -115,23 +116,22 @@ func TestRemoveRefusesAStatefulSetThatMustStayLocked(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		objects []runtime.Object
-		reason  string
 		command string
 	}{
-		"a template that is not rolled out":          {withPods(converged(changeTemplate), oldRevision), "outdated pods now, without any check: etcd-0, etcd-1, etcd-2", "kubectl etcdroll wait etcd -n db"},
-		"paused":                                     {withPods(newStatefulSet(changeTemplateAndPause), oldRevision), "outdated pods", "kubectl etcdroll resume etcd -n db"},
-		"outdated pods without the label":            {withPods(converged(changeTemplate, func(s *appsv1.StatefulSet) { s.Labels = nil }), oldRevision), "outdated pods", "kubectl etcdroll adopt etcd -n db"},
-		"halted":                                     {withPods(newStatefulSet(markHalted), newRevision), "halted (PodBroken)", "kubectl etcdroll resume etcd -n db"},
-		"the last pod is being checked":              {withPods(newStatefulSet(markRolling), oldRevision), "still checks the new pods", "kubectl etcdroll wait etcd -n db"},
-		"a pod is being evicted":                     {withPods(converged(evicting), oldRevision), "pod etcd-1 is being evicted", "kubectl etcdroll wait etcd -n db"},
-		"a change that Kubernetes has not processed": {withPods(converged(func(s *appsv1.StatefulSet) { s.Generation++ }), oldRevision), "has not processed", "kubectl etcdroll remove etcd -n db"},
-		"a missing pod":                              {withoutLastPod, "pod etcd-2 is missing or not Ready", "kubectl -n db wait statefulset/etcd"},
-		"a pod that is not Ready":                    {[]runtime.Object{converged(), newPod(0, oldRevision), notReady, newPod(2, oldRevision)}, "pod etcd-1 is missing or not Ready", "kubectl -n db wait statefulset/etcd"},
+		"a template that is not rolled out":          {withPods(converged(changeTemplate), oldRevision), "kubectl etcdroll wait etcd -n db"},
+		"paused":                                     {withPods(newStatefulSet(changeTemplateAndPause), oldRevision), "kubectl etcdroll resume etcd -n db"},
+		"outdated pods without the label":            {withPods(converged(changeTemplate, func(s *appsv1.StatefulSet) { s.Labels = nil }), oldRevision), "kubectl etcdroll adopt etcd -n db"},
+		"halted":                                     {withPods(newStatefulSet(markHalted), newRevision), "kubectl etcdroll resume etcd -n db"},
+		"the last pod is being checked":              {withPods(newStatefulSet(markRolling), oldRevision), "kubectl etcdroll wait etcd -n db"},
+		"a pod is being evicted":                     {withPods(converged(evicting), oldRevision), "kubectl etcdroll wait etcd -n db"},
+		"a change that Kubernetes has not processed": {withPods(converged(func(s *appsv1.StatefulSet) { s.Generation++ }), oldRevision), "kubectl etcdroll remove etcd -n db"},
+		"a missing pod":                              {withoutLastPod, "kubectl -n db wait statefulset/etcd"},
+		"a pod that is not Ready":                    {[]runtime.Object{converged(), newPod(0, oldRevision), notReady, newPod(2, oldRevision)}, "kubectl -n db wait statefulset/etcd"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster := newTestCluster(append(installationIn("db"), c.objects...)...)
 			code, text := cluster.run(t, "remove", "etcd")
-			if code != plugin.ExitStop || !strings.Contains(text, c.reason) || !strings.Contains(text, ": "+c.command) {
+			if code != plugin.ExitStop || !recorded.Matches(t, "", text) || !strings.Contains(text, c.command) {
 				t.Errorf("exit code %d: %s", code, text)
 			}
 			if writes(cluster) > 0 {
@@ -162,17 +162,17 @@ func TestRemoveWithForceUnlocksAStatefulSetInARollout(t *testing.T) {
 	notReady := newPod(0, oldRevision, func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse })
 	cluster := newTestCluster(newStatefulSet(markHalted), notReady, newPod(1, oldRevision), newPod(2, oldRevision)) // without an installation
 	const force = "kubectl etcdroll remove etcd -n db --force"
-	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitStop || !strings.Contains(text, "if you accept this risk, run: "+force) {
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitStop || !recorded.Matches(t, "refused", text) || !strings.Contains(text, force) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
-	if code, text := cluster.run(t, "remove", "-A", "--force"); code != plugin.ExitError || !strings.Contains(text, "needs the names") {
+	if code, text := cluster.run(t, "remove", "-A", "--force"); code != plugin.ExitError || !recorded.Matches(t, "-A --force", text) {
 		t.Errorf("-A --force: exit code %d: %s", code, text)
 	}
 	if code, text := cluster.run(t, "remove", "etcd", "--force"); code != plugin.ExitDone || isMarkedOrLocked(cluster.getStatefulSet(t)) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
-	if want := "next: Kubernetes now replaces etcd-0, etcd-1, etcd-2. To wait for this, run: kubectl -n db rollout status statefulset/etcd"; !strings.Contains(cluster.out.String(), want) {
-		t.Errorf("%q is missing in:\n%s", want, cluster.out.String())
+	if !recorded.Matches(t, "forced", cluster.out.String()) {
+		t.Error(cluster.out.String())
 	}
 }
 
@@ -182,7 +182,7 @@ func TestRemoveAgainChangesNothing(t *testing.T) {
 		"another owner's partition": unmanagedStatefulSet(func(s *appsv1.StatefulSet) { *s.Spec.UpdateStrategy.RollingUpdate.Partition = 2 }),
 	} {
 		cluster := newTestCluster(withPods(set, oldRevision)...)
-		if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone || writes(cluster) > 0 || cluster.out.String() != "db/etcd: nothing to remove\n" {
+		if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone || writes(cluster) > 0 || !recorded.Matches(t, name, cluster.out.String()) {
 			t.Errorf("%s: exit code %d: %s\n%s", name, code, text, cluster.out.String())
 		}
 	}
@@ -199,7 +199,7 @@ func TestADryRunOfRemoveChangesNothing(t *testing.T) {
 			}
 			return true, newStatefulSet(), nil
 		})
-		if code, text := cluster.run(t, "remove", "etcd", "--dry-run="+how); code != plugin.ExitDone || !strings.Contains(cluster.out.String(), "db/etcd: this is a dry run") {
+		if code, text := cluster.run(t, "remove", "etcd", "--dry-run="+how); code != plugin.ExitDone || !recorded.Matches(t, how, cluster.out.String()) {
 			t.Errorf("--dry-run=%s: exit code %d: %s\n%s", how, code, text, cluster.out.String())
 		}
 	}
@@ -217,7 +217,7 @@ func TestRemoveAllGoesOnAfterARefusal(t *testing.T) {
 	}
 	cluster := newTestCluster(objects...)
 	code, text := cluster.run(t, "remove", "-A")
-	if code != plugin.ExitStop || !strings.Contains(text, "db/etcd was not changed") || strings.Contains(cluster.out.String(), "db/other") {
+	if code != plugin.ExitStop || !recorded.Matches(t, "", text) || strings.Contains(cluster.out.String(), "db/other") {
 		t.Errorf("exit code %d: %s\n%s", code, text, cluster.out.String())
 	}
 	set, err := cluster.client.AppsV1().StatefulSets("web").Get(t.Context(), "etcd", metav1.GetOptions{})
@@ -228,7 +228,7 @@ func TestRemoveAllGoesOnAfterARefusal(t *testing.T) {
 
 func TestRemoveNeedsNamesOrAll(t *testing.T) {
 	for _, args := range [][]string{{"remove"}, {"remove", "etcd", "-A"}} {
-		if code, text := newTestCluster().run(t, args...); code != plugin.ExitError || !strings.Contains(text, "use either names") {
+		if code, text := newTestCluster().run(t, args...); code != plugin.ExitError || !recorded.Matches(t, strings.Join(args, " "), text) {
 			t.Errorf("%v: exit code %d: %s", args, code, text)
 		}
 	}
@@ -246,9 +246,7 @@ func TestRemoveSaysWhatToChangeInManifests(t *testing.T) {
 	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	for _, want := range []string{"which argocd-controller applied", "pulumi.com/waitFor"} {
-		if !strings.Contains(cluster.out.String(), want) {
-			t.Errorf("%q is missing in %s", want, cluster.out.String())
-		}
+	if !recorded.Matches(t, "", cluster.out.String()) {
+		t.Error(cluster.out.String())
 	}
 }

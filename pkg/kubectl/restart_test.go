@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
@@ -77,12 +78,7 @@ func TestRestartEvictsOnePodAfterTheOther(t *testing.T) {
 		if failure != "" || strings.Join(evicted, " ") != want {
 			t.Errorf("%v: evicted %v, error %q", args, evicted, failure)
 		}
-		if !strings.Contains(c.out.String(), `etcd-2: not stopped yet: the leadership moves first
-etcd-2: stopping
-etcd-2: get pod etcd-2: Internal error occurred: etcdserver: request timed out
-etcd-2: waiting until the new pod is Ready: container etcd waits: ImagePullBackOff
-etcd-2: restarted
-`) {
+		if !recorded.Matches(t, want, c.out.String()) {
 			t.Errorf("the output does not say what happens:\n%s", c.out.String())
 		}
 	}
@@ -91,14 +87,14 @@ etcd-2: restarted
 // Without the webhook, the API server would evict the leader at once.
 func TestRestartDoesNothingWithoutTheWebhook(t *testing.T) {
 	evicted, _, failure := runRestart(t, withoutWebhook)
-	if len(evicted) > 0 || !strings.Contains(failure, "does not review evictions") {
+	if len(evicted) > 0 || !recorded.Matches(t, "", failure) {
 		t.Errorf("evicted %v, error %q", evicted, failure)
 	}
 }
 
 func TestRestartRefusesAPodOfAnotherStatefulSet(t *testing.T) {
 	evicted, _, failure := runRestart(t, withWebhook, "etcd-0", "web-0")
-	if len(evicted) > 0 || !strings.Contains(failure, "web-0 is no pod of db/etcd") {
+	if len(evicted) > 0 || !recorded.Matches(t, "", failure) {
 		t.Errorf("evicted %v, error %q", evicted, failure)
 	}
 }
@@ -108,7 +104,7 @@ func TestStatusExplainsAnEviction(t *testing.T) {
 	set := newStatefulSet(markConverged)
 	set.Annotations[events.AnnotationRollout] = strings.Replace(set.Annotations[events.AnnotationRollout], `"done":true`, `"eviction":{"index":2,"podUID":"uid-2"}`, 1)
 	cluster := newTestCluster(withPods(set, oldRevision)...)
-	if cluster.run(t, "status", "etcd"); !strings.Contains(cluster.out.String(), "etcd-2 is being evicted") {
+	if cluster.run(t, "status", "etcd"); !recorded.Matches(t, "", cluster.out.String()) {
 		t.Error(cluster.out.String())
 	}
 }

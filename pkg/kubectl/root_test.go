@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
@@ -26,23 +27,22 @@ func TestAnErrorIsOneHelpfulLine(t *testing.T) {
 	for _, c := range []struct {
 		args []string
 		code int
-		says string
 	}{
-		{[]string{"statsu"}, plugin.ExitError, `unknown command "statsu"`},
-		{[]string{"status", "--otput=json"}, plugin.ExitError, "unknown flag: --otput: for help, run: kubectl etcdroll status --help"},
-		{[]string{"status", "-o", "xml"}, plugin.ExitError, "use one of wide, json, yaml"},
-		{[]string{"plan"}, plugin.ExitError, "needs the name of one StatefulSet"},
-		{[]string{"plan", "etcd", "--via=vpn"}, plugin.ExitError, "--via=vpn is unknown: use one of auto, direct, port-forward"},
-		{[]string{"wait"}, plugin.ExitCannotWait, "needs the name of one StatefulSet"},
-		{[]string{"wait", "etcd", "--timeout=soon"}, plugin.ExitCannotWait, "--timeout"},
-		{[]string{"adopt", "etcd", "--dry-run=maybe"}, plugin.ExitError, "use none, client or server"},
-		{[]string{"status", "--server=http://127.0.0.1:1"}, plugin.ExitError, "check --kubeconfig, --context and --server"},
-		{[]string{"wait", "etcd", "--server=http://127.0.0.1:1"}, plugin.ExitCannotWait, "cannot be reached"},
-		{[]string{"explain", "Blokced"}, plugin.ExitError, "is neither a reason nor a gate"},
+		{[]string{"statsu"}, plugin.ExitError},
+		{[]string{"status", "--otput=json"}, plugin.ExitError},
+		{[]string{"status", "-o", "xml"}, plugin.ExitError},
+		{[]string{"plan"}, plugin.ExitError},
+		{[]string{"plan", "etcd", "--via=vpn"}, plugin.ExitError},
+		{[]string{"wait"}, plugin.ExitCannotWait},
+		{[]string{"wait", "etcd", "--timeout=soon"}, plugin.ExitCannotWait},
+		{[]string{"adopt", "etcd", "--dry-run=maybe"}, plugin.ExitError},
+		{[]string{"status", "--server=http://127.0.0.1:1"}, plugin.ExitError},
+		{[]string{"wait", "etcd", "--server=http://127.0.0.1:1"}, plugin.ExitCannotWait},
+		{[]string{"explain", "Blokced"}, plugin.ExitError},
 	} {
 		code, text := runMain(t, c.args...)
-		if code != c.code || !strings.HasPrefix(text, "error: ") || strings.Count(text, "\n") != 1 || !strings.Contains(text, c.says) {
-			t.Errorf("%v: exit code %d, want %d, and %q: %s", c.args, code, c.code, c.says, text)
+		if code != c.code || !strings.HasPrefix(text, "error: ") || strings.Count(text, "\n") != 1 || !recorded.Matches(t, strings.Join(c.args, " "), text) {
+			t.Errorf("%v: exit code %d, want %d: %s", c.args, code, c.code, text)
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
@@ -50,7 +51,7 @@ func TestStatusSeesTheSettingsInAConfigMap(t *testing.T) {
 		Data: map[string]string{"ETCD_DATA_DIR": "/tmp/data", "ETCD_LISTEN_CLIENT_URLS": "http://0.0.0.0:2379"}}
 	cluster := newTestCluster(append(withPods(set, oldRevision), settings)...)
 	cluster.run(t, "status", "etcd", "-o", "json")
-	if out := cluster.out.String(); !strings.Contains(out, "/tmp/data is on no volume") {
+	if out := cluster.out.String(); !recorded.Matches(t, "", out) {
 		t.Errorf("status does not give the true reason:\n%s", out)
 	}
 }
@@ -64,10 +65,8 @@ func TestStatusWithoutTheRightToReadSecrets(t *testing.T) {
 	if code, text := cluster.run(t, "status", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	for _, want := range []string{"etcd-2  current   yes    ?", "note: this command reads with your own rights, and has a problem: CredentialsInvalid: no right to get Secret root"} {
-		if !strings.Contains(cluster.out.String(), want) {
-			t.Errorf("%q is missing in\n%s", want, cluster.out.String())
-		}
+	if !recorded.Matches(t, "", cluster.out.String()) {
+		t.Error(cluster.out.String())
 	}
 }
 
@@ -86,7 +85,7 @@ func TestStatusUsesOnlySecretsOfTheStatefulSet(t *testing.T) {
 		}
 		return cluster.askedAs, strings.Join(strings.Fields(cluster.out.String()), " ")
 	}
-	if askedAs, out := runWithSecretOf("another"); len(askedAs) > 0 || !strings.Contains(out, "Secret root does not belong to StatefulSet etcd") {
+	if askedAs, out := runWithSecretOf("another"); len(askedAs) > 0 || !recorded.Matches(t, "", out) {
 		t.Errorf("the Secret of another StatefulSet: asked as %v\n%s", askedAs, out)
 	}
 	if askedAs, out := runWithSecretOf("etcd"); len(askedAs) != 1 || askedAs[0] != (etcd.Credentials{User: "ops", Password: "x"}) {
@@ -96,11 +95,11 @@ func TestStatusUsesOnlySecretsOfTheStatefulSet(t *testing.T) {
 
 func TestStatusOfAnUnknownStatefulSet(t *testing.T) {
 	for _, args := range [][]string{{"status", "other"}, {"status", "other", "-w"}} {
-		if _, text := newTestCluster().run(t, args...); !strings.Contains(text, "check the name, --namespace and --context") {
+		if _, text := newTestCluster().run(t, args...); !recorded.Matches(t, strings.Join(args, " "), text) {
 			t.Errorf("%v: %s", args, text)
 		}
 	}
-	if _, text := newTestCluster().run(t, "status", "etcd", "-A"); !strings.Contains(text, "use either NAME or --all-namespaces") {
+	if _, text := newTestCluster().run(t, "status", "etcd", "-A"); !recorded.Matches(t, "a name and -A", text) {
 		t.Error(text)
 	}
 }

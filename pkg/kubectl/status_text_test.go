@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -182,18 +183,14 @@ func TestStatusWarnsIfEventsAreNotAuthenticated(t *testing.T) {
 	set = set.DeepCopy()
 	set.Annotations[events.AnnotationAuthentication] = events.AuthenticationNone
 	unauthenticated := exampleStatefulSet{set: set}.status()
-	const want = "events are not authenticated"
-	for name, c := range map[string]struct {
-		lines []string
-		want  bool
-	}{
-		"one set with authentication": {authenticated.Lines(terminal.Style{}, notWide), false},
-		"one set without":             {unauthenticated.Lines(terminal.Style{}, notWide), true},
-		"all with authentication":     {status.Table([]status.Status{authenticated}, terminal.Style{}, withoutNamespace, notWide), false},
-		"one of them without":         {status.Table([]status.Status{authenticated, unauthenticated}, terminal.Style{}, withoutNamespace, notWide), true},
+	for name, lines := range map[string][]string{
+		"one set with authentication": authenticated.Lines(terminal.Style{}, notWide),
+		"one set without":             unauthenticated.Lines(terminal.Style{}, notWide),
+		"all with authentication":     status.Table([]status.Status{authenticated}, terminal.Style{}, withoutNamespace, notWide),
+		"one of them without":         status.Table([]status.Status{authenticated, unauthenticated}, terminal.Style{}, withoutNamespace, notWide),
 	} {
-		if got := strings.Contains(strings.Join(c.lines, "\n"), want); got != c.want {
-			t.Errorf("%s: warning is %t, want %t\n%s", name, got, c.want, strings.Join(c.lines, "\n"))
+		if text := strings.Join(lines, "\n"); !recorded.Matches(t, name, text) {
+			t.Errorf("%s:\n%s", name, text)
 		}
 	}
 }

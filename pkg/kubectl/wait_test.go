@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	clienttesting "k8s.io/client-go/testing"
 
+	recorded "github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
@@ -31,26 +32,25 @@ func TestTheExitCodeOfWait(t *testing.T) {
 	for name, c := range map[string]struct {
 		set  *appsv1.StatefulSet
 		code int
-		says string
 	}{
-		"converged":                  {newStatefulSet(markConverged), 0, ""},
-		"halted":                     {newStatefulSet(markHalted), 2, "PodBroken: etcd-2 is not Ready 5m0s after its replacement began: container etcd waits: ErrImagePull. What to do: Change the template"},
-		"halted and being resumed":   {newStatefulSet(resumed), 1, "not converged within"},
-		"halted at another template": {newStatefulSet(outdatedHalt), 1, "not converged within"},
-		"a spec not yet seen":        {newStatefulSet(newSpec), 1, "not converged within"},
-		"not managed":                {newStatefulSet(unmanaged), 3, "adopt"},
+		"converged":                  {newStatefulSet(markConverged), 0},
+		"halted":                     {newStatefulSet(markHalted), 2},
+		"halted and being resumed":   {newStatefulSet(resumed), 1},
+		"halted at another template": {newStatefulSet(outdatedHalt), 1},
+		"a spec not yet seen":        {newStatefulSet(newSpec), 1},
+		"not managed":                {newStatefulSet(unmanaged), 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, says := runWait(t, newTestCluster(c.set), "--timeout=300ms")
-			if code != c.code || !strings.Contains(says, c.says) {
+			if code != c.code || !recorded.Matches(t, "", says) {
 				t.Errorf("exit code %d, want %d: %s", code, c.code, says)
 			}
 		})
 	}
-	if code, says := runWait(t, newTestCluster(newStatefulSet()), "--timeout=-1s"); code != 3 || !strings.Contains(says, "--timeout=-1s must not be negative") {
+	if code, says := runWait(t, newTestCluster(newStatefulSet()), "--timeout=-1s"); code != 3 || !recorded.Matches(t, "a negative timeout", says) {
 		t.Errorf("a negative timeout: exit code %d: %s", code, says)
 	}
-	if code, says := runWait(t, newTestCluster()); code != 3 || !strings.Contains(says, "check the name") {
+	if code, says := runWait(t, newTestCluster()); code != 3 || !recorded.Matches(t, "no such set", says) {
 		t.Errorf("no such set: exit code %d: %s", code, says)
 	}
 }
@@ -58,7 +58,7 @@ func TestTheExitCodeOfWait(t *testing.T) {
 func TestWaitEndsWhenTheRolloutHasConverged(t *testing.T) {
 	cluster := newTestCluster(newStatefulSet(changeTemplate))
 	cluster.whenWatched(func() { cluster.updateStatefulSet(t, newStatefulSet(changeTemplate, markConverged)) })
-	if code, text := runWait(t, cluster, "--timeout=20s"); code != plugin.ExitDone || !strings.Contains(cluster.out.String(), "all pods run revision "+newRevision) {
+	if code, text := runWait(t, cluster, "--timeout=20s"); code != plugin.ExitDone || !recorded.Matches(t, "", cluster.out.String()) {
 		t.Errorf("exit code %d: %s\n%s", code, text, cluster.out.String())
 	}
 }
