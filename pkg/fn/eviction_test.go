@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
@@ -69,7 +70,7 @@ func TestARefusedEvictionHasAReasonAndWritesNothing(t *testing.T) {
 	cluster := newFakeCluster(3)
 	*cluster.Members[1] = unreachable()
 	got := sendEvent(t, newHandler(cluster), evictEvent("etcd-2"), preferReply)
-	if got.eventType() != events.TypeBlocked || !strings.Contains(string(got.event.Data()), "etcd-1 did not answer") || len(cluster.patches) != 0 {
+	if got.eventType() != events.TypeBlocked || !golden.Matches(t, "", string(got.event.Data())) || len(cluster.patches) != 0 {
 		t.Errorf("event %q, %d writes", got.eventType(), len(cluster.patches))
 	}
 }
@@ -85,7 +86,7 @@ func TestBehindABrokerTheStatefulSetHasTheReasonOfARefusal(t *testing.T) {
 		return cluster.StatefulSet.Annotations[events.AnnotationEvictionRefused]
 	}
 	send()
-	if got := send(); !strings.HasPrefix(got, "review-1: etcd-2 cannot be evicted yet") || len(cluster.patches) != 1 {
+	if got := send(); !golden.Matches(t, "", got) || len(cluster.patches) != 1 {
 		t.Errorf("%q after %d writes, want 1 write for each request", got, len(cluster.patches))
 	}
 	e.Request = "review-2"

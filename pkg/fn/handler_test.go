@@ -10,6 +10,7 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
@@ -182,14 +183,14 @@ func TestFailedReadOrWriteGives503(t *testing.T) {
 
 // Case CG-10 in test/cases.
 func TestErrorNamesTheForbiddenRequest(t *testing.T) {
-	for call, want := range map[string]string{
-		"get statefulset":   "get statefulset db/etcd",
-		"get pod etcd-0":    "get pod db/etcd-0",
-		"patch statefulset": "patch statefulset db/etcd",
+	for _, call := range []string{
+		"get statefulset",
+		"get pod etcd-0",
+		"patch statefulset",
 	} {
 		cluster := newFakeCluster(3).withNewTemplate()
 		cluster.Fails[call] = []error{forbidden("x")}
-		if got := sendEvent(t, newHandler(cluster), divergedEvent()); got.status != http.StatusServiceUnavailable || !strings.Contains(got.text, want) || !strings.Contains(got.text, "forbidden") {
+		if got := sendEvent(t, newHandler(cluster), divergedEvent()); got.status != http.StatusServiceUnavailable || !golden.Matches(t, call, got.text) || !strings.Contains(got.text, "forbidden") {
 			t.Errorf("%s: status %d, %q", call, got.status, got.text)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
@@ -307,7 +308,7 @@ func TestNotesOfPassedGatesAreLogged(t *testing.T) {
 	cluster.Fails["list budgets"] = []error{forbidden("poddisruptionbudgets")}
 	log := logOf(t, cluster, slog.LevelInfo)
 	var got struct{ Notes string }
-	if err := json.Unmarshal([]byte(log), &got); err != nil || !strings.Contains(got.Notes, `missing permission: verb "list" on resource "poddisruptionbudgets"`) {
+	if err := json.Unmarshal([]byte(log), &got); err != nil || !golden.Matches(t, "", got.Notes) {
 		t.Errorf("%v: %s", err, log)
 	}
 }

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -57,19 +57,18 @@ func TestOnlyTheTriggerStartsAndContinuesRollouts(t *testing.T) {
 	for name, c := range map[string]struct {
 		token string
 		want  int
-		words string // part of the response
 	}{
-		"no token":                    {"", http.StatusUnauthorized, TokenAudience},
-		"a forged token":              {"forged", http.StatusUnauthorized, "not valid"},
-		"a stranger's token":          {strangerToken, http.StatusForbidden, "system:serviceaccount:etcd:default"},
-		"the resumer's token":         {resumerToken, http.StatusForbidden, "may only resume"},
-		"the API server is not there": {uncheckedToken, http.StatusServiceUnavailable, "connection refused"},
-		"the trigger's token":         {triggerToken, http.StatusAccepted, ""},
+		"no token":                    {"", http.StatusUnauthorized},
+		"a forged token":              {"forged", http.StatusUnauthorized},
+		"a stranger's token":          {strangerToken, http.StatusForbidden},
+		"the resumer's token":         {resumerToken, http.StatusForbidden},
+		"the API server is not there": {uncheckedToken, http.StatusServiceUnavailable},
+		"the trigger's token":         {triggerToken, http.StatusAccepted},
 	} {
 		for kind, e := range map[string]event.Event{"start": divergedEvent(), "continue": continueEvent(0)} {
 			cluster := newFakeCluster(3).withNewTemplate()
 			got := sendEvent(t, newHandler(cluster), e, withToken(c.token))
-			if got.status != c.want || !strings.Contains(got.text, c.words) {
+			if got.status != c.want || !golden.Matches(t, name+": "+kind, got.text) {
 				t.Errorf("%s with %s: status %d, %q", kind, name, got.status, got.text)
 			}
 			if refused := c.want != http.StatusAccepted; refused != (len(cluster.Calls) == 0) {

@@ -2,11 +2,14 @@ package trigger
 
 import (
 	"bytes"
+	"encoding/json"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
 // A broker posts events to the trigger that it could not deliver. If the trigger refused one of them, the broker would send it
@@ -23,7 +26,7 @@ func TestDeadLettersAreLoggedCountedAndNeverRefused(t *testing.T) {
 		"event in one JSON document": {map[string]string{"Content-Type": "application/cloudevents+json"},
 			`{"specversion":"1.0","type":"dev.etcdroll.rollout.resume.v1","id":"7","source":"/x","knativeerrorcode":400}`, "resume", []string{`"code":"400"`}},
 		"another event": {map[string]string{"Ce-Specversion": "1.0", "Ce-Type": "com.example", "Ce-Id": "7", "Ce-Source": "/x"}, ``, "other", []string{"com.example"}},
-		"not an event":  {nil, "garbage", "other", []string{"cannot be read"}},
+		"not an event":  {nil, "garbage", "other", nil},
 		"too large":     {nil, strings.Repeat("x", maxDeadLetter+1), "other", []string{`"tooLarge":true`}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -43,6 +46,10 @@ func TestDeadLettersAreLoggedCountedAndNeverRefused(t *testing.T) {
 			}
 			if strings.Count(log.String(), "\n") != 1 || len(log.String()) > 1500 {
 				t.Errorf("the log is not one short line: %q", log.String())
+			}
+			var line struct{ Msg string }
+			if err := json.Unmarshal(log.Bytes(), &line); err != nil || !golden.Matches(t, "", line.Msg) {
+				t.Errorf("%v: %s", err, log.String())
 			}
 			for _, want := range c.logged {
 				if !strings.Contains(log.String(), want) {

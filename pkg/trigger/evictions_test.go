@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,6 +13,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/webhook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
@@ -61,12 +61,11 @@ func TestAnEvictionWaitsForThePermissionOfTheFunction(t *testing.T) {
 		request string
 		allowed bool
 		took    time.Duration
-		reason  string // part of the message for the user
 	}{
-		"a follower may go at once":                        {0, "review-1", true, 0, ""},
-		"a leader may go after the leader move":            {6 * time.Second, "review-1", true, 6 * time.Second, ""},
-		"after eight seconds the tool must ask again":      {9 * time.Second, "review-1", false, 8 * time.Second, "etcd-1 is starting"},
-		"the permission of another request does not count": {0, "review-0", false, 8 * time.Second, ""},
+		"a follower may go at once":                        {0, "review-1", true, 0},
+		"a leader may go after the leader move":            {6 * time.Second, "review-1", true, 6 * time.Second},
+		"after eight seconds the tool must ask again":      {9 * time.Second, "review-1", false, 8 * time.Second},
+		"the permission of another request does not count": {0, "review-0", false, 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inSimulation(t, Limits{}, func(t *testing.T, sim *simulation) {
@@ -79,8 +78,8 @@ func TestAnEvictionWaitsForThePermissionOfTheFunction(t *testing.T) {
 				if !c.allowed && (got.Result.Code != http.StatusTooManyRequests || got.Result.Message == "") {
 					t.Errorf("kubectl drain tries again only after status 429: %+v", got.Result)
 				}
-				if !c.allowed && !strings.Contains(got.Result.Message, c.reason) {
-					t.Errorf("the reason %q is missing: %s", c.reason, got.Result.Message)
+				if !c.allowed && !golden.Matches(t, "", got.Result.Message) {
+					t.Errorf("message %q", got.Result.Message)
 				}
 			})
 		})
@@ -126,12 +125,11 @@ func TestEvictionsWaitTwoMinutesForABrokenFunction(t *testing.T) {
 		failsAfter time.Duration
 		response   events.Response
 		err        error
-		reason     string // a part of what the person reads
 	}{
-		"it refuses connections":            {0, events.Response{}, errConnectionRefused, "connection refused"},
-		"it accepts them and never answers": {webhook.Wait, events.Response{}, context.DeadlineExceeded, "deadline exceeded"},
-		"it refuses the events":             {0, events.Response{Status: http.StatusForbidden}, nil, "status 403"},
-		"only a broker accepts the events":  {0, events.Response{Status: http.StatusAccepted}, nil, "has not answered yet"},
+		"it refuses connections":            {0, events.Response{}, errConnectionRefused},
+		"it accepts them and never answers": {webhook.Wait, events.Response{}, context.DeadlineExceeded},
+		"it refuses the events":             {0, events.Response{Status: http.StatusForbidden}, nil},
+		"only a broker accepts the events":  {0, events.Response{Status: http.StatusAccepted}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inSimulation(t, Limits{}, func(t *testing.T, sim *simulation) {
@@ -147,7 +145,7 @@ func TestEvictionsWaitTwoMinutesForABrokenFunction(t *testing.T) {
 					return reviewer.Review(ctx, evictionOf("etcd-2"))
 				}
 				for time.Since(sim.began) < webhook.OutageLimit-webhook.Wait {
-					if got := ask(); got.Allowed || !strings.Contains(got.Result.Message, c.reason) {
+					if got := ask(); got.Allowed || !golden.Matches(t, "", got.Result.Message) {
 						t.Fatalf("after %s: %+v", time.Since(sim.began), got)
 					}
 					time.Sleep(5 * time.Second) // as kubectl drain does

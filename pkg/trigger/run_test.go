@@ -19,6 +19,7 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -189,8 +190,7 @@ func TestAMissingPermissionEndsTheProcess(t *testing.T) {
 			api.forbid(request)
 			_, ended := startProcess(t, newOptions(t, api.kubeconfig(t), sink.URL))
 			err := waitForEnd(t, ended)
-			verb, resource, _ := strings.Cut(request, " ")
-			if err == nil || !strings.Contains(err.Error(), `missing permission: verb "`+verb+`" on resource "`+resource+`"`) {
+			if err == nil || !golden.Matches(t, "", err.Error()) {
 				t.Errorf("the trigger ended with %v", err)
 			}
 		})
@@ -231,7 +231,7 @@ func TestAPermissionThatIsRemovedLaterEndsTheProcess(t *testing.T) {
 	waitUntilReady(t, options.Listen)
 	api.forbid("watch pods", "list pods")
 	api.CloseClientConnections()
-	if err := waitForEnd(t, ended); err == nil || !strings.Contains(err.Error(), "missing permission") {
+	if err := waitForEnd(t, ended); err == nil || !golden.Matches(t, "", err.Error()) {
 		t.Errorf("the trigger ended with %v", err)
 	}
 }
@@ -252,7 +252,7 @@ func TestUnreachableAPIServerGivesOneLine(t *testing.T) {
 	address := freeAddress(t)
 	_, ended := startProcess(t, newOptions(t, writeKubeconfig(t, "http://"+address), "http://127.0.0.1:1"))
 	err := waitForEnd(t, ended)
-	if err == nil || !strings.Contains(err.Error(), "cannot reach the API server at "+address) || strings.Contains(err.Error(), "\n") {
+	if err == nil || !golden.Matches(t, "", strings.ReplaceAll(err.Error(), address, "ADDRESS")) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("the trigger ended with %v", err)
 	}
 }

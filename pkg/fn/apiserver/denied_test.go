@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 )
 
@@ -27,12 +28,12 @@ func forbidWith(message string) func(http.ResponseWriter, *http.Request) {
 func TestMissingPermissionIsNamedButAdmissionErrorsStay(t *testing.T) {
 	_, client := startFake(t, forbidWith(`statefulsets.apps "etcd" is forbidden: User "u" cannot patch resource "statefulsets" in API group "apps" in the namespace "db"`))
 	err := client.PatchSet(t.Context(), "db", "etcd", fn.Patch{Type: types.MergePatchType, Body: []byte(`{}`)})
-	if want := `missing permission: verb "patch" on resource "statefulsets" in namespace db: `; err == nil || !strings.HasPrefix(err.Error(), want) || !apierrors.IsForbidden(err) {
-		t.Errorf("%v, want %s", err, want)
+	if err == nil || !golden.Matches(t, "denied", err.Error()) || !apierrors.IsForbidden(err) {
+		t.Errorf("%v", err)
 	}
 	_, client = startFake(t, forbidWith(`statefulsets.apps "etcd" is forbidden: etcdroll changes neither template nor replicas`))
 	err = client.PatchSet(t.Context(), "db", "etcd", fn.Patch{Type: types.MergePatchType, Body: []byte(`{}`)})
-	if err == nil || strings.Contains(err.Error(), "missing permission") || !strings.Contains(err.Error(), "neither template") {
+	if err == nil || !golden.Matches(t, "refused by admission", err.Error()) || !strings.Contains(err.Error(), "neither template") {
 		t.Errorf("%v", err)
 	}
 }
