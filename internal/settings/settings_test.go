@@ -202,7 +202,7 @@ steps: {replaceWindowSeconds: 4, candidateUpSeconds: 8, slowReadMilliseconds: 25
 	}
 }
 
-// Each config.yaml has a mistake. The message must contain all texts that follow it.
+// Each config.yaml has a mistake. The message names it.
 func TestAnInvalidConfigurationNamesKeyValueAndRemedy(t *testing.T) {
 	for _, text := range []string{
 		"cooldownSecond: 3",

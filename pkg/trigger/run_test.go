@@ -231,7 +231,8 @@ func TestAPermissionThatIsRemovedLaterEndsTheProcess(t *testing.T) {
 	waitUntilReady(t, options.Listen)
 	api.forbid("watch pods", "list pods")
 	api.CloseClientConnections()
-	if err := waitForEnd(t, ended); err == nil || !golden.Matches(t, "", err.Error()) {
+	eitherVerb := strings.NewReplacer("watch", "VERB", "list", "VERB") // either request can be the one that ends it
+	if err := waitForEnd(t, ended); err == nil || !golden.Matches(t, "", eitherVerb.Replace(err.Error())) {
 		t.Errorf("the trigger ended with %v", err)
 	}
 }

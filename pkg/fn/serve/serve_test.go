@@ -17,6 +17,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
 // noEnv is an environment without variables.
@@ -245,7 +247,11 @@ func TestProcessEndsIfTheAPIServerDoesNotAnswer(t *testing.T) {
 		t.Skipf("takes %s", apiServerTimeout)
 	}
 	p := startProcess(t, "http://127.0.0.1:1") // nothing listens there
-	if err := <-p.done; err == nil || !strings.Contains(err.Error(), "without the API server http://127.0.0.1:1: ") || strings.Contains(err.Error(), "\n") {
+	err := <-p.done
+	if err == nil {
+		t.Fatal("ended without an error")
+	}
+	if beforeAddress, _, found := strings.Cut(err.Error(), " http://127.0.0.1:1: "); !found || !golden.Matches(t, "", beforeAddress) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("ended with %v", err)
 	}
 }
