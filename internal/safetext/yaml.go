@@ -49,7 +49,7 @@ func refuseSecondDocument(text string) error {
 	}
 	err := documents.Decode(&second)
 	isEmpty := err == nil && second.Content[0].Tag == "!!null"
-	if err == io.EOF || isEmpty {
+	if errors.Is(err, io.EOF) || isEmpty {
 		return nil
 	}
 	return errors.New("it has a second document, which would be ignored: remove the line --- or correct the indentation")

@@ -85,7 +85,7 @@ func readConfig(text string) (Settings, *roll.ConfigProblem) {
 			errs = append(errs, fmt.Errorf("key %s is the old name of %s: remove one of them", old.Old, old.New))
 		} else if old.New != "" && values[path] != nil {
 			if err := s.set(old.New, values[path]); err != nil {
-				errs = append(errs, fmt.Errorf("key %s is the old name of %w", old.Old, err))
+				errs = append(errs, fmt.Errorf("%w (given with its old name %s)", err, old.Old))
 			}
 		}
 	}

@@ -45,8 +45,8 @@ func TestAHeldRolloutStartsWhenItsTurnComes(t *testing.T) {
 	if got := o.Advice(o.Status.Reason).Command; got != "kubectl etcdroll status etcd -n staging" || o.Status.Phase != PhasePending {
 		t.Errorf("the command is %q in phase %s", got, o.Status.Phase)
 	}
-	if d := Next(afterStep(with(o, triggerSays(Hold{})), continued)); d.Step != StepReplace {
-		t.Errorf("%s", d)
+	if d := Next(afterStep(with(o, triggerSays(Hold{})), continued)); d.Step != StepReplace || len(d.Write.Record.Stops) != 1 {
+		t.Errorf("it must start, with the wait in its history: %s", d)
 	}
 }
 

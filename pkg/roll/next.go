@@ -115,10 +115,10 @@ func (v *view) electionsWritten() int {
 	return v.o.Record.UnplannedElections
 }
 
-// inProgress says that this rollout has begun, has not finished, and waits for no person.
+// inProgress says that this rollout has begun, has not finished, and waits for no person and no other StatefulSet.
 func (v *view) inProgress() bool {
 	return v.o.Set.Managed && !v.o.Set.Deleting && v.o.ownsRecord() &&
-		v.o.Record.Seq > 0 && !v.rec.Done && !v.o.NeedsPerson()
+		v.o.Record.Seq > 0 && !v.rec.Done && !v.o.NeedsPerson() && !v.o.Held()
 }
 
 // staleEvent ignores a request for the next step if that step was already taken.
@@ -217,10 +217,7 @@ func unapprovedRollout(v *view) (Decision, bool) {
 	if !v.o.NeedsApproval() {
 		return Decision{}, false
 	}
-	if v.o.Approved == "" {
-		return v.pause(ReasonNotApproved, "the trigger requires the annotation etcdroll.dev/approved"), true
-	}
-	return v.pause(ReasonNotApproved, "the annotation etcdroll.dev/approved names another revision than status.updateRevision"), true
+	return v.pause(ReasonNotApproved, "the annotation etcdroll.dev/approved does not name the revision in status.updateRevision"), true
 }
 
 // brokenConfig blocks the rollout while its configuration cannot be used.

@@ -124,7 +124,7 @@ var Reasons = []Explanation{
 	because(ReasonNotApproved, "The present pod template is not approved.",
 		guard.Say("").Run("To approve it", "kubectl annotate statefulset NAME --overwrite etcdroll.dev/approved=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}')")),
 	because(ReasonWaitingForWave, "A StatefulSet with a lower wave has not finished its rollout.",
-		guard.Say("Wait.").Run("To see that rollout", "kubectl etcdroll status OTHER")),
+		guard.Say("Wait. If that rollout is halted, paused or not approved, it needs a person first.").Run("To see it", "kubectl etcdroll status OTHER")),
 	because(ReasonWaitingForTurn, "The trigger limits how many rollouts run at the same time, and others come first.",
 		guard.Say("Wait.").Run("To see the rollout before this one", "kubectl etcdroll status OTHER")),
 	because(ReasonStatefulSetUnsupported, "etcdroll cannot replace the pods of this StatefulSet one by one.",

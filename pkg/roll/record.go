@@ -103,7 +103,7 @@ type PodRecord struct {
 	Finished time.Time `json:"finished,omitzero"` // all members were healthy, and all pods had been Ready long enough
 }
 
-// Stop is a time in which the rollout was blocked, halted or paused.
+// Stop is a time in which the rollout was blocked, halted, paused or held.
 type Stop struct {
 	Phase   Phase     `json:"phase"`
 	Reason  Reason    `json:"reason"`
@@ -169,7 +169,7 @@ type Record struct {
 	Hold            Hold              `json:"hold,omitzero"`        // as the trigger has last said
 	Overrides       []string          `json:"overrides,omitempty"`  // gates that were ignored, with the user's reason
 	Pods            map[int]PodRecord `json:"pods,omitempty"`
-	Stops           []Stop            `json:"stops,omitempty"`  // times in which the rollout was blocked, halted or paused
+	Stops           []Stop            `json:"stops,omitempty"`  // times in which the rollout was blocked, halted, paused or held
 	EverConverged   bool              `json:"formed,omitempty"` // an earlier rollout has finished, so the cluster has been healthy before
 
 	// History has the summaries of earlier rollouts, the oldest first. It is stored in an
@@ -247,7 +247,7 @@ func (r *Record) noteStop(now time.Time, s Status) {
 		}
 		last.Until = now
 	}
-	if s.Phase == PhaseBlocked || s.Phase == PhaseHalted || s.Phase == PhasePaused {
+	if s.Phase == PhaseBlocked || s.Phase == PhaseHalted || s.Phase == PhasePaused || s.Phase == PhasePending {
 		r.Stops = append(r.Stops, Stop{Phase: s.Phase, Reason: s.Reason, Message: s.Message, From: now})
 	}
 }

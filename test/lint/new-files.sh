@@ -28,7 +28,9 @@ lint_module() {
   findings=$(cd "$root/$module" && "$root/test/with.sh" golangci-lint golangci-lint run --config="$root/.golangci.yaml" \
     ${more[@]+"${more[@]}"} --issues-exit-code=0 --path-mode=abs --show-stats=false \
     --output.text.print-issued-lines=false --output.text.colors=false "$@") || return
-  awk -F: 'NR == FNR { old[$0]; next } NF && (!($1 in old) || /\(typecheck\)$/) { print; found = 1 } END { exit found }' \
+  # A cached finding has the path of the checkout in which it was found first, so only the end of a path counts.
+  awk -F: 'function is_old(path) { while (!(path in old) && sub("^[^/]*/", "", path)) {} return path in old }
+    NR == FNR { old[$0]; next } NF && (!is_old($1) || /\(typecheck\)$/) { print; found = 1 } END { exit found }' \
     $old - <<<"${findings//"$root/"/}"
 }
 

@@ -63,7 +63,7 @@ func checkInstallation(facts adoptFacts) []check.Finding {
 	case in.Found == guard.No:
 		return []check.Finding{in.NotInstalled(facts.flags, facts.set.Namespace)}
 	case in.Found == guard.Unknown:
-		return []check.Finding{{Severity: check.Warn, Code: "InstallationNotChecked", What: fmt.Sprintf("you have no right to see whether etcdroll runs in namespace %s", in.Namespace),
+		return []check.Finding{{Severity: check.Warn, Code: "InstallationNotChecked", Unproven: true, What: fmt.Sprintf("you have no right to see whether etcdroll runs in namespace %s", in.Namespace),
 			Remedy: "when the StatefulSet is adopted, check that its phase becomes Converged: " + facts.statusCommand()}}
 	}
 	return facts.installation.NotRunning(facts.flags)
@@ -186,7 +186,7 @@ func checkMissingFiles(facts adoptFacts) []check.Finding {
 			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run",
 			Commands: []string{facts.kubectl("get configmap %s -o yaml", strings.Join(facts.missingConfigMaps(), " "))}}}
 	}
-	return []check.Finding{{Severity: check.Note, Code: "ObjectsNotInFiles", What: "not checked, because the files do not have it, or it is encrypted: " + facts.missingText(),
+	return []check.Finding{{Severity: check.Note, Code: "ObjectsNotInFiles", Unproven: true, What: "not checked, because the files do not have it, or it is encrypted: " + facts.missingText(),
 		Remedy: "pass the ConfigMaps and Secrets of the StatefulSet as well. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run"}}
 }
 
@@ -292,7 +292,7 @@ func checkPause(facts adoptFacts) []check.Finding {
 func checkBudget(facts adoptFacts) []check.Finding {
 	budget := facts.observed.Budget
 	if budget.Read != guard.Yes {
-		return []check.Finding{{Severity: check.Note, Code: "BudgetNotChecked", What: "you have no right to see whether a PodDisruptionBudget selects the pods"}}
+		return []check.Finding{{Severity: check.Note, Code: "BudgetNotChecked", Unproven: true, What: "you have no right to see whether a PodDisruptionBudget selects the pods"}}
 	}
 	if budget.Found {
 		return nil

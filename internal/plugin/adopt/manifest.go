@@ -151,7 +151,7 @@ func checkPeers(facts adoptFacts) []check.Finding {
 		return []check.Finding{{Severity: check.Stop, Code: "NoPeers", What: "each pod runs a separate etcd with its own data, because etcd has no --listen-peer-urls, and no other member in --initial-cluster",
 			Remedy: "create a new cluster with these two flags and --initial-advertise-peer-urls. Then copy your data into it"}}
 	}
-	return []check.Finding{{Severity: check.Note, Code: "PeersNotChecked", What: "not checked whether the pods form one cluster, because etcdroll found no other member in --initial-cluster"}}
+	return []check.Finding{{Severity: check.Note, Code: "PeersNotChecked", Unproven: true, What: "not checked whether the pods form one cluster, because etcdroll found no other member in --initial-cluster"}}
 }
 
 // readManifests returns the objects in the files given with -f, as far as adopt needs their kinds. The

@@ -26,7 +26,7 @@ type Finding struct {
 	Remedy   string        `json:"remedy,omitempty"`
 	// Commands fix the whole problem. A problem without commands must be fixed by hand.
 	Commands []string `json:"commands,omitempty"`
-	// Unproven says that the commands may not be enough: they only wait or fetch, or the problem has kept other checks from running.
+	// Unproven says that the commands may not be enough: they only wait or fetch, or something could not be checked.
 	Unproven bool `json:"unproven,omitempty"`
 }
 
