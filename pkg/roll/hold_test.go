@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"fmt"
 	"regexp"
 	"testing"
 	"time"
@@ -47,6 +48,16 @@ func TestAHeldRolloutStartsWhenItsTurnComes(t *testing.T) {
 	}
 	if d := Next(afterStep(with(o, triggerSays(Hold{})), continued)); d.Step != StepReplace || len(d.Write.Record.Stops) != 1 {
 		t.Errorf("it must start, with the wait in its history: %s", d)
+	}
+}
+
+func TestTemplatesThatChangeDuringAHoldDoNotHaltTheRollout(t *testing.T) {
+	o := with(outdated(3), triggerSays(Hold{WaitsFor: "staging/etcd"}))
+	for i := range o.Limits.RevisionsPerHour + 2 {
+		o = afterStep(with(o, newTemplate(fmt.Sprint("template-", i))))
+	}
+	if d := Next(afterStep(with(o, triggerSays(Hold{})), continued)); d.Step != StepReplace {
+		t.Errorf("%s", d)
 	}
 }
 

@@ -41,6 +41,7 @@ func heldRollout(v *view) (Decision, bool) {
 		d = v.step(StepNote, ReasonWaitingForTurn, noPod, fmt.Sprintf("%s comes first, because --max-rolling is %d", hold.WaitsFor, hold.MaxRolling))
 	}
 	d.Outcome, d.After, d.Write.Status.Phase = Done, 0, PhasePending
+	d.Write.Record.RecentRevisions = latest(1, d.Write.Record.RecentRevisions) // templates that come and go now restart no member
 	if d.Write.Status.equalExceptMessage(v.o.Status) && hold == v.o.Record.Hold && v.rec.Target == v.o.Record.Target {
 		d.Write, d.Step = nil, NoStep
 	}

@@ -126,6 +126,22 @@ func TestWithALimitOfOneTheStatefulSetsRollOneAfterTheOther(t *testing.T) {
 	})
 }
 
+func TestABlockedRolloutStaysBlockedWhileAnotherOneRuns(t *testing.T) {
+	inSimulation(t, Limits{MaxRolling: 1}, func(t *testing.T, sim *simulation) {
+		sim.addConverged("prod/a")
+		sim.changeByUser("prod/a", changeTemplate)
+		sim.startRollout("prod/a")
+		sim.addConverged("prod/b")
+		sim.changeByUser("prod/b", func(set *appsv1.StatefulSet) {
+			changeTemplate(set)
+			setPhaseAndRecord(set, roll.PhaseBlocked, `{"uid":"prod/b","seq":2,"target":"template2"}`)
+		})
+		time.Sleep(time.Hour)
+		sim.wantHolds(t, "prod/b")
+		sim.wantSendTimes(t, "prod/b")
+	})
+}
+
 // Only one rollout may run at a time. A halted rollout does not count.
 func TestAHaltedRolloutGivesItsPlaceToTheNext(t *testing.T) {
 	inSimulation(t, Limits{MaxRolling: 1}, func(t *testing.T, sim *simulation) {
