@@ -74,6 +74,7 @@ func exampleEvents() []event.Event {
 	partition := int32(2)
 	first := events.NewDiverged(target, events.Diverged{UID: "u", Generation: 3, TargetRevision: "etcd-1", Reason: "r"}, now)
 	all := []event.Event{first, events.NewContinue(target, 4, now, now.Add(time.Second), &first), events.NewContinue(target, 0, now, time.Time{}, nil), events.NewResume(target, "h1", now)}
+	all = append(all, events.NewHeld(target, events.Diverged{Hold: events.Hold{RequireApproval: true, WaitsFor: "staging/etcd", MaxRolling: 2}}, now))
 	for _, report := range []events.Report{
 		events.Stepped{Seq: 1, TargetRevision: "etcd-1", Step: "replace", Reason: "Replacing", Message: "m", Pod: "etcd-2", Partition: &partition, Leader: "ab", Term: "7"},
 		events.Stepped{},
