@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/internal/patch"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -145,14 +146,14 @@ func (a *Actor) podChangedSinceRead(ctx context.Context, observed *observe.Obser
 // write patches the StatefulSet. It never repeats the request, because the first one may have
 // arrived.
 func (a *Actor) write(ctx context.Context, observed *observe.Observation, w *roll.Write) (Result, error) {
-	patch, err := patch.ForWrite(observed.Object, w)
+	body, err := patch.ForWrite(observed.Object, w)
 	if err != nil {
 		return Nothing, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	a.Checkpoint.reach(BeforeWrite) // only tests use the checkpoints
-	err = a.API.PatchSet(ctx, observed.Target.Namespace, observed.Target.Name, patch)
+	err = a.API.PatchSet(ctx, observed.Target.Namespace, observed.Target.Name, body)
 	a.Checkpoint.reach(AfterWrite)
 	switch {
 	case err == nil:
@@ -175,14 +176,14 @@ func (a *Actor) writeRefusal(ctx context.Context, observed *observe.Observation,
 	if strings.HasPrefix(observed.Object.Annotations[events.AnnotationEvictionRefused], e.Refusal("")) {
 		return nil
 	}
-	refusal := map[string]any{events.AnnotationEvictionRefused: e.Refusal(observe.OneLine(why, 300))}
-	patch, err := patch.Merge(observed.Object, refusal, nil)
+	refusal := map[string]any{events.AnnotationEvictionRefused: e.Refusal(safetext.OneLine(why, 300))}
+	body, err := patch.Merge(observed.Object, refusal, nil)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	err = a.API.PatchSet(ctx, observed.Target.Namespace, observed.Target.Name, patch)
+	err = a.API.PatchSet(ctx, observed.Target.Namespace, observed.Target.Name, body)
 	if apierrors.IsConflict(err) {
 		return nil
 	}

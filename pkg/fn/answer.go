@@ -12,8 +12,8 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	cehttp "github.com/cloudevents/sdk-go/v2/protocol/http"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -180,7 +180,7 @@ func (r Response) write(ctx context.Context, w http.ResponseWriter) {
 		w.WriteHeader(r.Status)
 		return
 	}
-	http.Error(w, observe.OneLine(r.Text, 500), r.Status)
+	http.Error(w, safetext.OneLine(r.Text, 500), r.Status)
 }
 
 // wantsReply reports whether the sender accepts an event in the response. Such a sender

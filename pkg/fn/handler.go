@@ -11,6 +11,7 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -74,7 +75,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			level = slog.LevelDebug // an ignored event; there may be many
 		}
 		h.Log.Log(r.Context(), level, "event ignored or refused", "status", refusal.Status,
-			"type", observe.OneLine(refusal.Type, 80), "why", observe.OneLine(refusal.Text, 300))
+			"type", safetext.OneLine(refusal.Type, 80), "why", safetext.OneLine(refusal.Text, 300))
 		refusal.write(r.Context(), w)
 		return
 	}
@@ -91,7 +92,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	evictionRefused := intent.Kind == roll.Evict && response.Status < http.StatusBadRequest && !result.hasWritten()
 	if evictionRefused && request.Eviction.NoResponse {
 		if err := h.Actor.writeRefusal(detached, result.Observation, request.Eviction, result.Decision.Message); err != nil {
-			h.Log.Warn("refusal of an eviction not written", "set", request.Target.String(), "error", observe.OneLine(err.Error(), 300))
+			h.Log.Warn("refusal of an eviction not written", "set", request.Target.String(), "error", safetext.OneLine(err.Error(), 300))
 		}
 	}
 	response.send(detached, w)
@@ -266,9 +267,9 @@ func (h *Handler) postToSink(ctx context.Context, result *Reconciliation, intent
 		}
 		answer, err := h.Sink.Send(ctx, *e, wantReply)
 		if err != nil {
-			h.Log.Warn("event not sent", "set", result.Observation.Target.String(), "type", e.Type(), "error", observe.OneLine(err.Error(), 300))
+			h.Log.Warn("event not sent", "set", result.Observation.Target.String(), "type", e.Type(), "error", safetext.OneLine(err.Error(), 300))
 		} else if !answer.Accepted() {
-			h.Log.Warn("event not accepted", "set", result.Observation.Target.String(), "type", e.Type(), "status", answer.Status, "text", observe.OneLine(answer.Text, 200))
+			h.Log.Warn("event not accepted", "set", result.Observation.Target.String(), "type", e.Type(), "status", answer.Status, "text", safetext.OneLine(answer.Text, 200))
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -99,7 +99,7 @@ func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance st
 		Action:              text.action,
 		Reason:              text.reason,
 		Type:                eventType,
-		Note:                observe.OneLine(v.noteWithReason(text), maxNoteLength),
+		Note:                safetext.OneLine(v.noteWithReason(text), maxNoteLength),
 		Regarding: corev1.ObjectReference{
 			APIVersion: "apps/v1", Kind: "StatefulSet", Namespace: set.Namespace, Name: set.Name, UID: set.UID,
 		},
@@ -135,7 +135,7 @@ func recordEvents(ctx context.Context, api API, result *Reconciliation, at time.
 	for _, text := range texts {
 		err := api.RecordEvent(ctx, result.kubeEvent(text, at, instance))
 		if err != nil && !apierrors.IsAlreadyExists(err) {
-			log.Warn("an Event was not written", "set", result.Observation.Target.String(), "event", text.reason, "error", observe.OneLine(err.Error(), 300))
+			log.Warn("an Event was not written", "set", result.Observation.Target.String(), "event", text.reason, "error", safetext.OneLine(err.Error(), 300))
 		}
 	}
 }

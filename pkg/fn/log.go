@@ -8,8 +8,8 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -25,9 +25,9 @@ func (v *Reconciliation) span(r events.Request, parent, next *event.Event, start
 	}
 	switch {
 	case v.Err != nil:
-		s.Failure = observe.OneLine(v.Err.Error(), 300)
+		s.Failure = safetext.OneLine(v.Err.Error(), 300)
 	case v.Execution.CallErr != nil:
-		s.Failure = observe.OneLine(v.Execution.CallErr.Error(), 300)
+		s.Failure = safetext.OneLine(v.Execution.CallErr.Error(), 300)
 	}
 	return s
 }
@@ -44,7 +44,7 @@ func logReconciliation(log *slog.Logger, r events.Request, v *Reconciliation, st
 	if v.Observation != nil {
 		attrs = append(attrs, decisionAttrs(v)...)
 		if notes := v.gateNotes(); notes != "" {
-			attrs = append(attrs, slog.String("notes", observe.OneLine(notes, 500)))
+			attrs = append(attrs, slog.String("notes", safetext.OneLine(notes, 500)))
 		}
 		if v.Decision.Outcome == roll.Blocked || v.Decision.Outcome == roll.Halted {
 			level = slog.LevelWarn
@@ -55,11 +55,11 @@ func logReconciliation(log *slog.Logger, r events.Request, v *Reconciliation, st
 	}
 	if v.Execution.CallErr != nil {
 		level = slog.LevelWarn
-		attrs = append(attrs, slog.String("callError", observe.OneLine(v.Execution.CallErr.Error(), 300)))
+		attrs = append(attrs, slog.String("callError", safetext.OneLine(v.Execution.CallErr.Error(), 300)))
 	}
 	if v.Err != nil {
 		level = slog.LevelError
-		attrs = append(attrs, slog.String("error", observe.OneLine(v.Err.Error(), 500)))
+		attrs = append(attrs, slog.String("error", safetext.OneLine(v.Err.Error(), 500)))
 	}
 	log.LogAttrs(context.Background(), level, "reconciliation", attrs...)
 }
@@ -94,6 +94,6 @@ func decisionAttrs(v *Reconciliation) []slog.Attr {
 		slog.String("result", v.Execution.Result.String()),
 		slog.String("rule", decision.Rule),
 		slog.String("pod", v.podName()),
-		slog.String("message", observe.OneLine(decision.Message, 500)),
+		slog.String("message", safetext.OneLine(decision.Message, 500)),
 	}
 }

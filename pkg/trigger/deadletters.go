@@ -7,8 +7,8 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 const (
@@ -25,10 +25,10 @@ func deadLetters(m *Metrics, log *slog.Logger) http.HandlerFunc {
 		e, err := events.Decode(r.Header, r.Body, maxDeadLetter)
 		if err != nil {
 			m.DeadLetter("")
-			log.Error("an event was not delivered, and it cannot be read", "detail", observe.OneLine(err.Error(), maxLogged), "tooLarge", errors.Is(err, events.ErrTooLarge))
+			log.Error("an event was not delivered, and it cannot be read", "detail", safetext.OneLine(err.Error(), maxLogged), "tooLarge", errors.Is(err, events.ErrTooLarge))
 		} else {
 			m.DeadLetter(e.Type())
-			log.Error("an event was not delivered", "type", observe.OneLine(e.Type(), maxLogged), "id", observe.OneLine(e.ID(), maxLogged), "subject", observe.OneLine(e.Subject(), maxLogged),
+			log.Error("an event was not delivered", "type", safetext.OneLine(e.Type(), maxLogged), "id", safetext.OneLine(e.ID(), maxLogged), "subject", safetext.OneLine(e.Subject(), maxLogged),
 				"destination", extension(*e, "knativeerrordest"), "code", extension(*e, "knativeerrorcode"))
 		}
 		w.WriteHeader(http.StatusAccepted)
@@ -38,5 +38,5 @@ func deadLetters(m *Metrics, log *slog.Logger) http.HandlerFunc {
 // extension returns an extension attribute of the event for the log, or "".
 func extension(e event.Event, name string) string {
 	text, _ := events.Extension(e, name)
-	return observe.OneLine(text, maxLogged)
+	return safetext.OneLine(text, maxLogged)
 }
