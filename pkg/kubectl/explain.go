@@ -16,6 +16,7 @@ import (
 // explanation explains one reason or gate.
 type explanation struct {
 	Name    string `json:"name"`
+	Word    string `json:"word"` // Name as format version 1 has it
 	Kind    string `json:"kind"` // reason or gate
 	Meaning string `json:"meaning"`
 	Remedy  string `json:"remedy,omitempty"`
@@ -72,14 +73,14 @@ func explain(c *plugin.CLI, args []string) error {
 func explanations() []explanation {
 	var list []explanation
 	for _, r := range roll.Reasons {
-		list = append(list, explanation{string(r.Reason), "reason", r.Meaning, r.Remedy})
+		list = append(list, explanation{string(r.Reason), string(r.Reason), "reason", r.Meaning, r.Remedy})
 	}
 	for _, g := range guard.Gates() {
 		remedy := g.Remedy
 		if g.Kind == guard.Soft {
 			remedy += " In an emergency, you can override this gate: https://github.com/etcdroll/etcdroll/blob/main/docs/gates.md#override-a-gate"
 		}
-		list = append(list, explanation{string(g.Gate), "gate", "passes when " + g.Passes + ".", remedy})
+		list = append(list, explanation{string(g.Gate), string(g.Gate), "gate", "passes when " + g.Passes + ".", remedy})
 	}
 	return list
 }

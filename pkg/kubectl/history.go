@@ -33,7 +33,20 @@ type history struct {
 	Events    []rolloutEvent      `json:"recent"`
 	Notes     []string            `json:"notes,omitempty"`
 
+	// Two of Rollouts, as format version 1 has them.
+	Last    *roll.Summary   `json:"last,omitempty"`
+	Current *currentRollout `json:"current,omitempty"`
+
 	set guard.Set // knows the names of the pods
+}
+
+type currentRollout struct {
+	Target    string              `json:"target"`
+	Started   time.Time           `json:"started"`
+	Steps     int64               `json:"steps"`
+	Moves     int                 `json:"leaderMoves"`
+	Unplanned int                 `json:"unplannedElections"`
+	Targets   []roll.SeenRevision `json:"targetsOfTheLastHour,omitempty"`
 }
 
 // rolloutEvent is a Kubernetes Event of roll-fn.
@@ -71,11 +84,17 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 	}
 	observed := observe.Read(set, nil, cluster.Clock())
 	h := history{Namespace: set.Namespace, Name: name, Rollouts: append([]roll.Summary{}, observed.Record.History...), set: observed.Set}
-	if status.IsRolling(observed) {
-		h.Rollouts = append(h.Rollouts, observed.Record.Summary())
-		if len(observed.Record.RecentRevisions) > 1 {
-			h.Targets = observed.Record.RecentRevisions
+	for _, rollout := range h.Rollouts {
+		if !rollout.Superseded {
+			h.Last = &rollout
 		}
+	}
+	if r := observed.Record; status.IsRolling(observed) {
+		h.Rollouts = append(h.Rollouts, r.Summary())
+		if len(r.RecentRevisions) > 1 {
+			h.Targets = r.RecentRevisions
+		}
+		h.Current = &currentRollout{r.Target, r.Started, r.Summary().Steps, r.LeaderMoves, r.UnplannedElections, h.Targets}
 	}
 	// observe.Read does not report an annotation that it cannot read.
 	_, err = stored.ParseHistory(set.Annotations[events.AnnotationHistory])

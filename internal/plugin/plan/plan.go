@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -21,6 +23,7 @@ type Plan struct {
 	Namespace string     `json:"namespace"`
 	Name      string     `json:"name"`
 	Phase     roll.Phase `json:"phase"`
+	Standing  roll.Phase `json:"standing"` // Phase as format version 1 has it
 	Updated   int        `json:"updated"`
 	Replicas  int        `json:"replicas"`
 
@@ -129,7 +132,7 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 // newPlan describes the decision that roll-fn would make now, and the rest of the rollout.
 func newPlan(observed *observe.Observation, decision roll.Decision, s status.Status) Plan {
 	p := Plan{
-		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Updated: s.Updated, Replicas: s.Replicas,
+		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Standing: s.Standing, Updated: s.Updated, Replicas: s.Replicas,
 		WaitsFor:        s.WaitsFor,
 		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []observe.ExplainedSetting{},
 	}
@@ -187,6 +190,9 @@ func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep
 		decision.Reason == roll.ReasonPaused || decision.Reason == roll.ReasonNotApproved || observed.Halted() || status.IsHeld(observed.Observed)
 	if showRemedy {
 		n.Remedy = decision.Advice(observed.Observed).String()
+	}
+	if observed.Halted() && decision.Outcome == roll.Done && decision.Reason == observed.Status.Reason {
+		n.Message = cmp.Or(terminal.OneLine(observed.Status.Message), n.Message) // the cause; a note has the ID of the halt
 	}
 	if decision.Pod >= 0 {
 		n.Pod = observed.Set.PodName(decision.Pod)

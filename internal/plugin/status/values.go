@@ -24,6 +24,7 @@ type Status struct {
 	Namespace string     `json:"namespace"`
 	Name      string     `json:"name"`
 	Phase     roll.Phase `json:"phase"`
+	Standing  roll.Phase `json:"standing"` // Phase as format version 1 has it
 	Paused    bool       `json:"paused,omitempty"`
 	// Unauthenticated means that everyone who can reach roll-fn may send it events.
 	Unauthenticated bool        `json:"unauthenticated,omitempty"`
@@ -57,7 +58,7 @@ type Status struct {
 	Notes   []string       `json:"notes,omitempty"`
 
 	age   time.Duration
-	Flags plugin.ClusterFlags
+	Flags plugin.ClusterFlags `json:"-"`
 }
 
 // failedGate is a gate that prevents the next step.
@@ -82,6 +83,9 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		Sequence: observed.Record.Seq, Notes: notes,
 		Updated: int(set.Status.UpdatedReplicas), Ready: int(set.Status.ReadyReplicas),
 		age: observed.Now.Sub(set.CreationTimestamp.Time), Flags: flags,
+	}
+	if s.Standing = s.Phase; s.Phase == phaseNew {
+		s.Standing = "Unmarked"
 	}
 	switch {
 	case observed.Set.Strategy != guard.RollingUpdate:

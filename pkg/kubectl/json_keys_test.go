@@ -1,0 +1,62 @@
+package kubectl
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+func jsonOf(t *testing.T, set *appsv1.StatefulSet, args ...string) (fields map[string]any) {
+	t.Helper()
+	cluster := newTestCluster(withPods(set, oldRevision)...)
+	_, text := cluster.run(t, append(args, "-o", "json")...)
+	if err := json.Unmarshal([]byte(cluster.out.String()), &fields); err != nil {
+		t.Fatalf("%v: %s", err, text)
+	}
+	return fields
+}
+
+func TestTheJSONHasTheKeysOfFormatVersion1(t *testing.T) {
+	halted := newStatefulSet(markConverged, changeTemplate, markHalted)
+	halted.Annotations[events.AnnotationHistory] = twoRollouts
+	for _, command := range []string{"status", "plan"} {
+		if got := jsonOf(t, halted, command, "etcd")["standing"]; got != "Halted" {
+			t.Errorf("%s: standing is %v", command, got)
+		}
+	}
+	if got := jsonOf(t, newStatefulSet(), "status", "etcd")["standing"]; got != "Unmarked" {
+		t.Errorf("standing without a phase is %v", got)
+	}
+	if got := jsonOf(t, halted, "explain", "NoQuorum")["items"].([]any)[0].(map[string]any)["word"]; got != "NoQuorum" {
+		t.Errorf("word is %v", got)
+	}
+	history := jsonOf(t, halted, "history", "etcd")
+	for key, target := range map[string]string{"last": oldRevision, "current": newRevision} {
+		if rollout, _ := history[key].(map[string]any); rollout["target"] != target {
+			t.Errorf("%s is %v, want the rollout to %s", key, rollout, target)
+		}
+	}
+}
+
+// A key in upper case is a Go field without a tag.
+func TestTheJSONHasNoInternalField(t *testing.T) {
+	for _, command := range []string{"status", "plan", "history", "adopt"} {
+		for key := range jsonOf(t, newStatefulSet(markConverged), command, "etcd") {
+			if key[:1] != strings.ToLower(key[:1]) {
+				t.Errorf("%s has the key %s", command, key)
+			}
+		}
+	}
+}
+
+func TestThePlanOfAHaltedRolloutHasTheCauseOfTheHalt(t *testing.T) {
+	halted := newStatefulSet(markConverged, changeTemplate, markHalted)
+	want := halted.Annotations[events.AnnotationMessage]
+	if got := jsonOf(t, halted, "plan", "etcd")["next"].(map[string]any)["message"]; want == "" || got != want {
+		t.Errorf("the message is %q, want %q", got, want)
+	}
+}
