@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/measure"
 )
@@ -26,10 +28,36 @@ type chart struct {
 	Replicas int
 	Scheme   string // http or https, for clients
 
-	upgrade string // image of the first rollout; if it is empty, the one that adopt recommends
-	config  string // config.yaml, if adopt requires one
-	refused string // part of the reason why etcdroll cannot roll it out; empty if it can
-	doFirst string // what docs/charts.md tells users of this chart to do, apart from writing config.yaml
+	upgrade string  // image of the first rollout; if it is empty, the one that adopt recommends
+	config  string  // config.yaml, if adopt requires one
+	refused refusal // why etcdroll cannot roll it out; empty if it can
+	doFirst string  // what docs/charts.md tells users of this chart to do, apart from writing config.yaml
+}
+
+// refusal is why etcdroll cannot roll out a chart.
+type refusal struct {
+	code   guard.Code // of the finding of adopt
+	cause  string     // the name of a variable, script or field, which adopt and the function must show
+	advice string     // a flag or value in what adopt tells people to do
+	wrong  string     // a name that they would show for a similar cause; can be empty
+}
+
+// isShownIn says whether a message names the cause.
+func (r refusal) isShownIn(message string) bool {
+	return strings.Contains(message, r.cause) && (r.wrong == "" || !strings.Contains(message, r.wrong))
+}
+
+var autoTLS = refusal{code: guard.Code(roll.ReasonConfigInvalid), cause: "ETCD_AUTO_TLS", advice: "--cert-file"}
+
+// unreadableHook is a preStop hook that runs a script which etcdroll cannot read.
+func unreadableHook(script string) refusal {
+	return refusal{code: guard.CodeRestartRisk, cause: script, advice: "OnDelete"}
+}
+
+// harmfulHook is a preStop hook whose script etcdroll can read. The message then says what the script
+// does, instead of its name.
+func harmfulHook(script string) refusal {
+	return refusal{code: guard.CodeRestartRisk, cause: "preStop", advice: "OnDelete", wrong: script}
 }
 
 // The images for the upgrades. The official one has no shell.
@@ -42,12 +70,12 @@ const (
 var charts = []chart{
 	{Name: "bitnami-12", Charts: "bitnami etcd 12 with default values", manifest: "bitnami", Replicas: 1, Scheme: "http", doFirst: allowDowntime},
 	{Name: "bitnami-12-three", Charts: "bitnami etcd 12 with three members", manifest: "bitnami", Replicas: 3, Scheme: "http"},
-	{Name: "bitnami-auto-tls", Charts: "bitnami etcd 12 with `useAutoTLS`", manifest: "bitnami", Replicas: 3, Scheme: "https", refused: "etcd makes its own certificates",
+	{Name: "bitnami-auto-tls", Charts: "bitnami etcd 12 with `useAutoTLS`", manifest: "bitnami", Replicas: 3, Scheme: "https", refused: autoTLS,
 		doFirst: "Turn `useAutoTLS` off, and set `auth.client.existingSecret` to a Secret with a certificate. etcdroll cannot check the certificates that etcd creates itself"},
-	{Name: "bitnami-11", Charts: "bitnami etcd before version 12, and charts that contain it, for example APISIX", manifest: "bitnami", Replicas: 3, Scheme: "http", refused: "prestop.sh",
+	{Name: "bitnami-11", Charts: "bitnami etcd before version 12, and charts that contain it, for example APISIX", manifest: "bitnami", Replicas: 3, Scheme: "http", refused: unreadableHook("prestop.sh"),
 		doFirst: "Remove the `preStop` hook with `removeMemberOnContainerTermination: false`. With the hook, each member leaves the cluster when its pod stops"},
-	{Name: "piraeus", Charts: "piraeus", Replicas: 3, Scheme: "http", refused: "prestop-etcd.sh", doFirst: removeHook + ". The data is in a directory of the node, so restore a snapshot into a new StatefulSet with PersistentVolumeClaims"},
-	{Name: "marketplace", Charts: "Google Cloud Marketplace", Replicas: 3, Scheme: "http", refused: "preStop of container etcd removes the member", doFirst: removeHook},
+	{Name: "piraeus", Charts: "piraeus", Replicas: 3, Scheme: "http", refused: unreadableHook("prestop-etcd.sh"), doFirst: removeHook + ". The data is in a directory of the node, so restore a snapshot into a new StatefulSet with PersistentVolumeClaims"},
+	{Name: "marketplace", Charts: "Google Cloud Marketplace", Replicas: 3, Scheme: "http", refused: harmfulHook("pre-stop.sh"), doFirst: removeHook},
 	{Name: "kamaji-etcd", Charts: "kamaji-etcd", Replicas: 3, Scheme: "https", upgrade: official, config: "tls: {secretName: etcd-root-client-certs}"},
 	{Name: "kcp", Charts: "kcp", Replicas: 3, Scheme: "https", upgrade: official},
 	{Name: "hypershift", Charts: "HyperShift", Replicas: 3, Scheme: "https", upgrade: withShell},
@@ -75,7 +103,7 @@ func TestChartsAreRolledOrRefused(t *testing.T) {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
 			s := install(t, c)
-			if c.refused == "" {
+			if c.refused.code == "" {
 				s.rollOut(s.adopt(exitCommands))
 			} else {
 				s.checkRefused()
@@ -133,9 +161,6 @@ func (s *testbed) upgradeCommand(a answer) string {
 	return ""
 }
 
-// advice finds what adopt tells people to do with a StatefulSet that it refuses.
-var advice = regexp.MustCompile(`start etcd with|remove this from the pod template`)
-
 // checkRefused checks that adopt refuses the StatefulSet. Then it adds the label that lets etcdroll
 // manage the StatefulSet, in spite of that. etcdroll must refuse too, before it deletes a pod.
 func (s *testbed) checkRefused() {
@@ -151,15 +176,15 @@ func (s *testbed) checkRefused() {
 	s.runCommand("kubectl -n " + s.Name + " set env statefulset/etcd CHANGED=yes")
 	s.waitUntil("etcdroll has not refused the rollout", func(v observer.View) bool {
 		templateChanged := v.Set.Generation == v.Set.ObservedGeneration && v.Set.CurrentRevision != v.Set.UpdateRevision
-		return templateChanged && strings.Contains(v.Set.Annotations[events.AnnotationMessage], s.refused)
+		return templateChanged && s.refused.isShownIn(v.Set.Annotations[events.AnnotationMessage])
 	})
 	r, err := s.observer.Report(before)
 	must(s.T, err)
 	if len(r.Deletions) > 0 {
 		s.Errorf("pods were deleted: %v", r.Deletions)
 	}
-	if stop := answer.reasonToStop(); !strings.Contains(stop.What, s.refused) || !advice.MatchString(stop.What+stop.Remedy) {
-		s.Errorf("adopt does not say %q, or does not say what to do: %+v", s.refused, stop)
+	if stop := answer.reasonToStop(); stop.Code != s.refused.code || !s.refused.isShownIn(stop.What) || !strings.Contains(stop.What+stop.Remedy, s.refused.advice) {
+		s.Errorf("adopt does not refuse with %+v: %+v", s.refused, stop)
 	}
 	s.results = append(s.results, "without the change: refused, no pod restarted")
 	if s.Name == "bitnami-11" { // for one chart, the test also follows the advice
@@ -191,6 +216,7 @@ type answer struct {
 }
 
 type finding struct {
+	Code                   guard.Code
 	Severity, What, Remedy string
 	Commands               []string
 }

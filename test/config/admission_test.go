@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -18,10 +19,10 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
 
-// The two messages of the admission policy.
+// The two validations of the admission policy, each by a part of its expression.
 const (
-	refusesUnlocking = "only etcdroll may set the partition of this StatefulSet to less than the number of replicas"
-	refusesTemplate  = "the template may change only while the StatefulSet is locked (partition >= replicas): try again in a few seconds"
+	refusesUnlocking = "variables.ours"
+	refusesTemplate  = "object.spec.template == oldObject.spec.template"
 )
 
 // Changes of a StatefulSet, as merge patches.
@@ -52,7 +53,7 @@ type admissionCase struct {
 	name       string
 	sender     string // anotherUser or etcdroll
 	set, patch string
-	refusal    string // message of the policy; empty if the request is allowed
+	refusal    string // the validation that refuses the request; empty if the request is allowed
 }
 
 // These send the requests. For etcdroll, the test uses the ServiceAccount of etcdroll's function.
@@ -130,16 +131,43 @@ func usePolicy(t *testing.T, component, name string, request func() error) {
 	checkExpressions(t, name)
 }
 
-// checkAnswer checks that the API server has refused a request with this message, or has allowed it
-// if there is no message.
+// checkAnswer checks that the API server has refused a request with the message of this validation, or
+// has allowed it if refusal is empty.
 func checkAnswer(t *testing.T, err error, refusal string) {
 	t.Helper()
-	switch {
-	case refusal == "" && err != nil:
-		t.Errorf("refused: %v", err)
-	case refusal != "" && (!apierrors.IsForbidden(err) || !strings.Contains(err.Error(), refusal)):
-		t.Errorf("%v, want %s", err, refusal)
+	if refusal == "" {
+		if err != nil {
+			t.Errorf("refused: %v", err)
+		}
+		return
 	}
+	if message := validationMessage(t, refusal); !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), message) {
+		t.Errorf("%v, want %s", err, message)
+	}
+}
+
+// validationMessage returns the message of the only validation in etcdroll's admission policies whose
+// expression has this part.
+func validationMessage(t *testing.T, part string) string {
+	t.Helper()
+	var messages []string
+	for _, component := range []string{"admission", "function-changes"} {
+		objects, err := overlay.Parse([]byte(read(t, "../../config/components/"+component+"/policy.yaml")))
+		must(t, err)
+		policies, err := overlay.OfKind[admissionv1.ValidatingAdmissionPolicy](objects, "ValidatingAdmissionPolicy")
+		must(t, err)
+		for _, policy := range policies {
+			for _, validation := range policy.Spec.Validations {
+				if strings.Contains(validation.Expression, part) {
+					messages = append(messages, validation.Message)
+				}
+			}
+		}
+	}
+	if len(messages) != 1 || messages[0] == "" {
+		t.Fatalf("want one validation with %q and a message: %q", part, messages)
+	}
+	return messages[0]
 }
 
 // checkExpressions fails if the API server has found a type error in an expression of the

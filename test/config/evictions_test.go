@@ -54,7 +54,7 @@ func TestNodesAreDrainedUnderWrites(t *testing.T) {
 	for i := range *drains {
 		pauses = append(pauses, drainNodeOf(u, fmt.Sprintf("etcd-%d", (first+i)%3), watch, w))
 	}
-	u.reads(u.types("kubectl etcdroll restart etcd etcd-1 -n etcd"), "etcd-1: restarted")
+	restartMember(u, "etcd-1")
 	must(t, w.Stop(t.Context()))
 	report, err := watch.Report(begin)
 	must(t, err)
@@ -69,6 +69,18 @@ func TestNodesAreDrainedUnderWrites(t *testing.T) {
 	}
 	if *timed && (median > 300*time.Millisecond || worst > time.Second) {
 		t.Errorf("writes paused for %s in the median and %s at worst; want at most 300ms and 1s", median, worst)
+	}
+}
+
+// restartMember checks that `kubectl etcdroll restart` ends only when a new pod is Ready.
+func restartMember(u *user, name string) {
+	u.Helper()
+	getPod := "kubectl -n etcd get pod " + name + " -o jsonpath="
+	old := u.types(getPod + "'{.metadata.uid}'")
+	u.reads(u.types("kubectl etcdroll restart etcd "+name+" -n etcd"), name)
+	uid, ready, _ := strings.Cut(u.types(getPod+`'{.metadata.uid} {.status.conditions[?(@.type=="Ready")].status}'`), " ")
+	if uid == old || ready != "True" {
+		u.Errorf("after the restart, %s has UID %s and Ready %q; the old UID is %s", name, uid, ready, old)
 	}
 }
 

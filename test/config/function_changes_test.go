@@ -11,11 +11,12 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
 
-// The messages of the admission policy for the ServiceAccount of etcdroll's function.
+// The validations of the admission policy for the ServiceAccount of etcdroll's function, each by a part of
+// its expression.
 const (
-	refusesField     = "etcdroll changes only the partition and its own annotations"
-	refusesUnmanaged = "etcdroll changes only StatefulSets with the label"
-	refusesOwner     = "etcdroll makes no other field manager the owner of a field"
+	refusesField     = "variables.mayChange"
+	refusesUnmanaged = "labels['etcdroll.dev/managed']"
+	refusesOwner     = "managedFields"
 )
 
 // A thief of the token of etcdroll's function can send every request that the Role of the function

@@ -15,7 +15,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
@@ -148,26 +150,34 @@ func (s *session) install() {
 	s.checkout = present
 }
 
+const doctorAsJSON = "kubectl etcdroll doctor -n etcd -o json 2>/dev/null"
+
+// doctorReport is the output of doctorAsJSON.
+type doctorReport struct{ Checks []check.Finding }
+
 // repair breaks the installation, and then runs each command that `kubectl etcdroll doctor` prints.
 // Another StatefulSet still has the label, although its etcdroll was uninstalled.
 func (s *session) repair() {
 	s.types("kubectl -n etcd delete role/etcdroll-roll-fn serviceaccount/etcdroll-roll-fn")
-	for _, problem := range []string{
-		"rights are missing in namespace etcd",
-		"ServiceAccount etcdroll-roll-fn is missing",
-		"changes of the template of " + s.forgotten + "/forgotten do not reach its pods",
+	for code, name := range map[guard.Code]string{
+		"RightMissing":       "etcd",
+		"AccountMissing":     "etcdroll-roll-fn",
+		"NamespaceNotServed": s.forgotten + "/forgotten",
 	} {
-		eventually(s.T, "doctor does not find: "+problem, func() bool { // the API server needs a moment to forget the Role
-			out, _ := s.tries("kubectl etcdroll doctor -n etcd")
-			return strings.Contains(out, problem)
+		eventually(s.T, "doctor does not find "+string(code)+" for "+name, func() bool { // the API server needs a moment to forget the Role
+			out, _ := s.tries(doctorAsJSON)
+			var report doctorReport
+			return json.Unmarshal([]byte(out), &report) == nil && slices.ContainsFunc(report.Checks, func(f check.Finding) bool {
+				return f.Severity == check.Stop && f.Code == code && strings.Contains(f.What, name)
+			})
 		})
 	}
 
-	var report struct{ Checks []struct{ Commands []string } }
-	out := s.typesAndGets(exitStop, "kubectl etcdroll doctor -n etcd -o json 2>/dev/null")
+	var report doctorReport
+	out := s.typesAndGets(exitStop, doctorAsJSON)
 	must(s.T, json.Unmarshal([]byte(out), &report))
-	for _, check := range report.Checks {
-		for _, command := range check.Commands {
+	for _, found := range report.Checks {
+		for _, command := range found.Commands {
 			s.types(command)
 		}
 	}
@@ -199,7 +209,10 @@ func (s *session) waitNoProblem() {
 // adopt lets etcdroll manage the running etcd.
 func (s *session) adopt() {
 	s.begin = s.watch.Mark()
-	s.reads(s.types(s.adopts[0]), "etcd/etcd: adopted", "partition: 0 -> 3 (locked)")
+	s.reads(s.types(s.adopts[0]), "etcd/etcd", "partition: 0 -> 3")
+	if set := s.live(); !events.IsManaged(set.Labels) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 3 {
+		s.Errorf("after adopt: labels %v, update strategy %v", set.Labels, set.Spec.UpdateStrategy.RollingUpdate)
+	}
 }
 
 // startRollout starts to write to etcd, changes its version, and waits until the first pod is replaced.
@@ -234,7 +247,8 @@ func countUpdated(v observer.View) (n int) {
 // removeTooEarly tries to remove etcdroll during the rollout. Without etcdroll, Kubernetes would replace
 // the remaining pods at once.
 func (s *session) removeTooEarly() {
-	s.reads(s.typesAndGets(exitStop, s.removes[0]), "etcd/etcd was not changed", "outdated pods", "kubectl etcdroll wait etcd -n etcd")
+	const outdatedPod = "etcd-0"
+	s.reads(s.typesAndGets(exitStop, s.removes[0]), "etcd/etcd", outdatedPod, "kubectl etcdroll wait etcd -n etcd")
 	if set := s.live(); set.Labels[events.LabelManaged] != "true" {
 		s.Errorf("remove refused, but the label is gone: %v", set.Labels)
 	}
@@ -283,7 +297,12 @@ func (s *session) finishRollout() {
 	if n := countUpdated(s.watch.View()); n != 3 {
 		s.Errorf("%d pods were updated when the wait ended", n)
 	}
-	s.reads(s.types(s.follows[2]), "unplanned elections: 0")
+	s.reads(s.types(s.follows[2]), s.live().Status.UpdateRevision)
+	var history struct{ Rollouts []roll.Summary }
+	must(s.T, json.Unmarshal([]byte(s.types("kubectl etcdroll history etcd -n etcd -o json 2>/dev/null")), &history))
+	if n := len(history.Rollouts); n == 0 || history.Rollouts[n-1].UnplannedElections != 0 {
+		s.Errorf("want a last rollout without unplanned elections: %+v", history.Rollouts)
+	}
 	stats := s.writer.Stats(time.Time{})
 	s.Logf("%d writes, %d failed, longest pause %s", stats.Sent, stats.Failed, stats.LongestPause.Took.Round(time.Millisecond))
 	must(s.T, s.writer.Stop(s.ctx))
@@ -325,9 +344,9 @@ func (s *session) checkRecording() {
 // remove removes etcdroll. After that, no object of the cluster may name etcdroll, except those that
 // were there before this test.
 func (s *session) remove() {
-	s.reads(s.types(s.removes[0]), "etcd/etcd: etcdroll no longer manages this StatefulSet", "partition: 3 -> 0 (unlocked)")
-	if partition := *s.live().Spec.UpdateStrategy.RollingUpdate.Partition; partition != 0 {
-		s.Errorf("the StatefulSet has partition %d", partition)
+	s.reads(s.types(s.removes[0]), "etcd/etcd", "partition: 3 -> 0")
+	if set := s.live(); events.IsManaged(set.Labels) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 0 {
+		s.Errorf("after remove: labels %v, update strategy %v", set.Labels, set.Spec.UpdateStrategy.RollingUpdate)
 	}
 	s.types(s.removes[1])
 	for deadline := time.Now().Add(timeout); ; time.Sleep(500 * time.Millisecond) { // Kubernetes deletes pods and their ReplicaSets later
@@ -360,7 +379,11 @@ func (s *session) restartNatively() {
 // make install stands for other code: it must replace the pods, and keep the value of the first.
 func (s *session) installPresentChart() {
 	s.types("rm ~/bin/kubectl-etcdroll")
-	s.reads(s.types(s.installs[0]+" SET=logLevel=debug"), "kubectl etcdroll adopt NAME --namespace=etcd", "which is in your PATH")
+	out := s.types(s.installs[0] + " SET=logLevel=debug")
+	s.reads(out, "kubectl etcdroll adopt NAME --namespace=etcd", "/bin/kubectl-etcdroll")
+	if strings.Contains(out, "export PATH=") {
+		s.Errorf("the plugin is not in the PATH:\n%s", out)
+	}
 	s.adopt()
 	s.types(s.follows[0])
 	s.types(s.installs[0] + " VERSION=next")

@@ -3,10 +3,12 @@ package config
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -34,9 +36,31 @@ func eventually(t *testing.T, failure string, condition func() bool) {
 	}
 }
 
-// missingPermissionText is how the programs name a missing right.
-func missingPermissionText(r right) string {
-	return fmt.Sprintf("missing permission: verb %q on resource %q", r.verb, r.resource)
+// namesRight says whether a line has the verb and the resource of the right, both in quotes. The API
+// server's own error has no quotes around the verb, so it is not enough.
+func namesRight(line string, r right) bool {
+	return strings.Contains(line, strconv.Quote(r.verb)) && strings.Contains(line, strconv.Quote(r.resource))
+}
+
+// lineAbout returns the first line of a JSON log that names the right, or "".
+func lineAbout(log string, r right) string {
+	for line := range strings.Lines(log) {
+		if namesRight(strings.ReplaceAll(line, `\"`, `"`), r) {
+			return line
+		}
+	}
+	return ""
+}
+
+// quotedVerb finds the verb of any right in a JSON log.
+var quotedVerb = regexp.MustCompile(`\\"(get|list|watch|create|update|patch|delete)\\"`)
+
+// roleKind is in the message about a ConfigMap or a Secret only if etcdroll may not read it.
+const roleKind = "Role"
+
+// containsAll says whether the text has each of these names and values.
+func containsAll(text string, values ...string) bool {
+	return !slices.ContainsFunc(values, func(value string) bool { return !strings.Contains(text, value) })
 }
 
 // checkTriggerExits checks that etcdroll's trigger ends at once, and that its last line names the
@@ -55,7 +79,7 @@ func checkTriggerExits(t *testing.T, p *product.Installation, r right) {
 	}
 	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 	last := lines[len(lines)-1]
-	if !strings.HasPrefix(last, "trigger: ") || !strings.Contains(last, missingPermissionText(r)) || !strings.Contains(last, p.Namespace) {
+	if !strings.HasPrefix(last, "trigger: ") || !namesRight(last, r) || !strings.Contains(last, p.Namespace) {
 		t.Errorf("last line: %s", last)
 	}
 	t.Log(last)
@@ -65,11 +89,10 @@ func checkTriggerExits(t *testing.T, p *product.Installation, r right) {
 // with status 503, so that the event is sent again.
 func checkFunctionRefuses(t *testing.T, p *product.Installation, r right) {
 	answer, log := reconcileFakeSet(t, p)
-	namesRight := strings.Contains(answer.Text, missingPermissionText(r)) && strings.Contains(answer.Text, p.Namespace)
-	if answer.Status != http.StatusServiceUnavailable || !namesRight {
+	if answer.Status != http.StatusServiceUnavailable || !namesRight(answer.Text, r) || !strings.Contains(answer.Text, p.Namespace) {
 		t.Errorf("answered %d %s", answer.Status, answer.Text)
 	}
-	if !strings.Contains(log, quoted(missingPermissionText(r))) {
+	if lineAbout(log, r) == "" {
 		t.Errorf("log:\n%s", log)
 	}
 	t.Log(answer.Text)
@@ -79,27 +102,23 @@ func checkFunctionRefuses(t *testing.T, p *product.Installation, r right) {
 // missing.
 func checkFunctionLogs(t *testing.T, p *product.Installation, r right) {
 	answer, log := reconcileFakeSet(t, p)
-	if !answer.Accepted() || !strings.Contains(log, quoted(missingPermissionText(r))) {
+	if !answer.Accepted() || lineAbout(log, r) == "" {
 		t.Errorf("answered %d %s; log:\n%s", answer.Status, answer.Text, log)
 	}
 	if annotations(t, p)[events.AnnotationPhase] == "" {
 		t.Error("the StatefulSet has no phase")
 	}
-	for line := range strings.Lines(log) {
-		if strings.Contains(line, quoted(missingPermissionText(r))) {
-			t.Log(line)
-		}
-	}
+	t.Log(lineAbout(log, r))
 }
 
 // checkSetIsBlocked returns a check that the rollout is blocked with this reason, and with
-// a message that contains this text.
-func checkSetIsBlocked(reason, text string) func(*testing.T, *product.Installation, right) {
+// a message that says to add this object to the Role.
+func checkSetIsBlocked(reason, object string) func(*testing.T, *product.Installation, right) {
 	return func(t *testing.T, p *product.Installation, _ right) {
 		answer, _ := reconcileFakeSet(t, p)
 		written := annotations(t, p)
 		isBlocked := written[events.AnnotationPhase] == string(roll.PhaseBlocked) && written[events.AnnotationReason] == reason
-		if !answer.Accepted() || !isBlocked || !strings.Contains(written[events.AnnotationMessage], text) {
+		if !answer.Accepted() || !isBlocked || !containsAll(written[events.AnnotationMessage], object, roleKind) {
 			t.Errorf("answered %d; %v", answer.Status, written)
 		}
 		t.Log(written[events.AnnotationMessage])
@@ -113,11 +132,11 @@ func TestWithAllRightsNoneIsMissing(t *testing.T) {
 	p, err := product.Install(t.Context(), shared, builtPrograms(t), ns, overlay.WithPodDelete, secretName, "etcd-auth")
 	must(t, err)
 	answer, log := reconcileFakeSet(t, p)
-	if !answer.Accepted() || strings.Contains(log, "missing permission") || strings.Contains(log, "no right") {
+	if !answer.Accepted() || quotedVerb.MatchString(log) || strings.Contains(log, roleKind) {
 		t.Errorf("answered %d %s; log:\n%s", answer.Status, answer.Text, log)
 	}
 	written := annotations(t, p)
-	if written[events.AnnotationPhase] != string(roll.PhaseBlocked) || strings.Contains(written[events.AnnotationMessage], "right") {
+	if written[events.AnnotationPhase] != string(roll.PhaseBlocked) || strings.Contains(written[events.AnnotationMessage], roleKind) {
 		t.Errorf("want a rollout that is blocked, but not by a missing right: %v", written)
 	}
 	list, err := shared.Client.EventsV1().Events(ns).List(t.Context(), metav1.ListOptions{FieldSelector: "reason=Blocked"})
@@ -134,7 +153,7 @@ func checkDeleteCommandIsShown(t *testing.T, p *product.Installation, _ right) {
 		s.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}
 	})
 	must(t, set.Apply(t.Context(), etcdset.Template(etcdset.WithEnv("ROLLOUT", "1"))))
-	waitForMessage(t, p, "DeleteNeeded", "etcdroll may not delete pods; run: kubectl -n "+p.Namespace+" delete pod etcd-0")
+	waitForMessage(t, p, "DeleteNeeded", "kubectl -n "+p.Namespace+" delete pod etcd-0")
 }
 
 // checkHaltNamesTheRight checks that a rollout still halts if Kubernetes cannot create the new pod.
@@ -144,7 +163,7 @@ func checkHaltNamesTheRight(t *testing.T, p *product.Installation, r right) {
 	config["readyTimeoutSeconds"] = 20
 	set := manageOneMember(t, p, config, nil)
 	must(t, set.Edit(t.Context(), func(template *corev1.PodTemplateSpec) { template.Spec.ServiceAccountName = "missing" }))
-	waitForMessage(t, p, "PodNotRecreated", missingPermissionText(r))
+	waitForMessage(t, p, "PodNotRecreated", strconv.Quote(r.verb), strconv.Quote(r.resource))
 }
 
 // manageOneMember starts etcd and etcdroll. The pod must really run etcd, because etcdroll replaces
@@ -161,16 +180,16 @@ func manageOneMember(t *testing.T, p *product.Installation, config map[string]an
 	return set
 }
 
-// waitForMessage waits until the StatefulSet has this reason, and a message with this text.
-func waitForMessage(t *testing.T, p *product.Installation, reason, text string) {
+// waitForMessage waits until the StatefulSet has this reason, and a message with these values.
+func waitForMessage(t *testing.T, p *product.Installation, reason string, values ...string) {
 	for deadline := time.Now().Add(2 * timeout); ; time.Sleep(100 * time.Millisecond) {
 		written := annotations(t, p)
-		if written[events.AnnotationReason] == reason && strings.Contains(written[events.AnnotationMessage], text) {
+		if written[events.AnnotationReason] == reason && containsAll(written[events.AnnotationMessage], values...) {
 			t.Log(written[events.AnnotationMessage])
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("want %s: %v", text, written)
+			t.Fatalf("want %s with %q: %v", reason, values, written)
 		}
 	}
 }
@@ -183,9 +202,6 @@ func startFunction(t *testing.T, p *product.Installation) *product.Part {
 	t.Cleanup(function.Stop)
 	return function
 }
-
-// quoted is the text as it appears in a line of JSON.
-func quoted(s string) string { return strings.ReplaceAll(s, `"`, `\"`) }
 
 // annotations are those of the StatefulSet. In some of them, etcdroll shows the state of the rollout.
 func annotations(t *testing.T, p *product.Installation) map[string]string {

@@ -3,8 +3,12 @@ package e2e
 import (
 	"testing"
 
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
+
+// etcdRefusesPassword is from the error with which etcd answers.
+const etcdRefusesPassword = "invalid user ID or password"
 
 // With a wrong password in the Secret, etcdroll cannot ask the members of etcd, so it replaces no
 // pod. After the password is corrected, the rollout continues by itself.
@@ -21,7 +25,7 @@ func TestAWrongPasswordBlocksUntilItIsCorrected(t *testing.T) {
 	s.moveLeaderTo(2)
 	s.setPassword("wrong")
 	s.startRollout(etcdset.ToVersion("3.7.3"))
-	s.waitBlocked("CredentialsInvalid", "no member accepts the credentials", "invalid user ID or password", "Secret "+rootSecret)
+	s.waitBlocked(roll.ReasonCredentialsInvalid, etcdRefusesPassword, "Secret "+rootSecret)
 	s.setPassword(rootPassword)
 	s.checkFewestMoves(s.waitCleanRollout())
 	s.waitVersion("3.7.3")

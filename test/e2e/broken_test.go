@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -104,6 +105,10 @@ func TestAHaltSaysWhyKubernetesCannotCreateThePod(t *testing.T) {
 	s.waitConverged()
 	s.startRollout(func(template *corev1.PodTemplateSpec) { template.Spec.ServiceAccountName = "missing" })
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the rollout is not halted", isHalted))
-	s.checkContains(s.observer.Set().Annotations[events.AnnotationMessage], "etcd-2 was not created again", `serviceaccount "missing" not found`)
+	set := s.observer.Set()
+	if set.Annotations[events.AnnotationReason] != string(roll.ReasonPodNotRecreated) || !slices.Equal(set.Record().About, []int{2}) {
+		t.Errorf("want a halt because etcd-2 was not created: %v", set.Annotations)
+	}
+	s.checkContains(set.Annotations[events.AnnotationMessage], "etcd-2", `serviceaccount "missing" not found`)
 	s.waitReady()
 }

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
 
@@ -103,13 +104,13 @@ func (s *testbed) requestCheck() {
 	s.must(err)
 }
 
-// waitRefused waits until etcdroll blocks the rollout with these texts, and returns the message. It
-// also checks that the plugin for kubectl refuses with the same texts, although the person who runs
-// it has the rights of an administrator.
-func (s *testbed) waitRefused(texts ...string) (message string) {
+// waitRefused waits until etcdroll blocks the rollout with this reason and these values, and returns the
+// message. It also checks that the plugin for kubectl refuses with the same ones, although the person who
+// runs it has the rights of an administrator.
+func (s *testbed) waitRefused(reason roll.Reason, values ...string) (message string) {
 	s.Helper()
-	s.waitBlocked(texts...)
-	s.checkContains(s.plugin("status", s.set.Name, "-o", "json"), texts...)
+	s.waitBlocked(reason, values...)
+	s.checkContains(s.plugin("status", s.set.Name, "-o", "json"), append(values, string(reason))...)
 	return s.observer.Set().Annotations[events.AnnotationMessage]
 }
 
@@ -136,15 +137,15 @@ func TestAnEditorOfTheConfigMapGetsNoPassword(t *testing.T) {
 	attacker := s.interceptConnections(s.observer.View().Pods[0].IP, port)
 	s.writeConfig("clientPort: %d\nauth: {secretName: %s}\n", port, rootSecret)
 	trigger, function := s.startEtcdroll()
-	s.waitRefused("ConfigInvalid", fmt.Sprintf("clientPort is %d", port), "ports [2379 2380 2381] only")
+	s.waitRefused(roll.ReasonConfigInvalid, "clientPort", fmt.Sprint(port), "[2379 2380 2381]")
 
 	s.writeConfig("auth: {secretName: payroll}\n")
-	message := s.waitRefused("ForeignSecret", "Secret payroll does not belong to StatefulSet etcd")
-	_, command, _ := strings.Cut(message, "run: kubectl ")
+	message := s.waitRefused(roll.ReasonForeignSecret, "annotate secret payroll", events.AnnotationStatefulSet+"=etcd")
+	_, command, _ := strings.Cut(message, "kubectl ")
 	_, err := shared.Kubectl(s.ctx, nil, strings.Fields(command)...) // only the owner of the Secret can do this
 	s.must(err)
 	s.requestCheck()
-	s.waitRefused("CredentialsInvalid", "invalid user ID or password", "Secret payroll")
+	s.waitRefused(roll.ReasonCredentialsInvalid, etcdRefusesPassword, "Secret payroll")
 	s.checkCredentialsHidden("payroll-name", "payroll-word", trigger.Log(), function.Log())
 
 	s.writeConfig("auth: {secretName: %s}\n", rootSecret)
@@ -193,7 +194,7 @@ func TestAPasswordIsSentWithoutTLSOnlyIfTheTemplateShowsHTTP(t *testing.T) {
 	s.waitReady()
 	s.enableAuth()
 	s.startEtcdroll()
-	s.waitRefused("ConfigInvalid", "auth.secretName", "no password is sent", "--listen-client-urls=http://")
+	s.waitRefused(roll.ReasonConfigInvalid, "auth.secretName", "tls.enabled", "--listen-client-urls=http://")
 	s.must(s.set.Apply(s.ctx, etcdset.Template(schemeInTemplate)))
 	s.waitNewRevision()
 	s.waitAccepted()

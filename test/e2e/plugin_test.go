@@ -15,6 +15,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -77,34 +79,123 @@ func (s *testbed) checkContains(text string, wants ...string) {
 	}
 }
 
-// watchStatus runs `kubectl etcdroll status -w` in the background. The returned function
-// stops it and returns its output.
-func (s *testbed) watchStatus(name string) (stop func() string) {
+// pluginJSON runs `kubectl etcdroll` with -o json, which must end with this exit code, and decodes its
+// output.
+func (s *testbed) pluginJSON(into any, wantCode int, args ...string) {
 	s.Helper()
-	var out bytes.Buffer
-	c := s.pluginCommand("status", name, "-w")
-	c.Stdout, c.Stderr = &out, &out
+	out := s.pluginExits(wantCode, append(args, "-o", "json")...)
+	if err := json.NewDecoder(strings.NewReader(out)).Decode(into); err != nil { // an error can follow the JSON
+		s.Fatalf("%v:\n%s", err, out)
+	}
+}
+
+// shownStatus is the output of `kubectl etcdroll status -o json`.
+type shownStatus struct {
+	Phase                   roll.Phase
+	Paused, Unauthenticated bool
+	Updated, Replicas       int
+	MovesToCome             int `json:"leaderMovesToCome"`
+	Members                 []shownMember
+}
+
+type shownMember struct{ Pod, Revision, Ready, Role string }
+
+// is says whether the status has this phase, and this many of three pods are updated.
+func (s shownStatus) is(phase roll.Phase, updated int) bool {
+	return s.Phase == phase && s.Updated == updated && s.Replicas == 3
+}
+
+// member is empty if the status does not show the pod.
+func (s shownStatus) member(pod string) shownMember {
+	for _, m := range s.Members {
+		if m.Pod == pod {
+			return m
+		}
+	}
+	return shownMember{}
+}
+
+func (s *testbed) shownStatus() (shown shownStatus) {
+	s.Helper()
+	s.pluginJSON(&shown, exitDone, "status", s.set.Name)
+	return shown
+}
+
+// watchStatus runs `kubectl etcdroll status -w` in the background. The returned function
+// stops it and returns each status that it has shown.
+func (s *testbed) watchStatus(name string) (stop func() []shownStatus) {
+	s.Helper()
+	var stdout, stderr bytes.Buffer
+	c := s.pluginCommand("status", name, "-w", "-o", "json")
+	c.Stdout, c.Stderr = &stdout, &stderr
 	s.must(c.Start())
-	return func() string {
+	return func() (list []shownStatus) {
 		_ = c.Process.Signal(syscall.SIGINT)
 		if err := c.Wait(); err != nil {
-			s.Errorf("status -w: %v", err)
+			s.Errorf("status -w: %v\n%s", err, &stderr)
 		}
-		return out.String()
+		for decoder := json.NewDecoder(&stdout); decoder.More(); {
+			var shown shownStatus
+			s.must(decoder.Decode(&shown))
+			list = append(list, shown)
+		}
+		return list
 	}
+}
+
+// checkWatched checks that `kubectl etcdroll status -w` has shown the rollout, each new pod, and the end.
+func (s *testbed) checkWatched(list []shownStatus) {
+	s.Helper()
+	for what, shows := range map[string]func(shownStatus) bool{
+		"the rollout":    func(v shownStatus) bool { return v.Phase == roll.PhaseRolling },
+		"the new etcd-0": func(v shownStatus) bool { return v.member("etcd-0").Revision == "new" },
+		"the new etcd-1": func(v shownStatus) bool { return v.member("etcd-1").Revision == "new" },
+		"the new etcd-2": func(v shownStatus) bool { return v.member("etcd-2").Revision == "new" },
+		"the end":        func(v shownStatus) bool { return v.is(roll.PhaseConverged, 3) },
+	} {
+		if !slices.ContainsFunc(list, shows) {
+			s.Errorf("status -w has not shown %s: %+v", what, list)
+		}
+	}
+}
+
+// adoptReport is the output of `kubectl etcdroll adopt -o json`.
+type adoptReport struct {
+	Answer, Result    string
+	Commands, Changes []string
+	Findings          []check.Finding
+}
+
+// Values of its fields Answer and Result.
+const (
+	answerReady         = "ready"
+	answerAfterCommands = "ready after exactly these commands"
+	resultAdopted       = "adopted"
+)
+
+func (s *testbed) runAdopt(wantCode int, flags ...string) (report adoptReport) {
+	s.Helper()
+	s.pluginJSON(&report, wantCode, append([]string{"adopt", "etcd"}, flags...)...)
+	return report
 }
 
 // adopt runs `kubectl etcdroll adopt`, so that etcdroll manages the StatefulSet: first without an
 // installation of etcdroll, then as a dry run, and then for real. A last call has nothing to do.
 func (s *testbed) adopt() {
 	s.Helper()
-	s.checkContains(s.pluginExits(exitCommands, "adopt", "etcd"), "not ready yet. Run these commands in this order:", "etcdroll is not installed for namespace "+s.namespace)
+	notInstalled := func(f check.Finding) bool { return f.Code == "NotInstalled" && strings.Contains(f.What, s.namespace) }
+	if r := s.runAdopt(exitCommands); r.Answer != answerAfterCommands || len(r.Commands) == 0 || !slices.ContainsFunc(r.Findings, notInstalled) {
+		s.Errorf("adopt without an installation: %+v", r)
+	}
 	s.installRights()
 	s.must(product.CreatePlaceholders(s.ctx, shared, s.namespace))
 
 	before := s.observer.Set()
-	dryRun := s.plugin("adopt", "etcd", "--dry-run=server")
-	s.checkContains(dryRun, `label etcdroll.dev/managed: "" -> "true"`, "partition: 0 -> 3 (locked)", "dry run")
+	dryRun := s.runAdopt(exitDone, "--dry-run=server")
+	if dryRun.Answer != answerReady || dryRun.Result == resultAdopted {
+		s.Errorf("dry run: %+v", dryRun)
+	}
+	s.checkContains(strings.Join(dryRun.Changes, "\n"), events.LabelManaged+`: "" -> "true"`, "partition: 0 -> 3")
 	if now := s.observer.Set(); now.Partition != before.Partition || now.Generation != before.Generation {
 		s.Errorf("a dry run changed the StatefulSet: partition %d, generation %d", now.Partition, now.Generation)
 	}
@@ -113,10 +204,14 @@ func (s *testbed) adopt() {
 	config, err := yaml.Marshal(etcdset.ShortTimeouts())
 	s.must(err)
 	s.must(os.WriteFile(file, config, 0o600))
-	s.checkContains(s.plugin("adopt", "etcd", "--config-file="+file), "etcd: adopted")
+	if r := s.runAdopt(exitDone, "--config-file="+file); r.Result != resultAdopted {
+		s.Errorf("adopt: %+v", r)
+	}
 	s.checkAdopted()
 
-	s.checkContains(s.plugin("adopt", "etcd"), "manages it already")
+	if r := s.runAdopt(exitDone); r.Answer != answerReady || r.Result == resultAdopted || len(r.Changes) > 0 {
+		s.Errorf("adopt of a managed StatefulSet: %+v", r)
+	}
 }
 
 // checkAdopted checks what `kubectl etcdroll adopt` has changed in the StatefulSet. The plugin must
@@ -142,52 +237,101 @@ func TestThePluginShowsPausesAndResumesARollout(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, etcdset.Options{Native: true})
 	s.adopt()
-	s.checkContains(s.pluginExits(exitError, "wait", "etcd", "--timeout=1s"), "not converged within 1s", "New")
+	s.checkContains(s.pluginExits(exitError, "wait", "etcd", "--timeout=1s"), "1s", "New", "plan etcd -n "+s.namespace)
 	s.startEtcdroll()
-	s.checkContains(s.plugin("wait", "etcd", "--timeout=90s"), "has converged")
+	s.checkContains(s.plugin("wait", "etcd", "--timeout=90s"), s.observer.Set().UpdateRevision)
 	s.checkContains(s.plugin("status", "--all-namespaces"), s.namespace, "Converged")
-	s.checkContains(s.pluginExits(exitError, "resume", "etcd"), "neither halted nor paused")
+	s.checkContains(s.pluginExits(exitError, "resume", "etcd"), string(roll.PhaseConverged), "status etcd -n "+s.namespace)
 
 	// The template changes while the StatefulSet is paused, so the rollout does not start yet.
 	s.moveLeaderTo(2)
-	s.checkContains(s.plugin("pause", "etcd"), "is paused")
+	s.checkContains(s.plugin("pause", "etcd"), "resume etcd -n "+s.namespace)
+	if shown := s.shownStatus(); !shown.Paused {
+		t.Errorf("after pause: %+v", shown)
+	}
 	s.must(s.set.Edit(s.ctx, etcdset.ToVersion("3.7.3")))
 	s.waitNewRevision()
 	s.must(s.observer.Until(s.ctx, startTimeout, "the StatefulSet is not marked as paused", func(v observer.View) bool {
 		return v.Set.Annotations[events.AnnotationPhase] == string(roll.PhasePaused)
 	}))
-	s.checkContains(s.plugin("status", "etcd"), "Paused", "0 of 3 pods updated", "etcd-2  old", "leader", "2 to come")
+	s.checkContains(s.plugin("status", "etcd"), string(roll.PhasePaused), "etcd-2")
+	paused := s.shownStatus()
+	if m := paused.member("etcd-2"); !paused.is(roll.PhasePaused, 0) || paused.MovesToCome != 2 || m.Revision != "old" || m.Role != "leader" {
+		t.Errorf("status of the paused rollout: %+v", paused)
+	}
 	s.checkPlan()
 
 	stopWatching := s.watchStatus("etcd")
-	s.checkContains(s.plugin("resume", "etcd"), "no longer paused", "moves the leader away from etcd-2")
+	if !golden.Matches(t, "resume", strings.ReplaceAll(s.plugin("resume", "etcd"), s.namespace, "NAMESPACE")) {
+		t.Error("resume does not announce the leader move")
+	}
 	s.plugin("wait", "etcd", "--timeout=3m")
 	s.waitCleanRollout()
-	s.checkContains(stopWatching(), "Rolling", "etcd-0: template new", "etcd-1: template new", "etcd-2: template new", "Converged, 3 of 3 pods updated")
-	s.checkContains(s.plugin("history", "etcd"), "leader moves: 2, unplanned elections: 0", "etcd-2: Ready after", "Converged")
+	s.checkWatched(stopWatching())
+	recent := s.checkHistory()
+	if !slices.ContainsFunc(recent, func(e shownEvent) bool { return e.Reason == "Converged" }) {
+		t.Errorf("the history has no Event about the end: %+v", recent)
+	}
 
 	// Kubernetes deletes the Events after an hour. The rollout must stay readable without them.
 	s.must(shared.Client.EventsV1().Events(s.namespace).DeleteCollection(s.ctx, metav1.DeleteOptions{}, metav1.ListOptions{}))
-	history := s.plugin("history", "etcd")
-	s.checkContains(history, "finished", "paused at", "leader moves: 2, unplanned elections: 0", "etcd-2: Ready after")
-	if strings.Contains(history, "latest events") {
-		s.Errorf("the Events were not deleted, so this test proves nothing:\n%s", history)
+	if left := s.checkHistory(); slices.ContainsFunc(left, func(e shownEvent) bool { return slices.Contains(recent, e) }) {
+		t.Errorf("the Events were not deleted, so this test proves nothing: %+v", left)
 	}
+}
+
+type shownEvent struct{ At, Reason string }
+
+// checkHistory checks `kubectl etcdroll history` after a rollout that was paused, and has moved the
+// leader twice. It returns the latest Events.
+func (s *testbed) checkHistory() []shownEvent {
+	s.Helper()
+	var history struct {
+		Rollouts []roll.Summary
+		Recent   []shownEvent
+	}
+	s.pluginJSON(&history, exitDone, "history", "etcd")
+	if len(history.Rollouts) == 0 {
+		s.Fatal("the history has no rollout")
+	}
+	r := history.Rollouts[len(history.Rollouts)-1]
+	finished := !r.Ended.IsZero() && !r.Superseded
+	wasPaused := slices.ContainsFunc(r.Stops, func(stop roll.Stop) bool { return stop.Phase == roll.PhasePaused })
+	if !finished || !wasPaused || r.LeaderMoves != 2 || r.UnplannedElections != 0 || r.Pods[2].Ready.IsZero() {
+		s.Errorf("last rollout of the history: %+v", r)
+	}
+	s.checkContains(s.plugin("history", "etcd"), r.Target, "etcd-2")
+	return history.Recent
+}
+
+// shownPlan is the output of `kubectl etcdroll plan -o json`.
+type shownPlan struct {
+	Next          struct{ Reason string }
+	PodsToReplace []string
+	Moves         int `json:"leaderMovesToCome"`
+	Gates         []shownGate
+	Configuration []shownSetting
+}
+
+type (
+	shownGate    struct{ Gate, Verdict, Measured string }
+	shownSetting struct{ Key, Value, From string }
+)
+
+// passes says whether the gate passes, and has measured this value.
+func (p shownPlan) passes(gate guard.Gate, value string) bool {
+	return slices.ContainsFunc(p.Gates, func(g shownGate) bool {
+		return g.Gate == string(gate) && g.Verdict == "pass" && strings.Contains(g.Measured, value)
+	})
 }
 
 // checkPlan checks `kubectl etcdroll plan` for a paused rollout that has not replaced any pod yet. The
 // leader must move twice, because pod 2 leads and is replaced first.
 func (s *testbed) checkPlan() {
 	s.Helper()
-	var plan struct {
-		Next          struct{ Reason string }
-		PodsToReplace []string
-		Moves         int `json:"leaderMovesToCome"`
-		Gates         []struct{ Gate, Verdict, Measured string }
-		Configuration []struct{ Key, Value, From string }
-	}
+	var plan shownPlan
 	began := time.Now()
-	s.must(json.Unmarshal([]byte(s.plugin("plan", "etcd", "-o", "json")), &plan))
+	s.pluginJSON(&plan, exitDone, "plan", "etcd")
 	if took := time.Since(began); took > 10*time.Second {
 		s.Errorf("plan took %s", took)
 	}
@@ -203,7 +347,7 @@ func (s *testbed) checkPlan() {
 		}
 	}
 	for _, c := range plan.Configuration {
-		if c.Key == "cooldownSeconds" && (c.Value != "1s" || c.From != "config.yaml key cooldownSeconds") {
+		if c.Key == "cooldownSeconds" && (c.Value != "1s" || !strings.Contains(c.From, "config.yaml") || !strings.Contains(c.From, c.Key)) {
 			s.Errorf("configuration %+v", c)
 		}
 	}
@@ -218,11 +362,16 @@ func TestThePluginShowsAHalt(t *testing.T) {
 	s.waitConverged()
 	s.haltOnMissingImage()
 	id := s.observer.Set().Annotations[events.AnnotationHaltID]
-	s.checkContains(s.pluginExits(exitStop, "wait", "etcd", "--timeout=30s"), "has halted", "PodBroken", "etcd-2", "What to do")
+	s.checkContains(s.pluginExits(exitStop, "wait", "etcd", "--timeout=30s"), "PodBroken", "describe pod etcd-2", "resume etcd -n "+s.namespace)
 	s.checkContains(s.pluginExits(exitStop, "plan", "etcd"), "Halted", "PodBroken")
-	s.checkContains(s.plugin("status", "etcd"), "Halted  #", "1 of 3 pods updated", "etcd-2  new       no")
-	s.checkContains(s.pluginExits(exitError, "resume", "etcd", "--halt-id=other"), "has the id "+id)
-	s.checkContains(s.plugin("resume", "etcd"), "is no longer halted (PodBroken)", "next: ")
+	s.checkContains(s.plugin("status", "etcd"), "Halted", "etcd-2")
+	halted := s.shownStatus()
+	if m := halted.member("etcd-2"); !halted.is(roll.PhaseHalted, 1) || m.Revision != "new" || m.Ready != "no" {
+		t.Errorf("status of the halted rollout: %+v", halted)
+	}
+	s.checkContains(s.pluginExits(exitError, "resume", "etcd", "--halt-id=other"), id)
+	const nextPod = "etcd-"
+	s.checkContains(s.plugin("resume", "etcd"), "PodBroken", nextPod)
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the halt is not cleared", func(v observer.View) bool {
 		return v.Set.Annotations[events.AnnotationHaltID] != id
 	}))
@@ -240,10 +389,15 @@ func TestThePluginPlansNineMembersWithTLS(t *testing.T) {
 	best := time.Hour
 	for range 3 {
 		began := time.Now()
-		out := s.plugin("plan", "etcd", "-o", "wide")
+		var plan shownPlan
+		s.pluginJSON(&plan, exitDone, "plan", "etcd")
 		best = min(best, time.Since(began))
-		s.checkContains(out, "every member lists 9 voters", "pass       MembersReachable", "tls.certFile", "argument --cert-file")
+		fromFlag := func(c shownSetting) bool { return c.Key == "tls.certFile" && strings.Contains(c.From, "--cert-file") }
+		if !plan.passes(guard.MembershipMatches, "9") || !plan.passes(guard.MembersReachable, "") || !slices.ContainsFunc(plan.Configuration, fromFlag) {
+			s.Errorf("plan %+v", plan)
+		}
 	}
+	s.checkContains(s.plugin("plan", "etcd", "-o", "wide"), string(guard.MembersReachable), "tls.certFile", "--cert-file")
 	s.Logf("plan of nine members: %s", best.Round(time.Millisecond))
 	if best > 3*time.Second {
 		s.Errorf("plan took %s", best)

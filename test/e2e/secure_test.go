@@ -3,6 +3,7 @@ package e2e
 import (
 	"crypto/tls"
 	"encoding/pem"
+	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -15,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
@@ -113,14 +115,24 @@ func (s *testbed) writeSecret(name string, data map[string][]byte) {
 	s.must(err)
 }
 
-// waitBlocked waits until etcdroll blocks the rollout with a reason or message that
-// contains these texts. It checks that etcdroll has not touched any pod.
-func (s *testbed) waitBlocked(texts ...string) {
+// waitBlocked waits until etcdroll blocks the rollout for this reason, with a message that has these
+// names and values. It checks that etcdroll has not touched any pod.
+func (s *testbed) waitBlocked(reason roll.Reason, values ...string) {
 	s.Helper()
-	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the rollout is not blocked with "+strings.Join(texts, ", "), func(v observer.View) bool {
-		shown := v.Set.Annotations[events.AnnotationReason] + ": " + v.Set.Annotations[events.AnnotationMessage]
-		missing := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(shown, text) })
-		return v.Set.ObservedGeneration == v.Set.Generation && v.Set.Annotations[events.AnnotationPhase] == string(roll.PhaseBlocked) && !missing
+	const anyGate = ""
+	s.waitBlockedBy(reason, anyGate, values...)
+}
+
+// waitBlockedBy is like waitBlocked, and this gate must fail.
+func (s *testbed) waitBlockedBy(reason roll.Reason, gate guard.Gate, values ...string) {
+	s.Helper()
+	failure := fmt.Sprintf("the rollout is not blocked with reason %s, gate %q and values %q", reason, gate, values)
+	s.must(s.observer.Until(s.ctx, rolloutTimeout, failure, func(v observer.View) bool {
+		written := v.Set.Annotations
+		isBlocked := written[events.AnnotationPhase] == string(roll.PhaseBlocked) && written[events.AnnotationReason] == string(reason)
+		gateFails := gate == "" || slices.Contains(v.Set.Record().BlockedBy, string(gate))
+		missing := slices.ContainsFunc(values, func(value string) bool { return !strings.Contains(written[events.AnnotationMessage], value) })
+		return v.Set.ObservedGeneration == v.Set.Generation && isBlocked && gateFails && !missing
 	}))
 	s.Log(s.observer.Set().Annotations[events.AnnotationMessage])
 	r := s.report()

@@ -122,7 +122,10 @@ func TestNoAuthenticationIsShown(t *testing.T) {
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the annotation does not show that authentication is off", func(v observer.View) bool {
 		return v.Set.Annotations[events.AnnotationAuthentication] == events.AuthenticationNone
 	}))
-	s.checkContains(s.plugin("status", s.set.Name), "not authenticated")
+	if shown := s.shownStatus(); !shown.Unauthenticated {
+		t.Errorf("the status does not show that authentication is off: %+v", shown)
+	}
+	s.checkContains(s.plugin("status", s.set.Name), "--authentication="+events.AuthenticationNone)
 	scraped, err := http.Get(trigger.URL + "/metrics")
 	s.must(err)
 	defer func() { _ = scraped.Body.Close() }()

@@ -1,6 +1,7 @@
 package gitops
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
@@ -96,17 +98,33 @@ func (s *documentTestbed) checkContains(text string, wants ...string) {
 	}
 }
 
+// checkConverged checks that etcdroll manages the StatefulSet and has rolled out its revision, which the
+// output names.
+func (s *documentTestbed) checkConverged(output string) {
+	s.Helper()
+	set := s.getSet()
+	if !events.IsManaged(set.Labels) || set.Annotations[events.AnnotationConvergedRevision] != set.Status.UpdateRevision {
+		s.Errorf("revision %s has not converged: labels %v, annotations %v", set.Status.UpdateRevision, set.Labels, set.Annotations)
+	}
+	s.checkContains(output, set.Status.UpdateRevision)
+}
+
 func (s *documentTestbed) migrateToEtcdroll() {
 	const guide, section = "docs/migration.md", "Step by step"
 	must(s.T, product.CreatePlaceholders(s.ctx, shared, s.namespace))
 	s.runBlock(guide, section, "cat > config.yaml")
-	s.checkContains(s.runBlock(guide, section, "kubectl etcdroll adopt NAME --config-file=config.yaml --dry-run=server"), "nothing was changed")
+	s.checkContains(s.runBlock(guide, section, "kubectl etcdroll adopt NAME --config-file=config.yaml --dry-run=server"), events.LabelManaged)
 	if set := s.getSet(); set.Labels[events.LabelManaged] != "" {
 		s.Errorf("a dry run set the label")
 	}
-	s.checkContains(s.runBlock(guide, section, "kubectl etcdroll adopt NAME --config-file=config.yaml\n"), "adopted", "has converged")
+	s.checkConverged(s.runBlock(guide, section, "kubectl etcdroll adopt NAME --config-file=config.yaml\n"))
 	s.reportFrom = s.observer.Mark()
-	s.checkContains(s.runBlock(guide, section, "kubectl patch statefulset NAME"), "has converged", "unplanned elections: 0")
+	s.checkConverged(s.runBlock(guide, section, "kubectl patch statefulset NAME"))
+	var history struct{ Rollouts []roll.Summary }
+	must(s.T, json.Unmarshal([]byte(s.run("kubectl etcdroll history etcd -o json 2>/dev/null")), &history))
+	if n := len(history.Rollouts); n == 0 || history.Rollouts[n-1].UnplannedElections != 0 {
+		s.Errorf("want a last rollout without unplanned elections: %+v", history.Rollouts)
+	}
 	if got := s.waitCleanRollout(); got.Deletions[0] != 1 || got.Deletions[1] != 1 || got.Deletions[2] != 1 {
 		s.Errorf("deletions by index %v", got.Deletions)
 	}
@@ -154,7 +172,14 @@ func (s *documentTestbed) pauseAndResume() {
 	s.waitNewRevision()
 	s.reportFrom = s.observer.Mark()
 	const waitUntilLocked = "kubectl wait statefulset/etcd --timeout=10m --for=jsonpath='{.spec.updateStrategy.rollingUpdate.partition}'=3"
-	s.checkContains(s.run("kubectl etcdroll pause etcd && "+waitUntilLocked+" && kubectl etcdroll resume etcd"), "is paused", "condition met", "no longer paused")
+	s.checkContains(s.run("kubectl etcdroll pause etcd && "+waitUntilLocked), "kubectl etcdroll resume etcd", "condition met")
+	if !events.IsPaused(s.getSet().Annotations) {
+		s.Error("not paused by the plugin")
+	}
+	s.run("kubectl etcdroll resume etcd")
+	if events.IsPaused(s.getSet().Annotations) {
+		s.Error("not resumed by the plugin")
+	}
 	s.waitCleanRollout()
 }
 

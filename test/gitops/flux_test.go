@@ -115,7 +115,7 @@ func TestFluxPutsPartitionBackEveryFewSeconds(t *testing.T) {
 
 func (s *testbed) checkMessageNames(tool string) {
 	s.Helper()
-	if message := s.getSet().Annotations[events.AnnotationMessage]; !strings.Contains(message, tool+" sets partition during the rollout") {
+	if message := s.getSet().Annotations[events.AnnotationMessage]; !strings.Contains(message, tool) {
 		s.Errorf("the message does not name %s: %q", tool, message)
 	}
 }

@@ -3,6 +3,7 @@ package gitops
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,7 +58,16 @@ func TestHelmUpgradeWaitsForTheRollout(t *testing.T) {
 	}
 	log, err := shared.Kubectl(s.ctx, nil, "-n", s.namespace, "logs", "job/db-etcdroll-wait")
 	must(t, err)
-	if text := string(log); !strings.Contains(text, "has halted: PodBroken") || !strings.Contains(text, "What to do:") {
-		t.Errorf("the log of the Job does not explain the halt:\n%s", text)
+	for _, want := range []string{"PodBroken", "kubectl describe pod etcd-2", "kubectl etcdroll resume etcd"} {
+		if !strings.Contains(string(log), want) {
+			t.Errorf("the log of the Job does not explain the halt with %q:\n%s", want, log)
+		}
+	}
+	code, err := shared.Kubectl(s.ctx, nil, "-n", s.namespace, "get", "pods", "--selector=app.kubernetes.io/name=etcdroll-wait",
+		"-o", "jsonpath={.items[*].status.containerStatuses[0].state.terminated.exitCode}")
+	must(t, err)
+	const exitHalted = "2"
+	if !slices.Contains(strings.Fields(string(code)), exitHalted) { // the pods of earlier Jobs can still exist
+		t.Errorf("the Job has ended with exit code %s, want %s", code, exitHalted)
 	}
 }

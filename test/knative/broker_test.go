@@ -78,7 +78,8 @@ func (s *testbed) rollOut() {
 	}
 }
 
-const deadLetter = `"msg":"an event was not delivered"`
+// deadLetter is an attribute that the trigger logs only for an event that was not delivered.
+const deadLetter = `"destination":`
 
 // triggerLog is the log of the trigger since this step began.
 func (s *testbed) triggerLog() string {

@@ -60,7 +60,7 @@ func TestPulumiFailsWithTheCommandThatHelps(t *testing.T) {
 	p.Log("the label is missing")
 	p.writeProgram("two")
 	p.edit("etcd.yaml", `labels: {etcdroll.dev/managed: "true"}`, "labels: {}")
-	p.up().mustFail(startTimeout, `no StatefulSet has the label etcdroll.dev/managed: "true". Add it`)
+	p.up().mustFail(startTimeout, `etcdroll.dev/managed: "true"`)
 
 	p.Log("etcdroll does not run")
 	p.function.Kill()

@@ -71,7 +71,7 @@ var Registry = map[string]Proof{
 	"docs/gitops.md | kubectl | kubectl etcdroll wait NAME --timeout=30m":                                                                  {Run: true},
 	"docs/gitops.md | Argo CD | kubectl -n argocd patch configmap argocd-cm --type=merge --patch-file=config/gitops/argocd/argocd-cm.yaml": {Run: true},
 	"docs/configuration.md | Credentials belong to the StatefulSet | kubectl annotate secret etcd-auth etcdroll.dev/statefulset=etcd": {
-		Test: "test/e2e/credentials_test.go: TestAnEditorOfTheConfigMapGetsNoPassword", MustContain: []string{`"run: kubectl "`}},
+		Test: "test/e2e/credentials_test.go: TestAnEditorOfTheConfigMapGetsNoPassword", MustContain: []string{`"annotate secret payroll"`, `strings.Cut(message, "kubectl ")`}},
 
 	"docs/knative.md | Install without a broker | kubectl apply -k config/knative": {
 		Test: "test/knative/scale_test.go: TestARolloutStartsAndStopsTheFunction", MustContain: []string{`newTestbed(t, "knative")`}},

@@ -149,8 +149,10 @@ type Record struct {
 		To      string    `json:"to"`
 		Started time.Time `json:"started"`
 	} `json:"unconfirmedMove"`
-	Attempts map[string]int `json:"attempts"`
-	Eviction struct {
+	Attempts  map[string]int `json:"attempts"`
+	BlockedBy []string       `json:"blockedBy"` // names of the gates that fail
+	About     []int          `json:"about"`     // indexes of the pods that the last block or halt names
+	Eviction  struct {
 		Index   int    `json:"index"`
 		PodUID  string `json:"podUID"`
 		Allowed string `json:"allowed"` // the request that may evict the pod

@@ -73,7 +73,7 @@ func value(l *lua.LState, v any) lua.LValue {
 
 func TestArgoUnderstandsTheRecordedStates(t *testing.T) {
 	want := map[string][2]string{
-		"unmarked": {"Progressing", "Pending"}, "converged": {"Healthy", "converged at etcd-"}, "converged-again": {"Healthy", "converged at etcd-"},
+		"unmarked": {"Progressing", "Pending"}, "converged": {"Healthy", ""}, "converged-again": {"Healthy", ""},
 		"paused": {"Suspended", "Paused: "}, "blocked": {"Progressing", "GatesFailed: UpgradeSupported"}, "rolling": {"Progressing", ""},
 		"halted": {"Degraded", "PodBroken: "}, "unmanaged-idle": {"Healthy", "partitioned roll out complete"}, "unmanaged-rolling": {"Progressing", "Waiting for 1 pods"},
 	}
@@ -82,6 +82,9 @@ func TestArgoUnderstandsTheRecordedStates(t *testing.T) {
 		t.Logf("%s: %s, %s", name, code, message)
 		if w, known := want[name]; !known || code != w[0] || !strings.HasPrefix(message, w[1]) {
 			t.Errorf("%s: %s %q, want %s %q", name, code, message, w[0], w[1])
+		}
+		if strings.HasPrefix(name, "converged") && !strings.Contains(message, set.GetAnnotations()["etcdroll.dev/converged-revision"]) {
+			t.Errorf("%s: %q does not name the revision", name, message)
 		}
 		delete(want, name)
 	}
