@@ -1,6 +1,7 @@
 package config
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -97,7 +99,11 @@ func installWithEvictions(u *user) {
 	u.types("kubectl -n etcd rollout status statefulset/etcd --timeout=3m")
 	u.types("kubectl etcdroll adopt etcd -n etcd")
 	u.types("kubectl etcdroll wait etcd -n etcd --timeout=3m")
-	u.reads(u.types("kubectl etcdroll doctor -n etcd"), "the API server asks the trigger before it evicts a pod")
+	var report doctorReport
+	must(u.T, json.Unmarshal([]byte(u.types(doctorAsJSON)), &report))
+	if !slices.ContainsFunc(report.Checks, func(f check.Finding) bool { return f.Check == "Evictions" && f.Severity == check.Passed }) {
+		u.Fatalf("doctor has not checked the webhook: %+v", report.Checks)
+	}
 }
 
 // moveLeaderNextToTrigger makes the member the leader that runs on the same node as a pod of etcdroll's

@@ -20,6 +20,7 @@ const (
 // Finding is one result of adopt or doctor, for example a problem and how to fix it.
 type Finding struct {
 	Severity Severity      `json:"severity"`
+	Check    string        `json:"check,omitempty"`  // of doctor
 	Code     guard.Code    `json:"code"`             // for programs; What and Remedy are for people
 	Setting  guard.Setting `json:"setting,omitzero"` // of config.yaml, which solves the problem
 	What     string        `json:"what"`

@@ -22,6 +22,7 @@ import (
 // the problems. So it names missing parts before pods that do not start without them.
 func judgeInstallation(facts doctorFacts) []check.Finding {
 	type row struct {
+		name  string
 		ok    string // printed if the check finds nothing
 		when  bool
 		check func(doctorFacts) []check.Finding
@@ -31,15 +32,15 @@ func judgeInstallation(facts doctorFacts) []check.Finding {
 	needsLease := facts.settings.first("--leader-elect", "ETCDROLL_LEADER_ELECT") != "false" // a single trigger needs none
 	var list []check.Finding
 	for _, c := range []row{
-		{"both programs of etcdroll, the trigger and the function, are installed in namespace " + facts.installation.Namespace, always, checkInstalled},
-		{"both have their ServiceAccount and their rights", installed, checkAccounts},
-		{"both run version " + facts.version(install.TriggerName), installed, checkVersions},
-		{"the trigger sends its events to the function", installed, checkSink},
-		{"the pods of both are available, and none runs an old version", installed, checkPods},
-		{"the trigger watches the StatefulSets", installed && needsLease, checkLease},
-		{"each StatefulSet with the label " + events.LabelManaged + " has an installation of etcdroll", always, checkServed},
-		{"no StatefulSet is locked without reason", always, checkForgotten},
-		{"the API server asks the trigger before it evicts a pod", installed && facts.settings.reviewsEvictions(), checkEvictions},
+		{"Installed", "both programs of etcdroll, the trigger and the function, are installed in namespace " + facts.installation.Namespace, always, checkInstalled},
+		{"Accounts", "both have their ServiceAccount and their rights", installed, checkAccounts},
+		{"Versions", "both run version " + facts.version(install.TriggerName), installed, checkVersions},
+		{"Sink", "the trigger sends its events to the function", installed, checkSink},
+		{"Pods", "the pods of both are available, and none runs an old version", installed, checkPods},
+		{"Lease", "the trigger watches the StatefulSets", installed && needsLease, checkLease},
+		{"Served", "each StatefulSet with the label " + events.LabelManaged + " has an installation of etcdroll", always, checkServed},
+		{"Forgotten", "no StatefulSet is locked without reason", always, checkForgotten},
+		{"Evictions", "the API server asks the trigger before it evicts a pod", installed && facts.settings.reviewsEvictions(), checkEvictions},
 	} {
 		if !c.when {
 			continue
@@ -48,7 +49,10 @@ func judgeInstallation(facts doctorFacts) []check.Finding {
 		if len(found) == 0 {
 			found = []check.Finding{{Severity: check.Passed, Code: "Passed", What: c.ok}}
 		}
-		list = append(list, found...)
+		for _, f := range found {
+			f.Check = c.name
+			list = append(list, f)
+		}
 	}
 	return list
 }

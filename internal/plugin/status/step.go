@@ -8,6 +8,12 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
+// Two states of a step. The tutorial's picture is made from the screens that show them.
+const (
+	MovingLeader = "moving the leader"
+	CoolingDown  = "waiting for the cool-down"
+)
+
 // stepStatus is how far the present step of a rollout has come.
 type stepStatus struct {
 	Kind    string    `json:"kind"`
@@ -31,7 +37,7 @@ func newStepStatus(observed roll.Observed) *stepStatus {
 	var until time.Time
 	switch s.Kind {
 	case roll.StepMove:
-		step.State = fmt.Sprintf("moving the leader from %s to %s", step.Pod, observed.Set.PodName(s.ToIndex))
+		step.State = fmt.Sprintf("%s from %s to %s", MovingLeader, step.Pod, observed.Set.PodName(s.ToIndex))
 		until = s.Started.Add(observed.Limits.CallWindow)
 	case roll.StepAwaitMissingPod:
 		step.Pod = "" // this step does not record the index of a pod
@@ -89,7 +95,7 @@ func afterReady(observed roll.Observed, pod guard.Pod, index int) (state string,
 	coolDown := observed.Limits.ReadyTime(observed.Set.MinReady)
 	left := coolDown - guard.ReadyFor(observed.Snapshot, index)
 	if left > 0 {
-		return "waiting for the cool-down of " + observed.Set.PodName(index), observed.Now.Add(left)
+		return CoolingDown + " of " + observed.Set.PodName(index), observed.Now.Add(left)
 	}
 	return observed.Set.PodName(index) + " is updated, and the next step begins", observed.Now
 }
