@@ -2,7 +2,7 @@ package settings
 
 import "github.com/etcdroll/etcdroll/pkg/observe/observetest"
 
-var etcdSet = observetest.StatefulSet
+var etcdSet, setWithTLS = observetest.StatefulSet, observetest.StatefulSetWithTLS
 
 // noConfigYAML is for a StatefulSet without a configuration for etcdroll.
 const noConfigYAML = ""

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/golden"
@@ -65,19 +64,6 @@ func TestWithoutConfigurationTheSettingsComeFromTheStatefulSet(t *testing.T) {
 	if s.Limits != guard.DefaultLimits() {
 		t.Errorf("limits %+v", s.Limits)
 	}
-}
-
-// setWithTLS is a set whose etcd serves TLS from a Secret.
-func setWithTLS() *appsv1.StatefulSet {
-	set := etcdSet(3)
-	spec := &set.Spec.Template.Spec
-	c := &spec.Containers[0]
-	c.Args = []string{"--data-dir=/var/lib/etcd/data", "--listen-client-urls=http://127.0.0.1:2379,https://$(POD_IP):3379",
-		"--cert-file=/etc/etcd/tls/tls.crt", "--key-file=/etc/etcd/tls/tls.key"}
-	c.Env = []corev1.EnvVar{{Name: "ETCD_TRUSTED_CA_FILE", Value: "/etc/etcd/tls/ca.crt"}}
-	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "tls", MountPath: "/etc/etcd/tls"})
-	spec.Volumes = []corev1.Volume{{Name: "tls", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "etcd-tls"}}}}
-	return set
 }
 
 // port and tls are what etcdroll finds out about this container.

@@ -55,7 +55,7 @@ func newTLSCluster(t *testing.T) *fakeCluster {
 	t.Helper()
 	cluster := newFakeCluster(3).withNewTemplate()
 	status := cluster.StatefulSet.Status
-	cluster.StatefulSet = setWithTLS()
+	cluster.StatefulSet = observetest.StatefulSetWithTLS()
 	cluster.StatefulSet.Status = status
 	cert, key := newCertificate(t, "etcd", noon.Add(time.Hour))
 	cluster.Secrets["etcd-tls"] = &corev1.Secret{Data: map[string][]byte{"ca.crt": cert, "tls.crt": cert, "tls.key": key}}

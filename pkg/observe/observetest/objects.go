@@ -53,6 +53,19 @@ func StatefulSet(replicas int) *appsv1.StatefulSet {
 	}
 }
 
+// StatefulSetWithTLS returns a StatefulSet of three members whose etcd serves TLS from a Secret.
+func StatefulSetWithTLS() *appsv1.StatefulSet {
+	set := StatefulSet(3)
+	spec := &set.Spec.Template.Spec
+	c := &spec.Containers[0]
+	c.Args = []string{"--data-dir=/var/lib/etcd/data", "--listen-client-urls=http://127.0.0.1:2379,https://$(POD_IP):3379",
+		"--cert-file=/etc/etcd/tls/tls.crt", "--key-file=/etc/etcd/tls/tls.key"}
+	c.Env = []corev1.EnvVar{{Name: "ETCD_TRUSTED_CA_FILE", Value: "/etc/etcd/tls/ca.crt"}}
+	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "tls", MountPath: "/etc/etcd/tls"})
+	spec.Volumes = []corev1.Volume{{Name: "tls", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "etcd-tls"}}}}
+	return set
+}
+
 func podSpec() corev1.PodSpec {
 	return corev1.PodSpec{
 		TerminationGracePeriodSeconds: new(int64(30)),
