@@ -21,6 +21,10 @@ import (
 // files is held while a file is read and written, because subtests share it.
 var files sync.Mutex
 
+// Updating reports whether tests write their golden files and generated documents instead of
+// comparing them.
+func Updating() bool { return os.Getenv("UPDATE_GOLDEN") == "1" }
+
 // Matches reports whether got is the text that is recorded for the running test or subtest
 // under the key. If it is not, Matches logs both texts, and the caller fails the test. The key
 // can be empty if the test or subtest has only one text.
@@ -37,7 +41,7 @@ func Matches(t testing.TB, key, got string) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if os.Getenv("UPDATE_GOLDEN") == "1" {
+	if Updating() {
 		bodies[title] = body
 		if err := write(file, bodies); err != nil {
 			t.Fatal(err)

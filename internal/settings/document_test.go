@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,10 +10,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/podspec"
 )
-
-var update = flag.Bool("update", false, "write the tables in docs/configuration.md")
 
 // These lines of docs/configuration.md are before and after the tables.
 const (
@@ -34,7 +32,7 @@ func TestDocumentationOfTheSettingsIsUpToDate(t *testing.T) {
 		t.Fatal("docs/configuration.md lacks the lines around the tables")
 	}
 	text := before + tablesBegin + settingsTables() + tablesEnd + after
-	if *update {
+	if golden.Updating() {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}

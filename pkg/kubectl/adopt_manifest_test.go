@@ -13,7 +13,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
@@ -146,7 +146,7 @@ func TestAdoptChecksManifests(t *testing.T) {
 			cluster.in.WriteString(strings.Join(c.manifests, "\n---\n"))
 			code, failure := cluster.run(t, "adopt", "-f", "-")
 			text := cluster.out.String() + cluster.errOut.String() + failure
-			if code != c.code || strings.Contains(text, "\x1b") || strings.Contains(text, "%!") || strings.Contains(text, "<error>") || !recorded.Matches(t, "", text) {
+			if code != c.code || strings.Contains(text, "\x1b") || strings.Contains(text, "%!") || strings.Contains(text, "<error>") || !golden.Matches(t, "", text) {
 				t.Errorf("exit code %d, want %d:\n%s", code, c.code, text)
 			}
 		})

@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	clienttesting "k8s.io/client-go/testing"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -106,7 +106,7 @@ func TestAdoptChangesAStatefulSetThatIsReady(t *testing.T) {
 	if set := cluster.getStatefulSet(t); *set.Spec.UpdateStrategy.RollingUpdate.Partition != 3 || set.Labels[events.LabelManaged] != "true" {
 		t.Errorf("partition %d, labels %v", *set.Spec.UpdateStrategy.RollingUpdate.Partition, set.Labels)
 	}
-	golden(t, "adopt-ready", cluster.out.String())
+	wantOutput(t, "adopt-ready", cluster.out.String())
 }
 
 // An installation for all namespaces has a ClusterRoleBinding, which not every user may read.
@@ -116,14 +116,14 @@ func TestAdoptWithAnInstallationForAllNamespaces(t *testing.T) {
 	installation[triggerBinding] = &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "etcdroll-trigger"}, Subjects: subjects}
 	objects := slices.Concat(withPods(unmanagedStatefulSet(), oldRevision), installation)
 	cluster := newTestCluster(objects...)
-	if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone || !recorded.Matches(t, "with all rights", cluster.out.String()) {
+	if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone || !golden.Matches(t, "with all rights", cluster.out.String()) {
 		t.Errorf("exit code %d\n%s", code, cluster.out.String())
 	}
 	cluster = newTestCluster(objects...)
 	cluster.client.PrependReactor("get", "clusterrolebindings", func(clienttesting.Action) (bool, runtime.Object, error) {
 		return true, nil, apierrors.NewForbidden(rbacv1.Resource("clusterrolebindings"), "etcdroll-trigger", nil)
 	})
-	if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone || !recorded.Matches(t, "without the right", cluster.out.String()) {
+	if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitDone || !golden.Matches(t, "without the right", cluster.out.String()) {
 		t.Errorf("without the right to read the ClusterRoleBinding: exit code %d\n%s", code, cluster.out.String())
 	}
 }
@@ -148,7 +148,7 @@ func TestADryRunWritesNothing(t *testing.T) {
 	if n := writes(cluster); n != 0 {
 		t.Errorf("%d writes", n)
 	}
-	if !recorded.Matches(t, "", cluster.out.String()) {
+	if !golden.Matches(t, "", cluster.out.String()) {
 		t.Errorf("%s", cluster.out.String())
 	}
 }
@@ -165,7 +165,7 @@ func TestTheConfigurationIsCheckedBeforeItIsCreated(t *testing.T) {
 	if code, _ := cluster.run(t, "adopt", "etcd", "--config-file="+file); code != plugin.ExitStop || writes(cluster) != 0 {
 		t.Errorf("a wrong configuration: exit code %d, %d writes", code, writes(cluster))
 	}
-	if !recorded.Matches(t, "", cluster.out.String()) {
+	if !golden.Matches(t, "", cluster.out.String()) {
 		t.Errorf("%s", cluster.out.String())
 	}
 	write("cooldownSeconds: 10\n")
@@ -200,12 +200,12 @@ func TestAdoptRefusesIfAPersonMustSolveTheProblem(t *testing.T) {
 			if code, _ := cluster.run(t, "adopt", "etcd"); code != plugin.ExitStop || writes(cluster) != 0 {
 				t.Errorf("exit code %d, %d writes", code, writes(cluster))
 			}
-			if text := cluster.out.String(); !recorded.Matches(t, "", text) {
+			if text := cluster.out.String(); !golden.Matches(t, "", text) {
 				t.Errorf("%s", text)
 			}
 		})
 	}
-	golden(t, "adopt-notpossible", oneSilent.out.String())
+	wantOutput(t, "adopt-notpossible", oneSilent.out.String())
 }
 
 func TestAdoptReportsOneProblemIfNoMemberAnswers(t *testing.T) {
@@ -259,7 +259,7 @@ func TestAdoptPrintsTheCommandsThatFixAProblem(t *testing.T) {
 		lines := strings.SplitAfterN(problem, "\n", 3) // the first problem has two lines: the second one says what to do
 		text.WriteString("# " + c.name + "\n" + commands + label + lines[0] + lines[1] + "\n")
 	}
-	golden(t, "adopt-commands", text.String())
+	wantOutput(t, "adopt-commands", text.String())
 }
 
 // This StatefulSet has problems that do not prevent a rollout. The golden file has the warning for each.
@@ -277,7 +277,7 @@ func TestAdoptWarnsAboutTheTemplate(t *testing.T) {
 	if code, text := cluster.run(t, "adopt", "etcd", "--dry-run=client", "--paused"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	golden(t, "adopt-warned", cluster.out.String())
+	wantOutput(t, "adopt-warned", cluster.out.String())
 }
 
 func TestAdoptRecommendsAPreStopSleepOnlyWhereItIsMissing(t *testing.T) {
@@ -303,7 +303,7 @@ func TestAdoptRecommendsAPreStopSleepOnlyWhereItIsMissing(t *testing.T) {
 		}))
 		code, _ := cluster.run(t, "adopt", "etcd", "--dry-run=client")
 		out := cluster.out.String()
-		if code != plugin.ExitDone || !recorded.Matches(t, name, out) || strings.Contains(out, "preStop") != c.advises {
+		if code != plugin.ExitDone || !golden.Matches(t, name, out) || strings.Contains(out, "preStop") != c.advises {
 			t.Errorf("%s: exit code %d:\n%s", name, code, out)
 		}
 	}
@@ -324,7 +324,7 @@ func TestManifestsAreJudgedWithoutACluster(t *testing.T) {
 		if code, text := runCLI(t.Context(), cli, append(args, "adopt", "-f", "-")...); code != plugin.ExitStop {
 			t.Errorf("%s: exit code %d: %s", name, code, text)
 		}
-		golden(t, "adopt-"+name, c.out.String())
+		wantOutput(t, "adopt-"+name, c.out.String())
 	}
 }
 
@@ -333,7 +333,7 @@ func TestAManifestWithoutAStatefulSetIsAnError(t *testing.T) {
 	if err := os.WriteFile(file, []byte("{apiVersion: v1, kind: Service, metadata: {name: etcd}}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, text := newTestCluster().run(t, "adopt", "-f", file); code != plugin.ExitError || !recorded.Matches(t, "", strings.ReplaceAll(text, file, "FILE")) {
+	if code, text := newTestCluster().run(t, "adopt", "-f", file); code != plugin.ExitError || !golden.Matches(t, "", strings.ReplaceAll(text, file, "FILE")) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 }
@@ -341,10 +341,10 @@ func TestAManifestWithoutAStatefulSetIsAnError(t *testing.T) {
 // adopt reports all files that it cannot read, and all StatefulSets that are not ready.
 func TestAdoptReportsEveryErrorInManifests(t *testing.T) {
 	cluster := newTestCluster()
-	if code, text := cluster.run(t, "adopt", "-f", "missing-a.yaml", "-f", "missing-b.yaml"); code != plugin.ExitError || !strings.Contains(text, "missing-a.yaml") || !recorded.Matches(t, "missing files", text) {
+	if code, text := cluster.run(t, "adopt", "-f", "missing-a.yaml", "-f", "missing-b.yaml"); code != plugin.ExitError || !strings.Contains(text, "missing-a.yaml") || !golden.Matches(t, "missing files", text) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
-	if _, text := cluster.run(t, "adopt", "-f", "testdata/manifest.yaml"); !recorded.Matches(t, "two StatefulSets", text) {
+	if _, text := cluster.run(t, "adopt", "-f", "testdata/manifest.yaml"); !golden.Matches(t, "two StatefulSets", text) {
 		t.Error(text)
 	}
 }

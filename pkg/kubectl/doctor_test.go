@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clienttesting "k8s.io/client-go/testing"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
@@ -71,7 +71,7 @@ func TestDoctorIsContentWithAWholeInstallation(t *testing.T) {
 	if code, text := cluster.run(t, "doctor"); code != plugin.ExitDone {
 		t.Errorf("exit code %d: %s", code, text)
 	}
-	golden(t, "doctor-ok", cluster.out.String())
+	wantOutput(t, "doctor-ok", cluster.out.String())
 }
 
 // The chart in a checkout has the tag latest, and some tools replace tags by digests. That is
@@ -79,7 +79,7 @@ func TestDoctorIsContentWithAWholeInstallation(t *testing.T) {
 func TestDoctorIsContentWithImagesWithoutAVersion(t *testing.T) {
 	for _, image := range []string{"registry:5000/roll-fn", "registry:5000/roll-fn:latest", "registry:5000/roll-fn@sha256:abc"} {
 		cluster := doctorCluster(func(installed *installedObjects) { installed.function.Spec.Template.Spec.Containers[0].Image = image })
-		if code, text := cluster.run(t, "doctor"); code != plugin.ExitDone || !recorded.Matches(t, image, cluster.out.String()) {
+		if code, text := cluster.run(t, "doctor"); code != plugin.ExitDone || !golden.Matches(t, image, cluster.out.String()) {
 			t.Errorf("%s: exit code %d: %s\n%s", image, code, text, cluster.out.String())
 		}
 	}
@@ -126,13 +126,14 @@ func TestDoctorSaysWhatIsMissing(t *testing.T) {
 			t.Errorf("%s: exit code %d: %s", c.name, code, message)
 		}
 		text.WriteString("# " + c.name + "\n")
-		for line := range strings.Lines(cluster.out.String()) {
-			if !strings.HasPrefix(line, "  ok ") && !strings.HasPrefix(line, "checks for") {
+		_, belowTitle, _ := strings.Cut(cluster.out.String(), "\n")
+		for line := range strings.Lines(belowTitle) {
+			if !strings.HasPrefix(line, "  ok ") {
 				text.WriteString(line)
 			}
 		}
 	}
-	golden(t, "doctor-problems", text.String())
+	wantOutput(t, "doctor-problems", text.String())
 }
 
 // The webhook for evictions is optional. If the trigger serves it, the API server must ask the trigger.
@@ -155,7 +156,7 @@ func TestDoctorChecksTheWebhookForEvictions(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if cluster.run(t, "doctor"); !recorded.Matches(t, name, cluster.out.String()) {
+		if cluster.run(t, "doctor"); !golden.Matches(t, name, cluster.out.String()) {
 			t.Errorf("%s:\n%s", name, cluster.out.String())
 		}
 	}
@@ -169,7 +170,7 @@ func TestWhatDoctorCannotSeeIsUnknown(t *testing.T) {
 			allowed := resource == "statefulsets" && a.GetNamespace() != metav1.NamespaceAll // this user may list only one namespace
 			return !allowed, nil, apierrors.NewForbidden(schema.GroupResource{Resource: resource}, "", nil)
 		})
-		if code, text := cluster.run(t, "doctor"); code != plugin.ExitStop || !recorded.Matches(t, resource, cluster.out.String()) {
+		if code, text := cluster.run(t, "doctor"); code != plugin.ExitStop || !golden.Matches(t, resource, cluster.out.String()) {
 			t.Errorf("%s: exit code %d: %s\n%s", resource, code, text, cluster.out.String())
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -45,7 +45,7 @@ func TestSimilarNamesAreSuggested(t *testing.T) {
 		"quorum",
 		"zzzzzzzz",
 	} {
-		if _, text := runExplain(t, name); !recorded.Matches(t, name, text) {
+		if _, text := runExplain(t, name); !golden.Matches(t, name, text) {
 			t.Errorf("%s: %s", name, text)
 		}
 	}

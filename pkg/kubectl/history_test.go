@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
@@ -57,7 +57,7 @@ func TestHistoryShowsTheRolloutsAndTheLatestEvents(t *testing.T) {
 		testEvent("b", "NotReady: etcd-0 is not Ready 5m0s after its replacement began", fn.ReportingController, uid, "Warning"),
 		testEvent("c", "SuccessfulDelete: delete Pod etcd-0", "statefulset-controller", uid, "Normal"),
 		testEvent("d", "Converged: every pod runs the new revision", fn.ReportingController, "uid-of-an-earlier-set", "Normal"))
-	golden(t, "history", out)
+	wantOutput(t, "history", out)
 	for _, other := range []string{"SuccessfulDelete", "Converged"} {
 		if strings.Contains(out, other) {
 			t.Errorf("%s is an event of another controller or of an earlier StatefulSet", other)
@@ -71,7 +71,7 @@ func TestTheHaltedRolloutIsTheLastOneInTheHistory(t *testing.T) {
 		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"etcd-c","started":"2026-11-30T11:54:00Z",` +
 			`"stops":[{"phase":"Halted","reason":"PodBroken","message":"etcd-2 is broken","from":"2026-11-30T11:55:00Z"}]}`
 	}))
-	if !recorded.Matches(t, "", out) {
+	if !golden.Matches(t, "", out) {
 		t.Error(out)
 	}
 }
@@ -79,7 +79,7 @@ func TestTheHaltedRolloutIsTheLastOneInTheHistory(t *testing.T) {
 // A person has edited the annotation, so it is no longer valid JSON.
 func TestHistoryTellsThatItCannotReadTheAnnotation(t *testing.T) {
 	out := showHistory(t, newStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationHistory: "{"} }))
-	if !recorded.Matches(t, "", out) || !strings.Contains(out, events.AnnotationHistory) {
+	if !golden.Matches(t, "", out) || !strings.Contains(out, events.AnnotationHistory) {
 		t.Error(out)
 	}
 }
@@ -88,10 +88,10 @@ func TestHistoryWithoutARollout(t *testing.T) {
 	forming := newStatefulSet(func(s *appsv1.StatefulSet) {
 		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":1}` // etcdroll has written this, but started no rollout
 	})
-	if out := showHistory(t, forming); !recorded.Matches(t, "forming", out) {
+	if out := showHistory(t, forming); !golden.Matches(t, "forming", out) {
 		t.Errorf("a StatefulSet whose first pods start has no rollout: %s", out)
 	}
-	if out := showHistory(t, newStatefulSet()); !recorded.Matches(t, "no rollout", out) {
+	if out := showHistory(t, newStatefulSet()); !golden.Matches(t, "no rollout", out) {
 		t.Error(out)
 	}
 }

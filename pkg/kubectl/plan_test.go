@@ -8,7 +8,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/plan"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -42,7 +42,8 @@ func TestPlanShowsTheNextStepAndTheRestOfTheRollout(t *testing.T) {
 	if code != plugin.ExitDone {
 		t.Errorf("exit code %d", code)
 	}
-	if p.Next.Step != "move" || p.Next.Call != "ask member a2 to hand leadership to a0" || p.GatesFor != "etcd-2" {
+	if p.Next.Step != "move" || p.GatesFor != "etcd-2" ||
+		!strings.Contains(p.Next.Call, "a2") || !strings.Contains(p.Next.Call, "a0") || !golden.Matches(t, "", p.Next.Call) {
 		t.Errorf("next %+v, gates for %s", p.Next, p.GatesFor)
 	}
 	if p.MovesToCome == nil || *p.MovesToCome != 2 || strings.Join(p.PodsToReplace, " ") != "etcd-2 etcd-1 etcd-0" {
@@ -53,7 +54,7 @@ func TestPlanShowsTheNextStepAndTheRestOfTheRollout(t *testing.T) {
 	}
 	const wide = true
 	for name, lines := range map[string][]string{"plan": p.Lines(terminal.Style{Width: 80}, notWide), "plan-wide": p.Lines(terminal.Style{Width: 200}, wide)} {
-		golden(t, name, strings.Join(lines, "\n")+"\n")
+		wantOutput(t, name, strings.Join(lines, "\n")+"\n")
 	}
 }
 
@@ -77,7 +78,7 @@ const wrongConfig = "cooldown: 10\n" // the right key is cooldownSeconds
 
 func TestPlanReportsAWrongConfiguration(t *testing.T) {
 	p, code := runPlan(t, clusterWithConfig(changeTemplate, wrongConfig))
-	if code != plugin.ExitStop || p.Next.Reason != "ConfigInvalid" || !recorded.Matches(t, "", p.Next.Message) {
+	if code != plugin.ExitStop || p.Next.Reason != "ConfigInvalid" || !golden.Matches(t, "", p.Next.Message) {
 		t.Errorf("exit code %d: %+v", code, p.Next)
 	}
 }
@@ -88,11 +89,11 @@ func TestPlanReportsAWrongConfigurationOfAConvergedStatefulSet(t *testing.T) {
 	if code != plugin.ExitStop || p.Next.Reason != "Converged" {
 		t.Errorf("exit code %d: %+v", code, p.Next)
 	}
-	if p.Problem == nil || !recorded.Matches(t, "problem", p.Problem.Message) || len(p.Gates) != 0 {
+	if p.Problem == nil || !golden.Matches(t, "problem", p.Problem.Message) || len(p.Gates) != 0 {
 		t.Errorf("%+v, gates %v", p.Problem, p.Gates)
 	}
 	text := strings.Join(p.Lines(terminal.Style{}, notWide), "\n")
-	if !recorded.Matches(t, "text", text) {
+	if !golden.Matches(t, "text", text) {
 		t.Error(text)
 	}
 }

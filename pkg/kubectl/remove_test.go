@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clienttesting "k8s.io/client-go/testing"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -56,7 +56,7 @@ func TestRemoveUnlocksAndRemovesEveryMark(t *testing.T) {
 	if isMarkedOrLocked(set) || set.Labels["team"] == "" || set.Annotations["example.com/contact"] == "" {
 		t.Errorf("partition %d, labels %v, annotations %v", *set.Spec.UpdateStrategy.RollingUpdate.Partition, set.Labels, set.Annotations)
 	}
-	golden(t, "remove", cluster.out.String())
+	wantOutput(t, "remove", cluster.out.String())
 }
 
 // Between two patches, the StatefulSet could be unlocked and still managed, or the other way
@@ -98,7 +98,7 @@ func TestRemoveFailsIfTheStatefulSetChangesMeanwhile(t *testing.T) {
 	cluster.client.PrependReactor("patch", "statefulsets", func(clienttesting.Action) (bool, runtime.Object, error) {
 		return true, nil, apierrors.NewConflict(schema.GroupResource{Resource: "statefulsets"}, "etcd", nil)
 	})
-	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitError || !recorded.Matches(t, "", text) || cluster.out.Len() > 0 {
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitError || !golden.Matches(t, "", text) || cluster.out.Len() > 0 {
 		t.Errorf("exit code %d: %s\n%s", code, text, cluster.out.String())
 	}
 }
@@ -131,7 +131,7 @@ func TestRemoveRefusesAStatefulSetThatMustStayLocked(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cluster := newTestCluster(append(installationIn("db"), c.objects...)...)
 			code, text := cluster.run(t, "remove", "etcd")
-			if code != plugin.ExitStop || !recorded.Matches(t, "", text) || !strings.Contains(text, c.command) {
+			if code != plugin.ExitStop || !golden.Matches(t, "", text) || !strings.Contains(text, c.command) {
 				t.Errorf("exit code %d: %s", code, text)
 			}
 			if writes(cluster) > 0 {
@@ -162,16 +162,16 @@ func TestRemoveWithForceUnlocksAStatefulSetInARollout(t *testing.T) {
 	notReady := newPod(0, oldRevision, func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse })
 	cluster := newTestCluster(newStatefulSet(markHalted), notReady, newPod(1, oldRevision), newPod(2, oldRevision)) // without an installation
 	const force = "kubectl etcdroll remove etcd -n db --force"
-	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitStop || !recorded.Matches(t, "refused", text) || !strings.Contains(text, force) {
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitStop || !golden.Matches(t, "refused", text) || !strings.Contains(text, force) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
-	if code, text := cluster.run(t, "remove", "-A", "--force"); code != plugin.ExitError || !recorded.Matches(t, "-A --force", text) {
+	if code, text := cluster.run(t, "remove", "-A", "--force"); code != plugin.ExitError || !golden.Matches(t, "-A --force", text) {
 		t.Errorf("-A --force: exit code %d: %s", code, text)
 	}
 	if code, text := cluster.run(t, "remove", "etcd", "--force"); code != plugin.ExitDone || isMarkedOrLocked(cluster.getStatefulSet(t)) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
-	if !recorded.Matches(t, "forced", cluster.out.String()) {
+	if !golden.Matches(t, "forced", cluster.out.String()) {
 		t.Error(cluster.out.String())
 	}
 }
@@ -182,7 +182,7 @@ func TestRemoveAgainChangesNothing(t *testing.T) {
 		"another owner's partition": unmanagedStatefulSet(func(s *appsv1.StatefulSet) { *s.Spec.UpdateStrategy.RollingUpdate.Partition = 2 }),
 	} {
 		cluster := newTestCluster(withPods(set, oldRevision)...)
-		if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone || writes(cluster) > 0 || !recorded.Matches(t, name, cluster.out.String()) {
+		if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone || writes(cluster) > 0 || !golden.Matches(t, name, cluster.out.String()) {
 			t.Errorf("%s: exit code %d: %s\n%s", name, code, text, cluster.out.String())
 		}
 	}
@@ -199,7 +199,7 @@ func TestADryRunOfRemoveChangesNothing(t *testing.T) {
 			}
 			return true, newStatefulSet(), nil
 		})
-		if code, text := cluster.run(t, "remove", "etcd", "--dry-run="+how); code != plugin.ExitDone || !recorded.Matches(t, how, cluster.out.String()) {
+		if code, text := cluster.run(t, "remove", "etcd", "--dry-run="+how); code != plugin.ExitDone || !golden.Matches(t, how, cluster.out.String()) {
 			t.Errorf("--dry-run=%s: exit code %d: %s\n%s", how, code, text, cluster.out.String())
 		}
 	}
@@ -217,7 +217,7 @@ func TestRemoveAllGoesOnAfterARefusal(t *testing.T) {
 	}
 	cluster := newTestCluster(objects...)
 	code, text := cluster.run(t, "remove", "-A")
-	if code != plugin.ExitStop || !recorded.Matches(t, "", text) || strings.Contains(cluster.out.String(), "db/other") {
+	if code != plugin.ExitStop || !golden.Matches(t, "", text) || strings.Contains(cluster.out.String(), "db/other") {
 		t.Errorf("exit code %d: %s\n%s", code, text, cluster.out.String())
 	}
 	set, err := cluster.client.AppsV1().StatefulSets("web").Get(t.Context(), "etcd", metav1.GetOptions{})
@@ -228,7 +228,7 @@ func TestRemoveAllGoesOnAfterARefusal(t *testing.T) {
 
 func TestRemoveNeedsNamesOrAll(t *testing.T) {
 	for _, args := range [][]string{{"remove"}, {"remove", "etcd", "-A"}} {
-		if code, text := newTestCluster().run(t, args...); code != plugin.ExitError || !recorded.Matches(t, strings.Join(args, " "), text) {
+		if code, text := newTestCluster().run(t, args...); code != plugin.ExitError || !golden.Matches(t, strings.Join(args, " "), text) {
 			t.Errorf("%v: exit code %d: %s", args, code, text)
 		}
 	}
@@ -246,7 +246,7 @@ func TestRemoveSaysWhatToChangeInManifests(t *testing.T) {
 	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	if !recorded.Matches(t, "", cluster.out.String()) {
+	if !golden.Matches(t, "", cluster.out.String()) {
 		t.Error(cluster.out.String())
 	}
 }

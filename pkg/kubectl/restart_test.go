@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
@@ -78,7 +78,7 @@ func TestRestartEvictsOnePodAfterTheOther(t *testing.T) {
 		if failure != "" || strings.Join(evicted, " ") != want {
 			t.Errorf("%v: evicted %v, error %q", args, evicted, failure)
 		}
-		if !recorded.Matches(t, want, c.out.String()) {
+		if !golden.Matches(t, want, c.out.String()) {
 			t.Errorf("the output does not say what happens:\n%s", c.out.String())
 		}
 	}
@@ -87,14 +87,14 @@ func TestRestartEvictsOnePodAfterTheOther(t *testing.T) {
 // Without the webhook, the API server would evict the leader at once.
 func TestRestartDoesNothingWithoutTheWebhook(t *testing.T) {
 	evicted, _, failure := runRestart(t, withoutWebhook)
-	if len(evicted) > 0 || !recorded.Matches(t, "", failure) {
+	if len(evicted) > 0 || !golden.Matches(t, "", failure) {
 		t.Errorf("evicted %v, error %q", evicted, failure)
 	}
 }
 
 func TestRestartRefusesAPodOfAnotherStatefulSet(t *testing.T) {
 	evicted, _, failure := runRestart(t, withWebhook, "etcd-0", "web-0")
-	if len(evicted) > 0 || !recorded.Matches(t, "", failure) {
+	if len(evicted) > 0 || !golden.Matches(t, "", failure) {
 		t.Errorf("evicted %v, error %q", evicted, failure)
 	}
 }
@@ -104,7 +104,7 @@ func TestStatusExplainsAnEviction(t *testing.T) {
 	set := newStatefulSet(markConverged)
 	set.Annotations[events.AnnotationRollout] = strings.Replace(set.Annotations[events.AnnotationRollout], `"done":true`, `"eviction":{"index":2,"podUID":"uid-2"}`, 1)
 	cluster := newTestCluster(withPods(set, oldRevision)...)
-	if cluster.run(t, "status", "etcd"); !recorded.Matches(t, "", cluster.out.String()) {
+	if cluster.run(t, "status", "etcd"); !golden.Matches(t, "", cluster.out.String()) {
 		t.Error(cluster.out.String())
 	}
 }

@@ -6,7 +6,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -28,7 +28,7 @@ func TestPauseNamesTheStepThatEtcdrollCompletes(t *testing.T) {
 	if code, text := cluster.run(t, "pause", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	if cluster.getStatefulSet(t).Annotations[events.AnnotationPaused] != "true" || !recorded.Matches(t, "", cluster.out.String()) {
+	if cluster.getStatefulSet(t).Annotations[events.AnnotationPaused] != "true" || !golden.Matches(t, "", cluster.out.String()) {
 		t.Errorf("%v: %s", cluster.getStatefulSet(t).Annotations, cluster.out.String())
 	}
 }
@@ -42,7 +42,7 @@ func TestResumeShowsTheHaltAndWhatComesNext(t *testing.T) {
 	if cluster.getStatefulSet(t).Annotations[events.AnnotationResume] != id {
 		t.Errorf("annotations %v", cluster.getStatefulSet(t).Annotations)
 	}
-	if !recorded.Matches(t, "", cluster.out.String()) {
+	if !golden.Matches(t, "", cluster.out.String()) {
 		t.Error(cluster.out.String())
 	}
 }
@@ -53,7 +53,7 @@ func TestResumeNamesTheGatesThatFail(t *testing.T) {
 	if code, text := cluster.run(t, "resume", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	if !recorded.Matches(t, "", cluster.out.String()) {
+	if !golden.Matches(t, "", cluster.out.String()) {
 		t.Errorf("%s", cluster.out.String())
 	}
 }
@@ -87,7 +87,7 @@ func TestResumeFailsIfThereIsNothingToResume(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cluster := newTestCluster(withPods(c.set, oldRevision)...)
 			before := cluster.getStatefulSet(t).Annotations
-			if code, text := cluster.run(t, append([]string{"resume", "etcd"}, c.args...)...); code != plugin.ExitError || !recorded.Matches(t, "", text) {
+			if code, text := cluster.run(t, append([]string{"resume", "etcd"}, c.args...)...); code != plugin.ExitError || !golden.Matches(t, "", text) {
 				t.Errorf("exit code %d: %s", code, text)
 			}
 			if after := cluster.getStatefulSet(t).Annotations; !maps.Equal(after, before) {

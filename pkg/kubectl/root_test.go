@@ -3,12 +3,13 @@ package kubectl
 import (
 	"bytes"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
@@ -41,18 +42,23 @@ func TestAnErrorIsOneHelpfulLine(t *testing.T) {
 		{[]string{"explain", "Blokced"}, plugin.ExitError},
 	} {
 		code, text := runMain(t, c.args...)
-		if code != c.code || !strings.HasPrefix(text, "error: ") || strings.Count(text, "\n") != 1 || !recorded.Matches(t, strings.Join(c.args, " "), text) {
+		if code != c.code || !strings.HasPrefix(text, "error: ") || strings.Count(text, "\n") != 1 || !golden.Matches(t, strings.Join(c.args, " "), text) {
 			t.Errorf("%v: exit code %d, want %d: %s", c.args, code, c.code, text)
 		}
 	}
 }
+
+// listsExitCodes finds the codes 0 and 1, which every command has, each with an explanation.
+var listsExitCodes = regexp.MustCompile(`(?s)\s0 +\w.*\s1 +\w`)
 
 func TestEveryCommandDocumentsItsExitCodes(t *testing.T) {
 	root := rootCommand(newTestCluster().cli(), "v1")
 	names := []string{}
 	for _, c := range root.Commands() {
 		names = append(names, c.Name())
-		if !strings.Contains(c.Long, "Exit codes:") || c.Example == "" || c.Short == "" {
+		paragraphs := strings.Split(c.Long, "\n\n")
+		last := paragraphs[len(paragraphs)-1]
+		if !listsExitCodes.MatchString(last) || !golden.Matches(t, c.Name(), last) || c.Example == "" || c.Short == "" {
 			t.Errorf("%s does not document its exit codes, or has no example", c.Name())
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -16,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
@@ -51,7 +52,7 @@ func TestStatusSeesTheSettingsInAConfigMap(t *testing.T) {
 		Data: map[string]string{"ETCD_DATA_DIR": "/tmp/data", "ETCD_LISTEN_CLIENT_URLS": "http://0.0.0.0:2379"}}
 	cluster := newTestCluster(append(withPods(set, oldRevision), settings)...)
 	cluster.run(t, "status", "etcd", "-o", "json")
-	if out := cluster.out.String(); !recorded.Matches(t, "", out) {
+	if out := cluster.out.String(); !golden.Matches(t, "", out) {
 		t.Errorf("status does not give the true reason:\n%s", out)
 	}
 }
@@ -65,7 +66,7 @@ func TestStatusWithoutTheRightToReadSecrets(t *testing.T) {
 	if code, text := cluster.run(t, "status", "etcd"); code != plugin.ExitDone {
 		t.Fatal(text)
 	}
-	if !recorded.Matches(t, "", cluster.out.String()) {
+	if !golden.Matches(t, "", cluster.out.String()) {
 		t.Error(cluster.out.String())
 	}
 }
@@ -85,7 +86,7 @@ func TestStatusUsesOnlySecretsOfTheStatefulSet(t *testing.T) {
 		}
 		return cluster.askedAs, strings.Join(strings.Fields(cluster.out.String()), " ")
 	}
-	if askedAs, out := runWithSecretOf("another"); len(askedAs) > 0 || !recorded.Matches(t, "", out) {
+	if askedAs, out := runWithSecretOf("another"); len(askedAs) > 0 || !golden.Matches(t, "", out) {
 		t.Errorf("the Secret of another StatefulSet: asked as %v\n%s", askedAs, out)
 	}
 	if askedAs, out := runWithSecretOf("etcd"); len(askedAs) != 1 || askedAs[0] != (etcd.Credentials{User: "ops", Password: "x"}) {
@@ -95,11 +96,11 @@ func TestStatusUsesOnlySecretsOfTheStatefulSet(t *testing.T) {
 
 func TestStatusOfAnUnknownStatefulSet(t *testing.T) {
 	for _, args := range [][]string{{"status", "other"}, {"status", "other", "-w"}} {
-		if _, text := newTestCluster().run(t, args...); !recorded.Matches(t, strings.Join(args, " "), text) {
+		if _, text := newTestCluster().run(t, args...); !golden.Matches(t, strings.Join(args, " "), text) {
 			t.Errorf("%v: %s", args, text)
 		}
 	}
-	if _, text := newTestCluster().run(t, "status", "etcd", "-A"); !recorded.Matches(t, "a name and -A", text) {
+	if _, text := newTestCluster().run(t, "status", "etcd", "-A"); !golden.Matches(t, "a name and -A", text) {
 		t.Error(text)
 	}
 }
@@ -159,13 +160,18 @@ func (o *liveOutput) Write(p []byte) (int, error) {
 	return o.text.Write(p)
 }
 
-func (o *liveOutput) waitFor(t *testing.T, within time.Duration, want string) {
+// waitFor waits for a text that matches the pattern, and compares it with the one recorded under the key.
+func (o *liveOutput) waitFor(t *testing.T, within time.Duration, key, pattern string) {
 	t.Helper()
+	want := regexp.MustCompile(pattern)
 	for deadline := time.Now().Add(within); ; time.Sleep(2 * time.Millisecond) {
 		o.mu.Lock()
 		text := o.text.String()
 		o.mu.Unlock()
-		if strings.Contains(text, want) {
+		if found := want.FindString(text); found != "" {
+			if !golden.Matches(t, key, found) {
+				t.Errorf("%s: %q", key, found)
+			}
 			return
 		}
 		if time.Now().After(deadline) {
@@ -186,8 +192,8 @@ func TestWatchShowsAChangeWithinASecond(t *testing.T) {
 		_, text := runCLI(ctx, cli, "status", "etcd", "-w")
 		ended <- text
 	}()
-	out.waitFor(t, 5*time.Second, "db/etcd: Converged, 3 of 3 pods updated")
-	out.waitFor(t, 5*time.Second, "etcd-2: template current, ready yes, leader")
+	out.waitFor(t, 5*time.Second, "StatefulSet", `db/etcd: Converged\b.*\b3\b.*\b3\b.*`)
+	out.waitFor(t, 5*time.Second, "old pod", `etcd-2: .*\bcurrent\b.*\byes\b.*\bleader\b`)
 
 	if err := cluster.client.Tracker().Update(podsResource, newPod(2, newRevision, func(p *corev1.Pod) {
 		p.UID = "new"
@@ -196,7 +202,7 @@ func TestWatchShowsAChangeWithinASecond(t *testing.T) {
 		t.Fatal(err)
 	}
 	cluster.updateStatefulSet(t, newStatefulSet(changeTemplate))
-	out.waitFor(t, time.Second, "etcd-2: template new, ready no")
+	out.waitFor(t, time.Second, "new pod", `etcd-2: .*\bnew\b.*\bno\b`)
 	stop()
 	if text := <-ended; text != "" {
 		t.Error(text)

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -131,14 +131,14 @@ func TestTheStatusOfOneStatefulSet(t *testing.T) {
 					t.Errorf("%s: line of %d at %d columns: %q", name, n, terminal.Width, l)
 				}
 			}
-			golden(t, fmt.Sprintf("status-%s-%d", name, terminal.Width), strings.Join(lines, "\n")+"\n")
+			wantOutput(t, fmt.Sprintf("status-%s-%d", name, terminal.Width), strings.Join(lines, "\n")+"\n")
 		}
 	}
 }
 
 func TestTheStatusInColour(t *testing.T) {
 	lines := exampleStatefulSets()["blocked"].status().Lines(terminal.Style{Width: 80, Unicode: true, Coloured: true}, notWide)
-	golden(t, "status-blocked-colour", strings.Join(lines, "\n")+"\n")
+	wantOutput(t, "status-blocked-colour", strings.Join(lines, "\n")+"\n")
 }
 
 // Values for Table.
@@ -152,7 +152,7 @@ func TestTheStatusOfSeveralStatefulSets(t *testing.T) {
 		sets = append(sets, status.New("", set, observe.Read(set, nil, noon)))
 	}
 	for _, width := range []int{80, 200} {
-		golden(t, fmt.Sprintf("status-all-%d", width), strings.Join(status.Table(sets, terminal.Style{Width: width}, withNamespace, notWide), "\n")+"\n")
+		wantOutput(t, fmt.Sprintf("status-all-%d", width), strings.Join(status.Table(sets, terminal.Style{Width: width}, withNamespace, notWide), "\n")+"\n")
 	}
 }
 
@@ -189,7 +189,7 @@ func TestStatusWarnsIfEventsAreNotAuthenticated(t *testing.T) {
 		"all with authentication":     status.Table([]status.Status{authenticated}, terminal.Style{}, withoutNamespace, notWide),
 		"one of them without":         status.Table([]status.Status{authenticated, unauthenticated}, terminal.Style{}, withoutNamespace, notWide),
 	} {
-		if text := strings.Join(lines, "\n"); !recorded.Matches(t, name, text) {
+		if text := strings.Join(lines, "\n"); !golden.Matches(t, name, text) {
 			t.Errorf("%s:\n%s", name, text)
 		}
 	}

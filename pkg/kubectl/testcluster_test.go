@@ -3,7 +3,6 @@ package kubectl
 import (
 	"bytes"
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -22,6 +21,7 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -173,23 +173,21 @@ func (testAPI) Events(context.Context, string, string) ([]corev1.Event, error) {
 
 func (testAPI) MayDeletePods(context.Context, string) (bool, error) { return false, nil }
 
-var update = flag.Bool("update", false, "write testdata/*.golden instead of comparing")
-
 // notWide is the output without the option -o wide.
 const notWide = false
 
-// golden compares the text with testdata/NAME.golden.
-func golden(t *testing.T, name, got string) {
+// wantOutput compares the text with testdata/NAME.golden.
+func wantOutput(t *testing.T, name, got string) {
 	t.Helper()
 	file := filepath.Join("testdata", name+".golden")
-	if *update {
+	if golden.Updating() {
 		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	want, err := os.ReadFile(file)
 	if err != nil {
-		t.Fatalf("%v; run with -update to write it", err)
+		t.Fatalf("%v; run with UPDATE_GOLDEN=1 to write it", err)
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
 		t.Errorf("%s (-want +got):\n%s", file, diff)

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	clienttesting "k8s.io/client-go/testing"
 
-	recorded "github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
@@ -42,15 +42,15 @@ func TestTheExitCodeOfWait(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, says := runWait(t, newTestCluster(c.set), "--timeout=300ms")
-			if code != c.code || !recorded.Matches(t, "", says) {
+			if code != c.code || !golden.Matches(t, "", says) {
 				t.Errorf("exit code %d, want %d: %s", code, c.code, says)
 			}
 		})
 	}
-	if code, says := runWait(t, newTestCluster(newStatefulSet()), "--timeout=-1s"); code != 3 || !recorded.Matches(t, "a negative timeout", says) {
+	if code, says := runWait(t, newTestCluster(newStatefulSet()), "--timeout=-1s"); code != 3 || !golden.Matches(t, "a negative timeout", says) {
 		t.Errorf("a negative timeout: exit code %d: %s", code, says)
 	}
-	if code, says := runWait(t, newTestCluster()); code != 3 || !recorded.Matches(t, "no such set", says) {
+	if code, says := runWait(t, newTestCluster()); code != 3 || !golden.Matches(t, "no such set", says) {
 		t.Errorf("no such set: exit code %d: %s", code, says)
 	}
 }
@@ -58,7 +58,7 @@ func TestTheExitCodeOfWait(t *testing.T) {
 func TestWaitEndsWhenTheRolloutHasConverged(t *testing.T) {
 	cluster := newTestCluster(newStatefulSet(changeTemplate))
 	cluster.whenWatched(func() { cluster.updateStatefulSet(t, newStatefulSet(changeTemplate, markConverged)) })
-	if code, text := runWait(t, cluster, "--timeout=20s"); code != plugin.ExitDone || !recorded.Matches(t, "", cluster.out.String()) {
+	if code, text := runWait(t, cluster, "--timeout=20s"); code != plugin.ExitDone || !golden.Matches(t, "", cluster.out.String()) {
 		t.Errorf("exit code %d: %s\n%s", code, text, cluster.out.String())
 	}
 }

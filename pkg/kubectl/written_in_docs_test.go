@@ -6,12 +6,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
 // example finds an output in docs/kubectl.md, and the name of its golden file.
 var example = regexp.MustCompile("(?s)<!-- output: (\\S+) -->\n```text\n.*?```\n")
 
-// Each output in docs/kubectl.md is a golden file of this package. With -update, this test copies the files into the
+// Each output in docs/kubectl.md is a golden file of this package. With UPDATE_GOLDEN=1, this test copies the files into the
 // document. It must run after the tests that write them, so the name of its file is the last one in the alphabet.
 func TestTheReferenceShowsRealOutput(t *testing.T) {
 	path := filepath.Join("..", "..", "docs", "kubectl.md")
@@ -29,7 +31,7 @@ func TestTheReferenceShowsRealOutput(t *testing.T) {
 		}
 		return fmt.Sprintf("<!-- output: %s -->\n```text\n%s```\n", name, output)
 	})
-	if *update {
+	if golden.Updating() {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -2,7 +2,6 @@ package roll
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,10 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
-
-var update = flag.Bool("update", false, "write the generated documents")
 
 // These lines are around the generated part of a document.
 const beginOfTable, endOfTable = "<!-- table: written by `make generate`, do not edit -->\n\n", "\n<!-- end of table -->\n"
@@ -33,7 +31,7 @@ func TestDocumentsAreGeneratedFromTheLists(t *testing.T) {
 			t.Fatalf("docs/%s has no place for the table", name)
 		}
 		text := before + beginOfTable + table + endOfTable + after
-		if *update {
+		if golden.Updating() {
 			if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 				t.Fatal(err)
 			}
