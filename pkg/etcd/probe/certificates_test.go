@@ -52,24 +52,26 @@ func TestCertificateProblemsAreExplained(t *testing.T) {
 	for name, c := range map[string]struct {
 		member tls.Certificate
 		client *tls.Config
-		detail []string // parts of the explanation
+		cause  func(error) bool
+		detail []string // names in the explanation, and words of the package tls
 	}{
-		"member expired":           {ca.issue(t, "etcd", oneMinuteAgo(), podDNSName), connectWith(validClient), []string{podDNSName, "refused", "expired at 2"}},
-		"member not yet valid":     {ca.issue(t, "etcd", time.Now().Add(30*time.Hour), podDNSName), connectWith(validClient), []string{podDNSName, "not valid before"}},
-		"member of unknown issuer": {otherCA.issue(t, "etcd", inOneHour(), podDNSName), connectWith(validClient), []string{podDNSName, "unknown authority"}},
-		"member with another name": {ca.issue(t, "etcd", inOneHour(), "etcd-1.etcd.db.svc"), connectWith(validClient), []string{podDNSName, "name mismatch", "etcd-1.etcd.db.svc", "tls.serverName"}},
-		"no client certificate":    {validMember, connectWith(), []string{"refused our client certificate", "certificate required"}},
-		"client of unknown issuer": {validMember, connectWith(otherCA.issue(t, "ops", inOneHour())), []string{"refused our client certificate"}},
-		"client expired":           {validMember, connectWith(ca.issue(t, "ops", oneMinuteAgo())), []string{"refused our client certificate"}},
-		"no verification":          {validMember, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{validClient}}, []string{"switched off"}},
+		"member expired":           {ca.issue(t, "etcd", oneMinuteAgo(), podDNSName), connectWith(validClient), isOutOfDate, []string{podDNSName}},
+		"member not yet valid":     {ca.issue(t, "etcd", time.Now().Add(30*time.Hour), podDNSName), connectWith(validClient), isOutOfDate, []string{podDNSName}},
+		"member of unknown issuer": {otherCA.issue(t, "etcd", inOneHour(), podDNSName), connectWith(validClient), isUnknownIssuer, []string{podDNSName}},
+		"member with another name": {ca.issue(t, "etcd", inOneHour(), "etcd-1.etcd.db.svc"), connectWith(validClient), isWrongName, []string{podDNSName, "etcd-1.etcd.db.svc", "tls.serverName"}},
+		"no client certificate":    {validMember, connectWith(), isAlert, []string{"tls.secretName", "certificate required"}},
+		"client of unknown issuer": {validMember, connectWith(otherCA.issue(t, "ops", inOneHour())), isAlert, []string{"tls.secretName"}},
+		"client expired":           {validMember, connectWith(ca.issue(t, "ops", oneMinuteAgo())), isAlert, []string{"tls.secretName"}},
+		"no verification":          {validMember, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{validClient}}, isNotTried, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newFakeMemberWithCertificate(t, ca, c.member)
 			e.TLS = c.client
 			m := newPatientProber().Probe(t.Context(), []etcd.Endpoint{e}, etcd.Credentials{}).Members[0]
-			if m.Reached || m.Read == guard.Yes || m.Problem != guard.CertificateRefused {
+			if m.Reached || m.Read == guard.Yes || m.Problem != guard.CertificateRefused || !isRecorded(t, "", m.Detail) {
 				t.Errorf("member: %+v", m)
 			}
+			wantCause(t, e, m.Detail, c.cause)
 			for _, part := range c.detail {
 				if !strings.Contains(m.Detail, part) {
 					t.Errorf("%q is not in %q", part, m.Detail)
@@ -89,20 +91,21 @@ func TestMissingOrUnexpectedTLSIsExplained(t *testing.T) {
 	plain.TLS = &tls.Config{RootCAs: ca.pool(), ServerName: podDNSName}
 	secure := newFakeMemberWithCertificate(t, ca, ca.issue(t, "etcd", inOneHour(), podDNSName))
 	silent := etcd.Endpoint{Address: silentAddress(t), TLS: plain.TLS}
+	plainHTTP := guard.Setting{Key: "tls.enabled", Value: "false"}
 	closing := etcd.Endpoint{Address: closesAtOnce(t), TLS: plain.TLS}
 	for name, c := range map[string]struct {
 		endpoint etcd.Endpoint
 		problem  guard.Problem
-		detail   string
+		setting  guard.Setting
 	}{
-		"TLS, but the member answers in plain HTTP":         {plain, guard.OtherProblem, "does not speak TLS"},
-		"plain HTTP, but the member expects TLS":            {secure, guard.Unreachable, "it may expect TLS"},
-		"TLS, but the member never answers":                 {silent, guard.TimedOut, "did not answer"},
-		"TLS, but the member closes the connection at once": {closing, guard.Unreachable, "set tls.enabled to false"},
+		"TLS, but the member answers in plain HTTP":         {plain, guard.OtherProblem, plainHTTP},
+		"plain HTTP, but the member expects TLS":            {secure, guard.Unreachable, guard.Setting{}},
+		"TLS, but the member never answers":                 {silent, guard.TimedOut, guard.Setting{}},
+		"TLS, but the member closes the connection at once": {closing, guard.Unreachable, plainHTTP},
 	} {
 		r := newQuickProber().Probe(t.Context(), []etcd.Endpoint{c.endpoint}, etcd.Credentials{})
-		if m := r.Members[0]; m.Reached || m.Problem != c.problem || !strings.Contains(m.Detail, c.detail) {
-			t.Errorf("%s: problem %d, %q", name, m.Problem, m.Detail)
+		if m := r.Members[0]; m.Reached || m.Problem != c.problem || m.Setting != c.setting || !isRecorded(t, name, m.Detail) {
+			t.Errorf("%s: problem %d, setting %v, %q", name, m.Problem, m.Setting, m.Detail)
 		}
 	}
 }

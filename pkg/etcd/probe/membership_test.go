@@ -29,9 +29,7 @@ func TestDifferentClusterIDFailsTheGate(t *testing.T) {
 	r := probeFakes(t, fakes)
 	v := judge(r, guard.Plan{Pod: 2})
 	wantOnlyFailed(t, v, guard.MembershipMatches)
-	if f := v.Get(guard.MembershipMatches); !strings.Contains(f.Measured, "cluster id 1") {
-		t.Errorf("measured %q", f.Measured)
-	}
+	wantFinding(t, v.Get(guard.MembershipMatches), []int{1}, " 1")
 }
 
 // The member list has a fourth voter without a name. So a quorum is three, and without the
@@ -46,9 +44,7 @@ func TestMemberThatNeverStartedFailsTheGates(t *testing.T) {
 	r := probeFakes(t, fakes)
 	v := judge(r, guard.Plan{Pod: 2})
 	wantOnlyFailed(t, v, guard.MembershipMatches, guard.QuorumRemains)
-	if f := v.Get(guard.MembershipMatches); !strings.Contains(f.Measured, "4d that never started") {
-		t.Errorf("measured %q", f.Measured)
-	}
+	wantFinding(t, v.Get(guard.MembershipMatches), []int{0, 1, 2}, "4d")
 }
 
 // Member 1 lists another learner, and member 2 says that it is a learner itself.
@@ -60,9 +56,7 @@ func TestLearnerInOneMemberListFailsTheGate(t *testing.T) {
 	r := probeFakes(t, fakes)
 	v := judge(r, guard.Plan{Pod: 0})
 	wantOnlyFailed(t, v, guard.MembershipMatches, guard.NoLearners, guard.QuorumRemains)
-	if f := v.Get(guard.NoLearners); !strings.Contains(f.Measured, "lists learner 5") || !strings.Contains(f.Measured, "etcd-2 is a learner") {
-		t.Errorf("measured %q", f.Measured)
-	}
+	wantFinding(t, v.Get(guard.NoLearners), []int{1, 2}, " 5", "etcd-2")
 }
 
 // After an upgrade to etcd 3.6, a removed member can appear again, here only in the list of member 2. Member 1
@@ -90,9 +84,7 @@ func TestVersionComesFromTheMembers(t *testing.T) {
 	r := probeFakes(t, fakes)
 	v := judge(r, guard.Plan{Pod: 2})
 	wantOnlyFailed(t, v, guard.UpgradeSupported)
-	if f := v.Get(guard.UpgradeSupported); !strings.Contains(f.Measured, "3.4.30 to 3.6.16 skips a minor version") {
-		t.Errorf("measured %q", f.Measured)
-	}
+	wantFinding(t, v.Get(guard.UpgradeSupported), nil, "3.4.30", "3.6.16")
 }
 
 func TestDowngradeTargetAndStorageFormatAreMinorVersions(t *testing.T) {

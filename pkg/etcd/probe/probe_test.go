@@ -3,7 +3,6 @@ package probe
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net"
 	"strings"
 	"testing"
@@ -57,7 +56,7 @@ func TestPodWithoutAddressIsNotAsked(t *testing.T) {
 	e := endpointsOf(fakes)
 	e[1].Absent = true
 	r := newPatientProber().Probe(t.Context(), e, etcd.Credentials{})
-	if m := r.Members[1]; m.Reached || m.Problem != guard.Unreachable || !strings.Contains(m.Detail, "no address") {
+	if m := r.Members[1]; m.Reached || m.Problem != guard.Unreachable || !isRecorded(t, "", m.Detail) {
 		t.Errorf("member 1: %+v", m)
 	}
 	if fakes[1].acceptedConnections.Load() != 0 {
@@ -97,7 +96,7 @@ func TestMemberLostDuringTheProbeIsNotReached(t *testing.T) {
 	fakes[2].onStatus = func(int, *pb.StatusResponse) { fakes[2].hangs["Status"] = true }
 	r := newQuickProber().Probe(t.Context(), endpointsOf(fakes), etcd.Credentials{})
 	m := r.Members[2]
-	if m.Reached || m.Leader != 0 || m.Problem != guard.TimedOut || !strings.HasPrefix(m.Detail, "Status: no answer within") {
+	if m.Reached || m.Leader != 0 || m.Problem != guard.TimedOut || !strings.HasPrefix(m.Detail, "Status: ") || !isRecorded(t, "", m.Detail) {
 		t.Errorf("member 2: %+v", m)
 	}
 	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 1}), guard.MembersReachable, guard.LeaderAgreed, guard.CaughtUp, guard.QuorumRemains)
@@ -112,7 +111,7 @@ func TestAnotherMemberBehindTheSameAddressIsNotReached(t *testing.T) {
 		}
 	}
 	r := probeFakes(t, fakes)
-	if m := r.Members[2]; m.Reached || !strings.Contains(m.Detail, "another member answers") {
+	if m := r.Members[2]; m.Reached || m.Problem != guard.OtherProblem || !isRecorded(t, "", m.Detail) {
 		t.Errorf("member 2: %+v", m)
 	}
 }
@@ -171,9 +170,8 @@ func TestRefusedConnectionIsReportedAtOnce(t *testing.T) {
 	if took := time.Since(start); took > newPatientProber().CallTimeout/2 {
 		t.Errorf("the probe took %s", took)
 	}
-	want := fmt.Sprintf("Status: no connection to %s: connection refused", e[1].Address)
-	if m := r.Members[1]; m.Problem != guard.Unreachable || m.Detail != want {
-		t.Errorf("problem %d, detail %q, want %q", m.Problem, m.Detail, want)
+	if m := r.Members[1]; m.Problem != guard.Unreachable || !strings.Contains(m.Detail, e[1].Address) || !isRecorded(t, "", m.Detail) {
+		t.Errorf("problem %d, detail %q", m.Problem, m.Detail)
 	}
 }
 

@@ -58,9 +58,7 @@ func TestMemberThatStaysBehindFails(t *testing.T) {
 	}
 	v := judge(r, guard.Plan{Pod: 1})
 	wantOnlyFailed(t, v, guard.CaughtUp)
-	if f := v.Get(guard.CaughtUp); !strings.Contains(f.Measured, "etcd-2 is 3 entries behind") {
-		t.Errorf("measured %q", f.Measured)
-	}
+	wantFinding(t, v.Get(guard.CaughtUp), []int{2}, "etcd-2", " 3")
 }
 
 // Members before 3.4 have only one index in their Status. It is the applied index.
@@ -118,9 +116,7 @@ func TestDifferentRevisionsAtTheSameIndexFailTheGate(t *testing.T) {
 	r := probeFakes(t, fakes)
 	v := judge(r, guard.Plan{Pod: 2})
 	wantOnlyFailed(t, v, guard.RevisionsConsistent)
-	if f := v.Get(guard.RevisionsConsistent); !strings.Contains(f.Measured, "etcd-0 and etcd-1") {
-		t.Errorf("measured %q", f.Measured)
-	}
+	wantFinding(t, v.Get(guard.RevisionsConsistent), []int{0, 1, 2}, "etcd-0", "etcd-1")
 }
 
 // A member reads its applied index and its revision one after the other. Under load, an entry can be applied in
@@ -139,28 +135,31 @@ func TestADifferenceAtOnlyOneTimePassesTheGate(t *testing.T) {
 
 // Case ET-13 in test/cases.
 func TestAnAlarmFailsItsGate(t *testing.T) {
+	member := guard.ID(fakeMemberID(1))
 	for _, c := range []struct {
 		number pb.AlarmType
 		kind   guard.AlarmKind
-		text   string
+		name   string // as etcd gives it
 		gate   guard.GateKind
 	}{
 		{pb.AlarmType_NOSPACE, guard.AlarmNoSpace, "NOSPACE", guard.Soft},
 		{pb.AlarmType_CORRUPT, guard.AlarmCorrupt, "CORRUPT", guard.Hard},
-		{7, guard.AlarmOther, "unknown alarm type 7", guard.Hard},
+		{7, guard.AlarmOther, "7", guard.Hard},
 	} {
 		fakes := newFakeMembers(t, 3)
 		for _, f := range fakes {
 			f.alarms = []*pb.AlarmMember{{MemberID: fakeMemberID(1), Alarm: c.number}}
 		}
 		r := probeFakes(t, fakes)
-		if len(r.Alarms) != 1 || r.Alarms[0] != (guard.Alarm{Member: guard.ID(fakeMemberID(1)), Kind: c.kind, Text: c.text}) {
-			t.Errorf("%s: alarms %+v", c.text, r.Alarms)
+		if len(r.Alarms) != 1 || r.Alarms[0].Member != member || r.Alarms[0].Kind != c.kind ||
+			!strings.Contains(r.Alarms[0].Text, c.name) || !isRecorded(t, c.name+" alarm", r.Alarms[0].Text) {
+			t.Fatalf("%s: alarms %+v", c.name, r.Alarms)
 		}
 		v := judge(r, guard.Plan{Pod: 2})
 		wantOnlyFailed(t, v, guard.NoAlarms)
-		if f := v.Get(guard.NoAlarms); f.Kind != c.gate || !strings.Contains(f.Measured, c.text+" on member "+guard.ID(fakeMemberID(1)).String()) {
-			t.Errorf("%s: gate %+v", c.text, f)
+		if f := v.Get(guard.NoAlarms); f.Kind != c.gate || !strings.Contains(f.Measured, r.Alarms[0].Text) ||
+			!strings.Contains(f.Measured, member.String()) || !isRecorded(t, c.name+" finding", f.Measured) {
+			t.Errorf("%s: gate %+v", c.name, f)
 		}
 	}
 }

@@ -33,14 +33,14 @@ func TestRealCertificateProblemsAreExplained(t *testing.T) {
 	c.waitUntilHealthy(t, etcd.Credentials{})
 
 	connectWith(otherCA, validClient)
-	wantDetails(t, c, guard.CertificateRefused, "unknown authority", "unknown authority", "unknown authority")
+	wantRefusals(t, c, isUnknownIssuer, isUnknownIssuer, isUnknownIssuer)
 	connectWith(ca, ca.issue(t, "root", oneMinuteAgo()))
-	wantDetails(t, c, guard.CertificateRefused, "refused our client certificate", "refused our client certificate", "refused our client certificate")
+	wantRefusals(t, c, isAlert, isAlert, isAlert)
 
 	connectWith(ca, validClient)
 	writeCertificate(1, oneMinuteAgo(), serviceName(1)) // etcd reads the file again for each connection
 	writeCertificate(2, inOneHour(), "elsewhere.db.svc")
-	wantDetails(t, c, guard.CertificateRefused, "", "expired", "name mismatch")
+	wantRefusals(t, c, nil, isOutOfDate, isWrongName)
 	writeValidCertificate(1)
 	writeValidCertificate(2)
 	c.waitUntilHealthy(t, etcd.Credentials{})
@@ -85,19 +85,19 @@ func checkCommonNameIsTheUser(t *testing.T, c *realCluster, connectAs func(name 
 // serviceName returns the DNS name of the pod with this index.
 func serviceName(i int) string { return "etcd-" + string(rune('0'+i)) + ".etcd.db.svc" }
 
-// wantDetails checks the explanation of each member's problem. "" means that the member has
-// none.
-func wantDetails(t *testing.T, c *realCluster, problem guard.Problem, details ...string) {
+// wantRefusals checks why a certificate is refused for each member. nil means that the member has
+// no problem.
+func wantRefusals(t *testing.T, c *realCluster, causes ...func(error) bool) {
 	t.Helper()
 	r := c.probe(t, etcd.Credentials{})
-	for i, want := range details {
-		m := r.Members[i]
-		expected := problem
-		if want == "" {
-			expected = guard.NoProblem
+	for i, cause := range causes {
+		m, want := r.Members[i], guard.NoProblem
+		if cause != nil {
+			want = guard.CertificateRefused
+			wantCause(t, c.endpoints[i], m.Detail, cause)
 		}
-		if m.Problem != expected || !strings.Contains(m.Detail, want) || m.Reached != (want == "") {
-			t.Errorf("member %d: problem %d, %q, want %q", i, m.Problem, m.Detail, want)
+		if m.Problem != want || m.Reached != (cause == nil) {
+			t.Errorf("member %d: problem %d, %q, want problem %d", i, m.Problem, m.Detail, want)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -190,7 +191,8 @@ func TestRealPatchVersionsNeedDifferentPermissions(t *testing.T) {
 		}
 	}
 	f := judge(r, guard.Plan{Pod: 1}, withoutUpgrade(r)).Get(guard.MembersReachable)
-	if f.Passed || !strings.Contains(f.Measured, "etcd-2 did not answer: Status: user name is empty") {
+	if f.Passed || !slices.Equal(f.Pods.Indexes(), []int{2}) || !strings.Contains(f.Measured, "etcd-2") ||
+		!strings.Contains(f.Measured, "Status: user name is empty") {
 		t.Errorf("gate %+v", f)
 	}
 	t.Log(f.Measured)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -36,15 +37,13 @@ func TestAMemberThatDeniesStatusCountsAsUnreachable(t *testing.T) {
 	fakes[2].errors["Status"] = errDenied
 	r := probeFakesAs(t, fakes, fakeUser)
 	m := r.Members[2]
-	if m.Reached || m.Problem != guard.PermissionDenied || m.Detail != "Status: permission denied (asked with user name and password)" {
+	if m.Reached || m.Problem != guard.PermissionDenied || !strings.HasPrefix(m.Detail, "Status: ") || !isRecorded(t, "detail", m.Detail) {
 		t.Errorf("member 2: %+v", m)
 	}
 	v := judge(r, guard.Plan{Pod: 1})
 	wantOnlyFailed(t, v, guard.MembersReachable, guard.LinearizableRead, guard.MembershipMatches, guard.NoLearners,
 		guard.LeaderAgreed, guard.CaughtUp, guard.QuorumRemains, guard.UpgradeSupported)
-	if f := v.Get(guard.MembersReachable); !strings.Contains(f.Measured, "etcd-2 did not answer: Status: permission denied") {
-		t.Errorf("measured %q", f.Measured)
-	}
+	wantFinding(t, v.Get(guard.MembersReachable), []int{2}, "etcd-2", m.Detail)
 }
 
 // Case ET-31 in test/cases.
@@ -56,9 +55,9 @@ func TestDeniedCallIsNamed(t *testing.T) {
 			f.errors[call] = errDenied
 		}
 		r := probeFakesAs(t, fakes, fakeUser)
-		want := strings.TrimSuffix(call, "GET") + ": permission denied (asked with user name and password)"
-		if m := r.Members[0]; m.Problem != guard.PermissionDenied || m.Detail != want {
-			t.Errorf("%s: problem %d, detail %q, want %q", call, m.Problem, m.Detail, want)
+		want := strings.TrimSuffix(call, "GET") + ": "
+		if m := r.Members[0]; m.Problem != guard.PermissionDenied || !strings.HasPrefix(m.Detail, want) || !isRecorded(t, call, m.Detail) {
+			t.Errorf("%s: problem %d, detail %q, want the prefix %q", call, m.Problem, m.Detail, want)
 		}
 		if judge(r, guard.Plan{Pod: 2}).Get(gate).Passed {
 			t.Errorf("%s is denied, but the gate %s passes", call, gate)
@@ -84,7 +83,8 @@ func TestStatusIsRepeatedAfterTheLogin(t *testing.T) {
 	}
 	r = probeFakes(t, fakes)
 	for i, m := range r.Members {
-		if m.Reached || m.Problem != guard.Unauthenticated || m.Detail != "Status: user name is empty (asked without a password)" {
+		if m.Reached || m.Problem != guard.Unauthenticated || !strings.HasPrefix(m.Detail, "Status: user name is empty") ||
+			!isRecorded(t, strconv.Itoa(i), m.Detail) {
 			t.Errorf("without a user, member %d: %+v", i, m)
 		}
 	}
@@ -124,8 +124,8 @@ func TestFailedLoginFailsTheRead(t *testing.T) {
 		enableFakeAuth(fakes)
 		r := probeFakesAs(t, fakes, credentials)
 		for i, m := range r.Members {
-			const want = "Authenticate: authentication failed, invalid user ID or password (asked with user name and password)"
-			if m.Read != guard.No || m.Problem != guard.Unauthenticated || m.Detail != want {
+			const want = "Authenticate: authentication failed, invalid user ID or password" // the words of etcd
+			if m.Read != guard.No || m.Problem != guard.Unauthenticated || !strings.HasPrefix(m.Detail, want) || !isRecorded(t, "", m.Detail) {
 				t.Errorf("%s: member %d: %+v", name, i, m)
 			}
 		}
@@ -232,6 +232,9 @@ func TestHowTheProbeLearnsWhetherAuthenticationIsOn(t *testing.T) {
 
 func TestUserNameAndPasswordAreNeverPrinted(t *testing.T) {
 	c := etcd.Credentials{User: "ops", Password: "tops3cret"}
+	if c.String() == (etcd.Credentials{}).String() || !isRecorded(t, "", c.String()) {
+		t.Errorf("%q does not say that there is a password", c)
+	}
 	var log strings.Builder
 	slog.New(slog.NewTextHandler(&log, nil)).Info("x", "credentials", c)
 	text, err := json.Marshal(struct{ Credentials etcd.Credentials }{c})
@@ -242,7 +245,7 @@ func TestUserNameAndPasswordAreNeverPrinted(t *testing.T) {
 		if strings.Contains(s, c.Password) || strings.Contains(s, c.User) {
 			t.Errorf("printed: %s", s)
 		}
-		if !strings.Contains(s, "with user name and password") {
+		if !strings.Contains(s, c.String()) {
 			t.Errorf("the kind of credentials is missing: %s", s)
 		}
 	}
@@ -252,18 +255,23 @@ func TestUserNameAndPasswordAreNeverPrinted(t *testing.T) {
 // the texts of etcd are shown.
 func TestLoginErrorsOfOtherProgramsAreNotShown(t *testing.T) {
 	for name, c := range map[string]struct {
-		answer error
-		want   string
+		answer  error
+		problem guard.Problem
+		shown   string // the gRPC code, or the words of etcd
 	}{
-		"error with the password":   {status.Error(codes.Unknown, "no such user: ops, tops3cret"), "Authenticate: failed with code Unknown"},
-		"refusal with the password": {status.Error(codes.Unauthenticated, "ops:tops3cret"), "Authenticate: failed with code Unauthenticated (asked with user name and password)"},
-		"error of etcd":             {rpctypes.ErrGRPCAuthFailed, "Authenticate: authentication failed, invalid user ID or password (asked with user name and password)"},
+		"error with the password":   {status.Error(codes.Unknown, "no such user: ops, tops3cret"), guard.OtherProblem, "Unknown"},
+		"refusal with the password": {status.Error(codes.Unauthenticated, "ops:tops3cret"), guard.Unauthenticated, "Unauthenticated"},
+		"error of etcd":             {rpctypes.ErrGRPCAuthFailed, guard.Unauthenticated, "authentication failed, invalid user ID or password"},
 	} {
 		fakes := newFakeMembers(t, 1)
 		enableFakeAuth(fakes)
 		fakes[0].errors["Authenticate"] = c.answer
-		if m := probeFakesAs(t, fakes, etcd.Credentials{User: "ops", Password: "tops3cret"}).Members[0]; m.Detail != c.want {
-			t.Errorf("%s: %q, want %q", name, m.Detail, c.want)
+		m := probeFakesAs(t, fakes, etcd.Credentials{User: "ops", Password: "tops3cret"}).Members[0]
+		if strings.Contains(m.Detail, "ops") { // also a part of the password
+			t.Errorf("%s: the credentials are in %q", name, m.Detail)
+		}
+		if m.Problem != c.problem || !strings.Contains(m.Detail, c.shown) || !isRecorded(t, name, m.Detail) {
+			t.Errorf("%s: problem %d, %q, want %d and %q", name, m.Problem, m.Detail, c.problem, c.shown)
 		}
 	}
 }

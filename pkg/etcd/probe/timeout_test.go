@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +26,7 @@ func TestProbeOfSilentMembersEndsInTime(t *testing.T) {
 		t.Errorf("the probe took %s", took)
 	}
 	for i := range 2 {
-		if m := r.Members[i]; m.Reached || m.Problem != guard.TimedOut || !strings.Contains(m.Detail, "did not answer within 2.") {
+		if m := r.Members[i]; m.Reached || m.Problem != guard.TimedOut || !strings.Contains(m.Detail, " 2.") || !isRecorded(t, strconv.Itoa(i), m.Detail) {
 			t.Errorf("member %d: %+v", i, m)
 		}
 	}
@@ -81,7 +82,8 @@ func TestMembersAnswerWithoutAQuorumButCannotRead(t *testing.T) {
 	r := newQuickProber().Probe(t.Context(), endpointsOf(fakes), etcd.Credentials{})
 	v := judge(r, guard.Plan{Pod: 2})
 	for i, m := range r.Members {
-		if !m.Reached || len(m.Peers) != 3 || m.Read != guard.No || !strings.HasPrefix(m.Detail, "Range: no answer within") {
+		if !m.Reached || len(m.Peers) != 3 || m.Read != guard.No || m.Problem != guard.TimedOut ||
+			!strings.HasPrefix(m.Detail, "Range: ") || !isRecorded(t, strconv.Itoa(i), m.Detail) {
 			t.Errorf("member %d: %+v", i, m)
 		}
 		if fakes[i].countCalls("MemberListLinearizable") > 0 {

@@ -57,17 +57,18 @@ func TestEachFailureOfAMoveHasItsOwnError(t *testing.T) {
 	for name, c := range map[string]struct {
 		change      func(*fakeMember)
 		credentials etcd.Credentials
-		want        string
+		problem     guard.Problem
+		want        string // the call, and the words of etcd
 	}{
-		"the move takes too long":     {failMoveWith(status.Error(codes.Unknown, "etcdserver: request timed out, leader transfer took too long")), etcd.Credentials{}, "MoveLeader: request timed out, leader transfer took too long"},
-		"the member times out":        {failMoveWith(rpctypes.ErrGRPCTimeout), etcd.Credentials{}, "MoveLeader: request timed out"},
-		"the member does not answer":  {func(f *fakeMember) { f.hangs["MoveLeader"] = true }, etcd.Credentials{}, "MoveLeader: no answer within"},
-		"the new leader cannot vote":  {failMoveWith(rpctypes.ErrGRPCBadLeaderTransferee), etcd.Credentials{}, "MoveLeader: bad leader transferee"},
-		"the member does not lead":    {failMoveWith(rpctypes.ErrGRPCNotLeader), etcd.Credentials{}, "MoveLeader: not leader"},
-		"the user may not do it":      {failMoveWith(errDenied), etcd.Credentials{}, "MoveLeader: permission denied"},
-		"there is no user":            {failMoveWith(rpctypes.ErrGRPCUserEmpty), etcd.Credentials{}, "MoveLeader: user name is empty"},
-		"the password is wrong":       {func(f *fakeMember) { f.auth = true }, wrongFakePassword, "Authenticate: authentication failed"},
-		"the login is never answered": {func(f *fakeMember) { f.auth = true; f.hangs["Authenticate"] = true }, fakeUser, "Authenticate: no answer within"}, // so the leader was certainly not asked to move
+		"the move takes too long":     {failMoveWith(status.Error(codes.Unknown, "etcdserver: request timed out, leader transfer took too long")), etcd.Credentials{}, guard.TimedOut, "MoveLeader: request timed out, leader transfer took too long"},
+		"the member times out":        {failMoveWith(rpctypes.ErrGRPCTimeout), etcd.Credentials{}, guard.TimedOut, "MoveLeader: request timed out"},
+		"the member does not answer":  {func(f *fakeMember) { f.hangs["MoveLeader"] = true }, etcd.Credentials{}, guard.TimedOut, "MoveLeader: "},
+		"the new leader cannot vote":  {failMoveWith(rpctypes.ErrGRPCBadLeaderTransferee), etcd.Credentials{}, guard.OtherProblem, "MoveLeader: bad leader transferee"},
+		"the member does not lead":    {failMoveWith(rpctypes.ErrGRPCNotLeader), etcd.Credentials{}, guard.OtherProblem, "MoveLeader: not leader"},
+		"the user may not do it":      {failMoveWith(errDenied), etcd.Credentials{}, guard.PermissionDenied, "MoveLeader: "},
+		"there is no user":            {failMoveWith(rpctypes.ErrGRPCUserEmpty), etcd.Credentials{}, guard.Unauthenticated, "MoveLeader: user name is empty"},
+		"the password is wrong":       {func(f *fakeMember) { f.auth = true }, wrongFakePassword, guard.Unauthenticated, "Authenticate: authentication failed"},
+		"the login is never answered": {func(f *fakeMember) { f.auth = true; f.hangs["Authenticate"] = true }, fakeUser, guard.TimedOut, "Authenticate: "}, // so the leader was certainly not asked to move
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -76,7 +77,7 @@ func TestEachFailureOfAMoveHasItsOwnError(t *testing.T) {
 			p := newQuickProber()
 			p.MoveTimeout = 4 * time.Second
 			err := p.MoveLeader(t.Context(), endpointsOf(fakes)[0], c.credentials, newLeader)
-			if !says(err, c.want) {
+			if !failedWith(err, c.problem) || !says(err, c.want) || !isRecorded(t, "", err.Error()) {
 				t.Fatalf("error %v, want %v", err, c.want)
 			}
 			if n := fakes[0].countCalls("MoveLeader"); n > 1 {
@@ -103,8 +104,8 @@ func failedWith(err error, problem guard.Problem) bool {
 	return errors.As(err, &failure) && failure.Problem == problem
 }
 
-// The message "no connection" means that the leader was certainly not asked to move. If the connection
-// breaks during the call, the leader may have been asked, so the message must be different.
+// Without a connection, the leader was certainly not asked to move, and the message names the address. If the
+// connection breaks during the call, the leader may have been asked, so the message is only that of gRPC.
 // Case ET-03 in test/cases.
 func TestAfterABrokenConnectionTheMoveMayHaveHappened(t *testing.T) {
 	fakes := newFakeMembers(t, 1)
@@ -116,18 +117,19 @@ func TestAfterABrokenConnectionTheMoveMayHaveHappened(t *testing.T) {
 	}()
 	eventually(t, func() bool { return fakes[0].countCalls("MoveLeader") == 1 }, "MoveLeader was not called")
 	fakes[0].stop() // breaks the connection, and refuses new ones
-	if err := <-ended; !failedWith(err, guard.Unreachable) || says(err, "no connection") {
+	if err := <-ended; !failedWith(err, guard.Unreachable) || isDialError(err) || err.Error() != "MoveLeader: "+etcdMessage(errors.Unwrap(err)) {
 		t.Errorf("a broken connection gives %v", err)
 	}
-	if err := newPatientProber().MoveLeader(t.Context(), e, etcd.Credentials{}, newLeader); !says(err, "no connection") {
+	if err := newPatientProber().MoveLeader(t.Context(), e, etcd.Credentials{}, newLeader); !isDialError(err) || !isRecorded(t, "refused", err.Error()) {
 		t.Errorf("a refused connection gives %v", err)
 	}
 	p := newPatientProber()
 	p.MoveTimeout = 200 * time.Millisecond
-	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Address: silentAddress(t)}, etcd.Credentials{}, newLeader); !failedWith(err, guard.TimedOut) || says(err, "no answer within") {
+	silent := silentAddress(t)
+	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Address: silent}, etcd.Credentials{}, newLeader); !failedWith(err, guard.TimedOut) || !says(err, silent) {
 		t.Errorf("a silent address gives %v", err)
 	}
-	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Absent: true}, etcd.Credentials{}, newLeader); !says(err, "no address") {
+	if err := p.MoveLeader(t.Context(), etcd.Endpoint{Absent: true}, etcd.Credentials{}, newLeader); !failedWith(err, guard.Unreachable) || !isRecorded(t, "absent", err.Error()) {
 		t.Errorf("a pod without an address gives %v", err)
 	}
 }
