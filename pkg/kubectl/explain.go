@@ -78,7 +78,9 @@ func explanations() []explanation {
 	for _, g := range guard.Gates() {
 		remedy := g.Remedy
 		if g.Kind == guard.Soft {
-			remedy += " In an emergency, you can override this gate: https://github.com/etcdroll/etcdroll/blob/main/docs/gates.md#override-a-gate"
+			advice := g.Advice
+			advice.Text += " In an emergency, you can override this gate: https://github.com/etcdroll/etcdroll/blob/main/docs/gates.md#override-a-gate"
+			remedy = advice.String()
 		}
 		list = append(list, explanation{string(g.Gate), string(g.Gate), "gate", "passes when " + g.Passes + ".", remedy})
 	}

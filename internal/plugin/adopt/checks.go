@@ -183,11 +183,11 @@ func checkMissingFiles(facts adoptFacts) []check.Finding {
 	}
 	if facts.dataDirNeedsConfigMap() {
 		return []check.Finding{{Severity: check.Stop, Code: "SettingsNotInFiles", Unproven: true, What: "the data directory and other settings of etcd are not known, because the files lack " + facts.missingText(),
-			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run",
+			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run=client",
 			Commands: []string{facts.kubectl("get configmap %s -o yaml", strings.Join(facts.missingConfigMaps(), " "))}}}
 	}
 	return []check.Finding{{Severity: check.Note, Code: "ObjectsNotInFiles", Unproven: true, What: "not checked, because the files do not have it, or it is encrypted: " + facts.missingText(),
-		Remedy: "pass the ConfigMaps and Secrets of the StatefulSet as well. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run"}}
+		Remedy: "pass the ConfigMaps and Secrets of the StatefulSet as well. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run=client"}}
 }
 
 // lacksOwnConfig reports whether the files given with -f lack the ConfigMap with etcdroll's own settings,

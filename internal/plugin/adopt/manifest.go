@@ -65,7 +65,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 		return fmt.Errorf("-f: there is no StatefulSet (apps/v1) in %v. Pass the manifest of the StatefulSet", o.files)
 	case len(reports) == 0:
 		return plugin.Fail(plugin.ExitStop, "-f: no StatefulSet in %v seems to run etcd (%s). Pass the manifests of etcd. Or check the StatefulSet in the cluster: %s",
-			o.files, strings.Join(others, ", "), o.ClusterFlags().AddTo("kubectl etcdroll adopt NAME --dry-run"))
+			o.files, strings.Join(others, ", "), o.ClusterFlags().AddTo("kubectl etcdroll adopt NAME --dry-run=client"))
 	case len(others) > 0:
 		_, _ = fmt.Fprintf(o.ErrOut, "note: these StatefulSets were not checked, because they do not seem to run etcd: %s\n", strings.Join(others, ", "))
 	}
