@@ -45,7 +45,7 @@
 // this pod becomes the leader before Kubernetes replaces the pod, the next decision locks the
 // StatefulSet (notYetReplaced). etcd before 3.3 has no call to move the leadership. A leader
 // of such a version hands over by itself when it stops, so its pod is replaced without a
-// move.
+// move. Of two members, one that is down may be evicted if the user allows downtime: then none leads.
 //
 // I3, Kubernetes can replace only one pod while the StatefulSet is unlocked. (At the end of a
 // rollout, allowEviction also unlocks it, so that an evicted pod keeps its revision. Then all pods

@@ -101,7 +101,8 @@ func (v *view) finish(d Decision) Decision {
 func (v *view) annotationOutdated() bool {
 	newElection := v.rec.UnplannedElections > v.electionsWritten() && v.inProgress()
 	settingChanged := v.o.Set.Managed && !v.o.Set.Deleting && v.o.Status.Unauthenticated != v.o.Unauthenticated
-	watchesAgain := !v.o.Record.UnwatchedSince.IsZero() && v.rec.UnwatchedSince.IsZero() && v.inProgress()
+	watchesAgain := !v.o.Record.UnwatchedSince.IsZero() && v.rec.UnwatchedSince.IsZero() && v.inProgress() &&
+		!v.rec.stopsWatching(v.o.Status) // a write with this status would set the time again, and so on without end
 	holdChanged := v.rec.Hold != v.o.Record.Hold && v.o.RecordUnfinished() && v.o.Set.Managed && !v.o.Set.Deleting
 	return newElection || settingChanged || watchesAgain || holdChanged
 }

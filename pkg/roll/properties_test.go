@@ -144,6 +144,9 @@ func TestNoLeadingMemberIsTakenDown(t *testing.T) {
 			return
 		}
 		index := d.Pod
+		if o.Set.Replicas == 2 && o.Limits.AllowDowntime && !o.Pod(index).Ready && !o.Member(index).Reached {
+			return // one of two members is down, so there is no leader
+		}
 		if leader := o.LeaderIndex(); leader < 0 || leader == index {
 			t.Fatalf("pod %d, leader %d: %s", index, leader, d)
 		}

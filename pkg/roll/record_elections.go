@@ -43,9 +43,13 @@ func (r *Record) electionTime(s guard.Snapshot) time.Time {
 
 // noteUnwatched records when etcdroll stops asking the members. s is the new status.
 func (r *Record) noteUnwatched(now time.Time, s Status) {
-	if (s.Phase == PhaseHalted || s.Phase == PhasePaused || r.Hold.WaitsFor != "") && r.Term > 0 && r.UnwatchedSince.IsZero() {
+	if r.stopsWatching(s) && r.Term > 0 && r.UnwatchedSince.IsZero() {
 		r.UnwatchedSince = now
 	}
+}
+
+func (r Record) stopsWatching(s Status) bool {
+	return s.Phase == PhaseHalted || s.Phase == PhasePaused || r.Hold.WaitsFor != ""
 }
 
 // endMove ends the recorded leader move once its result is known. Only the members show the

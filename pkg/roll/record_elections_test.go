@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // movingToMember2 is a rollout that has just asked member 0 to hand over to member 2.
@@ -87,5 +88,19 @@ func TestAnElectionAfterAResumeIsNew(t *testing.T) {
 	o.Members, o.Pods[2].ReadyChanged = outdated(3).Members, o.Now
 	if d := Next(afterStep(o, later(pastCooldown), elected(0))); d.Outcome != Blocked || !golden.Matches(t, "during a rollout", d.Message) {
 		t.Errorf("%s", d)
+	}
+}
+
+// The phase stays Paused until the next step, and there is none while no pod is outdated.
+func TestTheEndOfAPauseCausesNoEndlessWrites(t *testing.T) {
+	o := outdated(3)
+	for i := range o.Pods {
+		o.Pods[i].Revision = o.Set.UpdateRevision
+	}
+	o.Members[1].Read = guard.No
+	o.Status = Status{Phase: PhasePaused, Reason: ReasonPaused}
+	o.Record = Record{UID: o.Set.UID, Seq: 4, Target: o.Set.UpdateRevision, Term: o.AgreedTerm(), UnwatchedSince: o.Now.Add(-time.Minute)}
+	if d := Next(afterStep(o)); d.Reason != ReasonForming || d.Write != nil {
+		t.Errorf("%s, with the write %+v", d, d.Write)
 	}
 }
