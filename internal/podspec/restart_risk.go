@@ -57,6 +57,7 @@ func riskOfStopping(what string, spec *corev1.PodSpec) guard.Risk {
 	risk := guard.Risk{What: what, Remedy: replaceByHand}
 	if slices.ContainsFunc(spec.Containers, hasBitnamisHook) {
 		risk.Remedy += ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
+		risk.ChartValue = guard.Setting{Key: "removeMemberOnContainerTermination", Value: "false"}
 	}
 	return risk
 }

@@ -19,12 +19,13 @@ import (
 // although a gate, a check before each step, does not pass.
 type overrideFields struct {
 	Gate     string `json:"gate"`
+	Finding  string `json:"finding,omitempty"`
 	Revision string `json:"revision"`
 	Until    string `json:"until"`
 	Reason   string `json:"reason"`
 }
 
-const overrideRemedy = `write gate=NAME,revision=REVISION,until=2026-01-31T18:00:00Z,reason=TEXT, or a JSON list of objects with these four keys`
+const overrideRemedy = `write gate=NAME,finding=CODE,revision=REVISION,until=2026-01-31T18:00:00Z,reason=TEXT, or a JSON list of objects with these keys`
 
 // Overrides reads the annotation with which a person lets the rollout continue although a gate, a check before each
 // step, does not pass. If one override in it is invalid, etcdroll ignores the others too, because the person may not
@@ -74,13 +75,13 @@ func readOverrides(text string) ([]overrideFields, error) {
 // example is gate=X,revision=Y,until=T,reason=R. The reason comes last, because it may contain commas.
 func readOverridePairs(text string) (overrideFields, error) {
 	var o overrideFields
-	fields := map[string]*string{"gate": &o.Gate, "revision": &o.Revision, "until": &o.Until, "reason": &o.Reason}
+	fields := map[string]*string{"gate": &o.Gate, "finding": &o.Finding, "revision": &o.Revision, "until": &o.Until, "reason": &o.Reason}
 	for rest := text; rest != ""; {
 		key, value, given := strings.Cut(rest, "=")
 		key = strings.TrimSpace(key)
 		field, known := fields[key]
 		if !given || !known {
-			return o, fmt.Errorf("%s is none of gate=, revision=, until=, reason=", safetext.Quoted(key))
+			return o, fmt.Errorf("%s is none of gate=, finding=, revision=, until=, reason=", safetext.Quoted(key))
 		}
 		delete(fields, key) // each key may be given only once
 		rest = ""
@@ -103,6 +104,8 @@ func (o overrideFields) toOverride() (guard.Override, error) {
 		return guard.Override{}, fmt.Errorf("%s is no gate", safetext.Quoted(o.Gate))
 	case gates[at].Kind != guard.Soft && gates[at].Gate != guard.NoAlarms:
 		return guard.Override{}, fmt.Errorf("gate %s is hard and cannot be overridden", o.Gate)
+	case o.Finding != "" && !isFindingOf(gates[at].Gate, o.Finding):
+		return guard.Override{}, fmt.Errorf("%s is no finding of gate %s", safetext.Quoted(o.Finding), o.Gate)
 	case o.Revision == "":
 		return guard.Override{}, fmt.Errorf("revision is missing")
 	case strings.TrimSpace(o.Reason) == "":
@@ -112,5 +115,25 @@ func (o overrideFields) toOverride() (guard.Override, error) {
 	if err != nil {
 		return guard.Override{}, fmt.Errorf("until %s is no RFC 3339 time", safetext.Quoted(o.Until))
 	}
-	return guard.Override{Gate: guard.Gate(o.Gate), Revision: o.Revision, Until: until, Reason: safetext.OneLine(o.Reason, 200)}, nil
+	return guard.Override{Gate: guard.Gate(o.Gate), Finding: o.Finding, Revision: o.Revision, Until: until, Reason: safetext.OneLine(o.Reason, 200)}, nil
+}
+
+// isFindingOf checks the code with which the key of a finding begins, as in RestartRisk/stop.
+func isFindingOf(gate guard.Gate, key string) bool {
+	code, _, _ := strings.Cut(key, "/")
+	return key == string(gate) || slices.ContainsFunc(guard.Causes(), func(c guard.CauseInfo) bool { return c.Gate == gate && string(c.Code) == code })
+}
+
+// FormatOverrides returns the value of the annotation.
+func FormatOverrides(overrides []guard.Override) string {
+	var list []overrideFields
+	for _, o := range overrides {
+		list = append(list, overrideFields{string(o.Gate), o.Finding, o.Revision, o.Until.UTC().Format(time.RFC3339), o.Reason})
+	}
+	if len(list) == 1 && list[0].Finding != "" {
+		o := list[0]
+		return fmt.Sprintf("gate=%s,finding=%s,revision=%s,until=%s,reason=%s", o.Gate, o.Finding, o.Revision, o.Until, o.Reason)
+	}
+	text, _ := json.Marshal(list) // strings always encode
+	return string(text)
 }

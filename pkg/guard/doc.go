@@ -6,8 +6,8 @@
 // value that could not be read is the zero value.
 //
 // Missing data blocks the step. There are two exceptions, which pass with a note:
-// PodDisruptionBudgets that etcdroll may not list, and an image tag that names no
-// version. Where DNS or the metrics of etcd give no answer, OthersReachable blocks the
+// PodDisruptionBudgets that etcdroll may not list, and what a restart does not change,
+// such as an image without a version or a certificate that etcdroll may not read. Where DNS or the metrics of etcd give no answer, OthersReachable blocks the
 // step only until a bound is over.
 //
 // All gates are always evaluated, so that a person sees at once everything that blocks

@@ -18,9 +18,12 @@ type Finding struct {
 	Override  string // the user's reason for ignoring the failed gate; "" when it is not overridden
 
 	// Only if the gate fails:
+	Key     string  // names this cause in an override; "" if the gate has only one cause
 	Pods    PodSet  // that are at fault
 	Setting Setting // that makes the gate pass, if there is one
 	Advice  Advice  // with real names
+
+	ChartValue Setting // of the Helm chart that made the StatefulSet, if one removes the cause
 
 	// BecauseUnreachable says that the gate fails only because some members do not
 	// answer. MembersReachable already reports these members, so messages leave this

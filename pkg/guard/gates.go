@@ -26,6 +26,7 @@ const (
 	DatabaseBelowQuota   Gate = "DatabaseBelowQuota"
 	DisruptionAllowed    Gate = "DisruptionAllowed"
 	TemplateSafe         Gate = "TemplateSafe"
+	ChangeSafe           Gate = "ChangeSafe"
 	OthersReachable      Gate = "OthersReachable"
 )
 
@@ -134,6 +135,9 @@ var checks = []GateInfo{
 	gate(TemplateSafe, Soft, templateSafe, ReadsManifests, always,
 		"the restart loses no data and no member, and the new version of etcd knows all flags",
 		Say("Correct the pod template. The message names the problem.")),
+	gate(ChangeSafe, Soft, changeSafe, ReadsMembers, always,
+		"the pod that Kubernetes will create agrees with the member's data, the member list and the other members",
+		Say("The message names the conflict, and the safe way to make this change.")),
 	gate(OthersReachable, Soft, othersReachable, ReadsMembers, always,
 		"clients and peers can reach the members that stay: DNS caches have forgotten their old addresses, clients have had time to reconnect, and the followers are connected to each other",
 		Say("Wait. If a name keeps a wrong address, check the cluster's DNS and the EndpointSlices of the Service. If two members stay apart, check the NetworkPolicies for the peer port, and the logs of both members. If the logs show no error, restart one of the two.")),

@@ -140,8 +140,17 @@ func membershipProblem(s Snapshot, i int, m, first Member, cluster ID) string {
 	return ""
 }
 
-// samePeers says that two lists have the same members, in any order.
-func samePeers(a, b []Peer) bool { return len(a) == len(b) && sets.New(a...).Equal(sets.New(b...)) }
+// samePeers says that two lists have the same members, in any order. The gate ChangeSafe judges their URLs.
+func samePeers(a, b []Peer) bool { return len(a) == len(b) && withoutURLs(a).Equal(withoutURLs(b)) }
+
+func withoutURLs(peers []Peer) sets.Set[Peer] {
+	set := sets.New[Peer]()
+	for _, p := range peers {
+		p.URLs = ""
+		set.Insert(p)
+	}
+	return set
+}
 
 // votersIn counts the members that may vote.
 func votersIn(peers []Peer) int {

@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -47,16 +48,11 @@ func databaseBelowQuota(s Snapshot, p Plan) Finding {
 	return f
 }
 
-// defaultQuota is the size in bytes to which etcd limits its database when no quota is set.
-const defaultQuota = 2 << 30
+// DefaultQuota is the size in bytes to which etcd limits its database when no quota is set.
+const DefaultQuota = 2 << 30
 
-// quota is the largest size in bytes that the member's database may have.
+// quota is the largest size in bytes that the member's database may have. A higher one in the template counts,
+// because the restart brings it. The gate ChangeSafe judges a lower one.
 func quota(s Snapshot, m Member) int64 {
-	switch {
-	case m.Quota > 0:
-		return m.Quota
-	case s.Template.QuotaBytes > 0:
-		return s.Template.QuotaBytes
-	}
-	return defaultQuota
+	return cmp.Or(max(m.Quota, s.Template.QuotaBytes), DefaultQuota)
 }

@@ -3,41 +3,26 @@ package guard
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
-)
-
-// The causes of the gate TemplateSafe.
-const (
-	CodeDataNotPersistent Code = "DataNotPersistent"
-	CodeGraceTooShort     Code = "GraceTooShort"
-	CodeRestartRisk       Code = "RestartRisk"
-	CodeFlagRemoved       Code = "FlagRemoved"
 )
 
 // templateSafe passes when a restart with this pod template loses no data and no member,
 // and etcd knows all flags.
 func templateSafe(s Snapshot, _ Plan) Finding {
 	threshold := fmt.Sprintf("persistent data, grace >= %s, no member removal, only known flags", s.Limits.MinGrace)
-	causes := TemplateFindings(s)
-	if len(causes) == 0 {
-		return pass("nothing found", threshold)
-	}
-	var texts []string
-	for _, cause := range causes {
-		if cause.Code == CodeRestartRisk { // with its remedy, because the usual one, a new template, does harm here
-			cause.Measured = s.Template.RestartRisk
+	return sumUp(TemplateFindings(s), threshold, func(f Finding) string {
+		if isRisk := f.Code == CodeRestartRisk || f.Code == CodeScriptUnreadable; isRisk && f.Advice.Text != "" {
+			return f.Measured + "; " + f.Advice.Text // the usual remedy, a new template, can do harm here
 		}
-		texts = append(texts, cause.Measured)
-	}
-	f := causes[0]
-	f.Measured, f.Threshold = strings.Join(texts, "; "), threshold
-	return f
+		return f.Measured
+	})
 }
 
 // TemplateFindings has a finding for each cause because of which the gate TemplateSafe fails.
 func TemplateFindings(s Snapshot) (causes Verdict) {
 	add := func(code Code, measured, remedy string, setting Setting) {
-		causes = append(causes, Finding{Gate: TemplateSafe, Kind: Soft, Code: code, Measured: measured, Advice: Say(remedy), Setting: setting})
+		causes = append(causes, cause(s, Finding{Gate: TemplateSafe, Code: code, Measured: measured, Advice: Say(remedy), Setting: setting}, ""))
 	}
 	t := s.Template
 	if t.Data != Persistent && !s.Limits.AllowEphemeral {
@@ -55,21 +40,51 @@ func TemplateFindings(s Snapshot) (causes Verdict) {
 		add(CodeGraceTooShort, fmt.Sprintf("terminationGracePeriodSeconds %d", int(t.Grace.Seconds())),
 			fmt.Sprintf("set terminationGracePeriodSeconds to %d or more, so that etcd can stop cleanly", int(s.Limits.MinGrace.Seconds())), Setting{})
 	}
-	if t.RestartRisk != "" {
-		add(CodeRestartRisk, cmp.Or(t.Risk.What, t.RestartRisk), t.Risk.Remedy, Setting{})
-	}
+	causes = append(causes, riskFindings(s)...)
 	if flags := removedFlags(t.Flags, targetVersion(s)); len(flags) > 0 {
 		add(CodeFlagRemoved, "flags unknown to the target version: "+strings.Join(flags, ", "), "remove these flags from the pod template", Setting{})
 	}
 	return causes
 }
 
-// Risk is why a member may lose its data or leave the cluster when its pod restarts. The zero value is no risk.
-type Risk struct{ What, Remedy string }
+// riskFindings leaves out the unreadable scripts that the owner has accepted.
+func riskFindings(s Snapshot) (causes Verdict) {
+	risks := s.Template.Risks
+	if len(risks) == 0 && s.Template.RestartRisk != "" {
+		risks = []Risk{{What: cmp.Or(s.Template.Risk.What, s.Template.RestartRisk), Remedy: s.Template.Risk.Remedy}}
+	}
+	accepted := strings.FieldsFunc(s.Limits.AcceptedScripts, func(r rune) bool { return r == ',' })
+	for _, r := range risks {
+		f := Finding{Gate: TemplateSafe, Code: cmp.Or(r.Code, CodeRestartRisk), Measured: r.What, Advice: Say(r.Remedy), ChartValue: r.ChartValue}
+		if r.Script != "" {
+			if slices.Contains(accepted, r.Script) {
+				continue
+			}
+			f.Setting = Setting{"gates.templateSafe.acceptScripts", "[" + strings.Join(append(slices.Clone(accepted), r.Script), ", ") + "]"}
+			f.Advice.Text += ". If you have checked that exactly this script is safe, write " + f.Setting.YAML() + " into config.yaml"
+		}
+		causes = append(causes, cause(s, f, cmp.Or(r.Script, r.Kind)))
+	}
+	return causes
+}
 
-// SetRisk sets Risk and RestartRisk, unless the template has a risk already.
+// Risk is why a member may lose its data or leave the cluster when its pod restarts. The zero value is no risk.
+type Risk struct {
+	What, Remedy string
+	Code         Code    // "" means CodeRestartRisk
+	Kind         string  // tells risks apart, so that an override waives only one
+	Script       string  // the digest of a script that cannot be read, if that is the whole risk
+	ChartValue   Setting // see Finding
+}
+
+// SetRisk adds a risk, unless the template has one of this kind already.
 func (t *Template) SetRisk(r Risk) {
-	if t.RestartRisk == "" && r.What != "" {
+	isSame := func(other Risk) bool { return other.Kind == r.Kind && other.Script == r.Script }
+	if r.What == "" || slices.ContainsFunc(t.Risks, isSame) {
+		return
+	}
+	t.Risks = append(slices.Clone(t.Risks), r)
+	if t.RestartRisk == "" {
 		t.Risk, t.RestartRisk = r, r.What+"; "+r.Remedy
 	}
 }

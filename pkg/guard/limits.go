@@ -25,6 +25,8 @@ type Limits struct {
 	AllowDowntime  bool // a cluster of one or two voters may be restarted, although that interrupts the service
 	AllowEphemeral bool // accept data that is not known to be on a persistent volume
 
+	AcceptedScripts string // digests of unreadable scripts that the owner vouches for, separated by commas
+
 	Attempts         int // how often etcdroll tries to replace one pod, for each revision
 	MoveTries        int // how often etcdroll tries to move the leader to the same member
 	RevisionsPerHour int // the rollout halts if the template changes more often without being rolled out

@@ -10,6 +10,7 @@ type Peer struct {
 	ID      ID
 	Name    string // empty until the member has started once
 	Learner bool
+	URLs    string // at which the other members dial it, separated by commas
 }
 
 // Sample is a reading of a member's progress at one moment.

@@ -179,8 +179,9 @@ type Template struct {
 	Data        Storage
 	DataDetail  string        // where the data directory is, or why that is not known, for messages
 	Grace       time.Duration // terminationGracePeriodSeconds
-	Risk        Risk
-	RestartRisk string   // Risk as one text; "" if there is none. SetRisk sets both
+	Risks       []Risk
+	Risk        Risk     // the first of Risks
+	RestartRisk string   // Risk as one text; "" if there is none. SetRisk sets all three
 	Flags       []string // names of etcd flags, without dashes
 	Version     string   // parsed from the image tag; "" when it does not parse
 	QuotaBytes  int64    // 0 when not set
@@ -199,6 +200,7 @@ type Baseline struct {
 // the rollout to one revision.
 type Override struct {
 	Gate     Gate
+	Finding  string // the Key of one finding; "" for all findings of the gate
 	Revision string
 	Until    time.Time
 	Reason   string
@@ -220,7 +222,8 @@ type Snapshot struct {
 	Auth       Answer // authentication is enabled in etcd
 	Budget     Budget
 	Template   Template
-	Baseline   Baseline // the cluster as it was when the rollout began
+	Successors []Successor // by index; nil if no pod was compared with its successor
+	Baseline   Baseline    // the cluster as it was when the rollout began
 	Limits     Limits
 	Overrides  []Override // failed gates that the user accepts
 }

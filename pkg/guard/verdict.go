@@ -2,9 +2,7 @@ package guard
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"time"
 )
 
 // Plan is a planned replacement of a pod. The gates check whether it is safe.
@@ -133,39 +131,11 @@ func (c GateInfo) judge(s Snapshot, p Plan) Finding {
 	if c.Kind == Soft { // otherwise noAlarms may have made this finding soft itself
 		f.Kind = Soft
 	}
-	f.Override = overrideReason(s, f)
+	wholeGate := f
+	wholeGate.Key = ""
+	f.Override = cmp.Or(overrideReason(s, wholeGate), f.Override) // sumUp has applied the overrides of single findings
 	if f.Blocks() && f.Kind == Soft {
-		f.Note = whyOverrideIgnored(s, f.Gate)
+		f.Note = whyOverrideIgnored(s, f)
 	}
 	return f
-}
-
-// whyOverrideIgnored says why the user's override for this gate does not apply; "" when
-// there is no override for it.
-func whyOverrideIgnored(s Snapshot, g Gate) string {
-	for _, o := range s.Overrides {
-		switch {
-		case o.Gate != g:
-		case o.Revision != s.Set.UpdateRevision:
-			return fmt.Sprintf("the override for this gate is for revision %q", o.Revision)
-		case !s.Now.Before(o.Until):
-			return "the override for this gate ended at " + o.Until.UTC().Format(time.RFC3339)
-		}
-	}
-	return ""
-}
-
-// overrideReason is the user's reason for ignoring a gate that does not pass; "" when there
-// is no valid override. Only soft gates can be overridden. An override needs a reason, and
-// is valid for one revision until it expires.
-func overrideReason(s Snapshot, f Finding) string {
-	if f.Passed || f.Kind != Soft {
-		return ""
-	}
-	for _, o := range s.Overrides {
-		if o.Gate == f.Gate && o.Revision == s.Set.UpdateRevision && o.Revision != "" && s.Now.Before(o.Until) {
-			return o.Reason
-		}
-	}
-	return ""
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -142,7 +143,7 @@ func (c *memberClient) peers(ctx context.Context) ([]guard.Peer, *Failure) {
 	}
 	peers := make([]guard.Peer, 0, len(answer.Members))
 	for _, m := range answer.Members {
-		peers = append(peers, guard.Peer{ID: guard.ID(m.ID), Name: m.Name, Learner: m.IsLearner})
+		peers = append(peers, guard.Peer{ID: guard.ID(m.ID), Name: m.Name, Learner: m.IsLearner, URLs: strings.Join(m.PeerURLs, ",")})
 	}
 	return peers, nil
 }

@@ -1,0 +1,129 @@
+package guard
+
+import (
+	"slices"
+	"strings"
+)
+
+// The causes of the gate TemplateSafe.
+const (
+	CodeDataNotPersistent Code = "DataNotPersistent"
+	CodeGraceTooShort     Code = "GraceTooShort"
+	CodeRestartRisk       Code = "RestartRisk"
+	CodeScriptUnreadable  Code = "ScriptUnreadable"
+	CodeFlagRemoved       Code = "FlagRemoved"
+)
+
+// The causes of the gate ChangeSafe.
+const (
+	CodeDataMoves              Code = "DataMoves"
+	CodeDataNotWritable        Code = "DataNotWritable"
+	CodeNameChanges            Code = "NameChanges"
+	CodePeerURLMismatch        Code = "PeerURLMismatch"
+	CodeQuotaTooSmall          Code = "QuotaTooSmall"
+	CodePeerCertificateInvalid Code = "PeerCertificateInvalid"
+	CodePeerNotTrusted         Code = "PeerNotTrusted"
+	CodePeerCertificateUnknown Code = "PeerCertificateUnknown"
+	CodeDangerousFlag          Code = "DangerousFlag"
+	CodeObjectMissing          Code = "ObjectMissing"
+	CodeObjectUnknown          Code = "ObjectUnknown"
+	CodeVersionUnknown         Code = "VersionUnknown"
+	CodeValueUnknown           Code = "ValueUnknown"
+)
+
+// CauseInfo explains one cause of a gate that has several. docs/gates.md shows its texts.
+type CauseInfo struct {
+	Gate    Gate
+	Code    Code
+	Meaning string
+	SafeWay string
+}
+
+var causeTable = []CauseInfo{
+	{TemplateSafe, CodeDataNotPersistent, "the data directory is not known to be on a persistent volume",
+		"save a snapshot, and restore it into a new StatefulSet with a volumeClaimTemplate"},
+	{TemplateSafe, CodeGraceTooShort, "etcd has too little time to stop", "raise terminationGracePeriodSeconds"},
+	{TemplateSafe, CodeRestartRisk, "a script or a setting may remove the member, or delete its data, at a restart",
+		"follow the steps in the message"},
+	{TemplateSafe, CodeScriptUnreadable, "etcdroll cannot read a start script to its end",
+		"correct or shorten the script, or read it yourself and add its digest to gates.templateSafe.acceptScripts"},
+	{TemplateSafe, CodeFlagRemoved, "the new version of etcd does not know a flag", "remove the flag"},
+
+	{ChangeSafe, CodeDataMoves, "etcd would look for its data or its WAL in another place",
+		"keep the old place. To move the files, let an init container move them before etcd starts, and override this finding"},
+	{ChangeSafe, CodeDataNotWritable, "etcd could not write to its files, because of a read-only mount or another user",
+		"mount the volume writable. For another user, also set securityContext.fsGroup, or let an init container run chown"},
+	{ChangeSafe, CodeNameChanges, "the member would get another name than it has in the member list",
+		"keep --name. To rename a member, remove it and add a new one"},
+	{ChangeSafe, CodePeerURLMismatch, "the member would not serve, or not advertise, the peer URL that the member list has",
+		"change peer URLs in three steps: roll out --listen-peer-urls with the old URL and the new one on another port, " +
+			"run etcdctl member update ID --peer-urls=NEW for each member, then roll out the new URLs alone"},
+	{ChangeSafe, CodeQuotaTooSmall, "the new quota is no number, or the database does not fit into it",
+		"give --quota-backend-bytes a larger whole number. To lower it, compact and defragment etcd first"},
+	{ChangeSafe, CodePeerCertificateInvalid, "a peer certificate is missing or expired, or lacks the name or a usage",
+		"put a valid certificate into the Secret that the pod mounts. Running members load it for each new connection"},
+	{ChangeSafe, CodePeerNotTrusted, "the new pod and a running member would refuse each other",
+		"change trust in three rollouts: accept the old and the new certificates, switch to the new ones, then stop accepting the old ones"},
+	{ChangeSafe, CodePeerCertificateUnknown, "the peer certificates change, and etcdroll cannot read them",
+		"let etcdroll read the Secrets of the old and the new certificates (chart value secrets), or check them yourself and override this finding"},
+	{ChangeSafe, CodeDangerousFlag, "a new flag can lose data of an existing cluster",
+		"remove the flag, or save a snapshot and override this finding"},
+	{ChangeSafe, CodeObjectMissing, "the pod needs a ServiceAccount, ConfigMap or Secret that does not exist",
+		"create the object. If only the old template needs it, you can also let the rollout finish first"},
+	{ChangeSafe, CodeObjectUnknown, "an evicted pod needs an object that only the old template uses, and etcdroll cannot see whether it still exists",
+		"let the rollout finish first, or check that the object exists and override this finding"},
+	{ChangeSafe, CodeVersionUnknown, "the image changes, and its tag names no version of etcd",
+		"name the version in the tag, as in etcd:v3.6.5 or etcd:v3.6.5@sha256:DIGEST, or check the version yourself and override this finding"},
+	{ChangeSafe, CodeValueUnknown, "a setting that must agree with the stored state changes, and etcdroll cannot read it",
+		"write the value into the pod template, or check it yourself and override this finding"},
+}
+
+// Causes lists the causes of the gates that have several.
+func Causes() []CauseInfo { return slices.Clone(causeTable) }
+
+func safeWay(code Code) string {
+	if i := slices.IndexFunc(causeTable, func(c CauseInfo) bool { return c.Code == code }); i >= 0 {
+		return causeTable[i].SafeWay
+	}
+	return ""
+}
+
+// ByCause splits the finding of each gate that has several causes. s and p are those that the verdict was made from.
+func (v Verdict) ByCause(s Snapshot, p Plan) (split Verdict) {
+	for _, f := range v {
+		switch {
+		case !f.Passed && f.Gate == TemplateSafe:
+			split = append(split, TemplateFindings(s)...)
+		case !f.Passed && f.Gate == ChangeSafe:
+			split = append(split, changeFindings(s, p)...)
+		default:
+			split = append(split, f)
+		}
+	}
+	return split
+}
+
+// cause completes the finding for one cause of a soft gate. kind tells findings with the same code apart.
+func cause(s Snapshot, f Finding, kind string) Finding {
+	f.Kind, f.Key = Soft, strings.TrimSuffix(string(f.Code)+"/"+kind, "/")
+	f.Override = overrideReason(s, f)
+	return f
+}
+
+// sumUp makes the finding of a gate from those of its causes. It counts as overridden only if each cause is.
+func sumUp(causes Verdict, threshold string, describe func(Finding) string) Finding {
+	if len(causes) == 0 {
+		return pass("nothing found", threshold)
+	}
+	if open := causes.Objections(); len(open) > 0 {
+		causes = open
+	}
+	f := causes[0]
+	var texts, reasons []string
+	for _, one := range causes {
+		texts, reasons = append(texts, describe(one)), append(reasons, one.Override)
+		f.Pods |= one.Pods
+	}
+	f.Measured, f.Threshold, f.Override = strings.Join(texts, "; "), threshold, strings.Join(slices.Compact(reasons), "; ")
+	return f
+}

@@ -1,0 +1,61 @@
+package guard
+
+import (
+	"slices"
+	"strings"
+)
+
+// Successor is the result of comparing a running member with the pod that would replace it.
+type Successor struct {
+	Conflicts  []Conflict
+	NotChecked []string // what stays the same, and cannot be read
+}
+
+// Conflict is one way in which a new pod disagrees with the stored state, or may do so.
+type Conflict struct {
+	Code Code
+	Kind string // tells conflicts with the same code apart, such as the name of a flag
+	What string
+}
+
+// changeSafe passes when the new pods can continue the work of the running members.
+func changeSafe(s Snapshot, p Plan) Finding {
+	f := sumUp(changeFindings(s, p), "a new pod that agrees with the stored state", func(f Finding) string {
+		return f.Measured + ". The safe way: " + f.Advice.Text // a refused eviction shows nothing but this text
+	})
+	var notChecked []string
+	for _, i := range podsToCompare(s, p) {
+		notChecked = append(notChecked, s.Successors[i].NotChecked...)
+	}
+	if slices.Sort(notChecked); f.Passed && len(notChecked) > 0 {
+		f.Note = "not checked: " + strings.Join(slices.Compact(notChecked), "; ")
+	}
+	return f
+}
+
+// podsToCompare begins with the pod to replace. The other outdated pods count too, so that a rollout which cannot
+// finish does not begin. A pod that is down or evicted cannot wait for them.
+func podsToCompare(s Snapshot, p Plan) (pods []int) {
+	for i := range slices.Backward(s.Successors) {
+		switch {
+		case i == p.Pod:
+			pods = slices.Insert(pods, 0, i)
+		case p.Pod < 0 || !p.PodBroken && s.Set.Outdated(s.Pod(i)):
+			pods = append(pods, i)
+		}
+	}
+	return pods
+}
+
+// changeFindings has one finding for each kind of conflict, in the words of the first pod that has it.
+func changeFindings(s Snapshot, p Plan) (causes Verdict) {
+	for _, i := range podsToCompare(s, p) {
+		for _, c := range s.Successors[i].Conflicts {
+			f := cause(s, Finding{Gate: ChangeSafe, Code: c.Code, Measured: c.What, Advice: Say(safeWay(c.Code))}, c.Kind)
+			if !slices.ContainsFunc(causes, func(earlier Finding) bool { return earlier.Key == f.Key }) {
+				causes = append(causes, f)
+			}
+		}
+	}
+	return causes
+}
