@@ -1,9 +1,6 @@
 package guard
 
-import (
-	"fmt"
-	"strings"
-)
+import "fmt"
 
 // upgradeRule is a condition for the upgrade to one minor version of etcd.
 type upgradeRule struct {
@@ -35,31 +32,6 @@ var upgradeRules = []upgradeRule{
 		source:  "https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/",
 		note:    "if this cluster ever ran etcd 3.5 or older, first roll out ETCD_SNAPSHOT_COUNT=1 with 3.6, or 3.7 may crash at its start",
 	},
-}
-
-// removedFlagPrefixes has the beginnings of flags that etcd rejects from a version on.
-var removedFlagPrefixes = []struct {
-	since  Version
-	prefix string
-}{
-	{Version{3, 7, 0}, "experimental-"},
-	{Version{3, 6, 0}, "enable-v2"},
-	{Version{3, 6, 0}, "proxy"},
-}
-
-// removedFlags lists the flags of the pod template that the target version no longer
-// accepts.
-func removedFlags(flags []string, target Version) []string {
-	var removed []string
-	for _, flag := range flags {
-		for _, r := range removedFlagPrefixes {
-			if target.Known() && target.AtLeast(r.since) && strings.HasPrefix(flag, r.prefix) {
-				removed = append(removed, "--"+flag)
-				break
-			}
-		}
-	}
-	return removed
 }
 
 // targetVersion is the etcd version that the rollout installs, read from the image tag.
