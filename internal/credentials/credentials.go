@@ -79,6 +79,23 @@ func Read(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Sett
 	if err == nil && s.AuthSecret != "" {
 		err = c.readLogin(objects, s)
 	}
+	return c.unless(err)
+}
+
+// WithTLSOf returns the same login with the certificates that other settings name.
+func (c Credentials) WithTLSOf(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Settings, now time.Time) (Credentials, *roll.ConfigProblem, error) {
+	other := Credentials{Login: c.Login}
+	var err error
+	if s.TLS {
+		err = other.readTLS(objectReader{ctx: ctx, api: api, set: set, cache: map[string]map[string][]byte{}}, s, now)
+	}
+	if c.Login.Password != "" {
+		other.Origins = append(other.Origins, c.Origins[len(c.Origins)-1])
+	}
+	return other.unless(err)
+}
+
+func (c Credentials) unless(err error) (Credentials, *roll.ConfigProblem, error) {
 	var problem *roll.ConfigProblem
 	switch {
 	case errors.As(err, &problem):

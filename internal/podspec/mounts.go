@@ -58,6 +58,7 @@ func (pod Start) SecretOrConfigMapOf(c *corev1.Container, file string) (KeyRef, 
 type projection struct {
 	kind, name string
 	items      []corev1.KeyToPath
+	optional   *bool
 }
 
 // projections lists the Secrets and ConfigMaps of a volume, in the order in which to look for a
@@ -65,9 +66,9 @@ type projection struct {
 func projections(v *corev1.Volume) []projection {
 	switch {
 	case v.Secret != nil:
-		return []projection{{"Secret", v.Secret.SecretName, v.Secret.Items}}
+		return []projection{{"Secret", v.Secret.SecretName, v.Secret.Items, v.Secret.Optional}}
 	case v.ConfigMap != nil:
-		return []projection{{"ConfigMap", v.ConfigMap.Name, v.ConfigMap.Items}}
+		return []projection{{"ConfigMap", v.ConfigMap.Name, v.ConfigMap.Items, v.ConfigMap.Optional}}
 	case v.Projected == nil:
 		return nil
 	}
@@ -76,9 +77,9 @@ func projections(v *corev1.Volume) []projection {
 		var p projection
 		switch {
 		case s.Secret != nil:
-			p = projection{"Secret", s.Secret.Name, s.Secret.Items}
+			p = projection{"Secret", s.Secret.Name, s.Secret.Items, s.Secret.Optional}
 		case s.ConfigMap != nil:
-			p = projection{"ConfigMap", s.ConfigMap.Name, s.ConfigMap.Items}
+			p = projection{"ConfigMap", s.ConfigMap.Name, s.ConfigMap.Items, s.ConfigMap.Optional}
 		default: // such as a token
 			continue
 		}

@@ -69,14 +69,20 @@ func imageVersion(image string) string {
 // etcd, a negative quota means no limit.
 func quotaBytes(etcd Process) int64 {
 	text, _ := etcd.Setting("quota-backend-bytes")
-	n, err := strconv.ParseInt(text, 10, 64)
+	n, _ := ParseQuota(text)
+	return n
+}
+
+// ParseQuota reads the value of --quota-backend-bytes as etcd does. 0 means the default.
+func ParseQuota(text string) (int64, error) {
+	n, err := strconv.ParseInt(cmp.Or(text, "0"), 0, 64)
 	switch {
 	case err != nil:
-		return 0
+		return 0, err
 	case n < 0:
-		return math.MaxInt64
+		return math.MaxInt64, nil
 	}
-	return n
+	return n, nil
 }
 
 // Replicas is the wanted number of pods. Kubernetes uses 1 if it is not set.

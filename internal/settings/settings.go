@@ -37,9 +37,10 @@ type Settings struct {
 	Limits guard.Limits
 	Notes  []string // about keys with old names
 
-	origins  map[string]podspec.Origin // by key
-	FirstPod podspec.Start             // how the template starts the first pod
-	Etcd     podspec.Process           // etcd in the first pod
+	configYAML string
+	origins    map[string]podspec.Origin // by key
+	FirstPod   podspec.Start             // how the template starts the first pod
+	Etcd       podspec.Process           // etcd in the first pod
 }
 
 // ExplainedSetting is the value of one setting, where it comes from, and what it means.
@@ -91,7 +92,7 @@ func Configure(set *appsv1.StatefulSet, configYAML string, maps podspec.ConfigMa
 	if problem != nil {
 		return s, problem
 	}
-	s.FirstPod = podspec.OfTemplate(set, 0, maps)
+	s.configYAML, s.FirstPod = configYAML, podspec.OfTemplate(set, 0, maps)
 	s.Etcd = s.FirstPod.Etcd()
 	if problem := s.deriveAll(set); problem != nil {
 		return s, problem

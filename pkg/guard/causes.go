@@ -25,6 +25,7 @@ const (
 	CodePeerNotTrusted         Code = "PeerNotTrusted"
 	CodePeerCertificateUnknown Code = "PeerCertificateUnknown"
 	CodeDangerousFlag          Code = "DangerousFlag"
+	CodeElectionsLikely        Code = "ElectionsLikely"
 	CodeObjectMissing          Code = "ObjectMissing"
 	CodeObjectUnknown          Code = "ObjectUnknown"
 	CodeVersionUnknown         Code = "VersionUnknown"
@@ -68,6 +69,8 @@ var causeTable = []CauseInfo{
 		"let etcdroll read the Secrets of the old and the new certificates (chart value secrets), or check them yourself and override this finding"},
 	{ChangeSafe, CodeDangerousFlag, "a new flag can lose data of an existing cluster",
 		"remove the flag, or save a snapshot and override this finding"},
+	{ChangeSafe, CodeElectionsLikely, "old and new members would not get each other's heartbeats in time",
+		"use two rollouts. For longer times, raise --election-timeout first. For shorter times, lower --heartbeat-interval first"},
 	{ChangeSafe, CodeObjectMissing, "the pod needs a ServiceAccount, ConfigMap or Secret that does not exist",
 		"create the object. If only the old template needs it, you can also let the rollout finish first"},
 	{ChangeSafe, CodeObjectUnknown, "an evicted pod needs an object that only the old template uses, and etcdroll cannot see whether it still exists",

@@ -135,7 +135,7 @@ var checks = []GateInfo{
 	gate(TemplateSafe, Soft, templateSafe, ReadsManifests, always,
 		"the restart loses no data and no member, and the new version of etcd knows all flags",
 		Say("Correct the pod template. The message names the problem.")),
-	gate(ChangeSafe, Soft, changeSafe, ReadsMembers, always,
+	gate(ChangeSafe, Soft, changeSafe, ReadsManifests, always,
 		"the pod that Kubernetes will create agrees with the member's data, the member list and the other members",
 		Say("The message names the conflict, and the safe way to make this change.")),
 	gate(OthersReachable, Soft, othersReachable, ReadsMembers, always,

@@ -126,7 +126,7 @@ func TestAdoptChecksManifests(t *testing.T) {
 			plugin.ExitStop},
 		"etcdroll trusts another CA": {[]string{withTLS, certificate, ofAnotherCA, "{apiVersion: v1, kind: ConfigMap, metadata: {name: etcd-etcdroll, namespace: db}, data: {config.yaml: 'tls: {caFile: /other/ca.crt}'}}"},
 			plugin.ExitStop},
-		"the members do not trust each other": {[]string{change("[etcd,", `[etcd, "--listen-peer-urls=https://0.0.0.0:2380", --peer-cert-file=/tls/tls.crt, --peer-trusted-ca-file=/other/ca.crt,`), certificate, ofAnotherCA},
+		"the members do not trust each other": {[]string{change("[etcd,", `[etcd, "--listen-peer-urls=https://0.0.0.0:2380", --peer-cert-file=/tls/tls.crt, --peer-key-file=/tls/tls.key, --peer-trusted-ca-file=/other/ca.crt,`), certificate, ofAnotherCA},
 			plugin.ExitStop},
 		"only the default address":        {[]string{change(`, "--listen-client-urls=http://0.0.0.0:2379"`, "")}, plugin.ExitStop},
 		"a new image would lose the data": {[]string{strings.NewReplacer("registry.example", "bitnami", "=/data", "=/tmp").Replace(etcdManifest)}, plugin.ExitStop},

@@ -17,7 +17,7 @@ import (
 type explanation struct {
 	Name    string `json:"name"`
 	Word    string `json:"word"` // Name as format version 1 has it
-	Kind    string `json:"kind"` // reason or gate
+	Kind    string `json:"kind"` // reason, gate or finding
 	Meaning string `json:"meaning"`
 	Remedy  string `json:"remedy,omitempty"`
 }
@@ -83,6 +83,9 @@ func explanations() []explanation {
 			remedy = advice.String()
 		}
 		list = append(list, explanation{string(g.Gate), string(g.Gate), "gate", "passes when " + g.Passes + ".", remedy})
+	}
+	for _, c := range guard.Causes() {
+		list = append(list, explanation{string(c.Code), string(c.Code), "finding", c.Meaning + " (gate " + string(c.Gate) + ").", c.SafeWay + "."})
 	}
 	return list
 }

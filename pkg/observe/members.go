@@ -3,7 +3,6 @@ package observe
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
 	"net"
 	"slices"
@@ -68,17 +67,28 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 	if !s.settingsUsable {
 		return nil
 	}
-	c, problem, err := credentials.Read(ctx, o.API, s.Object, s.Settings, s.Now)
+	future := newObjectCache(o.API)
+	present := future
+	if o.Present != nil {
+		present = newObjectCache(o.Present)
+	}
+	c, problem, err := credentials.Read(ctx, future, s.Object, s.Settings, s.Now)
 	if err != nil {
 		return err
 	}
-	if problem != nil {
-		s.ConfigProblem = cmp.Or(s.ConfigProblem, problem)
-		return nil
+	s.ConfigProblem = cmp.Or(s.ConfigProblem, problem)
+	if future.api = cmp.Or(o.Optional, o.API); problem == nil {
+		routes, err := s.findRoutes(ctx, present, route{settings: s.Settings, credentials: c})
+		if err != nil {
+			return err
+		}
+		s.connection = members.Connection{API: o.NewEtcdAPI(s.Limits), Endpoints: s.findEndpoints(routes), Login: c.Login}
+		s.probe(ctx)
+		s.explainRefusals(routes)
 	}
-	s.connection = members.Connection{API: o.NewEtcdAPI(s.Limits), Endpoints: s.findEndpoints(c.TLS), Login: c.Login}
-	s.probe(ctx)
-	s.explainRefusals(c)
+	if err := o.compareSuccessors(ctx, s, present, future); err != nil {
+		return err
+	}
 	s.updateNow(o.Clock())
 	return ctx.Err() // if the time was over, a missing answer says nothing about the member
 }
@@ -93,18 +103,18 @@ func (s *Observation) probe(ctx context.Context) {
 // pod, so it also works if DNS or the advertised addresses of etcd are wrong. If a pod has
 // ended or does not belong to the StatefulSet, etcdroll must not connect to it, because another
 // program could receive the credentials.
-func (s *Observation) findEndpoints(config *tls.Config) []etcd.Endpoint {
+func (s *Observation) findEndpoints(routes []route) []etcd.Endpoint {
 	endpoints := make([]etcd.Endpoint, len(s.PodObjects))
 	for i, pod := range s.PodObjects {
 		e := etcd.Endpoint{Index: i, PodName: s.Set.PodName(i), Absent: true}
 		if pod != nil && s.Pods[i].Owned {
 			if ip := MemberIP(pod, s.Now); ip != "" {
-				e.Absent, e.Address = false, net.JoinHostPort(ip, strconv.Itoa(s.Settings.Port))
+				e.Absent, e.Address = false, net.JoinHostPort(ip, strconv.Itoa(routes[i].settings.Port))
 			}
 		}
-		if config != nil {
+		if config := routes[i].credentials.TLS; config != nil {
 			e.TLS = config.Clone()
-			e.TLS.ServerName = s.Settings.ServerNameOf(s.Object, e.PodName)
+			e.TLS.ServerName = routes[i].settings.ServerNameOf(s.Object, e.PodName)
 		}
 		endpoints[i] = e
 	}
@@ -114,17 +124,21 @@ func (s *Observation) findEndpoints(config *tls.Config) []etcd.Endpoint {
 // explainRefusals names the Secret of the credentials in the message of each member that refused
 // them. If all members refused them, a person must correct them, so this is a problem with the
 // configuration. If only some did, the gates report these members.
-func (s *Observation) explainRefusals(c credentials.Credentials) {
+func (s *Observation) explainRefusals(routes []route) {
 	asked, refused, message := 0, 0, ""
 	for i, m := range s.Members {
 		if s.connection.Endpoints[i].Absent {
 			continue
 		}
 		asked++
+		c := routes[i].credentials
 		refuses := m.Problem == guard.CertificateRefused || m.Problem == guard.Unauthenticated
 		lacksRight := m.Problem == guard.PermissionDenied // the member accepts the credentials, but their user lacks a right
 		if len(c.Origins) > 0 && (refuses || lacksRight) {
 			s.Members[i].Detail = fmt.Sprintf("%s (%s)", m.Detail, strings.Join(c.Origins, ", ")) // names the Secret, but not the user
+		}
+		if own := routes[i].problem; own != nil && !m.Reached {
+			s.Members[i].Detail += "; the credentials of its own pod cannot be used: " + own.Message
 		}
 		if !refuses {
 			continue

@@ -31,6 +31,10 @@ type Observer struct {
 	NewEtcdAPI func(guard.Limits) members.API
 	Clock      Clock
 	Log        *slog.Logger
+	// Present reads the objects of the running pods, if API shows a manifest that is not applied yet.
+	Present API
+	// Optional reads the objects that etcdroll can do without. If it is nil, API does.
+	Optional API
 	// Resolve asks the cluster's DNS for the names of the pods. It is nil outside the cluster.
 	Resolve func(context.Context, []*corev1.Pod) guard.DNS
 	// Unauthenticated means that roll-fn accepts events from every sender. The Observer adds this to each observation,
@@ -50,6 +54,7 @@ type Observation struct {
 	PodObjects []*corev1.Pod       // by index; nil when missing
 
 	configMaps     podspec.ConfigMaps // ConfigMaps that the pod template uses
+	presentMaps    podspec.ConfigMaps // those that the pods use
 	connection     members.Connection
 	settingsUsable bool      // the settings are valid, so etcdroll may connect to the members
 	readAt         time.Time // local time at the moment when the API server's time was Now
@@ -162,13 +167,16 @@ func (o *Observer) readPodsAndSettings(ctx context.Context, s *Observation) erro
 // still have a hook that the template no longer has.
 func (o *Observer) checkOldHooks(ctx context.Context, s *Observation) error {
 	var errs []error
+	if s.presentMaps = s.configMaps; o.Present != nil {
+		s.presentMaps = podspec.ConfigMaps{}
+	}
 	for _, pod := range s.PodObjects {
 		if pod != nil && s.configMaps != nil { // nil if readSettings failed
 			// An older template may use other ConfigMaps. If etcdroll may not read them, their scripts count as a risk.
-			_, err := o.readConfigMaps(ctx, s.Object.Namespace, &pod.Spec, s.configMaps)
+			_, err := readConfigMaps(ctx, cmp.Or(o.Present, o.API), s.Object.Namespace, &pod.Spec, s.presentMaps)
 			errs = append(errs, err)
 		}
-		s.Template.SetRisk(podspec.RiskOfPod(pod, s.configMaps))
+		s.Template.SetRisk(podspec.RiskOfPod(pod, s.presentMaps))
 	}
 	return safetext.JoinErrors(errs...)
 }
@@ -193,7 +201,7 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 		return err
 	}
 	maps := podspec.ConfigMaps{}
-	forbidden, err := o.readConfigMaps(ctx, s.Object.Namespace, &s.Object.Spec.Template.Spec, maps)
+	forbidden, err := readConfigMaps(ctx, o.API, s.Object.Namespace, &s.Object.Spec.Template.Spec, maps)
 	if err != nil {
 		return err
 	}
@@ -211,12 +219,12 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 // readConfigMaps reads the ConfigMaps that the containers use, and stores them in maps. They may
 // have scripts and settings of etcd. A missing ConfigMap is not an error: either it is optional,
 // or the pod cannot start anyway.
-func (o *Observer) readConfigMaps(ctx context.Context, namespace string, spec *corev1.PodSpec, maps podspec.ConfigMaps) (*roll.ConfigProblem, error) {
+func readConfigMaps(ctx context.Context, api API, namespace string, spec *corev1.PodSpec, maps podspec.ConfigMaps) (*roll.ConfigProblem, error) {
 	for _, name := range podspec.UsedObjects("ConfigMap", spec) {
 		if maps[name] != nil {
 			continue
 		}
-		m, err := o.API.ConfigMap(ctx, namespace, name)
+		m, err := api.ConfigMap(ctx, namespace, name)
 		switch {
 		case apierrors.IsNotFound(err):
 		case apierrors.IsForbidden(err):

@@ -55,6 +55,11 @@ func gatesTable() string {
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", g.Gate, g.Passes, asMarkdown(g.Remedy), overridden)
 	}
+	b.WriteString("\n## Findings\n\nTwo gates can fail for several causes. Each one is a finding with its own code.\n\n")
+	b.WriteString("| finding | gate | what it means | the safe way |\n|---|---|---|---|\n")
+	for _, c := range guard.Causes() {
+		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", c.Code, c.Gate, c.Meaning, c.SafeWay)
+	}
 	return b.String()
 }
 

@@ -79,6 +79,9 @@ func (v *view) finish(d Decision) Decision {
 	}
 	d.Write.Status.Unauthenticated = v.o.Unauthenticated
 	r := &d.Write.Record
+	if len(r.BlockedBy) == 0 {
+		r.Findings = nil
+	}
 	if !r.Done { // a pause or halt after the end is no part of the rollout
 		r.noteStop(v.o.Now, d.Write.Status)
 		r.noteUnwatched(v.o.Now, d.Write.Status)

@@ -105,9 +105,19 @@ type Observed struct {
 	OtherManagers      []string     // other field managers that own partition
 	MayDelete          guard.Answer // the right to delete pods
 
+	Returning *Returning    // nil unless a pod is evicted that would not get the new template
+	Starts    map[int]Start // what the record should have; nil if the members were not asked
+
 	// WhyNotCreated is Kubernetes' reason why it cannot create a pod, or says that the reason
 	// is unknown. It is empty until the Events have been read.
 	WhyNotCreated string
+}
+
+// Returning is the pod that follows an evicted one, if Kubernetes creates it from the current revision.
+type Returning struct {
+	Index     int
+	Template  guard.Template
+	Successor guard.Successor
 }
 
 // MissingData is data that takes extra calls to read. The caller reads it only when Next asks for it.

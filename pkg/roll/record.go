@@ -103,6 +103,15 @@ type PodRecord struct {
 	Finished time.Time `json:"finished,omitzero"` // all members were healthy, and all pods had been Ready long enough
 }
 
+// Start is what a member has read from a ConfigMap or a Secret at its start. These can be edited in place.
+type Start struct {
+	Member   guard.ID  `json:"member"`
+	Revision string    `json:"revision"`
+	At       time.Time `json:"at,omitzero"`
+	Files    string    `json:"files,omitempty"`   // where its data is
+	PeerCAs  string    `json:"peerCAs,omitempty"` // fingerprints
+}
+
 // Stop is a time in which the rollout was blocked, halted, paused or held.
 type Stop struct {
 	Phase   Phase     `json:"phase"`
@@ -165,6 +174,8 @@ type Record struct {
 	Contention      int               `json:"contention,omitempty"` // how often another tool changed partition during a step
 	RecentRevisions []SeenRevision    `json:"recent,omitempty"`     // templates of the last hour; each was replaced before it was rolled out
 	BlockedBy       []string          `json:"blockedBy,omitempty"`  // names of the gates that fail
+	Findings        []string          `json:"findings,omitempty"`   // keys of the causes, of those gates that have several
+	Starts          map[int]Start     `json:"starts,omitempty"`     // by index
 	About           []int             `json:"about,omitempty"`      // indexes of the pods that the last block or halt names; advice is about the first
 	Hold            Hold              `json:"hold,omitzero"`        // as the trigger has last said
 	Overrides       []string          `json:"overrides,omitempty"`  // gates that were ignored, with the user's reason
@@ -178,7 +189,7 @@ type Record struct {
 }
 
 // clone copies the record, so that a decision does not change the observation. It does not copy Eviction,
-// UnconfirmedMove, BrokenLink and History, because they are only replaced as a whole.
+// UnconfirmedMove, BrokenLink, Findings, Starts and History, because they are only replaced as a whole.
 func (r Record) clone() Record {
 	if r.Step != nil {
 		step := *r.Step

@@ -18,6 +18,9 @@ import (
 func (r Record) updated(o Observed) Record {
 	r = r.forRolloutOf(o)
 	r.Hold = o.Hold()
+	if o.Starts != nil {
+		r.Starts = o.Starts
+	}
 	r.endEviction(o)
 	if r.Done {
 		return r // elections between two rollouts are not counted
@@ -56,7 +59,7 @@ func (r Record) forRolloutOf(o Observed) Record {
 func (r Record) newRollout(o Observed) Record {
 	target := o.Set.UpdateRevision
 	next := Record{UID: o.Set.UID, Seq: r.Seq, FirstSeq: r.Seq, Target: target, Started: o.Now, EverConverged: r.EverConverged, History: r.History, Eviction: r.Eviction}.clone()
-	next.BrokenLink = r.BrokenLink
+	next.BrokenLink, next.Starts = r.BrokenLink, r.Starts
 	if !r.Done {
 		if len(r.Pods)+len(r.Stops) > 0 { // it has replaced a pod, or was stopped
 			summary := r.Summary()

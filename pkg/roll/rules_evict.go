@@ -136,19 +136,39 @@ func (v *view) wouldGetUnusedRevision() bool {
 // judgeEviction evaluates the gates for an eviction. The state of the member itself does
 // not matter, so an unhealthy member may leave its node at once.
 func (v *view) judgeEviction(index int) guard.Verdict {
-	set := guard.ForEvict
-	if v.o.Set.Strategy != guard.RollingUpdate { // Kubernetes creates the pod from the new template
-		set |= guard.ForReplace
+	s, revision := v.afterEviction(index)
+	verdict := guard.Judge(s, guard.Plan{Pod: index, PodBroken: true}).For(guard.ForEvict)
+	switch pod := s.Pod(index); {
+	case revision == pod.Revision && !pod.Ready && !s.Member(index).Reached: // the same pod cannot be worse off on another node
+		verdict = verdict.Without(guard.ChangeSafe)
+	case revision != "" && revision != pod.Revision:
+		// The member's own version counts: while it is the last old one, the others can still go back.
+		s.Set.UpdateRevision = revision
+		verdict = append(verdict, guard.JudgeGate(guard.UpgradeSupported, s, guard.Plan{Pod: index, PodBroken: !s.Member(index).Reached}))
 	}
-	verdict := guard.Judge(v.o.Snapshot, guard.Plan{Pod: index, PodBroken: true}).For(set)
 	if v.alreadyInterrupted(index) { // there is no quorum left to lose; only the data and the other pod must be safe
-		return verdict.Only(guard.PodsReady, guard.TemplateSafe)
+		return verdict.Only(guard.PodsReady, guard.TemplateSafe, guard.ChangeSafe)
 	}
 	if v.o.Pod(index).Ready { // only the eviction of a Ready pod uses up the PodDisruptionBudget
 		budget := guard.JudgeGate(guard.DisruptionAllowed, v.o.Snapshot, guard.Plan{Pod: index})
 		verdict = append(verdict.Without(guard.DisruptionAllowed), budget)
 	}
 	return verdict
+}
+
+// afterEviction returns the snapshot with the template that Kubernetes will give to the evicted pod, and its
+// revision. The revision is "" if that template was not read.
+func (v *view) afterEviction(index int) (s guard.Snapshot, revision string) {
+	s = v.o.Snapshot
+	switch r := v.o.Returning; {
+	case v.o.RecreatesWithNewTemplate() || v.wouldGetUnusedRevision(): // for the second, allowEviction unlocks the StatefulSet
+		return s, v.target()
+	case r != nil && r.Index == index:
+		s.Template, s.Successors = r.Template, make([]guard.Successor, index+1)
+		s.Successors[index] = r.Successor
+		return s, s.Set.CurrentRevision
+	}
+	return s, ""
 }
 
 // alreadyInterrupted says that one or two members have no quorum because only the member at index

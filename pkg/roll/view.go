@@ -76,6 +76,16 @@ func failedGateNames(verdict guard.Verdict) []string {
 	return names
 }
 
+// findingKeys names the first cause of each blocking gate that has several.
+func findingKeys(verdict guard.Verdict) (keys []string) {
+	for _, f := range verdict.Objections() {
+		if f.Key != "" {
+			keys = append(keys, f.Key)
+		}
+	}
+	return keys
+}
+
 // explain describes the gates that block the step.
 func explain(verdict guard.Verdict) string {
 	var parts []string
@@ -170,6 +180,7 @@ func (v *view) block(r Reason, index int, verdict guard.Verdict, message string)
 	d.Outcome, d.After, d.Verdict = Blocked, 2*time.Second, verdict
 	d.Write.Status.Phase = PhaseBlocked
 	d.Write.Record.BlockedBy, d.Write.Record.About = failedGateNames(verdict), v.about(r, index, verdict)
+	d.Write.Record.Findings = findingKeys(verdict)
 	if v.lastRolloutStaysFinished() { // tools may still wait for its end
 		d.Write.Status.ConvergedRevision, d.Write.Status.ConvergedRelease = v.o.Status.ConvergedRevision, v.o.Status.ConvergedRelease
 	}
@@ -179,6 +190,9 @@ func (v *view) block(r Reason, index int, verdict guard.Verdict, message string)
 // unlessReported drops the write of a decision that only reports what the StatefulSet shows already.
 func (v *view) unlessReported(d Decision) Decision {
 	sameReport := d.Write.Status.equalExceptMessage(v.o.Status) && slices.Equal(d.Write.Record.BlockedBy, v.o.Record.BlockedBy)
+	if d.Outcome == Blocked { // the message names the cause, and with a new template also new values
+		sameReport = sameReport && slices.Equal(d.Write.Record.Findings, v.o.Record.Findings) && v.rec.Target == v.o.Record.Target
+	}
 	if sameReport && !aboutOtherPods(v.o.Record.About, d.Write.Record.About) {
 		d.Write, d.Step = nil, NoStep
 	}

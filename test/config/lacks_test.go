@@ -162,8 +162,19 @@ func checkHaltNamesTheRight(t *testing.T, p *product.Installation, r right) {
 	config := etcdset.ShortTimeouts()
 	config["readyTimeoutSeconds"] = 20
 	set := manageOneMember(t, p, config, nil)
-	must(t, set.Edit(t.Context(), func(template *corev1.PodTemplateSpec) { template.Spec.ServiceAccountName = "missing" }))
+	must(t, set.Edit(t.Context(), func(template *corev1.PodTemplateSpec) { template.Spec.PriorityClassName = "missing" }))
 	waitForMessage(t, p, "PodNotRecreated", strconv.Quote(r.verb), strconv.Quote(r.resource))
+}
+
+// checkAccountIsNotChecked checks that a rollout to another ServiceAccount finishes without the right to read it.
+func checkAccountIsNotChecked(t *testing.T, p *product.Installation, _ right) {
+	set := manageOneMember(t, p, etcdset.ShortTimeouts(), nil)
+	before := annotations(t, p)[events.AnnotationConvergedRevision]
+	must(t, set.Edit(t.Context(), func(template *corev1.PodTemplateSpec) { template.Spec.ServiceAccountName = product.TriggerAccount }))
+	eventually(t, "the rollout has not finished", func() bool {
+		revision := annotations(t, p)[events.AnnotationConvergedRevision]
+		return revision != "" && revision != before
+	})
 }
 
 // manageOneMember starts etcd and etcdroll. The pod must really run etcd, because etcdroll replaces

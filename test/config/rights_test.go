@@ -38,6 +38,7 @@ var checksWithoutRight = map[right]func(*testing.T, *product.Installation, right
 	{"etcdroll-roll-fn", "poddisruptionbudgets", "list"}: checkFunctionLogs,
 	{"etcdroll-roll-fn", "events", "create"}:             checkFunctionLogs,
 	{"etcdroll-roll-fn", "events", "list"}:               checkHaltNamesTheRight,
+	{"etcdroll-roll-fn", "serviceaccounts", "get"}:       checkAccountIsNotChecked,
 	{"etcdroll-pod-delete", "pods", "delete"}:            checkDeleteCommandIsShown,
 }
 

@@ -22,7 +22,7 @@ const haltAfter = 20 // seconds until etcdroll halts because a pod is not Ready;
 func (s *testbed) haltOnMissingImage() {
 	s.Helper()
 	s.moveLeaderTo(0)
-	s.startRollout(etcdset.ToImage("registry.local/etcd:broken"))
+	s.startRollout(etcdset.ToImage("registry.local/etcd:v3.6.99"))
 	s.must(s.observer.UntilSeen(s.ctx, rolloutTimeout, "etcdroll has not unlocked the StatefulSet", observer.SetState.Unlocked))
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the rollout is not halted", isHalted))
 	r := s.report()
@@ -96,19 +96,19 @@ func TestABrokenTemplateIsFixedByItsRevert(t *testing.T) {
 	checkDeletions(t, r, map[int]int{2: 2})
 }
 
-// The new template names a ServiceAccount that does not exist, so the API server refuses the pod.
+// The new template names a PriorityClass that does not exist, so the API server refuses the pod.
 // The halt locks the StatefulSet, and Kubernetes then creates the pod from the old template.
 func TestAHaltSaysWhyKubernetesCannotCreateThePod(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, optionsWithQuickHalt())
 	s.startEtcdroll()
 	s.waitConverged()
-	s.startRollout(func(template *corev1.PodTemplateSpec) { template.Spec.ServiceAccountName = "missing" })
+	s.startRollout(func(template *corev1.PodTemplateSpec) { template.Spec.PriorityClassName = "missing" })
 	s.must(s.observer.Until(s.ctx, rolloutTimeout, "the rollout is not halted", isHalted))
 	set := s.observer.Set()
 	if set.Annotations[events.AnnotationReason] != string(roll.ReasonPodNotRecreated) || !slices.Equal(set.Record().About, []int{2}) {
 		t.Errorf("want a halt because etcd-2 was not created: %v", set.Annotations)
 	}
-	s.checkContains(set.Annotations[events.AnnotationMessage], "etcd-2", `serviceaccount "missing" not found`)
+	s.checkContains(set.Annotations[events.AnnotationMessage], "etcd-2", "no PriorityClass with name missing")
 	s.waitReady()
 }

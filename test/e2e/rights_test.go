@@ -27,7 +27,10 @@ func TestARolloutNeedsOnlyTheGrantedRights(t *testing.T) {
 	}
 	s := emptyTestbed(t)
 	s.createUnrelatedSecret()
-	s.createTLS(quickOptions())
+	s.createAccount("etcd")
+	o := quickOptions()
+	o.Modify = etcdset.Template(withAccount("etcd"))
+	s.createTLS(o)
 	s.createBudget()
 	s.applyAdmissionPolicies()
 	s.waitReady()

@@ -27,7 +27,7 @@ func TestEventsNeedTheRightServiceAccount(t *testing.T) {
 	s := newTestbed(t, optionsWithQuickHalt())
 	installation := s.installRights()
 	function := s.mustStart(installation.StartFunction())
-	s.must(s.set.Apply(s.ctx, etcdset.Template(etcdset.ToImage("registry.local/etcd:broken"))))
+	s.must(s.set.Apply(s.ctx, etcdset.Template(etcdset.ToImage("registry.local/etcd:v3.6.99"))))
 	start := events.NewDiverged(events.Target{Namespace: s.namespace, Name: s.set.Name}, events.Diverged{Reason: "test"}, time.Now())
 	s.checkOthersCannotStartRollout(installation, function.URL, start)
 

@@ -50,7 +50,7 @@ func TestRecordedStates(t *testing.T) {
 		o.Config["readyTimeoutSeconds"] = 10
 		s := newTestbed(t, o)
 		s.startEtcdrollAndWait()
-		s.startRollout(etcdset.Template(etcdset.ToImage("registry.local/etcd:broken")))
+		s.startRollout(etcdset.Template(etcdset.ToImage("registry.local/etcd:v3.6.99")))
 		s.waitPhase(roll.PhaseHalted)
 		s.checkRecorded("halted")
 	})
@@ -60,7 +60,7 @@ func TestRecordedStates(t *testing.T) {
 		// Kubernetes updates the status some time after the pods are Ready.
 		s.waitUntil(startTimeout, "the status does not count all pods", func(observer.View) bool { return s.getSet().Status.ReadyReplicas == 3 })
 		s.checkRecorded("unmanaged-idle")
-		must(t, s.set.Edit(s.ctx, etcdset.ToImage("registry.local/etcd:broken")))
+		must(t, s.set.Edit(s.ctx, etcdset.ToImage("registry.local/etcd:v3.6.99")))
 		s.waitUntil(rolloutTimeout, "the native rolling update has not begun", func(v observer.View) bool {
 			return v.Set.ObservedGeneration == v.Set.Generation && v.Pods[2].Revision == v.Set.UpdateRevision && !v.Pods[2].Ready
 		})

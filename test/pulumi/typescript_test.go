@@ -33,7 +33,7 @@ func TestPulumiFailsWithTheReasonOfAHalt(t *testing.T) {
 		p.create()
 
 		good := p.image
-		p.image = "registry.example/etcd:missing"
+		p.image = "registry.example/etcd:v3.6.99"
 		p.writeProgram("broken")
 		up := p.up()
 		p.waitUntil("the rollout was not halted", func(s observer.SetState) bool {

@@ -13,6 +13,9 @@ rules:
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get]
+- apiGroups: [""]
+  resources: [serviceaccounts] # to check that Kubernetes can create the next pod
+  verbs: [get]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [list]

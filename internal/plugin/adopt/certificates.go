@@ -40,22 +40,6 @@ func checkMemberCertificate(facts adoptFacts) []check.Finding {
 	return nil
 }
 
-// checkPeerCertificate reports a certificate with which a member could not connect to the others after its restart.
-// Running members do not show this, because they keep their connections.
-func checkPeerCertificate(facts adoptFacts) []check.Finding {
-	chain, chainErr := cert.ParseCertsPEM(facts.etcdFiles["peer-cert-file"])
-	trusted, caErr := cert.NewPoolFromBytes(facts.etcdFiles["peer-trusted-ca-file"])
-	usesTLS := strings.Contains(facts.observed.EtcdSetting("listen-peer-urls"), "https:")
-	if chainErr != nil || caErr != nil || !usesTLS || facts.observed.Set.Replicas < 2 {
-		return nil
-	}
-	if err := verifyServer(chain, trusted); err != nil {
-		return []check.Finding{{Severity: check.Stop, Code: "PeerCertificateInvalid", What: "the other members would refuse the certificate in --peer-cert-file: " + err.Error(),
-			Remedy: "issue a new certificate with the CA in --peer-trusted-ca-file"}}
-	}
-	return nil
-}
-
 // verifyServer checks the certificate of a server as a client would, except for its names.
 func verifyServer(chain []*x509.Certificate, trusted *x509.CertPool) error {
 	intermediates := x509.NewCertPool()

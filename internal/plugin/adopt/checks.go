@@ -29,7 +29,7 @@ func judge(facts adoptFacts) []check.Finding {
 	findings := []check.Finding{}
 	for _, check := range []func(adoptFacts) []check.Finding{
 		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
-		checkPeerCertificate, checkClientAddress, checkPeers, checkDowntime,
+		checkClientAddress, checkPeers, checkDowntime,
 		checkTemplate, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkBudget, checkOldNames,
 	} {
 		findings = append(findings, check(facts)...)

@@ -68,7 +68,9 @@ func (u usedObjects) missingText() string {
 func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, change *adoptChange) (adoptFacts, error) {
 	target := events.Target{Namespace: set.Namespace, Name: set.Name}
 	api := &adoptedAPI{API: c.API, change: change, set: set}
-	observed, _, err := c.Observer(api).Measure(ctx, target)
+	observer := c.Observer(api)
+	observer.Optional = c.API // the function needs no permission for these
+	observed, _, err := observer.Measure(ctx, target)
 	if err != nil {
 		return adoptFacts{}, plugin.WithRemedy("observe "+target.String(), err)
 	}
@@ -83,7 +85,7 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 		}
 	}
 	etcdFiles := map[string][]byte{}
-	for _, flag := range []string{"cert-file", "trusted-ca-file", "peer-cert-file", "peer-trusted-ca-file"} {
+	for _, flag := range []string{"cert-file", "trusted-ca-file"} {
 		etcdFiles[flag] = observed.EtcdFile(ctx, c.API, flag) // c.api does not record these Secrets, because the function does not need them
 	}
 	return adoptFacts{

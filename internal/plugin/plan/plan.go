@@ -40,6 +40,7 @@ type Plan struct {
 
 	GatesFor      string                     `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
 	Gates         []gateResult               `json:"gates"`
+	Findings      []status.Finding           `json:"findings,omitempty"` // each cause of the gates that fail
 	Configuration []observe.ExplainedSetting `json:"configuration"`
 	Notes         []string                   `json:"notes,omitempty"`
 }
@@ -159,6 +160,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status.Sta
 		for _, f := range prediction.Verdict {
 			p.Gates = append(p.Gates, newGateResult(f, s.Flags))
 		}
+		p.Findings = status.Findings(s.Flags, observed.Observed, prediction)
 	}
 	p.Configuration = observed.Settings.Explain()
 	p.Notes = planNotes(observed, decision, s)

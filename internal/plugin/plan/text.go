@@ -30,6 +30,7 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 		add("still to replace", p.stepsToCome())
 	}
 	lines = append(lines, p.gateLines(style, all)...)
+	lines = append(lines, status.OverrideLines(style, p.Findings)...)
 	if all && len(p.Configuration) > 0 {
 		lines = append(append(lines, "  settings"), p.configurationTable(style)...)
 	}
@@ -62,7 +63,7 @@ func (p Plan) stepsToCome() string {
 	return fmt.Sprintf("%s; leader moves to come: %s", strings.Join(p.PodsToReplace, ", "), moves)
 }
 
-// gateLines shows how many gates pass, and a line for each that does not. If all is true, each gate gets a line.
+// gateLines shows how many gates pass, and a line for each that does not or has a note. If all is true, each gate gets a line.
 func (p Plan) gateLines(style terminal.Style, all bool) []string {
 	if len(p.Gates) == 0 && p.Problem != nil {
 		return []string{"  gates: not checked, because etcdroll asks no member until this is corrected"}
@@ -76,7 +77,7 @@ func (p Plan) gateLines(style terminal.Style, all bool) []string {
 	for _, g := range p.Gates {
 		if g.Verdict == "pass" {
 			passed++
-			if !all {
+			if !all && g.Note == "" {
 				continue
 			}
 		}

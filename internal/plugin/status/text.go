@@ -32,6 +32,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	if s.Remedy != "" {
 		add("what to do", s.Remedy)
 	}
+	lines = append(lines, OverrideLines(style, s.Findings)...)
 	if s.HaltID != "" {
 		lines = append(lines, style.Wrap("  ", "    ", s.ResumeAdvice())...)
 	}

@@ -52,10 +52,11 @@ type Status struct {
 	Started     *time.Time `json:"started,omitempty"`
 	Seconds     float64    `json:"secondsRolling,omitempty"`
 
-	Step    *stepStatus    `json:"step,omitempty"`
-	Members []memberStatus `json:"members,omitempty"`
-	Gates   []failedGate   `json:"blockedBy,omitempty"`
-	Notes   []string       `json:"notes,omitempty"`
+	Step     *stepStatus    `json:"step,omitempty"`
+	Members  []memberStatus `json:"members,omitempty"`
+	Gates    []failedGate   `json:"blockedBy,omitempty"`
+	Findings []Finding      `json:"findings,omitempty"`
+	Notes    []string       `json:"notes,omitempty"`
 
 	age   time.Duration
 	Flags plugin.ClusterFlags `json:"-"`
@@ -228,6 +229,7 @@ func (s *Status) addPrediction(observed roll.Observed) {
 		for _, f := range prediction.Verdict.Causes() {
 			s.Gates = append(s.Gates, failedGate{Name: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, CanBeOverridden: f.Kind == guard.Soft})
 		}
+		s.Findings = Findings(s.Flags, observed, prediction)
 	}
 }
 

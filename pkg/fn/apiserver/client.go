@@ -122,6 +122,11 @@ func (c *Client) Secret(ctx context.Context, namespace, name string) (*corev1.Se
 	return get[corev1.Secret](ctx, c.core, "secrets", namespace, name)
 }
 
+// ServiceAccount reads a ServiceAccount.
+func (c *Client) ServiceAccount(ctx context.Context, namespace, name string) (*corev1.ServiceAccount, error) {
+	return get[corev1.ServiceAccount](ctx, c.core, "serviceaccounts", namespace, name)
+}
+
 // get reads one object by name. The request has no resourceVersion, so the API server reads
 // the object from etcd and not from its cache. T is the type of the object, and P is *T.
 func get[T any, P interface {

@@ -3,17 +3,18 @@ package observetest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	appsv1 "k8s.io/api/apps/v1"
 )
 
 // Cluster is a fake API server with one StatefulSet, and the fake etcd cluster that runs in
@@ -25,6 +26,7 @@ type Cluster struct {
 	Pods                 map[string]*corev1.Pod
 	ConfigMaps           map[string]*corev1.ConfigMap
 	Secrets              map[string]*corev1.Secret
+	ServiceAccounts      []string
 	PodDisruptionBudgets []policyv1.PodDisruptionBudget
 	KubernetesEvents     []corev1.Event
 	MayDelete            bool
@@ -133,6 +135,17 @@ func (c *Cluster) Secret(ctx context.Context, _, name string) (*corev1.Secret, e
 		return s, nil
 	}
 	return nil, NotFound("secrets", name)
+}
+
+// ServiceAccount finds those in ServiceAccounts.
+func (c *Cluster) ServiceAccount(ctx context.Context, _, name string) (*corev1.ServiceAccount, error) {
+	if err := c.StartCall(ctx, "get serviceaccount "+name); err != nil {
+		return nil, err
+	}
+	if slices.Contains(c.ServiceAccounts, name) {
+		return &corev1.ServiceAccount{}, nil
+	}
+	return nil, NotFound("serviceaccounts", name)
 }
 
 func (c *Cluster) Budgets(ctx context.Context, _ string) ([]policyv1.PodDisruptionBudget, error) {

@@ -23,6 +23,7 @@ rules:
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, patch]}
 - {apiGroups: [""], resources: [pods], verbs: [get]}
 - {apiGroups: [""], resources: [configmaps], verbs: [get]}
+- {apiGroups: [""], resources: [serviceaccounts], verbs: [get]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create]}
 - {apiGroups: [""], resources: [events], verbs: [list]}

@@ -1,0 +1,65 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// Finding is one cause because of which a gate blocks the rollout.
+type Finding struct {
+	Gate    guard.Gate    `json:"gate"`
+	Code    guard.Code    `json:"code"`
+	Key     string        `json:"finding"` // as an override names it
+	What    string        `json:"what"`
+	Remedy  string        `json:"remedy,omitempty"`
+	Setting guard.Setting `json:"setting,omitzero"`
+	// Override is the command that waives this finding and no other.
+	Override string `json:"override,omitempty"`
+}
+
+// overrideLasts is long enough for a rollout, and short enough to be harmless if it is forgotten.
+const overrideLasts = 12 * time.Hour
+
+// Findings lists each cause that blocks the step of the forecast. It leaves out what ends by itself.
+func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.Forecast) (list []Finding) {
+	for _, f := range forecast.Verdict.Without(guard.ReadyLongEnough).Causes().ByCause(observed.Snapshot, forecast.Plan).Objections() {
+		if f.Temporary {
+			continue
+		}
+		found := Finding{Gate: f.Gate, Code: f.Code, Key: cmp.Or(f.Key, string(f.Gate)), What: f.Measured, Remedy: flags.AddTo(f.Advice.String()), Setting: f.Setting}
+		if f.Kind == guard.Soft && f.Key != "" && f.Setting.Key == "" {
+			found.Override = overrideCommand(flags, observed, f)
+		}
+		list = append(list, found)
+	}
+	return list
+}
+
+// overrideCommand keeps the overrides that are in force, because the annotation has them all.
+func overrideCommand(flags plugin.ClusterFlags, observed roll.Observed, f guard.Finding) string {
+	overrides := slices.DeleteFunc(slices.Clone(observed.Overrides), func(o guard.Override) bool { return !o.ValidFor(observed.Snapshot) })
+	overrides = append(overrides, guard.Override{
+		Gate: f.Gate, Finding: f.Key, Revision: observed.Set.UpdateRevision, Until: observed.Now.Add(overrideLasts).Truncate(time.Hour), Reason: "checked by hand",
+	})
+	return flags.Kubectl(observed.Set.Namespace, "annotate statefulset %s --overwrite %s=%s",
+		observed.Set.Name, events.AnnotationOverride, plugin.ShellQuoted(stored.FormatOverrides(overrides)))
+}
+
+// OverrideLines shows the commands that waive the findings.
+func OverrideLines(style terminal.Style, findings []Finding) (lines []string) {
+	for _, f := range findings {
+		if f.Override != "" {
+			lines = append(lines, style.Wrap("  ", "    ", "If you have checked that it does no harm, accept only "+f.Key+" with:")...)
+			lines = append(lines, "    "+f.Override) // never wrapped, so that it can be pasted
+		}
+	}
+	return lines
+}

@@ -1,0 +1,112 @@
+package successor
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+func isTrue(text string) bool {
+	on, _ := strconv.ParseBool(text)
+	return on
+}
+
+// dangerousFlags reports flags that the new pod turns on. The gate TemplateSafe has --force-new-cluster, which is
+// dangerous even if the old pod has it too.
+func (c *comparison) dangerousFlags() {
+	if c.Set.Replicas > 1 {
+		c.value("force-new-cluster")
+	}
+	if text, changed, _ := c.value("unsafe-no-fsync"); changed && isTrue(text) {
+		c.conflict(guard.CodeDangerousFlag, "unsafe-no-fsync", "with --unsafe-no-fsync, the new %s would confirm writes that are not on its disk", c.pod())
+	}
+	if text, changed, _ := c.value("v2-deprecation"); changed && text == "write-only-drop-data" {
+		c.conflict(guard.CodeDangerousFlag, "v2-deprecation", "with --v2-deprecation=%s, the new %s would delete the data of the v2 API", text, c.pod())
+	}
+}
+
+// heartbeat checks the times of raft in both directions, because an old and a new pod will each lead for a while.
+func (c *comparison) heartbeat() {
+	milliseconds := func(m podspec.Member, flag, usual string) int {
+		n, _ := strconv.Atoi(cmp.Or(m.Value(flag).Text, usual))
+		return n
+	}
+	for _, pair := range [][2]podspec.Member{{c.old, c.next}, {c.next, c.old}} {
+		heartbeat, timeout := milliseconds(pair[0], "heartbeat-interval", "100"), milliseconds(pair[1], "election-timeout", "1000")
+		if c.Set.Replicas > 1 && timeout > 0 && heartbeat >= timeout && pair[0].IsExact() && pair[1].IsExact() {
+			c.conflict(guard.CodeElectionsLikely, "", "during the rollout, a leader with --heartbeat-interval=%d would have followers with --election-timeout=%d", heartbeat, timeout)
+		}
+	}
+}
+
+// comparedVariables begin the variables of etcd that this package judges.
+var comparedVariables = []string{
+	"ETCD_CONFIG_FILE", "ETCD_DATA_DIR", "ETCD_WAL_DIR", "ETCD_NAME", "ETCD_LISTEN_PEER_URLS", "ETCD_INITIAL_ADVERTISE_PEER_URLS", "ETCD_PEER_",
+	"ETCD_QUOTA_BACKEND_BYTES", "ETCD_FORCE_NEW_CLUSTER", "ETCD_UNSAFE_NO_FSYNC", "ETCD_V2_DEPRECATION", "ETCD_HEARTBEAT_INTERVAL", "ETCD_ELECTION_TIMEOUT",
+}
+
+// hiddenSources reports what may set any flag. Of a new Secret in envFrom, only the names of the keys count, because
+// a message must not show its values.
+func (c *comparison) hiddenSources() {
+	before := c.old.HiddenSources()
+	for _, source := range c.next.HiddenSources() {
+		changed := !slices.Contains(before, source)
+		if source.Secret == "" || !changed || c.maySetComparedFlag(source) {
+			c.unreadable(changed, guard.CodeValueUnknown, source.Secret, "which settings etcd gets from "+source.What)
+		}
+	}
+}
+
+func (c *comparison) maySetComparedFlag(source podspec.HiddenSource) bool {
+	if !strings.HasPrefix("ETCD_", source.Prefix) && !strings.HasPrefix(source.Prefix, "ETCD_") {
+		return false
+	}
+	secret := c.Future.Get("Secret", source.Secret)
+	for key := range secret.Data {
+		if slices.ContainsFunc(comparedVariables, func(v string) bool { return strings.HasPrefix(source.Prefix+key, v) }) {
+			return true
+		}
+	}
+	return secret.Exists == guard.Unknown
+}
+
+// version reports a new image whose version the gate UpgradeSupported cannot know.
+func (c *comparison) version() {
+	image := c.next.Etcd.Container.Image
+	if c.next.Version() != "" || sameMinor(c.old.Etcd.Container.Image, image) {
+		return
+	}
+	for i, m := range c.Members {
+		if i < len(c.Running) && c.Running[i] != nil && m.Reached && c.Pod(i).Revision == c.Set.UpdateRevision {
+			return // that gate takes the version from this member
+		}
+	}
+	c.conflict(guard.CodeVersionUnknown, "", "the new %s would run image %s, whose tag names no version of etcd", c.pod(), image)
+}
+
+// sameMinor reports whether two images are the same, or differ only in their registry or their patch version. An
+// admission webhook may have added the digest to the image of a pod.
+func sameMinor(a, b string) bool {
+	a, digestA, _ := strings.Cut(a, "@")
+	b, digestB, _ := strings.Cut(b, "@")
+	nameA, tagA, _ := strings.Cut(path.Base(a), ":")
+	nameB, tagB, _ := strings.Cut(path.Base(b), ":")
+	versionA, errA := version.ParseGeneric(tagA)
+	versionB, errB := version.ParseGeneric(tagB)
+	switch {
+	case digestA != "" && digestA == digestB:
+		return true
+	case nameA != nameB:
+		return false
+	case errA == nil && errB == nil:
+		return versionA.Major() == versionB.Major() && versionA.Minor() == versionB.Minor()
+	}
+	return cmp.Or(tagA, "latest") == cmp.Or(tagB, "latest") && digestB == ""
+}

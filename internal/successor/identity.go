@@ -1,0 +1,72 @@
+package successor
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+func (c *comparison) name() {
+	name, changed, known := c.value("name")
+	name = cmp.Or(name, "default")
+	entry, isListed := c.listed(c.index)
+	if known && isListed && entry.Name != "" && name != entry.Name && (changed || c.mayBeEdited("name")) {
+		c.conflict(guard.CodeNameChanges, "", "the new %s would have the name %s (--name), and the member list has %s", c.pod(), name, entry.Name)
+	}
+}
+
+const (
+	listenFlag    = "listen-peer-urls"
+	advertiseFlag = "initial-advertise-peer-urls"
+	defaultPeers  = "http://localhost:2380"
+)
+
+// peerURLs checks the new pod against the member list. A restart does not change that list, whatever the flags say.
+func (c *comparison) peerURLs() {
+	entry, _ := c.listed(c.index)
+	listed := podspec.ParseClientURLs(entry.URLs)
+	if c.Set.Replicas < 2 || len(listed) == 0 {
+		return
+	}
+	if listen := c.next.Value(listenFlag); !c.serves(listed) {
+		c.conflict(guard.CodePeerURLMismatch, "", "the others dial %s at the peer URL %s, and the new pod would listen on %s",
+			c.pod(), entry.URLs, cmp.Or(listen.Text, defaultPeers))
+	}
+	text, changed, known := c.value(advertiseFlag)
+	advertised := podspec.ParseClientURLs(text)
+	if known && changed && slices.ContainsFunc(listed, func(u podspec.ClientURL) bool { return !slices.Contains(advertised, u) }) {
+		c.conflict(guard.CodePeerURLMismatch, "", "the member list has the peer URL %s for %s, and the new pod would advertise %s",
+			entry.URLs, c.pod(), cmp.Or(text, defaultPeers))
+	}
+	if c.old.Spec().HostNetwork != c.next.Spec().HostNetwork && net.ParseIP(listed[0].Host) != nil {
+		c.conflict(guard.CodePeerURLMismatch, "", "the others dial %s at the peer URL %s, and hostNetwork would change its address", c.pod(), entry.URLs)
+	}
+}
+
+// serves is false if the new pod would lose the listener at which the others reach the member.
+func (c *comparison) serves(listed []podspec.ClientURL) bool {
+	old, next := c.old.Value(listenFlag), c.next.Value(listenFlag)
+	listeners := podspec.ParseClientURLs(next.Text)
+	isServed := func(u podspec.ClientURL) bool {
+		return slices.ContainsFunc(listeners, func(l podspec.ClientURL) bool {
+			return l.Scheme == u.Scheme && l.Port == u.Port && (!l.Loopback || u.Loopback)
+		})
+	}
+	if slices.ContainsFunc(listed, isServed) {
+		return true
+	}
+	isUnclear := len(listeners) < len(strings.Split(next.Text, ",")) || slices.ContainsFunc(listeners, func(l podspec.ClientURL) bool { return l.Port == 0 })
+	switch before := podspec.ParseClientURLs(old.Text); {
+	case !next.Known && isUnclear && (next.Text != "" || old.Text == ""):
+		c.unreadable(old.Text != next.Text, guard.CodeValueUnknown, listenFlag, "--"+listenFlag)
+		return true
+	case old == next:
+		return !c.mayBeEdited(listenFlag)
+	default: // a Service or a proxy may lead from the listed URL to another port
+		return len(before) > 0 && !slices.ContainsFunc(before, func(u podspec.ClientURL) bool { return !isServed(u) })
+	}
+}

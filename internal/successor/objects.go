@@ -1,0 +1,37 @@
+package successor
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// requiredObjects checks that Kubernetes can create and start the new pod. An evicted pod may get an old revision,
+// and deployment tools prune what only that revision uses.
+func (c *comparison) requiredObjects() {
+	before, inTemplate := podspec.RequiredObjects(c.old.Spec()), podspec.RequiredObjects(&c.Template.Spec.Template.Spec)
+	for _, ref := range podspec.RequiredObjects(c.next.Spec()) {
+		whole, what := podspec.KeyRef{Kind: ref.Kind, Name: ref.Name}, ref.Kind+" "+ref.Name
+		mayBePruned := !slices.Contains(inTemplate, whole)
+		if ref.Kind == "PriorityClass" && c.Template.Spec.Template.Spec.PriorityClassName == "" {
+			mayBePruned = false // the pod has the default class of the cluster
+		}
+		isRoutine := slices.Contains(before, ref) && !mayBePruned
+		if isRoutine && ref.Kind != "ConfigMap" && ref.Kind != "ServiceAccount" {
+			continue // etcdroll reads no Secret without a reason
+		}
+		object := c.Future.Get(ref.Kind, ref.Name)
+		_, hasKey := object.Data[ref.Key]
+		switch {
+		case object.Exists == guard.No:
+			c.conflict(guard.CodeObjectMissing, ref.Name, "the new %s would need %s, which does not exist", c.pod(), what)
+		case object.Exists == guard.Yes && ref.Key != "" && !hasKey:
+			c.conflict(guard.CodeObjectMissing, ref.Name, "the new %s would need %s, which does not exist", c.pod(), ref)
+		case object.Exists == guard.Unknown && mayBePruned:
+			c.conflict(guard.CodeObjectUnknown, ref.Name, "%s would come back with its old template, and etcdroll may not check that %s still exists", c.pod(), what)
+		case object.Exists == guard.Unknown:
+			c.unreadable(false, "", "", "whether "+what+" exists")
+		}
+	}
+}

@@ -1,0 +1,161 @@
+package successor
+
+import (
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe/script"
+)
+
+// peerCertificates plays through the handshakes between the new pod and each other member. The running members show
+// nothing of this, because they keep their connections.
+func (c *comparison) peerCertificates() {
+	listens := slices.ContainsFunc(podspec.ParseClientURLs(c.next.Value(listenFlag).Text), podspec.ClientURL.UsesTLS)
+	var others []int
+	isDialledWithTLS := slices.ContainsFunc(c.peerURLsOf(c.index, c.next), podspec.ClientURL.UsesTLS)
+	for i := range c.Running {
+		if i != c.index && c.Running[i] != nil && c.running(i).Etcd.Container != nil &&
+			(isDialledWithTLS || slices.ContainsFunc(c.peerURLsOf(i, c.running(i)), podspec.ClientURL.UsesTLS)) {
+			others = append(others, i)
+		}
+	}
+	if c.next.Etcd.Container == nil || !listens && len(others) == 0 {
+		return
+	}
+	next := c.readPeerTLS(c.index, c.next, c.Future)
+	h := handshake{comparison: c, changed: next.configuration() != c.readPeerTLS(c.index, c.old, c.Present).configuration()}
+	// A flag that the running pod lacks too is set in a way that etcdroll does not see.
+	next.exact = next.exact && (h.changed || c.old.Value(listenFlag) != c.next.Value(listenFlag) || c.mayBeEdited(listenFlag))
+	if why := next.whyUnusable(); why != "" && listens {
+		c.conflict(guard.CodePeerCertificateInvalid, "", "etcd would not start in the new %s: %s", c.pod(), why)
+		return
+	}
+	next.pod = "the new " + next.pod
+	for _, i := range others {
+		other := c.readPeerTLS(i, c.running(i), c.Present)
+		other.exact, other.startedWithCAs = other.exact && h.changed, c.recorded(i).PeerCAs
+		h.dial(other, next)
+		h.dial(next, other)
+	}
+}
+
+// handshake judges connections between members as etcd's package transport does.
+type handshake struct {
+	*comparison
+	changed bool // the new pod has another TLS configuration than the old one
+}
+
+func (h handshake) dial(client, server peerTLS) {
+	i := slices.IndexFunc(server.urls, podspec.ClientURL.UsesTLS)
+	if i < 0 {
+		return
+	}
+	if server.maxVersion != "" && client.minVersion > server.maxVersion || client.maxVersion != "" && server.minVersion > client.maxVersion {
+		h.conflict(guard.CodePeerNotTrusted, "", "%s and %s would have no version of TLS in common", client.pod, server.pod)
+	}
+	if !client.auto {
+		h.verify(client, server, server.cert, x509.ExtKeyUsageServerAuth, server.urls[i].Host)
+	}
+	if server.checksClients {
+		h.verify(server, client, client.clientCert, x509.ExtKeyUsageClientAuth, "")
+	}
+}
+
+// verify reports why the judge would refuse the certificate that the owner shows. No message has a name from the
+// certificate, because etcd can use it as a user name.
+func (h handshake) verify(judge, owner peerTLS, shown file, usage x509.ExtKeyUsage, host string) {
+	refuse := func(code guard.Code, why string) {
+		h.conflict(code, "", "%s would refuse the peer certificate of %s, because %s", judge.pod, owner.pod, why)
+	}
+	chain := shown.certificates()
+	switch {
+	case owner.auto && (judge.exact || judge.ca.source != ""):
+		refuse(guard.CodePeerNotTrusted, "--peer-auto-tls signs it itself")
+		return
+	case owner.exact && !owner.auto && shown.source == "":
+		refuse(guard.CodePeerNotTrusted, "it has no --peer-cert-file")
+		return
+	case len(chain) == 0:
+		h.cannotRead(shown)
+		return
+	}
+	if why := h.whyInvalid(chain[0], usage, host); why != "" {
+		refuse(guard.CodePeerCertificateInvalid, shown.String()+" "+why)
+		return
+	}
+	if judge.ca.data == nil {
+		h.cannotRead(judge.ca)
+		return
+	}
+	if why := h.whyUntrusted(judge, owner, chain); why != "" {
+		refuse(guard.CodePeerNotTrusted, why)
+	}
+}
+
+func (h handshake) cannotRead(f file) {
+	what := "--" + f.flag
+	if f.source != "" {
+		what = f.String()
+	}
+	h.unreadable(h.changed, guard.CodePeerCertificateUnknown, "", what)
+}
+
+func (h handshake) whyInvalid(leaf *x509.Certificate, usage x509.ExtKeyUsage, host string) string {
+	usages := map[x509.ExtKeyUsage]string{x509.ExtKeyUsageServerAuth: "server auth", x509.ExtKeyUsageClientAuth: "client auth"}
+	// Old builds of etcd still take the host from the common name.
+	checksHost := host != "" && !script.IsUnknown(host) && (h.changed || len(leaf.DNSNames)+len(leaf.IPAddresses) > 0)
+	switch {
+	case h.Now.After(leaf.NotAfter):
+		return "expired at " + leaf.NotAfter.UTC().Format(time.RFC3339)
+	case h.Now.Add(time.Second).Before(leaf.NotBefore): // Now has whole seconds
+		return "is not valid before " + leaf.NotBefore.UTC().Format(time.RFC3339)
+	case len(leaf.ExtKeyUsage) > 0 && !slices.Contains(leaf.ExtKeyUsage, usage) && !slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny):
+		return fmt.Sprintf("lacks the usage %q", usages[usage])
+	case checksHost && leaf.VerifyHostname(host) != nil:
+		return "lacks the name " + host
+	}
+	return ""
+}
+
+func (h handshake) whyUntrusted(judge, owner peerTLS, chain []*x509.Certificate) string {
+	trusted, asLoaded := judge.ca.certificates(), ""
+	if judge.startedWithCAs != "" && judge.startedWithCAs != fingerprints(trusted) {
+		trusted = slices.DeleteFunc(append(trusted, owner.ca.certificates()...), func(ca *x509.Certificate) bool {
+			return !strings.Contains(judge.startedWithCAs, fingerprint(ca))
+		})
+		asLoaded = ", as etcd has loaded it at its start,"
+	}
+	options := x509.VerifyOptions{
+		Roots: pool(trusted), Intermediates: pool(chain[1:]), CurrentTime: h.Now.Add(time.Second), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
+	}
+	_, err := chain[0].Verify(options)
+	isAllowedHost := func(host string) bool { return chain[0].VerifyHostname(host) == nil }
+	var invalid x509.CertificateInvalidError
+	switch {
+	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
+		return "its CA has expired"
+	case err != nil:
+		return "no CA in " + judge.ca.String() + asLoaded + " has signed it"
+	case script.IsUnknown(judge.allowedCNs + judge.allowedHosts):
+		h.unreadable(h.changed, guard.CodePeerCertificateUnknown, "", "which peers are allowed")
+	case judge.allowedCNs != "" && !slices.Contains(strings.Split(judge.allowedCNs, ","), chain[0].Subject.CommonName):
+		return "--peer-cert-allowed-cn does not have its common name"
+	case judge.allowedHosts != "" && !slices.ContainsFunc(strings.Split(judge.allowedHosts, ","), isAllowedHost):
+		return "it has no name of --peer-cert-allowed-hostname"
+	}
+	return ""
+}
+
+func pool(certificates []*x509.Certificate) *x509.CertPool {
+	p := x509.NewCertPool()
+	for _, c := range certificates {
+		p.AddCert(c)
+	}
+	return p
+}

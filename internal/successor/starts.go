@@ -1,0 +1,79 @@
+package successor
+
+import (
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// These keep the record small. What is larger is not remembered.
+const (
+	maxFilesLength = 250
+	maxCAs         = 8
+)
+
+// recorded returns what still holds of the record about one member. Its files stay where they are until it gets
+// another template. Its CAs are loaded again at each start.
+func (c *Cluster) recorded(index int) roll.Start {
+	start, pod, member := c.Recorded[index], c.Pod(index), c.Member(index)
+	if start.Revision != pod.Revision || member.Reached && member.ID != start.Member {
+		return roll.Start{}
+	}
+	if !start.At.Equal(pod.Started) {
+		start.PeerCAs = ""
+	}
+	return start
+}
+
+// Starts returns what to remember about the running members: what they have read from a ConfigMap or a Secret. A person
+// may edit these in place, and nothing would show the old content.
+func (c *Cluster) Starts() map[int]roll.Start {
+	starts := map[int]roll.Start{}
+	for i := range c.Running {
+		start := c.recorded(i)
+		if c.Running[i] == nil {
+			start = c.Recorded[i]
+		} else if c.Member(i).Reached && c.running(i).Etcd.Container != nil {
+			start = c.completed(i, start)
+		}
+		if start.Files != "" || start.PeerCAs != "" {
+			starts[i] = start
+		}
+	}
+	return starts
+}
+
+func (c *Cluster) completed(index int, start roll.Start) roll.Start {
+	m := c.running(index)
+	start.Member, start.Revision, start.At = c.Member(index).ID, c.Pod(index).Revision, c.Pod(index).Started
+	if files := m.Files(); start.Files == "" && files.Known && len(files.Where) <= maxFilesLength && len(c.Present.ConfigMaps) > 0 {
+		if m.WithoutConfigMaps().Files() != files {
+			start.Files = files.Where
+		}
+	}
+	if start.PeerCAs == "" && slices.ContainsFunc(c.peerURLsOf(index, m), podspec.ClientURL.UsesTLS) {
+		if cas := readFile(m, c.Present, "peer-trusted-ca-file").certificates(); len(cas) <= maxCAs {
+			start.PeerCAs = fingerprints(cas)
+		}
+	}
+	return start
+}
+
+// fingerprint identifies a CA by its key, so that a renewed one stays the same.
+func fingerprint(ca *x509.Certificate) string {
+	sum := sha256.Sum256(ca.RawSubjectPublicKeyInfo)
+	return hex.EncodeToString(sum[:4])
+}
+
+func fingerprints(cas []*x509.Certificate) string {
+	var list []string
+	for _, ca := range cas {
+		list = append(list, fingerprint(ca))
+	}
+	return strings.Join(list, ",")
+}

@@ -1,0 +1,75 @@
+package successor
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// files checks that the new pod finds the member's files. Without them, etcd starts with an empty log under the
+// old member's ID, and the others refuse it.
+func (c *comparison) files(recorded string) {
+	old, next := c.old.Files(), c.next.Files()
+	if recorded != "" {
+		old.Where, old.Known = recorded, true
+	}
+	switch {
+	case old.Ephemeral && c.Limits.AllowEphemeral: // the owner says that a new pod needs none of these files
+		return
+	case old.Where == next.Where && next.Known:
+	case old.Where == next.Where, !old.Known && next.Known && c.old.MentionsFilesOf(c.next):
+		c.unreadable(false, "", "", "the data directory")
+	case old.Known && next.Known:
+		c.conflict(guard.CodeDataMoves, "", "the data directory of %s would move from %s to %s", c.pod(), old.Where, next.Where)
+	default:
+		c.unreadable(true, guard.CodeValueUnknown, "data-dir", fmt.Sprintf("that the data directory stays (before: %s; after: %s)", old.Where, next.Where))
+	}
+	if next.ReadOnly {
+		c.conflict(guard.CodeDataNotWritable, "readOnly", "the new %s would mount its data directory read-only", c.pod())
+	}
+	before, user := c.old.User(), c.next.User()
+	if user != nil && *user != 0 && (before == nil || *before != *user) && !c.next.MayTakeOverFiles() {
+		c.conflict(guard.CodeDataNotWritable, "runAsUser", "the new %s would run as user %d, and only the present user may open its data directory", c.pod(), *user)
+	}
+}
+
+const quotaFlag = "quota-backend-bytes"
+
+// quota checks a lowered quota. The first member whose database exceeds its quota stops the writes of all.
+func (c *comparison) quota() {
+	text, changed, known := c.value(quotaFlag)
+	if !known || !changed && !c.mayBeEdited(quotaFlag) {
+		return
+	}
+	quota, err := podspec.ParseQuota(text)
+	if err != nil {
+		c.conflict(guard.CodeQuotaTooSmall, "", "etcd would not start in the new %s, because --%s=%s is no whole number of bytes", c.pod(), quotaFlag, text)
+		return
+	}
+	quota = cmp.Or(quota, guard.DefaultQuota)
+	size := c.Member(c.index).DBSize
+	if !c.Member(c.index).Reached { // it will catch up with the others
+		for _, m := range c.Members {
+			size = max(size, m.DBSize)
+		}
+	}
+	if quota < c.presentQuota() && float64(size) >= c.Limits.QuotaStop*float64(quota) {
+		c.conflict(guard.CodeQuotaTooSmall, "", "the new %s would have a quota of %d bytes (--%s), and its database has %d; the alarm NOSPACE would stop all writes",
+			c.pod(), quota, quotaFlag, size)
+	}
+}
+
+// presentQuota is unlimited if it is unknown, so that every new quota counts as lower.
+func (c *comparison) presentQuota() int64 {
+	if reported := c.Member(c.index).Quota; reported > 0 {
+		return reported
+	}
+	old := c.old.Value(quotaFlag)
+	if quota, err := podspec.ParseQuota(old.Text); err == nil && old.Known {
+		return cmp.Or(quota, guard.DefaultQuota)
+	}
+	return math.MaxInt64
+}

@@ -1,0 +1,175 @@
+// Package successor compares a running member with the pod that would replace it. A proven conflict counts, and so
+// does a change that cannot be judged. What stays the same and cannot be read is only noted, because a crash would
+// bring the same pod back.
+package successor
+
+import (
+	"fmt"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// Object is a Secret, a ConfigMap or another object that a pod needs.
+type Object struct {
+	Exists guard.Answer // Unknown if etcdroll may not read it
+	Data   map[string][]byte
+}
+
+// Objects are those of the namespace, at one moment.
+type Objects struct {
+	ConfigMaps podspec.ConfigMaps
+	Get        func(kind, name string) Object
+}
+
+// Cluster is everything that a comparison depends on.
+type Cluster struct {
+	guard.Snapshot
+	Template *appsv1.StatefulSet
+	Running  []*appsv1.StatefulSet // podspec.AsTemplate of each pod; nil if it does not exist
+	Recorded map[int]roll.Start
+
+	// Present are the objects that the running pods use, and Future those that a new pod will find. They differ only if
+	// a manifest is judged before it is applied.
+	Present, Future Objects
+
+	members map[int]podspec.Member // the running ones that have been read
+}
+
+func (c *Cluster) running(index int) podspec.Member {
+	if _, isRead := c.members[index]; !isRead {
+		if c.members == nil {
+			c.members = map[int]podspec.Member{}
+		}
+		c.members[index] = podspec.MemberOf(c.Running[index], index, c.Present.ConfigMaps)
+	}
+	return c.members[index]
+}
+
+// Compare judges the pod that Kubernetes would create at this index from the template of next, which has this revision.
+func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) guard.Successor {
+	if c.Running[index] == nil {
+		return guard.Successor{}
+	}
+	successor := podspec.MemberOf(next, index, c.Future.ConfigMaps)
+	own := c.running(index)
+	if c.Pod(index).Revision == revision { // what differs then is the work of admission webhooks
+		own = podspec.MemberOf(next, index, c.Present.ConfigMaps)
+	}
+	best := c.compare(index, own, successor, c.recorded(index).Files)
+	if len(best.Conflicts) == 0 || c.Member(index).Reached {
+		return best
+	}
+	// The pod of a member that is down may be the mistake that the template repairs. Then the other pods, or the
+	// revision of the last finished rollout, show what its stored state fits.
+	witnesses := slices.Clone(c.Running)
+	if revision == c.Set.CurrentRevision && revision != c.Pod(index).Revision {
+		witnesses = append(witnesses, next)
+	}
+	for i, witness := range witnesses {
+		if witness == nil || i < len(c.Running) && !c.Member(i).Reached {
+			continue
+		}
+		result := c.compare(index, podspec.MemberOf(witness, index, c.Present.ConfigMaps), successor, "")
+		if len(result.Conflicts) < len(best.Conflicts) {
+			best = result
+		}
+	}
+	return best
+}
+
+// CompareNewMembers judges a StatefulSet without pods. There is no stored state, but the members must accept each other.
+func (c *Cluster) CompareNewMembers() []guard.Successor {
+	results := make([]guard.Successor, len(c.Running))
+	for i := range c.Running {
+		c.Running[i] = c.Template
+	}
+	for i := range c.Running {
+		one := comparison{Cluster: c, index: i, old: c.running(i), next: c.running(i)}
+		one.peerCertificates()
+		results[i] = one.result
+	}
+	return results
+}
+
+// comparison is that of one member with its successor.
+type comparison struct {
+	*Cluster
+	index     int
+	old, next podspec.Member
+	result    guard.Successor
+}
+
+func (c *Cluster) compare(index int, old, next podspec.Member, recordedFiles string) guard.Successor {
+	one := comparison{Cluster: c, index: index, old: old, next: next}
+	one.requiredObjects()
+	if old.Etcd.Container == nil || next.Etcd.Container == nil {
+		one.unreadable(old.Etcd.Container != next.Etcd.Container, guard.CodeValueUnknown, "container", "the container that runs etcd")
+		return one.result
+	}
+	one.files(recordedFiles)
+	one.name()
+	one.peerURLs()
+	one.peerCertificates()
+	one.quota()
+	one.version()
+	one.dangerousFlags()
+	one.heartbeat()
+	one.hiddenSources()
+	return one.result
+}
+
+func (c *comparison) pod() string { return c.Set.PodName(c.index) }
+
+func (c *comparison) conflict(code guard.Code, kind, format string, args ...any) {
+	what := safetext.OneLine(fmt.Sprintf(format, args...), 500) // the values may come from a ConfigMap
+	c.result.Conflicts = append(c.result.Conflicts, guard.Conflict{Code: code, Kind: kind, What: what})
+}
+
+// unreadable reports something that etcdroll cannot judge.
+func (c *comparison) unreadable(changed bool, code guard.Code, kind, what string) {
+	if changed {
+		c.conflict(code, kind, "the new %s differs from the running one, and etcdroll cannot check %s", c.pod(), what)
+	} else if note := safetext.OneLine(what, 200); !slices.Contains(c.result.NotChecked, note) {
+		c.result.NotChecked = append(c.result.NotChecked, note)
+	}
+}
+
+// value returns a setting of the new pod, if it can be judged. One that etcdroll cannot see is left to hiddenSources,
+// unless the old pod shows it: then it has been removed.
+func (c *comparison) value(flag string) (text string, changed, known bool) {
+	old, next := c.old.Value(flag), c.next.Value(flag)
+	changed = old.Text != next.Text || next.Known && !old.Known
+	if !next.Known && next.Text != "" {
+		c.unreadable(changed, guard.CodeValueUnknown, flag, "--"+flag+"="+next.Text)
+	}
+	return next.Text, changed, next.Known || next.Text == "" && changed
+}
+
+// mayBeEdited reports whether the value comes from a ConfigMap. The running member may then have read another one.
+func (c *comparison) mayBeEdited(flag string) bool {
+	return c.next.IsExact() && c.next.WithoutConfigMaps().Value(flag) != c.next.Value(flag)
+}
+
+// listed finds the member of a pod in the member list. A member that is down has the entry that no other one claims.
+func (c *Cluster) listed(index int) (guard.Peer, bool) {
+	from := c.LeaderIndex()
+	if from < 0 {
+		from = slices.IndexFunc(c.Members, func(m guard.Member) bool { return m.Peers != nil })
+	}
+	entries := slices.DeleteFunc(slices.Clone(c.Member(from).Peers), func(p guard.Peer) bool {
+		if own := c.Member(index); own.ID != 0 {
+			return p.ID != own.ID
+		}
+		return slices.ContainsFunc(c.Members, func(m guard.Member) bool { return m.ID == p.ID })
+	})
+	if len(entries) != 1 {
+		return guard.Peer{}, false
+	}
+	return entries[0], true
+}

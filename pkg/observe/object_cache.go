@@ -1,0 +1,93 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/etcdroll/etcdroll/internal/successor"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// ServiceAccountReader is an API that can also read ServiceAccounts. Without it, they are not checked.
+type ServiceAccountReader interface {
+	ServiceAccount(ctx context.Context, namespace, name string) (*corev1.ServiceAccount, error)
+}
+
+// objectCache reads each object of one observation once, however many pods use it.
+type objectCache struct {
+	api        API
+	secrets    map[string]answer[corev1.Secret]
+	configMaps map[string]answer[corev1.ConfigMap]
+	accounts   map[string]answer[corev1.ServiceAccount]
+	err        error // the first that says nothing about the object, such as a timeout
+}
+
+type answer[T any] struct {
+	object *T
+	err    error
+}
+
+func newObjectCache(api API) *objectCache {
+	return &objectCache{
+		api: api, secrets: map[string]answer[corev1.Secret]{}, configMaps: map[string]answer[corev1.ConfigMap]{},
+		accounts: map[string]answer[corev1.ServiceAccount]{},
+	}
+}
+
+func once[T any](answers map[string]answer[T], name string, read func() (*T, error)) (*T, error) {
+	a, isRead := answers[name]
+	if !isRead {
+		a.object, a.err = read()
+		answers[name] = a
+	}
+	return a.object, a.err
+}
+
+func (c *objectCache) Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
+	return once(c.secrets, name, func() (*corev1.Secret, error) { return c.api.Secret(ctx, namespace, name) })
+}
+
+func (c *objectCache) ConfigMap(ctx context.Context, namespace, name string) (*corev1.ConfigMap, error) {
+	return once(c.configMaps, name, func() (*corev1.ConfigMap, error) { return c.api.ConfigMap(ctx, namespace, name) })
+}
+
+// finder is for objects that a pod of the StatefulSet names. etcdroll works without the permission to read them.
+func (c *objectCache) finder(ctx context.Context, namespace string) func(kind, name string) successor.Object {
+	return func(kind, name string) successor.Object {
+		data := map[string][]byte{}
+		var err error
+		switch accounts, readsAccounts := c.api.(ServiceAccountReader); {
+		case kind == "Secret":
+			var secret *corev1.Secret
+			if secret, err = c.Secret(ctx, namespace, name); err == nil {
+				data = secret.Data
+			}
+		case kind == "ConfigMap":
+			var m *corev1.ConfigMap
+			if m, err = c.ConfigMap(ctx, namespace, name); err == nil {
+				maps.Copy(data, m.BinaryData)
+				for key, text := range m.Data {
+					data[key] = []byte(text)
+				}
+			}
+		case kind == "ServiceAccount" && readsAccounts:
+			_, err = once(c.accounts, name, func() (*corev1.ServiceAccount, error) { return accounts.ServiceAccount(ctx, namespace, name) })
+		default:
+			return successor.Object{}
+		}
+		switch {
+		case err == nil:
+			return successor.Object{Exists: guard.Yes, Data: data}
+		case apierrors.IsNotFound(err):
+			return successor.Object{Exists: guard.No}
+		case !apierrors.IsForbidden(err):
+			c.err = cmp.Or(c.err, fmt.Errorf("get %s %s/%s: %w", kind, namespace, name, err))
+		}
+		return successor.Object{}
+	}
+}

@@ -1,0 +1,60 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/successor"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// compareSuccessors compares each member with the pod that the template would give it. For an eviction, it also
+// looks at the current revision, which a locked StatefulSet gives to a missing pod.
+func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, present, future *objectCache) error {
+	c := successor.Cluster{
+		Snapshot: s.Snapshot, Template: s.Object, Running: make([]*appsv1.StatefulSet, len(s.PodObjects)),
+		Present: successor.Objects{ConfigMaps: s.presentMaps, Get: present.finder(ctx, s.Target.Namespace)},
+		Future:  successor.Objects{ConfigMaps: s.configMaps, Get: future.finder(ctx, s.Target.Namespace)},
+	}
+	if s.Record.UID == s.Set.UID {
+		c.Recorded = s.Record.Starts
+	}
+	if !slices.ContainsFunc(s.Pods, func(p guard.Pod) bool { return p.Exists }) {
+		s.Successors = c.CompareNewMembers()
+		return future.err
+	}
+	for i, pod := range s.PodObjects {
+		if s.Pods[i].Owned {
+			c.Running[i] = podspec.AsTemplate(s.Object, pod)
+		}
+	}
+	s.Successors, s.Starts = make([]guard.Successor, len(s.Pods)), c.Starts()
+	for i, pod := range s.Pods {
+		isEvicted := pod.UID == s.Intent.PodUID || s.Record.Eviction != nil && pod.UID == s.Record.Eviction.PodUID
+		if isEvicted && c.Running[i] != nil && !s.RecreatesWithNewTemplate() {
+			s.Returning = s.returning(&c, i)
+		}
+		s.Successors[i] = c.Compare(i, s.Object, s.Set.UpdateRevision)
+	}
+	return safetext.JoinErrors(cmp.Or(present.err, future.err))
+}
+
+// returning takes the current revision from a pod that runs it, if possible from the evicted one.
+func (s *Observation) returning(c *successor.Cluster, evicted int) *roll.Returning {
+	for n := range s.Pods {
+		i := (evicted + n) % len(s.Pods)
+		if c.Running[i] == nil || s.Pods[i].Revision != s.Set.CurrentRevision {
+			continue
+		}
+		r := &roll.Returning{Index: evicted, Template: podspec.Template(c.Running[i], s.configMaps), Successor: c.Compare(evicted, c.Running[i], s.Set.CurrentRevision)}
+		r.Template.SetRisk(podspec.RiskOfPod(s.PodObjects[evicted], s.configMaps))
+		return r
+	}
+	return nil
+}
