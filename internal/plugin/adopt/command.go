@@ -11,17 +11,18 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // adoptOptions are the flags of kubectl etcdroll adopt.
 type adoptOptions struct {
 	*plugin.CLI
-	configMap   string   // name of the ConfigMap with config.yaml
-	configFile  string   // adopt creates the ConfigMap from this file
-	adoptPaused bool     // no rollout starts after adopting
-	dryRun      string   // one of dryRunChoices
-	files       []string // manifests to check instead of a cluster
+	configMap   string          // name of the ConfigMap with config.yaml
+	configFile  string          // adopt creates the ConfigMap from this file
+	adoptPaused bool            // no rollout starts after adopting
+	dryRun      string          // one of dryRunChoices
+	source      manifest.Source // manifests to check instead of a cluster
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
@@ -48,13 +49,13 @@ Exit codes:
   helm template etcd ./chart | kubectl etcdroll adopt -f -`,
 		Args: o.checkArguments, ValidArgsFunction: c.CompleteStatefulSet(events.LabelManaged + "!=true"),
 		RunE: func(command *cobra.Command, args []string) error {
-			if len(o.files) > 0 {
+			if len(o.source.Files) > 0 {
 				return o.judgeManifests(command.Context())
 			}
 			return o.adopt(command.Context(), args[0])
 		},
 	}
-	command.Flags().StringSliceVarP(&o.files, "filename", "f", nil, "check the manifests in this file, folder or URL (- is the standard input) instead of a cluster")
+	o.source.AddFlags(command, "check the manifests in this file, folder or URL (- is the standard input) instead of a cluster")
 	command.Flags().StringVar(&o.configMap, "config", "", "name of an existing ConfigMap with settings for etcdroll in the key config.yaml")
 	command.Flags().StringVar(&o.configFile, "config-file", "", "create this ConfigMap from a file with settings; without --config, its name is NAME-etcdroll")
 	command.Flags().BoolVar(&o.adoptPaused, "paused", false, "start no rollout until you run kubectl etcdroll resume")
@@ -66,7 +67,7 @@ Exit codes:
 
 // checkArguments accepts either the name of one StatefulSet, or -f without a name.
 func (o *adoptOptions) checkArguments(command *cobra.Command, args []string) error {
-	if len(o.files) == 0 {
+	if len(o.source.Files) == 0 {
 		return plugin.OneName(command, args)
 	}
 	if len(args) > 0 {

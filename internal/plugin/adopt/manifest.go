@@ -1,31 +1,21 @@
 package adopt
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/hashicorp/go-multierror"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	utilerrors "k8s.io/apimachinery/pkg/util/errors"
-	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/cli-runtime/pkg/resource"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -39,17 +29,13 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("kubeconfig: %w: name the namespace with -n", err)
 	}
-	objects, err := o.readManifests(namespace)
+	objects, err := o.source.Read(o.In, namespace)
 	if err != nil {
 		return err
 	}
 	var reports []adoptReport
 	var others []string // StatefulSets of other programs
-	for _, object := range objects {
-		set, isStatefulSet := object.(*appsv1.StatefulSet)
-		if !isStatefulSet {
-			continue
-		}
+	for _, set := range objects.StatefulSets() {
 		facts, change, err := o.manifestFacts(ctx, manifestAPI{set: set, objects: objects})
 		if err != nil {
 			return err
@@ -62,10 +48,10 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 	}
 	switch {
 	case len(reports) == 0 && len(others) == 0:
-		return fmt.Errorf("-f: there is no StatefulSet (apps/v1) in %v. Pass the manifest of the StatefulSet", o.files)
+		return fmt.Errorf("-f: there is no StatefulSet (apps/v1) in %v. Pass the manifest of the StatefulSet", o.source.Files)
 	case len(reports) == 0:
 		return plugin.Fail(plugin.ExitStop, "-f: no StatefulSet in %v seems to run etcd (%s). Pass the manifests of etcd. Or check the StatefulSet in the cluster: %s",
-			o.files, strings.Join(others, ", "), o.ClusterFlags().AddTo("kubectl etcdroll adopt NAME --dry-run=client"))
+			o.source.Files, strings.Join(others, ", "), o.ClusterFlags().AddTo("kubectl etcdroll adopt NAME --dry-run=client"))
 	case len(others) > 0:
 		_, _ = fmt.Fprintf(o.ErrOut, "note: these StatefulSets were not checked, because they do not seem to run etcd: %s\n", strings.Join(others, ", "))
 	}
@@ -154,91 +140,10 @@ func checkPeers(facts adoptFacts) []check.Finding {
 	return []check.Finding{{Severity: check.Note, Code: "PeersNotChecked", Unproven: true, What: "not checked whether the pods form one cluster, because etcdroll found no other member in --initial-cluster"}}
 }
 
-// readManifests returns the objects in the files given with -f, as far as adopt needs their kinds. The
-// error names all manifests that cannot be read, not only the first.
-func (o *adoptOptions) readManifests(namespace string) ([]metav1.Object, error) {
-	builder := resource.NewLocalBuilder().Unstructured().Flatten().ContinueOnError()
-	for _, file := range o.files {
-		if file == "-" {
-			builder.Stream(o.In, "standard input")
-		} else {
-			builder.FilenameParam(false, &resource.FilenameOptions{Filenames: []string{file}})
-		}
-	}
-	var objects []metav1.Object
-	err := builder.Do().Visit(func(info *resource.Info, err error) error {
-		if err != nil {
-			return err
-		}
-		object, err := typedObject(info.Object.(*unstructured.Unstructured), namespace)
-		if object != nil {
-			objects = append(objects, object)
-		}
-		return err
-	})
-	if err == nil {
-		return objects, nil
-	}
-	var problems *multierror.Error
-	for _, err := range utilerrors.Flatten(utilerrors.NewAggregate([]error{err})).Errors() { // the builder nests the errors
-		problems = multierror.Append(problems, fmt.Errorf("-f: %w", err))
-	}
-	return nil, problems
-}
-
-// typedObject converts a manifest to its Go type. It returns nil for an encrypted Secret, and for
-// kinds that adopt does not need.
-func typedObject(u *unstructured.Unstructured, namespace string) (metav1.Object, error) {
-	var object metav1.Object
-	switch u.GroupVersionKind() {
-	case appsv1.SchemeGroupVersion.WithKind("StatefulSet"):
-		object = &appsv1.StatefulSet{}
-	case corev1.SchemeGroupVersion.WithKind("ConfigMap"):
-		object = &corev1.ConfigMap{}
-	case corev1.SchemeGroupVersion.WithKind("Secret"):
-		object = &corev1.Secret{}
-	case policyv1.SchemeGroupVersion.WithKind("PodDisruptionBudget"):
-		object = &policyv1.PodDisruptionBudget{}
-	default:
-		return nil, nil
-	}
-	if u.GetNamespace() == "" {
-		u.SetNamespace(namespace)
-	}
-	for _, name := range []string{u.GetNamespace(), u.GetName()} {
-		if len(validation.IsDNS1123Subdomain(name)) > 0 { // printed commands contain the name
-			return nil, fmt.Errorf("%s %q: a name may have only lowercase letters, digits, - and .: correct the manifest", u.GetKind(), name)
-		}
-	}
-	err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, object)
-	if _, isSecret := object.(*corev1.Secret); isSecret && err != nil { // the data is encrypted, so it is not base64
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s %s cannot be read (%w): correct the manifest", u.GetKind(), u.GetName(), err)
-	}
-	return object, nil
-}
-
-// placeholder matches what a repository has instead of a secret value: text that sops
-// encrypted, and references that Argo CD, Flux, Helm or Vault replace.
-var placeholder = regexp.MustCompile(`^\s*(ENC\[|<[^>]+>|\$\{|\{\{|vault:|ref\+)`)
-
 // manifestAPI replaces the API server if adopt checks manifests. It has these objects and no pods.
 type manifestAPI struct {
 	set     *appsv1.StatefulSet // the one to check
-	objects []metav1.Object     // all objects in the files
-}
-
-// get returns the object of type T with that name, or the error NotFound.
-func get[T metav1.Object](m manifestAPI, resource, namespace, name string) (T, error) {
-	for _, object := range m.objects {
-		if found, ok := object.(T); ok && found.GetNamespace() == namespace && found.GetName() == name {
-			return found, nil
-		}
-	}
-	var none T
-	return none, apierrors.NewNotFound(schema.GroupResource{Resource: resource}, name)
+	objects manifest.Objects    // all objects in the files
 }
 
 // GetStatefulSet returns the StatefulSet to check. It does not search by name, because the files may
@@ -248,76 +153,28 @@ func (m manifestAPI) GetStatefulSet(context.Context, string, string) (*appsv1.St
 }
 
 // Pod finds nothing, because manifests have no pods.
-func (m manifestAPI) Pod(_ context.Context, namespace, name string) (*corev1.Pod, error) {
-	return get[*corev1.Pod](m, "pods", namespace, name)
+func (m manifestAPI) Pod(_ context.Context, _, name string) (*corev1.Pod, error) {
+	return nil, apierrors.NewNotFound(corev1.Resource("pods"), name)
 }
 
 // Node finds nothing, because manifests have no nodes.
 func (m manifestAPI) Node(_ context.Context, name string) (*corev1.Node, error) {
-	return get[*corev1.Node](m, "nodes", "", name)
+	return nil, apierrors.NewNotFound(corev1.Resource("nodes"), name)
 }
 
 // ConfigMap returns a ConfigMap of the files.
 func (m manifestAPI) ConfigMap(_ context.Context, namespace, name string) (*corev1.ConfigMap, error) {
-	return get[*corev1.ConfigMap](m, "configmaps", namespace, name)
+	return m.objects.ConfigMap(namespace, name)
 }
 
-// Secret returns a Secret from the files given with -f. Instead of a value, the file can have a placeholder
-// that another tool replaces later. etcdroll cannot use such a Secret yet, so it counts as missing.
+// Secret returns a Secret of the files.
 func (m manifestAPI) Secret(_ context.Context, namespace, name string) (*corev1.Secret, error) {
-	secret, err := get[*corev1.Secret](m, "secrets", namespace, name)
-	if err != nil {
-		return nil, err
-	}
-	secret = secret.DeepCopy()
-	if secret.Data == nil {
-		secret.Data = map[string][]byte{}
-	}
-	for key, text := range secret.StringData { // the API server merges it into data, too
-		secret.Data[key] = []byte(text)
-	}
-	for _, value := range secret.Data {
-		if placeholder.Match(value) {
-			return nil, apierrors.NewNotFound(corev1.Resource("secrets"), name)
-		}
-	}
-	return secret, nil
+	return m.objects.Secret(namespace, name)
 }
 
-// Budgets returns the PodDisruptionBudgets of the namespace. Manifests have no status, so
-// Budgets computes it as if all pods were healthy.
+// Budgets returns the PodDisruptionBudgets of the namespace.
 func (m manifestAPI) Budgets(_ context.Context, namespace string) ([]policyv1.PodDisruptionBudget, error) {
-	var list []policyv1.PodDisruptionBudget
-	pods := plugin.ReadSet(m.set).Replicas
-	for _, object := range m.objects {
-		if budget, ok := object.(*policyv1.PodDisruptionBudget); ok && budget.Namespace == namespace {
-			withStatus := *budget
-			withStatus.Status = policyv1.PodDisruptionBudgetStatus{
-				ObservedGeneration: budget.Generation,
-				DisruptionsAllowed: int32(allowedDisruptions(budget.Spec, pods)),
-			}
-			list = append(list, withStatus)
-		}
-	}
-	return list, nil
-}
-
-// allowedDisruptions returns how many pods may be down if all are healthy. It rounds
-// percentages up, as Kubernetes does.
-func allowedDisruptions(spec policyv1.PodDisruptionBudgetSpec, pods int) int {
-	limit := cmp.Or(spec.MaxUnavailable, spec.MinAvailable)
-	if limit == nil {
-		return 0
-	}
-	const roundUp = true
-	allowed, err := intstr.GetScaledValueFromIntOrPercent(limit, pods, roundUp)
-	if err != nil {
-		return 0
-	}
-	if spec.MaxUnavailable == nil { // the limit says how many must stay
-		allowed = pods - allowed
-	}
-	return max(0, allowed)
+	return m.objects.Budgets(namespace, plugin.ReadSet(m.set).Replicas), nil
 }
 
 // Events returns none, because manifests have no Events.

@@ -1,0 +1,2 @@
+// Package manifest reads the Kubernetes objects in the files that a user names with -f.
+package manifest
