@@ -8,9 +8,13 @@ import (
 	"github.com/hashicorp/go-multierror"
 )
 
-// Quoted makes a value that a person wrote safe and short enough for a message.
+// Quoted makes a value that a person wrote safe and short enough for a message. Spaces
+// stay, and invisible characters are spelled out, because they may be the mistake.
 func Quoted(value string) string {
-	return fmt.Sprintf("%q", OneLine(value, 80))
+	if runes := []rune(value); len(runes) > 80 {
+		value = string(runes[:77]) + "..."
+	}
+	return fmt.Sprintf("%q", value)
 }
 
 // JoinErrors makes one error of those that are not nil. It returns nil if all are nil. The

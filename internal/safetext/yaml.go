@@ -19,6 +19,8 @@ func ParseYAML(text string, into any) error {
 	return yaml.Unmarshal([]byte(text), into)
 }
 
+var errAlias = errors.New("it has an alias (*): write it without anchors and aliases")
+
 // refuseAliases refuses YAML aliases, because a short text with aliases can use gigabytes
 // of memory.
 func refuseAliases(text string) error {
@@ -30,7 +32,7 @@ func refuseAliases(text string) error {
 		return err
 	}
 	if hasAlias(&document) {
-		return errors.New("it has an alias (*): write it without anchors and aliases")
+		return errAlias
 	}
 	return nil
 }
@@ -39,30 +41,31 @@ func hasAlias(n *yamlv3.Node) bool {
 	return n.Kind == yamlv3.AliasNode || slices.ContainsFunc(n.Content, hasAlias)
 }
 
-// refuseSecondDocument refuses a text with two YAML documents, because the strict parser
-// silently ignores the second one. Wrong indentation can also start a second document.
-func refuseSecondDocument(text string) error {
-	documents := yamlv3.NewDecoder(strings.NewReader(text))
-	var first, second yamlv3.Node
-	if documents.Decode(&first) != nil {
-		return nil // the strict parser reports this error
-	}
-	err := documents.Decode(&second)
-	isEmpty := err == nil && second.Content[0].Tag == "!!null"
-	if errors.Is(err, io.EOF) || isEmpty {
-		return nil
-	}
-	return errors.New("it has a second document, which would be ignored: remove the line --- or correct the indentation")
-}
-
 // ParseStrictly also refuses YAML that is valid but hardly intended, such as a key that is there
-// twice.
-func ParseStrictly(text string, into any) error {
-	if err := refuseAliases(text); err != nil {
-		return err
+// twice. Its errors are for the person who wrote the text.
+func ParseStrictly(text string, into *any) error {
+	documents := yamlv3.NewDecoder(strings.NewReader(text))
+	for first := true; ; first = false {
+		var document yamlv3.Node
+		err := documents.Decode(&document)
+		switch {
+		case errors.Is(err, io.EOF):
+			if err := yaml.UnmarshalStrict([]byte(text), into); err != nil {
+				return ExplainSyntax(text, 0, err)
+			}
+			return nil
+		case first && err != nil:
+			return ExplainSyntax(text, 0, err)
+		case !first && (err != nil || document.Content[0].Tag != "!!null"): // wrong indentation can also start one
+			return errors.New("it has a second document, which would be ignored: remove the line --- or correct the indentation")
+		case hasAlias(&document):
+			return errAlias
+		}
+		if err := CheckLimits(&document); err != nil {
+			return err
+		}
+		if twice := KeysTwice(&document); len(twice) > 0 {
+			return twice[0]
+		}
 	}
-	if err := refuseSecondDocument(text); err != nil {
-		return err
-	}
-	return yaml.UnmarshalStrict([]byte(text), into)
 }

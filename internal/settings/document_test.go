@@ -115,6 +115,9 @@ func (k key) defaultValue(s *Settings) string {
 
 // allowedValues is the text for this setting in the column "allowed values" of docs/configuration.md.
 func (k key) allowedValues(s *Settings) string {
+	if k.digests {
+		return "a list of digests, such as `[sha256-0123456789abcdef01234567]`"
+	}
 	switch k.at(s).(type) {
 	case *string:
 		return "text"

@@ -20,6 +20,7 @@ func FuzzConfig(f *testing.F) {
 	for _, seed := range []string{
 		string(shell), "", "tls: {enabled: true, secretName: s}", "gates: {caughtUp: {maxLag: 1e3}}", "a: &a [*a]", "cooldownSeconds: 1e99",
 		"clientPort: 0x10", "tls:\n  enabled: !!str true", "? {a: b}\n: c", "\xff\xfe", "{\"stsName\": null}", "steps: {attempts: .inf}", "---\n---\n",
+		"tls.enabled: true\ntls: {enabled: false}", "gates.templateSafe.acceptScripts: [sha256-0123456789abcdef01234567]", "gates:\n\ta: 1",
 	} {
 		f.Add(seed)
 	}
@@ -32,6 +33,9 @@ func FuzzConfig(f *testing.F) {
 			}
 			if problem != nil && problem.Message == "" {
 				t.Fatal("a problem without a message")
+			}
+			if problem != nil && len(problem.Message) > 16<<10 {
+				t.Fatalf("a message of %d bytes", len(problem.Message))
 			}
 			if s.Port < 1 || s.Port > 65535 || s.Limits.Attempts < 1 || s.Limits.ReadyTimeout <= 0 || s.Limits.Cooldown < 0 {
 				t.Fatalf("out of bounds: %+v", s)

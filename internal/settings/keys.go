@@ -2,7 +2,6 @@ package settings
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -22,6 +21,7 @@ type key struct {
 	derived  string // where the value comes from if config.yaml does not set it, for the documentation; "" means the default
 	min, max float64
 	unit     time.Duration       // seconds or milliseconds, for a duration
+	digests  bool                // the value is a list of digests
 	at       func(*Settings) any // returns a pointer to the field that holds the value
 }
 
@@ -56,6 +56,7 @@ var keys = []key{
 	{path: "gates.databaseBelowQuota.stop", about: "etcdroll replaces no pod if a database uses this share of its quota", max: 1, at: func(s *Settings) any { return &s.Limits.QuotaStop }},
 	{path: "gates.templateSafe.minGraceSeconds", about: "etcdroll replaces no pod if terminationGracePeriodSeconds in the pod template is smaller", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.MinGrace }},
 	{path: "gates.templateSafe.allowEphemeral", about: "update the pods even if etcdroll is not sure that their data is on a persistent volume", at: func(s *Settings) any { return &s.Limits.AllowEphemeral }},
+	{path: "gates.templateSafe.acceptScripts", about: "scripts that etcdroll cannot read, and that you have checked. The finding names the digest of each", digests: true, at: func(s *Settings) any { return &s.Limits.AcceptedScripts }},
 	{path: "gates.othersReachable.dnsCacheSeconds", about: "how long clients and peers cache the name of a pod. With 0, etcdroll asks the cluster's DNS, and assumes 30 if it gets no answer", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.DNSCache }},
 	{path: "gates.othersReachable.reconnectSeconds", about: "how long a client needs after that to connect to a new pod. With 0, etcdroll allows for gRPC's defaults: 25, and up to 144 if the pod was slow to start", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.Reconnect }},
 	{path: "steps.replaceWindowSeconds", about: "if Kubernetes has not replaced the pod after this time, etcdroll cancels the step and tries again later", min: 1, max: 600, unit: time.Second, at: func(s *Settings) any { return &s.Limits.ReplaceWindow }},
@@ -66,16 +67,23 @@ var keys = []key{
 	{path: "steps.revisionsPerHour", about: "the rollout halts if the template changes more often than this within an hour, and no rollout finishes", min: 1, max: MaxRevisionsPerHour, at: func(s *Settings) any { return &s.Limits.RevisionsPerHour }},
 }
 
-// readConfig reads config.yaml strictly. The problem lists all invalid keys.
+// maxErrors is how many invalid keys one message names.
+const maxErrors = 10
+
+// readConfig reads config.yaml strictly. The problem lists the invalid keys.
 func readConfig(text string) (Settings, *roll.ConfigProblem) {
 	s := Defaults()
-	var document map[string]any
-	if err := safetext.ParseStrictly(text, &document); err != nil {
-		return Defaults(), Invalid("%s: not a YAML mapping with unique keys: %s", ConfigKey, safetext.OneLine(err.Error(), 300))
+	values, err := parseConfig(text)
+	if err != nil {
+		return Defaults(), Invalid("%s: %s", ConfigKey, err)
 	}
-	values, errs := flatten("", document), []error{}
+	var errs []error
 	for _, path := range lookup.SortedKeys(values) {
 		old, isOld := oldnames.Find(oldnames.Setting, path)
+		if !isOld && keyAt(path) == nil && !isGroup(path) {
+			errs = append(errs, unknownKey(path, values))
+			continue
+		}
 		if !isOld {
 			errs = append(errs, s.set(path, values[path]))
 			continue
@@ -89,28 +97,11 @@ func readConfig(text string) (Settings, *roll.ConfigProblem) {
 			}
 		}
 	}
-	if err := safetext.JoinErrors(errs...); err != nil {
+	errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil })
+	if err := safetext.JoinErrors(errs[:min(len(errs), maxErrors)]...); err != nil {
 		return Defaults(), Invalid("%s: %s", ConfigKey, err)
 	}
 	return s, nil
-}
-
-// flatten turns the YAML in config.yaml into a flat map with keys such as tls.enabled. It skips known keys without a
-// value. A mapping in the place of a single value stays a mapping, so that readConfig reports it as an error.
-func flatten(prefix string, document map[string]any) map[string]any {
-	values := map[string]any{}
-	for name, value := range document {
-		path := prefix + name
-		inner, isMapping := value.(map[string]any)
-		switch {
-		case value == nil && (isGroup(path) || keyAt(path) != nil):
-		case isMapping && isGroup(path):
-			maps.Copy(values, flatten(path+".", inner))
-		default:
-			values[path] = value
-		}
-	}
-	return values
 }
 
 // isGroup reports whether the path, such as tls, only contains other keys.
@@ -123,49 +114,41 @@ func keyAt(path string) *key {
 	return lookup.Find(keys, func(k key) bool { return k.path == path })
 }
 
-// set stores one value. Its error says what is wrong and what to write instead.
+// set stores the value of a key or a group that exists. Its error says what is wrong and what to write instead.
 func (s *Settings) set(path string, value any) error {
 	k := keyAt(path)
-	switch {
-	case k == nil && isGroup(path):
-		return fmt.Errorf("key %s must be a mapping with the keys %s", path, keysOf(path))
+	_, isMapping := value.(map[string]any)
+	_, isList := value.([]any)
+	switch { // a mapping or a list is not printed, because it may contain a password
+	case k == nil && len(keysOf(path)) == 0:
+		return fmt.Errorf("key %s must be a mapping", path)
 	case k == nil:
-		return fmt.Errorf("unknown key %s: remove it or use one of %s", safetext.Quoted(path), keysOf(parent(path)))
-	}
-	if _, isMapping := value.(map[string]any); isMapping { // do not print it, because it may contain a password
+		return fmt.Errorf("key %s must be a mapping with the keys %s: write each as key: value, with a space after the colon", path, strings.Join(keysOf(path), ", "))
+	case k.digests:
+		joined, err := joinDigests(value)
+		if err != nil {
+			return fmt.Errorf("key %s: %w", path, err)
+		}
+		*k.at(s).(*string) = joined
+	case isMapping:
 		return fmt.Errorf("key %s: write a single value, not a mapping", path)
-	}
-	if err := k.assign(k.at(s), value); err != nil {
-		return fmt.Errorf("key %s: value %s: %w", path, safetext.Quoted(fmt.Sprint(value)), err)
+	case isList:
+		return fmt.Errorf("key %s: write a single value, not a list", path)
+	default:
+		if err := k.assign(k.at(s), value); err != nil {
+			return fmt.Errorf("key %s: value %s: %w", path, safetext.Quoted(plain(value)), err)
+		}
 	}
 	s.origins[path] = fromConfigYAML(path)
 	return nil
 }
 
-// parent returns the group of a key: tls for tls.enabled, and "" for clientPort.
-func parent(path string) string {
-	return path[:max(0, strings.LastIndexByte(path, '.'))]
-}
-
-// keysOf lists the keys that config.yaml may have in a group such as tls, for messages. If a person
-// has invented a group, it lists the keys at the top.
-func keysOf(group string) string {
-	prefix := ""
-	if group != "" {
-		prefix = group + "."
+// plain returns a value as text, and a number without an exponent.
+func plain(value any) string {
+	if n, isNumber := value.(float64); isNumber {
+		return strconv.FormatFloat(n, 'f', -1, 64)
 	}
-	var names []string
-	for _, k := range keys {
-		rest, inGroup := strings.CutPrefix(k.path, prefix)
-		name, _, _ := strings.Cut(rest, ".")
-		if inGroup && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-	if len(names) == 0 {
-		return keysOf("")
-	}
-	return strings.Join(names, ", ")
+	return fmt.Sprint(value)
 }
 
 // maxTextLength is the longest text in config.yaml. No name in Kubernetes or DNS is longer.
@@ -177,8 +160,11 @@ func (k key) assign(field, value any) error {
 	switch field := field.(type) {
 	case *string:
 		text, ok := value.(string)
-		if !ok || text != safetext.OneLine(text, maxTextLength) {
-			return fmt.Errorf("write a text of one line")
+		if !ok {
+			return fmt.Errorf("write a text, in quotes")
+		}
+		if text != safetext.OneLine(text, maxTextLength) {
+			return fmt.Errorf("write one line of at most %d characters, without tabs or extra spaces", maxTextLength)
 		}
 		*field = text
 		return nil
@@ -194,7 +180,7 @@ func (k key) assign(field, value any) error {
 	_, mayBeFraction := field.(*float64)
 	inBounds := n >= k.min && n <= k.max // false for NaN
 	if err != nil || !inBounds || (!mayBeFraction && n != math.Trunc(n)) {
-		return fmt.Errorf("write a %s from %v to %v", numberKind(mayBeFraction), k.min, k.max)
+		return fmt.Errorf("write a %s from %v to %v", numberKind(mayBeFraction), plain(k.min), plain(k.max))
 	}
 	switch field := field.(type) {
 	case *int:

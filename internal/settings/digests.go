@@ -1,0 +1,39 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
+)
+
+var digest = regexp.MustCompile(`^sha256-[0-9a-f]{24}$`)
+
+const howToWriteDigests = "write a list of the digests that the findings name, each sha256- and 24 digits of 0-9 and a-f"
+
+// joinDigests turns a list of digests, or one text with them, into a text with commas.
+func joinDigests(value any) (string, error) {
+	list, isList := value.([]any)
+	if !isList {
+		list = []any{value}
+	}
+	var digests []string
+	for _, item := range list {
+		text, isText := item.(string)
+		if !isText {
+			return "", errors.New(howToWriteDigests)
+		}
+		for _, word := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
+			if !digest.MatchString(word) {
+				return "", fmt.Errorf("%s is no digest: %s", safetext.Quoted(word), howToWriteDigests)
+			}
+			if !slices.Contains(digests, word) {
+				digests = append(digests, word)
+			}
+		}
+	}
+	return strings.Join(digests, ","), nil
+}
