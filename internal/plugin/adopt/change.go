@@ -1,9 +1,12 @@
 package adopt
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"os"
+	"unicode/utf8"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -12,6 +15,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/patch"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -38,7 +43,7 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 	}
 	configName := o.configMap
 	if o.configFile != "" {
-		text, err := os.ReadFile(o.configFile)
+		text, err := readConfigFile(o.configFile)
 		if err != nil {
 			return nil, fmt.Errorf("--config-file: %w", err)
 		}
@@ -47,7 +52,7 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 		}
 		c.configMap = &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: configName},
-			Data:       map[string]string{observe.ConfigKey: string(text)},
+			Data:       map[string]string{observe.ConfigKey: text},
 		}
 		describe("ConfigMap %s with key %s", configName, observe.ConfigKey)
 	}
@@ -66,6 +71,27 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 		describe("spec.updateStrategy.rollingUpdate.partition: %d -> %d (locked)", current.Partition, current.Replicas)
 	}
 	return c, nil
+}
+
+// readConfigFile returns the text of the file for the ConfigMap, which holds only UTF-8.
+func readConfigFile(path string) (string, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, settings.MaxConfigBytes+1))
+	switch {
+	case err != nil:
+		return "", err
+	case len(content) > settings.MaxConfigBytes, utf8.Valid(content) && !bytes.Contains(content, []byte{0}):
+		return string(content), nil // unchanged, because the ConfigMap may exist already; the settings check the size
+	}
+	text, err := safetext.Decode(content)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	return text, nil
 }
 
 // defaultConfigName returns the name of the ConfigMap for config.yaml if the user chose none.

@@ -12,6 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -26,15 +27,29 @@ func judge(facts adoptFacts) []check.Finding {
 		return []check.Finding{{Severity: check.Stop, Code: "ConfigNotInFiles", What: fmt.Sprintf("the files lack ConfigMap %s, which configures etcdroll for this StatefulSet", facts.config.configMap),
 			Remedy: "pass the ConfigMap with another -f. To get it from the cluster, run: " + facts.kubectl("get configmap %s -o yaml", facts.config.configMap)}}
 	}
-	findings := []check.Finding{}
-	for _, check := range []func(adoptFacts) []check.Finding{
+	checks := []func(adoptFacts) []check.Finding{
 		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
 		checkPeerCertificate, checkClientAddress, checkPeers, checkDowntime,
 		checkTemplate, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkBudget, checkOldNames,
-	} {
+		checkNumbers, checkKeys,
+	}
+	if facts.configIsUnreadable() { // the other checks would be wrong without its settings
+		checks = []func(adoptFacts) []check.Finding{
+			checkInstallation, checkRights, checkSupported, checkConfiguration, checkRunningUpdate, checkPause, checkBudget, checkNumbers, checkKeys,
+		}
+	}
+	findings := []check.Finding{}
+	for _, check := range checks {
 		findings = append(findings, check(facts)...)
 	}
-	return findings
+	return facts.adviseValues(findings)
+}
+
+// configIsUnreadable reports whether the StatefulSet names a config.yaml that is missing or invalid.
+func (f adoptFacts) configIsUnreadable() bool {
+	_, named := f.observed.Object.Annotations[events.AnnotationConfig]
+	problem := f.observed.ConfigProblem
+	return named && problem != nil && problem.Reason == roll.ReasonConfigInvalid && (f.config.text == "" || !settings.IsReadable(f.config.text))
 }
 
 // kubectl returns a kubectl command for the namespace of the StatefulSet.
@@ -186,7 +201,7 @@ func checkMissingFiles(facts adoptFacts) []check.Finding {
 			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run=client",
 			Commands: []string{facts.kubectl("get configmap %s -o yaml", strings.Join(facts.missingConfigMaps(), " "))}}}
 	}
-	return []check.Finding{{Severity: check.Note, Code: "ObjectsNotInFiles", Unproven: true, What: "not checked, because the files do not have it, or it is encrypted: " + facts.missingText(),
+	return []check.Finding{{Severity: check.Note, Code: "ObjectsNotInFiles", Unproven: true, What: "not checked, because the files do not have it, or it is encrypted or filled later: " + facts.missingText(),
 		Remedy: "pass the ConfigMaps and Secrets of the StatefulSet as well. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run=client"}}
 }
 

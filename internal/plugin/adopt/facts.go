@@ -31,6 +31,7 @@ type adoptFacts struct {
 	adoptPaused    bool   // no rollout starts after adopting
 	fromManifest   bool   // the StatefulSet comes from a file, so pods, members and the installation are unknown
 	installation   *install.Installation
+	chart          chart
 	usedObjects
 
 	etcdFiles map[string][]byte // certificates of etcd, by the flag that names them

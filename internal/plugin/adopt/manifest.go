@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -33,14 +34,21 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for _, note := range objects.Notes() {
+		_, _ = fmt.Fprintln(o.ErrOut, "note: "+note)
+	}
 	var reports []adoptReport
 	var others []string // StatefulSets of other programs
 	for _, set := range objects.StatefulSets() {
-		facts, change, err := o.manifestFacts(ctx, manifestAPI{set: set, objects: objects})
+		api := &manifestAPI{set: set, objects: objects}
+		facts, change, err := o.manifestFacts(ctx, api)
 		if err != nil {
 			return err
 		}
 		if facts.isForEtcdroll() {
+			if err := manifest.Refusal(api.faults...); err != nil {
+				return err
+			}
 			reports = append(reports, newManifestReport(facts, change))
 		} else {
 			others = append(others, set.Namespace+"/"+set.Name)
@@ -66,7 +74,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 }
 
 // manifestFacts gathers the facts about one StatefulSet in the files.
-func (o *adoptOptions) manifestFacts(ctx context.Context, api manifestAPI) (adoptFacts, *adoptChange, error) {
+func (o *adoptOptions) manifestFacts(ctx context.Context, api *manifestAPI) (adoptFacts, *adoptChange, error) {
 	options := *o // a copy, because each StatefulSet can have its own ConfigMap
 	userChoseConfig := o.configMap != "" || o.configFile != ""
 	if !userChoseConfig && api.set.Annotations[events.AnnotationConfig] == "" {
@@ -82,6 +90,7 @@ func (o *adoptOptions) manifestFacts(ctx context.Context, api manifestAPI) (adop
 	c := &plugin.Cluster{Namespace: api.set.Namespace, API: api, Clock: time.Now, Members: func(guard.Limits) observe.EtcdAPI { return noMembers{} }}
 	facts, err := options.gatherFacts(ctx, c, api.set, change)
 	facts.fromManifest = true
+	facts.chart.prefix, facts.chart.known = api.objects.ValuesPrefix(api.set)
 	facts.config.chosen = userChoseConfig
 	return facts, change, err
 }
@@ -144,44 +153,62 @@ func checkPeers(facts adoptFacts) []check.Finding {
 type manifestAPI struct {
 	set     *appsv1.StatefulSet // the one to check
 	objects manifest.Objects    // all objects in the files
+
+	mu     sync.Mutex // protects faults, because several objects are read at once
+	faults []error    // of the objects that were asked for
 }
 
-// GetStatefulSet returns the StatefulSet to check. It does not search by name, because the files may
-// have two with the same name.
-func (m manifestAPI) GetStatefulSet(context.Context, string, string) (*appsv1.StatefulSet, time.Time, error) {
+// asMissing records the fault of an object, and lets the object count as missing. Only later is it known whether
+// the StatefulSet runs etcd, and so whether the fault matters.
+func (m *manifestAPI) asMissing(err error) error {
+	if err == nil || apierrors.IsNotFound(err) {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !slices.Contains(m.faults, err) {
+		m.faults = append(m.faults, err)
+	}
+	return apierrors.NewNotFound(corev1.Resource("objects"), "")
+}
+
+// GetStatefulSet returns the StatefulSet to check.
+func (m *manifestAPI) GetStatefulSet(context.Context, string, string) (*appsv1.StatefulSet, time.Time, error) {
 	return m.set, time.Now(), nil
 }
 
 // Pod finds nothing, because manifests have no pods.
-func (m manifestAPI) Pod(_ context.Context, _, name string) (*corev1.Pod, error) {
+func (m *manifestAPI) Pod(_ context.Context, _, name string) (*corev1.Pod, error) {
 	return nil, apierrors.NewNotFound(corev1.Resource("pods"), name)
 }
 
 // Node finds nothing, because manifests have no nodes.
-func (m manifestAPI) Node(_ context.Context, name string) (*corev1.Node, error) {
+func (m *manifestAPI) Node(_ context.Context, name string) (*corev1.Node, error) {
 	return nil, apierrors.NewNotFound(corev1.Resource("nodes"), name)
 }
 
 // ConfigMap returns a ConfigMap of the files.
-func (m manifestAPI) ConfigMap(_ context.Context, namespace, name string) (*corev1.ConfigMap, error) {
-	return m.objects.ConfigMap(namespace, name)
+func (m *manifestAPI) ConfigMap(_ context.Context, namespace, name string) (*corev1.ConfigMap, error) {
+	configMap, err := m.objects.ConfigMap(namespace, name)
+	return configMap, m.asMissing(err)
 }
 
 // Secret returns a Secret of the files.
-func (m manifestAPI) Secret(_ context.Context, namespace, name string) (*corev1.Secret, error) {
-	return m.objects.Secret(namespace, name)
+func (m *manifestAPI) Secret(_ context.Context, namespace, name string) (*corev1.Secret, error) {
+	secret, err := m.objects.Secret(namespace, name)
+	return secret, m.asMissing(err)
 }
 
 // Budgets returns the PodDisruptionBudgets of the namespace.
-func (m manifestAPI) Budgets(_ context.Context, namespace string) ([]policyv1.PodDisruptionBudget, error) {
+func (m *manifestAPI) Budgets(_ context.Context, namespace string) ([]policyv1.PodDisruptionBudget, error) {
 	return m.objects.Budgets(namespace, plugin.ReadSet(m.set).Replicas), nil
 }
 
 // Events returns none, because manifests have no Events.
-func (manifestAPI) Events(context.Context, string, string) ([]corev1.Event, error) { return nil, nil }
+func (*manifestAPI) Events(context.Context, string, string) ([]corev1.Event, error) { return nil, nil }
 
 // MayDeletePods returns false, because manifests do not show it.
-func (manifestAPI) MayDeletePods(context.Context, string) (bool, error) { return false, nil }
+func (*manifestAPI) MayDeletePods(context.Context, string) (bool, error) { return false, nil }
 
 // noMembers replaces the connection to etcd if adopt checks manifests.
 type noMembers struct{ observe.EtcdAPI }

@@ -48,7 +48,7 @@ func newReport(facts adoptFacts, change *adoptChange) adoptReport {
 	for _, found := range r.Findings {
 		r.Commands = append(r.Commands, found.Commands...)
 	}
-	if facts.lacksOwnConfig() { // the missing config.yaml may change these settings
+	if facts.lacksOwnConfig() || facts.configIsUnreadable() { // config.yaml may change these settings
 		r.Derived = nil
 	}
 	switch {

@@ -2,78 +2,61 @@ package manifest
 
 import (
 	"cmp"
-	"regexp"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // Objects are the objects in the files, as far as etcdroll needs their kinds.
 type Objects struct {
-	list []metav1.Object
+	entries     []*entry // in the order of the files
+	byID        map[id]*entry
+	filledLater map[id]bool // Secrets
+	notes       []string
 }
+
+// Notes says what was skipped although the user may expect it to count. A command prints them.
+func (o Objects) Notes() []string { return o.notes }
 
 // StatefulSets returns the StatefulSets in the order of the files.
 func (o Objects) StatefulSets() []*appsv1.StatefulSet {
 	var sets []*appsv1.StatefulSet
-	for _, object := range o.list {
-		if set, ok := object.(*appsv1.StatefulSet); ok {
+	for _, e := range o.entries {
+		if set := e.statefulSet(); set != nil {
 			sets = append(sets, set)
 		}
 	}
 	return sets
 }
 
-func get[T metav1.Object](o Objects, resource, namespace, name string) (T, error) {
-	for _, object := range o.list {
-		if found, ok := object.(T); ok && found.GetNamespace() == namespace && found.GetName() == name {
-			return found, nil
-		}
+func (e *entry) statefulSet() *appsv1.StatefulSet {
+	if set, ok := e.object.(*appsv1.StatefulSet); ok && e.fault == nil {
+		return set
 	}
-	var none T
-	return none, apierrors.NewNotFound(corev1.Resource(resource), name)
+	return nil
 }
 
-// ConfigMap returns a ConfigMap of the files, or the error NotFound.
+// ConfigMap returns a ConfigMap of the files. The error is NotFound, or says why it cannot be used.
 func (o Objects) ConfigMap(namespace, name string) (*corev1.ConfigMap, error) {
-	return get[*corev1.ConfigMap](o, "configmaps", namespace, name)
-}
-
-// placeholder matches what a repository has instead of a secret value: text that sops
-// encrypted, and references that Argo CD, Flux, Helm or Vault replace.
-var placeholder = regexp.MustCompile(`^\s*(ENC\[|<[^>]+>|\$\{|\{\{|vault:|ref\+)`)
-
-// Secret returns a Secret of the files. One that another tool fills later counts as missing.
-func (o Objects) Secret(namespace, name string) (*corev1.Secret, error) {
-	secret, err := get[*corev1.Secret](o, "secrets", namespace, name)
-	if err != nil {
-		return nil, err
+	e := o.byID[id{kindConfigMap, namespace, name}]
+	switch {
+	case e == nil:
+		return nil, apierrors.NewNotFound(corev1.Resource("configmaps"), name)
+	case e.fault != nil:
+		return nil, e.fault
 	}
-	secret = secret.DeepCopy()
-	if secret.Data == nil {
-		secret.Data = map[string][]byte{}
-	}
-	for key, text := range secret.StringData { // the API server merges it into data, too
-		secret.Data[key] = []byte(text)
-	}
-	for _, value := range secret.Data {
-		if placeholder.Match(value) {
-			return nil, apierrors.NewNotFound(corev1.Resource("secrets"), name)
-		}
-	}
-	return secret, nil
+	return e.object.(*corev1.ConfigMap), nil
 }
 
 // Budgets returns the PodDisruptionBudgets of the namespace. Manifests have no status, so
 // Budgets computes it as if that many pods were healthy.
 func (o Objects) Budgets(namespace string, pods int) []policyv1.PodDisruptionBudget {
 	var list []policyv1.PodDisruptionBudget
-	for _, object := range o.list {
-		if budget, ok := object.(*policyv1.PodDisruptionBudget); ok && budget.Namespace == namespace {
+	for _, e := range o.entries {
+		if budget, ok := e.object.(*policyv1.PodDisruptionBudget); ok && e.fault == nil && budget.Namespace == namespace {
 			withStatus := *budget
 			withStatus.Status = policyv1.PodDisruptionBudgetStatus{
 				ObservedGeneration: budget.Generation,

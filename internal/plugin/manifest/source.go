@@ -1,95 +1,75 @@
 package manifest
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
 	"github.com/hashicorp/go-multierror"
 	"github.com/spf13/cobra"
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	utilerrors "k8s.io/apimachinery/pkg/util/errors"
-	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/cli-runtime/pkg/resource"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
 // Source says where the manifests are.
 type Source struct {
 	Files []string // files, folders and URLs; "-" is the standard input
+
+	command string // that has the flag, for advice
 }
 
 // AddFlags adds -f, with the given help text, and -R to a command.
 func (s *Source) AddFlags(cmd *cobra.Command, usage string) {
+	s.command = cmd.Name()
 	cmd.Flags().StringSliceVarP(&s.Files, "filename", "f", nil, usage)
-	cmd.Flags().BoolP("recursive", "R", true, "accepted as in kubectl; -f always reads subfolders")
+	cmd.Flags().BoolP("recursive", "R", false, "has no effect, because -f always reads subfolders")
 }
 
-// Read returns the objects in the files given with -f, as far as adopt needs their kinds. The
-// error names all manifests that cannot be read, not only the first.
+// Read returns the objects in the files. Those without a namespace get the given one.
+//
+// A faulty object must not stop the work on another. So Read fails only for a StatefulSet that may run etcd, and
+// for a budget that may select its pods. A faulty ConfigMap or Secret fails when it is asked for.
 func (s Source) Read(stdin io.Reader, namespace string) (Objects, error) {
-	builder := resource.NewLocalBuilder().Unstructured().Flatten().ContinueOnError()
-	for _, file := range s.Files {
-		if file == "-" {
-			builder.Stream(stdin, "standard input")
-		} else {
-			builder.FilenameParam(false, &resource.FilenameOptions{Filenames: []string{file}})
+	files := loader{stdin: stdin, command: cmp.Or(s.command, "adopt"), seen: map[string]bool{}}
+	var problems []error
+	for _, name := range s.Files {
+		problems = append(problems, files.load(name))
+	}
+	objects := Objects{byID: map[id]*entry{}, filledLater: map[id]bool{}}
+	for _, f := range files.loaded {
+		text, err := safetext.Decode(f.content)
+		if err != nil && f.inFolder {
+			objects.note("%s was skipped: %v", f.name, err)
+		} else if err != nil {
+			problems = append(problems, fmt.Errorf("%s: %w", f.name, err))
+		}
+		for d := range documents(f.name, text) {
+			objects.addDocument(d, namespace)
 		}
 	}
-	var objects []metav1.Object
-	err := builder.Do().Visit(func(info *resource.Info, err error) error {
-		if err != nil {
-			return err
-		}
-		object, err := typedObject(info.Object.(*unstructured.Unstructured), namespace)
-		if object != nil {
-			objects = append(objects, object)
-		}
-		return err
-	})
-	if err == nil {
-		return Objects{list: objects}, nil
+	problems = append(problems, objects.faultsThatMatter()...)
+	if err := Refusal(problems...); err != nil {
+		return Objects{}, err
 	}
-	var problems *multierror.Error
-	for _, err := range utilerrors.Flatten(utilerrors.NewAggregate([]error{err})).Errors() { // the builder nests the errors
-		problems = multierror.Append(problems, fmt.Errorf("-f: %w", err))
-	}
-	return Objects{}, problems
+	return objects, nil
 }
 
-// typedObject converts a manifest to its Go type. It returns nil for an encrypted Secret, and for
-// kinds that adopt does not need.
-func typedObject(u *unstructured.Unstructured, namespace string) (metav1.Object, error) {
-	var object metav1.Object
-	switch u.GroupVersionKind() {
-	case appsv1.SchemeGroupVersion.WithKind("StatefulSet"):
-		object = &appsv1.StatefulSet{}
-	case corev1.SchemeGroupVersion.WithKind("ConfigMap"):
-		object = &corev1.ConfigMap{}
-	case corev1.SchemeGroupVersion.WithKind("Secret"):
-		object = &corev1.Secret{}
-	case policyv1.SchemeGroupVersion.WithKind("PodDisruptionBudget"):
-		object = &policyv1.PodDisruptionBudget{}
-	default:
-		return nil, nil
-	}
-	if u.GetNamespace() == "" {
-		u.SetNamespace(namespace)
-	}
-	for _, name := range []string{u.GetNamespace(), u.GetName()} {
-		if len(validation.IsDNS1123Subdomain(name)) > 0 { // printed commands contain the name
-			return nil, fmt.Errorf("%s %q: a name may have only lowercase letters, digits, - and .: correct the manifest", u.GetKind(), name)
+// maxListed is how many problems or notes are printed.
+const maxListed = 20
+
+// Refusal joins errors of this package, and gives them their exit code. It returns nil if all are nil.
+func Refusal(errs ...error) error {
+	var list *multierror.Error
+	allAmbiguous := true
+	for _, err := range errs {
+		if err != nil && (list == nil || list.Len() < maxListed) {
+			list = multierror.Append(list, fmt.Errorf("-f: %w", err))
+			allAmbiguous = allAmbiguous && isAmbiguous(err)
 		}
 	}
-	err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, object)
-	if _, isSecret := object.(*corev1.Secret); isSecret && err != nil { // the data is encrypted, so it is not base64
-		return nil, nil
+	if list != nil && allAmbiguous {
+		return plugin.WithCode(plugin.ExitStop, list)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%s %s cannot be read (%w): correct the manifest", u.GetKind(), u.GetName(), err)
-	}
-	return object, nil
+	return list.ErrorOrNil()
 }

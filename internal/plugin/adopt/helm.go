@@ -1,0 +1,110 @@
+package adopt
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// chart says where the values for a StatefulSet are, if Helm's output shows it.
+type chart struct {
+	known  bool
+	prefix string // such as "etcd." for a sub-chart
+}
+
+func (f adoptFacts) helmOwns() bool {
+	return f.chart.known || f.set.Annotations["meta.helm.sh/release-name"] != "" ||
+		f.set.Labels["app.kubernetes.io/managed-by"] == "Helm" || f.set.Labels["heritage"] == "Helm"
+}
+
+// adviseValues adds to each remedy that changes an object of the chart how to make the change last.
+func (f adoptFacts) adviseValues(findings []check.Finding) []check.Finding {
+	if !f.helmOwns() {
+		return findings
+	}
+	for i, found := range findings {
+		values, changesChart := f.valuesFor(found)
+		advice := ""
+		switch {
+		case len(values) > 0:
+			advice = "set in the values of the release: " + f.valuesText(values)
+		case changesChart && f.chart.prefix != "":
+			advice = "make this change in the values of the release, below the key " + strings.TrimSuffix(f.chart.prefix, ".")
+		case changesChart:
+			advice = "make this change in the values of the release"
+		default:
+			continue
+		}
+		if found.Code == "NoBudget" { // a budget made by hand would collide with the one that the chart can make
+			findings[i].Remedy = "if the chart can create one, " + advice + ". Otherwise: " + found.Remedy
+			continue
+		}
+		findings[i].Remedy = strings.TrimSuffix(found.Remedy, ".") + ". Helm owns this StatefulSet, and can undo a change by hand, so " + advice
+	}
+	return findings
+}
+
+// chartVersion is the end of the label helm.sh/chart, such as etcd-12.0.1.
+var chartVersion = regexp.MustCompile(`-v?\d+\.\d.*$`)
+
+func (f adoptFacts) valuesText(values []guard.Setting) string {
+	with := func(prefix string) string {
+		var texts []string
+		for _, v := range values {
+			texts = append(texts, prefix+v.Key+"="+v.Value)
+		}
+		return strings.Join(texts, ",")
+	}
+	if f.chart.known {
+		return with(f.chart.prefix)
+	}
+	name := chartVersion.ReplaceAllString(f.set.Labels["helm.sh/chart"], "")
+	if name == "" {
+		name = "etcd"
+	}
+	return fmt.Sprintf("%s (if the chart is the sub-chart %s: %s)", with(""), name, with(name+"."))
+}
+
+// valuesFor returns the values that solve a finding, if the chart is known to have them. changesChart says
+// whether the remedy changes an object that the chart makes.
+func (f adoptFacts) valuesFor(found check.Finding) (values []guard.Setting, changesChart bool) {
+	for _, cause := range guard.TemplateFindings(f.observed.Snapshot) {
+		if cause.Code != found.Code || cause.Measured != found.What {
+			continue
+		}
+		if cause.ChartValue.Key != "" {
+			return []guard.Setting{cause.ChartValue}, true
+		}
+		changesChart = true
+	}
+	oneMayBeDown := []guard.Setting{{Key: "pdb.create", Value: "true"}, {Key: "pdb.minAvailable", Value: `""`}, {Key: "pdb.maxUnavailable", Value: "1"}}
+	switch {
+	case found.Code == "NoBudget", slices.ContainsFunc(found.Commands, func(c string) bool { return strings.Contains(c, " patch poddisruptionbudget ") }):
+		values, changesChart = oneMayBeDown, true
+	case found.Code == guard.CodeGraceTooShort:
+		values = []guard.Setting{{Key: "terminationGracePeriodSeconds", Value: fmt.Sprintf("%.0f", f.observed.Limits.MinGrace.Seconds())}}
+	case slices.Contains(aboutTheChart, found.Code):
+		changesChart = true
+	}
+	if !slices.ContainsFunc(f.set.Spec.Template.Spec.Containers, isOfBitnamisChart) {
+		return nil, changesChart
+	}
+	return values, changesChart
+}
+
+// aboutTheChart are the findings of adopt whose remedy changes the StatefulSet.
+var aboutTheChart = []guard.Code{
+	"StatefulSetSupported", "LabelInTemplate", "LoopbackOnly", "ImageRemoved", "NoReadinessProbe", "ReadinessNeedsQuorum",
+	"LivenessNeedsQuorum", "PreStopUsesGrace", "NoPreStopSleep", "AnnotationInvalid", "KeyUnknown", "KeyMisplaced", "LabelInvalid",
+}
+
+// isOfBitnamisChart recognises the chart by its variable, because other charts use the image too.
+func isOfBitnamisChart(c corev1.Container) bool {
+	return slices.ContainsFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name == "BITNAMI_DEBUG" })
+}

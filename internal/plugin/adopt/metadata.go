@@ -1,0 +1,103 @@
+package adopt
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+// checkNumbers reports a wave or a priority that would silently count as 0.
+func checkNumbers(facts adoptFacts) (list []check.Finding) {
+	for _, key := range []string{events.AnnotationWave, events.AnnotationPriority} {
+		value, has := facts.set.Annotations[key]
+		if _, err := strconv.Atoi(value); has && err != nil {
+			list = append(list, check.Finding{Severity: check.Stop, Code: "AnnotationInvalid",
+				What:   fmt.Sprintf("the annotation %s is %s, which is no whole number, so it would count as 0", key, safetext.Quoted(value)),
+				Remedy: `write a whole number in quotes, such as "1", or remove the annotation`})
+		}
+	}
+	return list
+}
+
+// checkKeys reports labels and annotations that are meant for etcdroll, but that it does not read.
+func checkKeys(facts adoptFacts) []check.Finding {
+	set := facts.set
+	list := slices.Concat(strayKeys(set.ObjectMeta, events.TheStatefulSet), strayKeys(set.Spec.Template.ObjectMeta, "the pod template"))
+	for _, claim := range set.Spec.VolumeClaimTemplates {
+		list = append(list, strayKeys(claim.ObjectMeta, "a volumeClaimTemplate")...)
+	}
+	if value, has := set.Labels[events.LabelManaged]; has && value != "true" && value != "false" {
+		list = append(list, check.Finding{Severity: check.Warn, Code: "LabelInvalid", Remedy: `write "true" in the manifest`,
+			What: fmt.Sprintf("the label %s has no effect with the value %s", events.LabelManaged, safetext.Quoted(value))})
+	}
+	return list
+}
+
+func strayKeys(meta metav1.ObjectMeta, owner string) (list []check.Finding) {
+	for _, has := range []struct {
+		place events.Place
+		keys  map[string]string
+	}{{events.Place{Field: "label", Owner: owner}, meta.Labels}, {events.Place{Field: "annotation", Owner: owner}, meta.Annotations}} {
+		for _, key := range lookup.SortedKeys(has.keys) {
+			meant, isOurs := meantKey(key)
+			right := events.Places[meant]
+			found := check.Finding{Severity: check.Warn, Code: "KeyUnknown",
+				What:   fmt.Sprintf("the %s %s of %s has no effect, because etcdroll has no such key", has.place.Field, safetext.Quoted(key), owner),
+				Remedy: fmt.Sprintf("write the %s %s on %s instead", right.Field, meant, right.Owner)}
+			switch {
+			case !isOurs, key == meant && right == has.place:
+				continue
+			case key == events.LabelManaged && has.place == events.Place{Field: "label", Owner: "the pod template"}:
+				continue // checkSupported reports it
+			case meant == "":
+				found.Remedy = "remove it, or use one of the annotations in docs/configuration.md"
+			case key == meant:
+				found.Code, found.What = "KeyMisplaced", fmt.Sprintf("%s has no effect as %s of %s", key, withArticle(has.place.Field), owner)
+			}
+			list = append(list, found)
+		}
+	}
+	return list
+}
+
+func withArticle(field string) string {
+	if field == "annotation" {
+		return "an " + field
+	}
+	return "a " + field
+}
+
+// meantKey returns the key of etcdroll that is closest to the given one. A key of another domain is ours only
+// if both its domain and its name are close, or if the domain differs only in case.
+func meantKey(key string) (meant string, isOurs bool) {
+	key = strings.ToLower(strings.TrimSpace(key))
+	cut := strings.LastIndex(key, "/")
+	if cut < 0 {
+		cut = strings.LastIndexAny(key, "._")
+	}
+	if cut < 0 {
+		return "", false
+	}
+	domain, name := key[:cut], key[cut+1:]
+	var names []string
+	for _, known := range lookup.SortedKeys(events.Places) {
+		names = append(names, strings.TrimPrefix(known, events.Prefix))
+	}
+	closest := lookup.Closest(name, names)
+	if i := slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(name, n) }); closest == "" && i >= 0 {
+		closest = names[i] // such as config-map
+	}
+	if closest == "" {
+		return "", domain+"/" == events.Prefix
+	}
+	isOurs = slices.ContainsFunc(strings.Split(domain, "."), func(part string) bool { return lookup.Closest(part, []string{"etcdroll"}) != "" })
+	return events.Prefix + closest, isOurs
+}

@@ -1,0 +1,135 @@
+package manifest
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"strings"
+
+	yamlv3 "go.yaml.in/yaml/v3"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"sigs.k8s.io/yaml"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
+)
+
+// maxDocumentBytes is the size of the largest request that the API server accepts.
+const maxDocumentBytes = 3 << 20
+
+// document is the text of one object or List.
+type document struct {
+	file        string
+	linesBefore int
+	text        string
+	template    string // see helmTemplate
+}
+
+// place names the file and the line, for messages.
+func (d document) place() string { return fmt.Sprintf("%s:%d", d.file, d.linesBefore+1) }
+
+// helmMessages turns what Helm prints between or into the manifests into comments.
+var helmMessages = strings.NewReplacer("\nPulled: ", "\n# ", "\nDigest: ", "\n# ", "\nWARNING: ", "\n# ")
+
+// documents splits a file. Each document is parsed alone, so that a broken one does not hide the next.
+func documents(file, text string) iter.Seq[document] {
+	text = helmMessages.Replace("\n" + text)[1:]
+	return func(yield func(document) bool) {
+		start, end, lines, linesBefore := 0, 0, 0, 0
+		isProse := false
+		flush := func() bool {
+			return isProse || start == end || splitJSON(document{file: file, linesBefore: linesBefore, text: text[start:end]}, yield)
+		}
+		for line := range strings.Lines(text) {
+			if length, proseFollows := separator(line); length > 0 {
+				if !flush() {
+					return
+				}
+				start, linesBefore, isProse = end+length, lines, proseFollows
+				if length == len(line) {
+					linesBefore++
+				}
+			}
+			end, lines = end+len(line), lines+1
+		}
+		flush()
+	}
+}
+
+// separator returns how much of the line ends a document. Besides the markers of YAML, these are the headings that
+// helm install --dry-run and helm get print directly below an object.
+func separator(line string) (length int, proseFollows bool) {
+	switch strings.TrimRight(line, " \t\n") {
+	case "---", "...", "HOOKS:", "MANIFEST:":
+		return len(line), false
+	case "NOTES:", "USER-SUPPLIED VALUES:", "COMPUTED VALUES:":
+		return len(line), true
+	}
+	for _, marker := range []string{"--- ", "---\t", "---#"} {
+		if strings.HasPrefix(line, marker) {
+			return len("---"), false
+		}
+	}
+	return 0, false
+}
+
+// splitJSON yields each of several JSON objects in a row, as jq prints them, and any other document as it is.
+func splitJSON(d document, yield func(document) bool) bool {
+	for strings.HasPrefix(strings.TrimLeft(d.text, " \t\n"), "{") {
+		values := json.NewDecoder(strings.NewReader(d.text))
+		if values.Decode(new(json.RawMessage)) != nil {
+			break
+		}
+		first, rest := d.text[:values.InputOffset()], d.text[values.InputOffset():]
+		if !yield(document{file: d.file, linesBefore: d.linesBefore, text: first}) {
+			return false
+		}
+		d.text, d.linesBefore = rest, d.linesBefore+strings.Count(first, "\n")
+	}
+	return yield(d)
+}
+
+// onlyInJSON replaces what JSON allows and the YAML parser does not: tabs, \/, and halves of UTF-16 pairs. The
+// result serves only to check the structure.
+var onlyInJSON = strings.NewReplacer("\t", " ", `\\`, `\\`, `\/`, "/", `\ud`, `\\ud`, `\uD`, `\\ud`)
+
+// parse returns the content as kubectl reads it, and the keys that it has with two values.
+func (d document) parse() (content any, twice []safetext.KeyTwice, err error) {
+	if len(d.text) > maxDocumentBytes {
+		return nil, nil, fmt.Errorf("it is larger than the limit of %d MiB for one object or List", maxDocumentBytes>>20)
+	}
+	text, data := d.text, []byte(d.text)
+	isJSON := json.Valid(data)
+	if isJSON {
+		text = onlyInJSON.Replace(text)
+	}
+	var tree yamlv3.Node
+	decoder := yamlv3.NewDecoder(strings.NewReader(text))
+	if err := decoder.Decode(&tree); errors.Is(err, io.EOF) {
+		return nil, nil, nil
+	} else if err != nil {
+		return nil, nil, safetext.ExplainSyntax(text, d.linesBefore, err)
+	}
+	if err := decoder.Decode(new(yamlv3.Node)); !errors.Is(err, io.EOF) {
+		return nil, nil, errors.New("more text follows its end: correct the indentation, or add a line ---")
+	}
+	if err := safetext.CheckLimits(&tree); err != nil {
+		return nil, nil, err
+	}
+	for _, key := range safetext.KeysTwice(&tree) {
+		if key.Differs {
+			key.First, key.Second = key.First+d.linesBefore, key.Second+d.linesBefore
+			twice = append(twice, key)
+		}
+	}
+	if !isJSON {
+		if data, err = yaml.YAMLToJSON(data); err != nil {
+			return nil, nil, safetext.ExplainSyntax(text, d.linesBefore, err)
+		}
+	}
+	if utiljson.Unmarshal(data, &content) != nil {
+		return nil, nil, errors.New("it has a number that is too large")
+	}
+	return content, twice, nil
+}

@@ -1,0 +1,112 @@
+package manifest
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
+)
+
+type id struct{ kind, namespace, name string }
+
+func (i id) String() string { return strings.TrimSpace(i.kind + " " + safetext.OneLine(i.name, 80)) }
+
+// entry is one object of the files. It may be faulty.
+type entry struct {
+	id
+	place    string
+	words    string // its text, to guess what a faulty one is about
+	template string // the file of the Helm chart that made it
+	object   metav1.Object
+	fault    error
+}
+
+// ambiguous is the fault of a manifest that says two things. It can be read, but a person must choose.
+type ambiguous struct{ error }
+
+func isAmbiguous(err error) bool { return errors.As(err, new(ambiguous)) }
+
+// fail records the first fault.
+func (e *entry) fail(err error) {
+	if e.fault == nil && err != nil {
+		e.fault = fmt.Errorf("%s: %s: %w", e.place, e.id, err)
+	}
+}
+
+// add keeps one entry for each object. A second copy is a fault only if it differs.
+func (o *Objects) add(e *entry) {
+	earlier := o.byID[e.id]
+	if earlier == nil || e.name == "" {
+		o.byID[e.id], o.entries = e, append(o.entries, e)
+		return
+	}
+	if !earlier.mayRunEtcd() {
+		earlier.words = e.words
+	}
+	switch {
+	case earlier.fault != nil:
+	case e.fault != nil:
+		earlier.fault = e.fault
+	case !equality.Semantic.DeepEqual(earlier.object, e.object):
+		earlier.fail(ambiguous{fmt.Errorf("it is given twice in namespace %s, and the one at %s differs: pass only one of them", e.namespace, e.place)})
+	}
+}
+
+func (e *entry) mayRunEtcd() bool {
+	return strings.Contains(e.words, "2379") || strings.Contains(strings.ToLower(e.words), "etcd")
+}
+
+// faultsThatMatter returns the faults that can change the result for etcd, and notes those that nobody will ask for.
+func (o *Objects) faultsThatMatter() (faults []error) {
+	sets := o.StatefulSets()
+	for _, e := range o.entries {
+		if e.fault == nil {
+			continue
+		}
+		matters := false
+		switch {
+		case e.kind == kindStatefulSet:
+			matters = e.mayRunEtcd() || len(sets) == 0
+		case e.kind == kindBudget:
+			matters = o.maySelectEtcd(e)
+		case e.name != "":
+			continue
+		}
+		if matters {
+			faults = append(faults, e.fault)
+		} else {
+			o.note("skipped: %v", e.fault)
+		}
+	}
+	return faults
+}
+
+// maySelectEtcd judges a faulty budget by its words, because its selector may be the fault.
+func (o *Objects) maySelectEtcd(budget *entry) bool {
+	selectsByValue := strings.Contains(budget.words, "matchLabels") && !strings.Contains(budget.words, "matchExpressions")
+	for _, e := range o.entries {
+		set := e.statefulSet()
+		if set == nil || e.namespace != budget.namespace {
+			continue
+		}
+		if !selectsByValue {
+			return true
+		}
+		for _, value := range set.Spec.Template.Labels {
+			if strings.Contains(budget.words, value) && e.mayRunEtcd() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (o *Objects) note(format string, args ...any) {
+	if len(o.notes) < maxListed {
+		o.notes = append(o.notes, safetext.OneLine(fmt.Sprintf(format, args...), 1000))
+	}
+}

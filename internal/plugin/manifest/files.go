@@ -1,0 +1,160 @@
+package manifest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"sigs.k8s.io/kustomize/api/konfig"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+)
+
+// The limits for all inputs together.
+const (
+	maxInputBytes = 32 << 20
+	maxFiles      = 10000
+)
+
+const downloadTimeout = time.Minute
+
+type file struct {
+	name     string // for messages
+	content  []byte
+	inFolder bool // the user did not name the file itself
+}
+
+// loader reads what the arguments of -f name.
+type loader struct {
+	stdin   io.Reader
+	command string
+	loaded  []file
+	size    int
+	seen    map[string]bool // real paths, because links can form a circle
+}
+
+func (l *loader) load(name string) error {
+	switch {
+	case name == "-":
+		return l.add(file{name: "standard input"}, l.stdin)
+	case strings.HasPrefix(name, "http://"), strings.HasPrefix(name, "https://"):
+		return l.download(name)
+	}
+	paths := []string{name}
+	if _, err := os.Stat(name); err != nil {
+		if matches, _ := filepath.Glob(name); len(matches) > 0 { // a pattern that the shell did not expand
+			paths = matches
+		}
+	}
+	for _, path := range paths {
+		if err := l.loadPath(path, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *loader) add(f file, from io.Reader) (err error) {
+	f.content, err = io.ReadAll(io.LimitReader(from, int64(maxInputBytes-l.size+1)))
+	switch {
+	case err != nil:
+		return fileError(f.name, err)
+	case l.size+len(f.content) > maxInputBytes:
+		return fmt.Errorf("%s: the input is larger than the limit of %d MiB: pass only the manifests of etcd", f.name, maxInputBytes>>20)
+	case len(l.loaded) == maxFiles:
+		return fmt.Errorf("%s: the input has more than the limit of %d files: pass only the manifests of etcd", f.name, maxFiles)
+	}
+	l.loaded, l.size = append(l.loaded, f), l.size+len(f.content)
+	return nil
+}
+
+func (l *loader) download(address string) error {
+	parsed, err := url.Parse(address)
+	if err != nil {
+		return fmt.Errorf("the URL is not valid: %w", errors.Unwrap(err))
+	}
+	answer, err := (&http.Client{Timeout: downloadTimeout}).Get(address)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s: the server answers %s", parsed.Redacted(), answer.Status)
+	}
+	return l.add(file{name: parsed.Redacted()}, answer.Body)
+}
+
+func (l *loader) loadPath(path string, inFolder bool) error {
+	info, err := os.Stat(path)
+	hasManifestName := slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(path)))
+	switch {
+	case err != nil && inFolder && !hasManifestName:
+		return nil
+	case err != nil:
+		return fileError(path, err)
+	case isKustomization(path):
+		return l.kustomizationError(path)
+	case inFolder && !info.IsDir() && (!hasManifestName || !info.Mode().IsRegular()):
+		return nil
+	}
+	resolved, _ := filepath.EvalSymlinks(path) // fails for a pipe, such as /dev/fd/63
+	resolved = cmp.Or(resolved, path)
+	if l.seen[resolved] {
+		return nil
+	}
+	l.seen[resolved] = true
+	if info.IsDir() {
+		return l.loadFolder(path)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return fileError(path, err)
+	}
+	defer f.Close()
+	return l.add(file{name: path, inFolder: inFolder}, f)
+}
+
+func (l *loader) loadFolder(folder string) error {
+	entries, err := os.ReadDir(folder)
+	if err != nil {
+		return fileError(folder, err)
+	}
+	if i := slices.IndexFunc(entries, func(e fs.DirEntry) bool { return isKustomization(e.Name()) }); i >= 0 {
+		return l.kustomizationError(filepath.Join(folder, entries[i].Name())) // before those of the subfolders
+	}
+	for _, entry := range entries {
+		if entry.Name() == ".git" {
+			continue
+		}
+		if err := l.loadPath(filepath.Join(folder, entry.Name()), true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func isKustomization(path string) bool {
+	return slices.Contains(konfig.RecognizedKustomizationFileNames(), filepath.Base(path))
+}
+
+func (l *loader) kustomizationError(path string) error {
+	return fmt.Errorf("%s is a kustomization, which can change the manifests: pass its result, with kubectl kustomize %s | kubectl etcdroll %s -f -",
+		path, plugin.ShellQuoted(filepath.Dir(path)), l.command)
+}
+
+// fileError leaves out the name of the system call.
+func fileError(name string, err error) error {
+	if ofPath, ok := errors.AsType[*fs.PathError](err); ok {
+		err = ofPath.Err
+	}
+	return fmt.Errorf("cannot read %q: %w", name, err)
+}

@@ -1,0 +1,28 @@
+package manifest
+
+import (
+	"regexp"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+)
+
+var sourceComment = regexp.MustCompile(`(?m)^# Source: ([\w./-]+/templates/)`)
+
+// helmTemplate returns the folder that Helm names above an object, such as shop/charts/etcd/templates/, or "".
+func helmTemplate(text string) string {
+	return append(sourceComment.FindStringSubmatch(text[:min(len(text), 4<<10)]), "", "")[1]
+}
+
+// ValuesPrefix returns what the Helm values for the StatefulSet begin with: "etcd." for the sub-chart etcd, and ""
+// for the chart itself. known is false if the files do not say which chart made the StatefulSet.
+func (o Objects) ValuesPrefix(set *appsv1.StatefulSet) (prefix string, known bool) {
+	e := o.byID[id{kindStatefulSet, set.Namespace, set.Name}]
+	if e == nil || e.template == "" {
+		return "", false
+	}
+	for path := strings.Split(e.template, "/")[1:]; len(path) > 2 && path[0] == "charts"; path = path[2:] {
+		prefix += path[1] + "."
+	}
+	return prefix, true
+}
