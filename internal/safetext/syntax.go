@@ -31,8 +31,8 @@ func ExplainSyntax(text string, linesBefore int, err error) error {
 		cause = "a colon is not allowed here: check the indentation, write a space after the colon of each key, and put a value with a colon in quotes"
 	}
 	// The parser may name the line before the one with the fault.
-	if number, char := oddIndentation(text, line, line+1); number > 0 {
-		line, cause = number, "it is indented with "+char+": indent with plain spaces"
+	if number, fault := oddLine(text, line); number > 0 {
+		line, cause = number, fault
 	}
 	if line == 0 {
 		return fmt.Errorf("it is no valid YAML: %s", cause)
@@ -40,19 +40,21 @@ func ExplainSyntax(text string, linesBefore int, err error) error {
 	return fmt.Errorf("line %d is no valid YAML: %s", linesBefore+line, cause)
 }
 
-// oddIndentation finds a line between first and last that is indented with something that only looks like spaces.
-func oddIndentation(text string, first, last int) (number int, char string) {
+// oddLine looks near a line for what an editor or a web page has put there.
+func oddLine(text string, near int) (number int, fault string) {
 	for line := range strings.Lines(text) {
-		number++
-		rest := []rune(strings.TrimLeft(line[:min(len(line), 2*MaxDepth)], " -\r\n"))
+		if number++; number > near+2 {
+			break
+		}
+		invisible := strings.IndexFunc(line, func(r rune) bool { return r > unicode.MaxASCII && !unicode.IsPrint(r) })
 		switch {
-		case number > last+1:
-			return 0, ""
-		case number < first || len(rest) == 0:
-		case rest[0] == '\t':
-			return number, "a tab"
-		case unicode.IsSpace(rest[0]):
-			return number, fmt.Sprintf("the character %U", rest[0])
+		case number < near-1, strings.HasPrefix(strings.TrimSpace(line), "#"):
+		case number >= near && strings.HasPrefix(strings.TrimLeft(line, " -"), "\t"):
+			return number, "it is indented with a tab: indent with spaces"
+		case strings.HasPrefix(line, "```"):
+			return number, "it is a fence of Markdown: remove it"
+		case invisible >= 0:
+			return number, fmt.Sprintf("it has the invisible character %U: remove it, or write a plain space", []rune(line[invisible:])[0])
 		}
 	}
 	return 0, ""

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -115,6 +116,7 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 		object.SetNamespace(namespace)
 		e.object = object
 		e.fail(checkNames(object))
+		e.fail(checkCounts(u))
 	}
 	if len(unknown) > 0 && e.kind == kindStatefulSet && e.mayRunEtcd() {
 		o.note("%s: %s: ignored, because Kubernetes does not know it: %s", e.place, e.id, safetext.OneLine(strings.Join(unknown, ", "), 300))
@@ -127,6 +129,16 @@ func checkNames(object metav1.Object) error {
 	for _, field := range [][2]string{{"name", object.GetName()}, {"namespace", object.GetNamespace()}} {
 		if len(validation.IsDNS1123Subdomain(field[1])) > 0 {
 			return fmt.Errorf("metadata.%s is %s: write a name of lowercase letters, digits, - and dots", field[0], safetext.Quoted(field[1]))
+		}
+	}
+	return nil
+}
+
+// checkCounts refuses numbers of pods that Kubernetes refuses. The converter would cut off a large one.
+func checkCounts(u *unstructured.Unstructured) error {
+	for _, path := range []string{"spec.replicas", "spec.ordinals.start", "spec.updateStrategy.rollingUpdate.partition"} {
+		if n, _, _ := unstructured.NestedNumberAsFloat64(u.Object, strings.Split(path, ".")...); n < 0 || n > math.MaxInt32 {
+			return fmt.Errorf("%s is %.0f: write a whole number from 0 to %d", path, n, math.MaxInt32)
 		}
 	}
 	return nil
@@ -150,7 +162,7 @@ func (o *Objects) noteLookalike(d document, u *unstructured.Unstructured) {
 // These find what a document is about if it cannot be parsed.
 var (
 	outerKind = regexp.MustCompile(`(?m)^kind:[ \t]*["']?(\w+)`)
-	anyKind   = regexp.MustCompile(`kind["']?:\s*["']?(StatefulSet|ConfigMap|Secret|PodDisruptionBudget)`)
+	anyKind   = regexp.MustCompile(`kind["']?\s*:[\s\p{Zs}]*["']?(StatefulSet|ConfigMap|Secret|PodDisruptionBudget)`)
 	anyName   = regexp.MustCompile(`[\s{,"']name["']?:[ \t]*["']?([\w.-]+)`)
 	anySpace  = regexp.MustCompile(`[\s{,"']namespace["']?:[ \t]*["']?([\w.-]+)`)
 )

@@ -18,6 +18,9 @@ import (
 // maxDocumentBytes is the size of the largest request that the API server accepts.
 const maxDocumentBytes = 3 << 20
 
+// maxDocumentParts limits the number of values, on which the time and the memory of the parser depend.
+const maxDocumentParts = 250000
+
 // document is the text of one object or List.
 type document struct {
 	file        string
@@ -96,8 +99,8 @@ var onlyInJSON = strings.NewReplacer("\t", " ", `\\`, `\\`, `\/`, "/", `\ud`, `\
 
 // parse returns the content as kubectl reads it, and the keys that it has with two values.
 func (d document) parse() (content any, twice []safetext.KeyTwice, err error) {
-	if len(d.text) > maxDocumentBytes {
-		return nil, nil, fmt.Errorf("it is larger than the limit of %d MiB for one object or List", maxDocumentBytes>>20)
+	if err := checkSize(d.text); err != nil {
+		return nil, nil, err
 	}
 	text, data := d.text, []byte(d.text)
 	isJSON := json.Valid(data)
@@ -132,4 +135,18 @@ func (d document) parse() (content any, twice []safetext.KeyTwice, err error) {
 		return nil, nil, errors.New("it has a number that is too large")
 	}
 	return content, twice, nil
+}
+
+func checkSize(text string) error {
+	if len(text) > maxDocumentBytes {
+		return fmt.Errorf("it is larger than the limit of %d MiB for one object or List", maxDocumentBytes>>20)
+	}
+	parts := 0
+	for _, beginsValue := range []string{"\n", ",", "[", "{", "- "} {
+		parts += strings.Count(text, beginsValue)
+	}
+	if parts > maxDocumentParts {
+		return fmt.Errorf("it has more than the limit of %d lines and items for one object or List", maxDocumentParts)
+	}
+	return nil
 }
