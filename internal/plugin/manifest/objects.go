@@ -1,0 +1,87 @@
+package manifest
+
+import (
+	"cmp"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/intstr"
+)
+
+// Objects are the objects in the files, as far as etcdroll needs their kinds.
+type Objects struct {
+	entries     []*entry // in the order of the files
+	byID        map[id]*entry
+	filledLater map[id]bool // Secrets
+	notes       []string
+}
+
+// Notes says what was skipped although the user may expect it to count. A command prints them.
+func (o Objects) Notes() []string { return o.notes }
+
+// StatefulSets returns the StatefulSets in the order of the files.
+func (o Objects) StatefulSets() []*appsv1.StatefulSet {
+	var sets []*appsv1.StatefulSet
+	for _, e := range o.entries {
+		if set := e.statefulSet(); set != nil {
+			sets = append(sets, set)
+		}
+	}
+	return sets
+}
+
+func (e *entry) statefulSet() *appsv1.StatefulSet {
+	if set, ok := e.object.(*appsv1.StatefulSet); ok && e.fault == nil {
+		return set
+	}
+	return nil
+}
+
+// ConfigMap returns a ConfigMap of the files. The error is NotFound, or says why it cannot be used.
+func (o Objects) ConfigMap(namespace, name string) (*corev1.ConfigMap, error) {
+	e := o.byID[id{kindConfigMap, namespace, name}]
+	switch {
+	case e == nil:
+		return nil, apierrors.NewNotFound(corev1.Resource("configmaps"), name)
+	case e.fault != nil:
+		return nil, e.fault
+	}
+	return e.object.(*corev1.ConfigMap), nil
+}
+
+// Budgets returns the PodDisruptionBudgets of the namespace. Manifests have no status, so
+// Budgets computes it as if that many pods were healthy.
+func (o Objects) Budgets(namespace string, pods int) []policyv1.PodDisruptionBudget {
+	var list []policyv1.PodDisruptionBudget
+	for _, e := range o.entries {
+		if budget, ok := e.object.(*policyv1.PodDisruptionBudget); ok && e.fault == nil && budget.Namespace == namespace {
+			withStatus := *budget
+			withStatus.Status = policyv1.PodDisruptionBudgetStatus{
+				ObservedGeneration: budget.Generation,
+				DisruptionsAllowed: int32(allowedDisruptions(budget.Spec, pods)),
+			}
+			list = append(list, withStatus)
+		}
+	}
+	return list
+}
+
+// allowedDisruptions returns how many pods may be down if all are healthy. It rounds
+// percentages up, as Kubernetes does.
+func allowedDisruptions(spec policyv1.PodDisruptionBudgetSpec, pods int) int {
+	limit := cmp.Or(spec.MaxUnavailable, spec.MinAvailable)
+	if limit == nil {
+		return 0
+	}
+	const roundUp = true
+	allowed, err := intstr.GetScaledValueFromIntOrPercent(limit, pods, roundUp)
+	if err != nil {
+		return 0
+	}
+	if spec.MaxUnavailable == nil { // the limit says how many must stay
+		allowed = pods - allowed
+	}
+	return max(0, allowed)
+}
