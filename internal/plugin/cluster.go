@@ -35,6 +35,8 @@ type Cluster struct {
 	Members   func(guard.Limits) observe.EtcdAPI // connects to etcd as the flag --via says
 	Evict     func(ctx context.Context, pod *corev1.Pod, dryRun bool) (warnings []string, err error)
 	Clock     func() time.Time // the local time
+
+	membersIn func(namespace string) func(guard.Limits) observe.EtcdAPI
 }
 
 // FieldManager is the field manager of the plugin. roll-fn uses another name, because
@@ -55,15 +57,20 @@ func newCluster(config *rest.Config, flags ClusterFlags, namespace, via string) 
 	if err != nil {
 		return nil, err
 	}
-	connector := reach.NewConnector(via, reach.PortForwarder{Config: config, Client: client, Namespace: namespace}.Dial)
-	return &Cluster{Namespace: namespace, Flags: flags, Client: client, API: api, Members: connector.Members, Evict: evictor{client}.evict, Clock: time.Now}, nil
+	membersIn := func(namespace string) func(guard.Limits) observe.EtcdAPI {
+		return reach.NewConnector(via, reach.PortForwarder{Config: config, Client: client, Namespace: namespace}.Dial).Members
+	}
+	return &Cluster{Namespace: namespace, Flags: flags, Client: client, API: api, Members: membersIn(namespace),
+		Evict: evictor{client}.evict, Clock: time.Now, membersIn: membersIn}, nil
 }
 
-// In returns the same cluster with another namespace. Do not ask members with it, because
-// port-forwards still go to the first namespace.
+// In returns the same cluster with another namespace.
 func (c *Cluster) In(namespace string) *Cluster {
 	other := *c
 	other.Namespace = namespace
+	if c.membersIn != nil {
+		other.Members = c.membersIn(namespace)
+	}
 	return &other
 }
 

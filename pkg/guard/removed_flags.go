@@ -1,8 +1,8 @@
 package guard
 
 import (
-	"path"
 	"slices"
+	"strings"
 )
 
 // removedFlagPatterns has the flags that etcd rejects from a version on. A test compares them with the real programs.
@@ -16,8 +16,8 @@ var removedFlagPatterns = map[Version][]string{
 func removedFlags(flags []string, target Version) (removed []string) {
 	for _, flag := range flags {
 		matches := func(pattern string) bool {
-			matched, _ := path.Match(pattern, flag)
-			return matched
+			prefix, isPrefix := strings.CutSuffix(pattern, "*")
+			return flag == pattern || isPrefix && strings.HasPrefix(flag, prefix)
 		}
 		for since, patterns := range removedFlagPatterns {
 			if target.Known() && target.AtLeast(since) && slices.ContainsFunc(patterns, matches) {

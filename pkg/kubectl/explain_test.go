@@ -30,8 +30,13 @@ func TestEveryReasonAndGateIsExplained(t *testing.T) {
 			t.Errorf("%s: %s", g.Gate, out)
 		}
 	}
+	for _, c := range guard.Causes() {
+		if out, _ := runExplain(t, string(c.Code)); !strings.Contains(out, c.Meaning) || !strings.Contains(out, c.SafeWay) {
+			t.Errorf("%s: %s", c.Code, out)
+		}
+	}
 	list, failure := runExplain(t)
-	if n := strings.Count(list, "\n"); n != len(roll.Reasons)+len(guard.Gates()) {
+	if n := strings.Count(list, "\n"); n != len(roll.Reasons)+len(guard.Gates())+len(guard.Causes()) {
 		t.Errorf("the list of all names has %d lines: %s", n, failure)
 	}
 }

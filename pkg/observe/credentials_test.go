@@ -57,9 +57,7 @@ func newTLSCluster(t *testing.T) *fakeCluster {
 	status := cluster.StatefulSet.Status
 	cluster.StatefulSet = observetest.StatefulSetWithTLS()
 	cluster.StatefulSet.Status = status
-	for _, pod := range cluster.Pods {
-		pod.Spec = *cluster.StatefulSet.Spec.Template.Spec.DeepCopy()
-	}
+	cluster.podsRunTheTemplate()
 	cert, key := newCertificate(t, "etcd", noon.Add(time.Hour))
 	cluster.Secrets["etcd-tls"] = &corev1.Secret{Data: map[string][]byte{"ca.crt": cert, "tls.crt": cert, "tls.key": key}}
 	return cluster

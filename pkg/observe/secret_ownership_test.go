@@ -85,6 +85,13 @@ func newPasswordCluster(recorder *loginRecorder) *fakeCluster {
 func (c *fakeCluster) listenOnlyOn(urls string) {
 	etcd := &c.StatefulSet.Spec.Template.Spec.Containers[0]
 	etcd.Args, etcd.Ports = []string{"--data-dir=/var/lib/etcd/data", "--listen-client-urls=" + urls}, nil
+	c.podsRunTheTemplate()
+}
+
+func (c *fakeCluster) podsRunTheTemplate() {
+	for _, pod := range c.Pods {
+		pod.Spec = *c.StatefulSet.Spec.Template.Spec.DeepCopy()
+	}
 }
 
 // configure writes config.yaml.
@@ -106,6 +113,7 @@ func (recorder *loginRecorder) takeLogins() []string {
 // returns the logins that each of them used, and the problem with the configuration.
 func (recorder *loginRecorder) loginsOf(t *testing.T, cluster *fakeCluster) (function, plugin []string, problem string) {
 	t.Helper()
+	cluster.podsRunTheTemplate()
 	o := newObserver(cluster)
 	o.NewEtcdAPI = func(l guard.Limits) members.API { return probe.New(l) }
 	if _, _, err := o.Decide(t.Context(), target, roll.Intent{}); err != nil {

@@ -177,7 +177,7 @@ func (c change) forbid(call string) {
 	c.Fails[call] = slices.Repeat([]error{observetest.Forbidden("secrets")}, 9)
 }
 
-// Case ET-26 in test/cases.
+// Case ET-45 in test/cases.
 func TestEachConflictWithTheStoredStateBlocksTheFirstRestart(t *testing.T) {
 	mount := func(edit func(*corev1.VolumeMount)) edit {
 		return container(func(c *corev1.Container) { edit(&c.VolumeMounts[0]) })
@@ -332,6 +332,7 @@ func TestANewCauseGetsANewMessage(t *testing.T) {
 	}
 }
 
+// Case ET-46 in test/cases.
 func TestAnEvictionIsJudgedByTheRevisionThatThePodWillGet(t *testing.T) {
 	t.Run("a harmful template does not delay it", func(t *testing.T) {
 		newChange(t, nil, all(flags("--data-dir=/tmp", "--name=x"), image("x/etcd:v3.4.1"))).expectEviction("")

@@ -82,4 +82,7 @@
 // I11, clients and peers can use the members that stay. A healthy member is taken down only after the gate
 // OthersReachable has passed, whatever the cool-down is, and the leadership moves only to a member that every
 // follower is connected to (view.followersReach). If etcd was wrong about that, strandedFollower moves it back.
+//
+// I12, a member stops only for a pod that fits its stored state. The gate ChangeSafe judges the new template, and for
+// an eviction the revision that the pod will get (view.afterEviction).
 package roll

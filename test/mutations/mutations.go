@@ -166,6 +166,17 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/roll.heldRollout", First: noMatch},
 		TestPackage: rollPackage, Test: "TestAHoldBindsEveryEventUntilTheTriggerLiftsIt"},
 
+	{Case: "ET-45", Rule: "No member is replaced by a pod that conflicts with its stored state.",
+		Edit:        Edit{Func: "pkg/guard.changeSafe", First: noFault},
+		TestPackage: observePackage, Test: "TestEachConflictWithTheStoredStateBlocksTheFirstRestart"},
+	{Case: "ET-45", Rule: "The new pod and the running members must accept each other's certificates.",
+		Edit:        Edit{Func: "internal/successor.handshake.dial", First: "return"},
+		TestPackage: observePackage, Test: "TestTheNewPodAndTheOthersMustAcceptEachOther"},
+
+	{Case: "ET-46", Rule: "An eviction is judged by the revision that the pod will get.",
+		Edit:        Edit{Func: "pkg/roll.view.afterEviction", First: `return v.o.Snapshot, ""`},
+		TestPackage: observePackage, Test: "TestAnEvictionIsJudgedByTheRevisionThatThePodWillGet"},
+
 	{Case: "KN-04", Rule: "Every write raises the sequence number.",
 		Edit:        Edit{Func: "pkg/roll.view.finish", First: "v.o.Record.Seq--"},
 		TestPackage: rollPackage, Test: "TestEveryWriteRaisesTheSequence"},
@@ -199,4 +210,4 @@ var All = []Mutation{
 
 // Cases are the most important cases: etcdroll would do the most harm if it failed in them. Each of them
 // must have a mutation.
-var Cases = []string{"SS-01", "SS-02", "SS-04", "SS-05", "SS-06", "SS-07", "SS-16", "SS-23", "SS-27", "ET-01", "ET-03", "ET-07", "ET-21", "ET-40", "ET-41", "ET-42", "ET-43", "ET-44", "KN-04", "CG-02"}
+var Cases = []string{"SS-01", "SS-02", "SS-04", "SS-05", "SS-06", "SS-07", "SS-16", "SS-23", "SS-27", "ET-01", "ET-03", "ET-07", "ET-21", "ET-40", "ET-41", "ET-42", "ET-43", "ET-44", "ET-45", "ET-46", "KN-04", "CG-02"}

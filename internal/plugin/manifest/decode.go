@@ -39,7 +39,7 @@ var kinds = map[string]struct {
 }
 
 // telltales are words of which a document needs one to be worth parsing.
-var telltales = []string{kindStatefulSet, kindConfigMap, kindSecret, kindBudget, "Certificate", "volumeClaimTemplates", "serviceName", "Statefulset", "statefulset"}
+var telltales = []string{kindStatefulSet, kindConfigMap, kindSecret, kindBudget, "Certificate", "ServiceAccount", "volumeClaimTemplates", "serviceName", "Statefulset", "statefulset"}
 
 func (o *Objects) addDocument(d document, namespace string) {
 	if !slices.ContainsFunc(telltales, func(word string) bool { return strings.Contains(d.text, word) }) {
@@ -93,6 +93,9 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 	namespace = cmp.Or(u.GetNamespace(), namespace)
 	if secret := secretMadeBy(u); secret != "" {
 		o.filledLater[id{kindSecret, namespace, secret}] = true
+	}
+	if u.GetKind() == "ServiceAccount" { // only its existence matters
+		o.filledLater[id{u.GetKind(), namespace, u.GetName()}] = true
 	}
 	kind, isKnown := kinds[u.GetKind()]
 	if !isKnown || u.GetAPIVersion() != kind.apiVersion {

@@ -14,12 +14,17 @@ import (
 type Objects struct {
 	entries     []*entry // in the order of the files
 	byID        map[id]*entry
-	filledLater map[id]bool // Secrets
+	filledLater map[id]bool // objects that will exist, but whose content the files lack
 	notes       []string
 }
 
 // Notes says what was skipped although the user may expect it to count. A command prints them.
 func (o Objects) Notes() []string { return o.notes }
+
+// Creates reports whether the object will exist once the files are applied.
+func (o Objects) Creates(kind, namespace, name string) bool {
+	return o.byID[id{kind, namespace, name}] != nil || o.filledLater[id{kind, namespace, name}]
+}
 
 // StatefulSets returns the StatefulSets in the order of the files.
 func (o Objects) StatefulSets() []*appsv1.StatefulSet {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -81,21 +82,39 @@ type gateResult struct {
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
+	var source manifest.Source
 	command := &cobra.Command{
-		Use: "plan NAME", Short: "Show what etcdroll does next, and what it waits for",
+		Use: "plan NAME | -f FILE", Short: "Show what etcdroll does next, or what it would do with a manifest",
 		Long: `Shows the next step of the rollout, and each gate that prevents it. A gate is a condition
 that must be met before etcdroll stops a member. The command changes nothing.
 
 With -o wide, it also shows the gates that pass, and every setting of etcdroll.
 
+With -f, it judges manifests against the running cluster, and does not apply them. It shows what
+changes, the order of the pods, the leader moves and each finding. Pass changed ConfigMaps and
+Secrets as well.
+
 Exit codes:
-  0  the rollout continues, or there is nothing to do
+  0  the rollout continues or would begin, or there is nothing to do
   1  error
-  2  the rollout cannot continue; the output says why`,
-		Example: "  kubectl etcdroll plan etcd -n prod",
-		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
-		RunE: func(command *cobra.Command, args []string) error { return showPlan(command.Context(), c, args[0]) },
+  2  the rollout cannot continue or would be blocked; the output says why`,
+		Example: `  kubectl etcdroll plan etcd -n prod
+  helm template etcd ./chart | kubectl etcdroll plan -f - -n prod`,
+		Args: func(command *cobra.Command, args []string) error {
+			if len(source.Files) > 0 && len(args) == 0 {
+				return nil
+			}
+			return plugin.OneName(command, args)
+		},
+		ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		RunE: func(command *cobra.Command, args []string) error {
+			if len(source.Files) > 0 {
+				return judgeFiles(command.Context(), c, source, args)
+			}
+			return showPlan(command.Context(), c, args[0])
+		},
 	}
+	source.AddFlags(command, "judge the manifests in this file, folder or URL (- is the standard input) against the cluster")
 	c.AddOutputFlag(command, "wide", "json", "yaml")
 	c.AddViaFlag(command)
 	return command

@@ -15,7 +15,7 @@ import (
 
 // Finding is one cause because of which a gate blocks the rollout.
 type Finding struct {
-	Gate    guard.Gate    `json:"gate"`
+	Gate    guard.Gate    `json:"gate,omitempty"`
 	Code    guard.Code    `json:"code"`
 	Key     string        `json:"finding"` // as an override names it
 	What    string        `json:"what"`

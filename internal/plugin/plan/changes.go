@@ -1,0 +1,115 @@
+package plan
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
+)
+
+// change is one field that differs between the cluster and the manifest. An empty side means that the field is not set.
+type change struct {
+	Field string `json:"field"`
+	From  string `json:"from,omitempty"`
+	To    string `json:"to,omitempty"`
+}
+
+func (c change) String() string {
+	return c.Field + ": " + cmp.Or(c.From, "(not set)") + " -> " + cmp.Or(c.To, "(not set)")
+}
+
+// serverDefaults has, by the end of a field's path, what the API server fills in. A manifest need not have it.
+var serverDefaults = map[string]string{
+	".terminationMessagePath": "/dev/termination-log", ".terminationMessagePolicy": "File", ".dnsPolicy": "ClusterFirst", "spec.restartPolicy": "Always",
+	".schedulerName": "default-scheduler", ".terminationGracePeriodSeconds": "30", ".protocol": "TCP", ".fieldRef.apiVersion": "v1", ".defaultMode": "420",
+	"Probe.timeoutSeconds": "1", "Probe.periodSeconds": "10", "Probe.successThreshold": "1", "Probe.failureThreshold": "3", ".httpGet.scheme": "HTTP",
+	".httpGet.path": "/", ".divisor": "0", ".expirationSeconds": "3600", ".volumeMode": "Filesystem",
+}
+
+// keptByApply ends the fields that the cluster has, and that an apply without them does not remove.
+var keptByApply = []string{".imagePullPolicy", ".serviceAccount", ".kubectl.kubernetes.io/restartedAt"}
+
+// confidential matches the fields whose values a log of a pull request should not have.
+var confidential = regexp.MustCompile(`(?i)\[[^]]*(passw|secret|token|credential|key)[^]]*\]\.value$|\[--[^]]*passw[^]]*\]$`)
+
+// differences compares an object of the cluster with that of a manifest. It needs no permission to write, which a dry
+// run on the server would.
+func differences(path string, live, proposed any) (list []change) {
+	from, to := fieldsOf(path, live), fieldsOf(path, proposed)
+	all := maps.Clone(from)
+	maps.Copy(all, to)
+	for _, field := range slices.Sorted(maps.Keys(all)) {
+		c := change{field, from[field], to[field]}
+		endsWith := func(end string) bool { return strings.HasSuffix(field, end) }
+		for end, value := range serverDefaults {
+			if endsWith(end) && cmp.Or(c.From, value) == cmp.Or(c.To, value) {
+				c.To = c.From
+			}
+		}
+		if c.From == c.To || c.To == "" && slices.ContainsFunc(keptByApply, endsWith) {
+			continue
+		}
+		list = append(list, change{safetext.OneLine(field, 200), shown(field, c.From), shown(field, c.To)})
+	}
+	return list
+}
+
+func shown(field, value string) string {
+	const maxLength = 200
+	switch {
+	case value != "" && confidential.MatchString(field):
+		return "(hidden)"
+	case strings.Contains(value, "\n"):
+		return fmt.Sprintf("(%d bytes of text)", len(value))
+	}
+	return safetext.OneLine(value, maxLength)
+}
+
+func fieldsOf(path string, object any) map[string]string {
+	text, _ := json.Marshal(object) // objects of Kubernetes always encode
+	decoder := json.NewDecoder(strings.NewReader(string(text)))
+	decoder.UseNumber()
+	var tree any
+	_ = decoder.Decode(&tree)
+	fields := map[string]string{}
+	addFields(fields, path, tree)
+	return fields
+}
+
+// addFields names an element of a list by its name, or a flag by the flag, so that an insertion changes one field.
+func addFields(fields map[string]string, path string, tree any) {
+	switch v := tree.(type) {
+	case nil:
+	case map[string]any:
+		for key, value := range v {
+			if isInPath := key == "name" && len(v) > 1 && strings.HasSuffix(path, "]"); !isInPath {
+				addFields(fields, path+"."+key, value)
+			}
+		}
+		if strings.HasSuffix(path, ".emptyDir") && len(v) == 0 {
+			fields[path] = "{}"
+		}
+	case []any:
+		seen := map[string]int{}
+		for _, element := range v {
+			name := ""
+			if object, ok := element.(map[string]any); ok {
+				name, _ = object["name"].(string)
+			} else if word, ok := element.(string); ok && strings.HasPrefix(word, "--") && !strings.Contains(word, " ") {
+				name, element, _ = strings.Cut(word, "=")
+				element = cmp.Or(element.(string), "(set)")
+			}
+			if seen[name]++; name == "" || seen[name] > 1 {
+				name = strings.TrimSpace(fmt.Sprint(name, " ", seen[name]-1))
+			}
+			addFields(fields, path+"["+name+"]", element)
+		}
+	default:
+		fields[path] = fmt.Sprint(v)
+	}
+}

@@ -1,0 +1,126 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+)
+
+// unappliedRevision stands for the name that Kubernetes will give to a new template.
+const unappliedRevision = "proposed"
+
+// afterApply returns the StatefulSet as etcdroll would find it after the manifest was applied. It keeps the
+// replicas and the lock, because the gates judge the members that exist.
+func afterApply(ctx context.Context, c *plugin.Cluster, live, proposed *appsv1.StatefulSet) *appsv1.StatefulSet {
+	set := live.DeepCopy()
+	metav1.SetMetaDataLabel(&set.ObjectMeta, events.LabelManaged, "true")
+	for _, key := range []string{events.AnnotationConfig, events.AnnotationOverride, events.AnnotationRelease} {
+		if value, has := proposed.Annotations[key]; has {
+			metav1.SetMetaDataAnnotation(&set.ObjectMeta, key, value)
+		}
+	}
+	set.Spec.Template, set.Spec.VolumeClaimTemplates = proposed.Spec.Template, proposed.Spec.VolumeClaimTemplates
+	set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: cmp.Or(proposed.Spec.UpdateStrategy.Type, live.Spec.UpdateStrategy.Type)}
+	if set.Spec.UpdateStrategy.Type != appsv1.OnDeleteStatefulSetStrategyType {
+		set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: live.Spec.Replicas}
+		if r := proposed.Spec.UpdateStrategy.RollingUpdate; r != nil {
+			set.Spec.UpdateStrategy.RollingUpdate.MaxUnavailable = r.MaxUnavailable
+		}
+	}
+	if len(differences("", live.Spec.Template, proposed.Spec.Template)) > 0 {
+		set.Status.UpdateRevision = cmp.Or(earlierRevision(ctx, c, live, proposed), unappliedRevision)
+	}
+	return set
+}
+
+// earlierRevision finds the revision to which the manifest goes back, because the pods that still run it stay.
+// Without the permission to list ControllerRevisions, all pods count as outdated.
+func earlierRevision(ctx context.Context, c *plugin.Cluster, live, proposed *appsv1.StatefulSet) string {
+	list, err := c.Client.AppsV1().ControllerRevisions(live.Namespace).List(ctx, metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(live.Spec.Selector)})
+	if err != nil {
+		return ""
+	}
+	for _, revision := range list.Items {
+		var old appsv1.StatefulSet
+		if metav1.IsControlledBy(&revision, live) && json.Unmarshal(revision.Data.Raw, &old) == nil && len(differences("", old.Spec.Template, proposed.Spec.Template)) == 0 {
+			return revision.Name
+		}
+	}
+	return ""
+}
+
+// overlay shows the cluster with the objects of the files in place of its own.
+type overlay struct {
+	observe.API
+	set   *appsv1.StatefulSet
+	files manifest.Objects
+}
+
+func (o overlay) GetStatefulSet(ctx context.Context, namespace, name string) (*appsv1.StatefulSet, time.Time, error) {
+	_, now, err := o.API.GetStatefulSet(ctx, namespace, name)
+	return o.set, now, err
+}
+
+func (o overlay) ConfigMap(ctx context.Context, namespace, name string) (*corev1.ConfigMap, error) {
+	if m, err := o.files.ConfigMap(namespace, name); !apierrors.IsNotFound(err) {
+		return m, err
+	}
+	return o.API.ConfigMap(ctx, namespace, name)
+}
+
+var errUnreadable = errors.New("it cannot be read before the manifests are applied")
+
+func (o overlay) Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
+	proposed, err := o.files.Secret(namespace, name)
+	if err != nil && !apierrors.IsNotFound(err) {
+		return nil, err
+	}
+	live, liveErr := o.API.Secret(ctx, namespace, name)
+	switch {
+	case proposed != nil && liveErr == nil: // an apply keeps the annotation that allows its use
+		annotations := map[string]string{}
+		maps.Copy(annotations, live.Annotations)
+		maps.Copy(annotations, proposed.Annotations)
+		proposed.Annotations = annotations
+		return proposed, nil
+	case proposed != nil:
+		return proposed, nil
+	case apierrors.IsNotFound(liveErr) && o.files.Creates("Secret", namespace, name):
+		return nil, apierrors.NewForbidden(corev1.Resource("secrets"), name, errUnreadable)
+	}
+	return live, liveErr
+}
+
+func (o overlay) ServiceAccount(ctx context.Context, namespace, name string) (*corev1.ServiceAccount, error) {
+	if o.files.Creates("ServiceAccount", namespace, name) {
+		return &corev1.ServiceAccount{}, nil
+	}
+	if accounts, ok := o.API.(observe.ServiceAccountReader); ok {
+		return accounts.ServiceAccount(ctx, namespace, name)
+	}
+	return nil, apierrors.NewForbidden(corev1.Resource("serviceaccounts"), name, errUnreadable)
+}
+
+func (o overlay) Budgets(ctx context.Context, namespace string) ([]policyv1.PodDisruptionBudget, error) {
+	live, err := o.API.Budgets(ctx, namespace)
+	proposed := o.files.Budgets(namespace, plugin.ReadSet(o.set).Replicas)
+	isReplaced := func(b policyv1.PodDisruptionBudget) bool {
+		return slices.ContainsFunc(proposed, func(p policyv1.PodDisruptionBudget) bool { return p.Name == b.Name })
+	}
+	return append(slices.DeleteFunc(live, isReplaced), proposed...), err
+}

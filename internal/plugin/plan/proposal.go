@@ -1,0 +1,178 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// proposal is what would happen to one StatefulSet if the files were applied.
+type proposal struct {
+	Namespace     string           `json:"namespace"`
+	Name          string           `json:"name"`
+	Blocked       bool             `json:"blocked"`
+	Changes       []change         `json:"changes"`
+	PodsToReplace []string         `json:"podsToReplace"` // in this order
+	LeaderMoves   *int             `json:"leaderMoves,omitempty"`
+	Findings      []status.Finding `json:"findings"`
+	Notes         []string         `json:"notes,omitempty"`
+}
+
+// judgeFiles judges each StatefulSet of the files that runs in the cluster and is for etcdroll, or only the named one.
+func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, names []string) error {
+	cluster, err := c.Connect()
+	if err != nil {
+		return err
+	}
+	files, err := source.Read(c.In, cluster.Namespace)
+	if err != nil {
+		return err
+	}
+	var proposals []proposal
+	var blocked []string
+	skipped := files.Notes()
+	for _, set := range files.StatefulSets() {
+		if len(names) > 0 && set.Name != names[0] {
+			continue
+		}
+		live, err := cluster.Client.AppsV1().StatefulSets(set.Namespace).Get(ctx, set.Name, metav1.GetOptions{})
+		switch name := set.Namespace + "/" + set.Name; {
+		case apierrors.IsNotFound(err):
+			skipped = append(skipped, name+" is not in the cluster. Check a new StatefulSet with kubectl etcdroll adopt -f")
+		case err != nil:
+			return plugin.WithRemedy("get statefulset "+name, err)
+		case !events.IsManaged(live.Labels) && !events.IsManaged(set.Labels):
+			skipped = append(skipped, name+" was skipped, because etcdroll does not manage it")
+		default:
+			p, err := newProposal(ctx, cluster.In(set.Namespace), files, live, set)
+			if err != nil {
+				return plugin.WithRemedy("observe "+name, err)
+			}
+			if proposals = append(proposals, p); p.Blocked {
+				blocked = append(blocked, name)
+			}
+		}
+	}
+	for _, note := range skipped {
+		_, _ = fmt.Fprintln(c.ErrOut, "note: "+note)
+	}
+	if len(proposals) == 0 {
+		return fmt.Errorf("-f: %s has no StatefulSet that runs in the cluster and that etcdroll manages. Check the name, -n and --context", strings.Join(source.Files, ", "))
+	}
+	if err := printProposals(c, proposals); err != nil || len(blocked) == 0 {
+		return err
+	}
+	return plugin.Fail(plugin.ExitStop, "do not apply these manifests: the rollout of %s would not be safe, or would be blocked", strings.Join(blocked, ", "))
+}
+
+func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects, live, proposed *appsv1.StatefulSet) (proposal, error) {
+	ctx, cancel := context.WithTimeout(ctx, planTimeout)
+	defer cancel()
+	observer := c.Observer(overlay{API: c.API, set: afterApply(ctx, c, live, proposed), files: files})
+	observer.Present = c.API
+	observed, _, err := observer.Measure(ctx, events.Target{Namespace: live.Namespace, Name: live.Name})
+	if err != nil {
+		return proposal{}, err
+	}
+	p := proposal{Namespace: live.Namespace, Name: live.Name, Changes: []change{}, PodsToReplace: []string{}, Findings: []status.Finding{}, Notes: observed.Notes}
+	p.Changes = append(p.Changes, differences("template", live.Spec.Template, proposed.Spec.Template)...)
+	p.addChangedConfigMaps(ctx, c, files, observed.Object)
+	p.judgeSpec(live, proposed)
+	p.addForecast(c.Flags, observed)
+	p.Blocked = len(p.Findings) > 0
+	return p, nil
+}
+
+func (p *proposal) addChangedConfigMaps(ctx context.Context, c *plugin.Cluster, files manifest.Objects, set *appsv1.StatefulSet) {
+	for _, name := range append(podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec), set.Annotations[events.AnnotationConfig]) {
+		proposed, err := files.ConfigMap(set.Namespace, name)
+		if err != nil {
+			continue
+		}
+		live, err := c.API.ConfigMap(ctx, set.Namespace, name)
+		if err != nil {
+			live = &corev1.ConfigMap{}
+		}
+		for _, key := range lookup.SortedKeys(proposed.Data) {
+			if old := live.Data[key]; old != proposed.Data[key] { // without the values, which can be long or confidential
+				size := func(text string) string { return fmt.Sprintf("(%d bytes of text)", len(text)) }
+				p.Changes = append(p.Changes, change{"ConfigMap " + name + " key " + key, size(old), size(proposed.Data[key])})
+			}
+		}
+	}
+}
+
+// judgeSpec reports what is wrong outside of the pod template.
+func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet) {
+	find := func(code guard.Code, remedy, format string, args ...any) {
+		p.Findings = append(p.Findings, status.Finding{Code: code, Key: string(code), What: fmt.Sprintf(format, args...), Remedy: remedy})
+	}
+	immutable := func(set *appsv1.StatefulSet) map[string]any {
+		var claims []string
+		for _, claim := range set.Spec.VolumeClaimTemplates {
+			claims = append(claims, claim.Name)
+		}
+		return map[string]any{
+			"selector": set.Spec.Selector, "serviceName": set.Spec.ServiceName, "volumeClaimTemplates": claims,
+			"podManagementPolicy": cmp.Or(set.Spec.PodManagementPolicy, appsv1.OrderedReadyPodManagement),
+		}
+	}
+	for _, c := range differences("spec", immutable(live), immutable(proposed)) {
+		p.Changes = append(p.Changes, c)
+		find("ImmutableField", "keep the old value", "the API server refuses a change of %s", c.Field)
+	}
+	before, after := plugin.ReadSet(live), plugin.ReadSet(proposed)
+	if proposed.Spec.Replicas != nil && before.Replicas != after.Replicas {
+		p.Changes = append(p.Changes, change{"spec.replicas", fmt.Sprint(before.Replicas), fmt.Sprint(after.Replicas)})
+		p.Notes = append(p.Notes, "the new number of replicas was not judged. etcdroll adds and removes no members")
+	}
+	if r := proposed.Spec.UpdateStrategy.RollingUpdate; r != nil && r.Partition != nil && after.Partition < before.Replicas && after.Unlocked() {
+		find("PartitionUnlocks", "remove the partition from the manifest", "with partition %d, Kubernetes would replace pods without etcdroll", after.Partition)
+	}
+}
+
+func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Observation) {
+	forecast := roll.Predict(observed.Observed)
+	for _, i := range forecast.Order {
+		p.PodsToReplace = append(p.PodsToReplace, observed.Set.PodName(i))
+	}
+	if forecast.Moves >= 0 {
+		p.LeaderMoves = &forecast.Moves
+	}
+	forecast.Verdict = forecast.Verdict.For(guard.ForAdopt)
+	if problem := observed.ConfigProblem; problem != nil {
+		code := guard.Code(problem.Reason)
+		p.Findings = append(p.Findings, status.Finding{Code: code, Key: string(code), What: flags.AddTo(problem.Message), Remedy: roll.Explain(problem.Reason).Remedy, Setting: problem.Setting})
+		forecast.Verdict = forecast.Verdict.Only(guard.ForAdopt.Gates(guard.ReadsPods)...) // no member may have answered
+	}
+	for _, f := range status.Findings(flags, observed.Observed, forecast) {
+		if observed.Set.UpdateRevision == unappliedRevision { // an override needs the name of the revision
+			f.Override = ""
+		}
+		p.Findings = append(p.Findings, f)
+	}
+	for _, f := range forecast.Verdict.Notes() {
+		p.Notes = append(p.Notes, string(f.Gate)+": "+f.Note)
+	}
+	if observed.Paused {
+		p.Notes = append(p.Notes, "the StatefulSet is paused, so no rollout begins before you resume it")
+	}
+	p.Notes = slices.Compact(p.Notes)
+}

@@ -1,0 +1,43 @@
+package plan
+
+import (
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+)
+
+func printProposals(c *plugin.CLI, proposals []proposal) error {
+	if c.Structured() {
+		return c.Encode(proposals)
+	}
+	for _, p := range proposals {
+		c.PrintLines(p.lines(c.Style()))
+	}
+	return nil
+}
+
+func (p proposal) lines(style terminal.Style) []string {
+	verdict := style.Paint(terminal.Good, "etcdroll would roll this out")
+	switch {
+	case p.Blocked:
+		verdict = style.Paint(terminal.Bad, "do not apply this")
+	case len(p.PodsToReplace) == 0:
+		verdict = "no pod would be replaced"
+	}
+	lines := []string{style.Paint(terminal.Bold, p.Namespace+"/"+p.Name) + ": " + verdict}
+	for _, c := range p.Changes {
+		lines = append(lines, style.Wrap("  change   ", "           ", terminal.OneLine(c.String()))...)
+	}
+	if len(p.PodsToReplace) > 0 {
+		lines = append(lines, style.Wrap("  order    ", "           ", Plan{PodsToReplace: p.PodsToReplace, MovesToCome: p.LeaderMoves}.stepsToCome())...)
+	}
+	for _, f := range p.Findings {
+		lines = append(lines, check.Finding{Severity: check.Stop, What: f.Key + ": " + f.What, Remedy: f.Remedy}.Lines(style)...)
+	}
+	lines = append(lines, status.OverrideLines(style, p.Findings)...)
+	for _, note := range p.Notes {
+		lines = append(lines, check.Finding{Severity: check.Note, What: note}.Lines(style)...)
+	}
+	return lines
+}

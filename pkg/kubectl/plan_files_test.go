@@ -1,0 +1,160 @@
+package kubectl
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+// asManifest returns the StatefulSet of the test cluster as its owner writes it, with changes.
+func asManifest(changes ...func(*appsv1.StatefulSet)) string {
+	set := newStatefulSet()
+	set.TypeMeta = metav1.TypeMeta{APIVersion: "apps/v1", Kind: "StatefulSet"}
+	set.ObjectMeta, set.Status, set.Spec.UpdateStrategy = metav1.ObjectMeta{Name: "etcd"}, appsv1.StatefulSetStatus{}, appsv1.StatefulSetUpdateStrategy{}
+	for _, change := range changes {
+		change(set)
+	}
+	text, _ := json.Marshal(set)
+	return string(text) + "\n---\n"
+}
+
+func withEtcd(change func(*corev1.Container)) func(*appsv1.StatefulSet) {
+	return func(set *appsv1.StatefulSet) { change(&set.Spec.Template.Spec.Containers[0]) }
+}
+
+func withArguments(arguments ...string) func(*appsv1.StatefulSet) {
+	return withEtcd(func(c *corev1.Container) { c.Args = append(c.Args, arguments...) })
+}
+
+type shownProposal struct {
+	Blocked       bool
+	Changes       []struct{ Field, From, To string }
+	PodsToReplace []string
+	LeaderMoves   int
+	Findings      []struct{ Finding string }
+}
+
+func propose(t *testing.T, cluster *testCluster, files string) (p shownProposal, findings string) {
+	t.Helper()
+	cluster.in.WriteString(files)
+	code, text := cluster.run(t, "plan", "-f", "-", "-o", "json")
+	var list []shownProposal
+	if err := json.Unmarshal(cluster.out.Bytes(), &list); err != nil || len(list) != 1 || list[0].Blocked != (code == plugin.ExitStop) {
+		t.Fatalf("exit code %d, %v: %s %s", code, err, text, cluster.out.String())
+	}
+	for _, action := range cluster.client.Actions() {
+		if verb := action.GetVerb(); verb != "get" && verb != "list" {
+			t.Errorf("plan -f has sent %s", verb)
+		}
+	}
+	for _, f := range list[0].Findings {
+		findings = strings.TrimSpace(findings + " " + f.Finding)
+	}
+	return list[0], findings
+}
+
+func TestPlanJudgesAManifestWithoutApplyingIt(t *testing.T) {
+	const account = `{"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "new"}}`
+	const settings = `{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "roll"}, "data": {"config.yaml": "cooldown: 1"}}`
+	const budget = `{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "b"}, "spec": {"minAvailable": 3, "selector": {}}}`
+	for name, test := range map[string]struct {
+		files, findings string
+		changes, pods   int
+	}{
+		"nothing changes":   {asManifest(), "", 0, 0},
+		"a harmless flag":   {asManifest(withArguments("--log-level=debug")), "", 1, 3},
+		"two conflicts":     {asManifest(withArguments("--wal-dir=/var/lib/etcd/w", "--quota-backend-bytes=5")), "DataMoves QuotaTooSmall", 2, 3},
+		"a skipped version": {asManifest(withEtcd(func(c *corev1.Container) { c.Image = "x/etcd:v3.8.0" })), "UpgradeSupported", 1, 3},
+		"a new account":     {asManifest(func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.ServiceAccountName = "new" }) + account, "", 1, 3},
+		"wrong settings":    {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "roll"} }) + settings, "ConfigInvalid", 1, 0},
+		"a strict budget":   {asManifest() + budget, "DisruptionAllowed", 0, 0},
+		"another Service":   {asManifest(func(s *appsv1.StatefulSet) { s.Spec.ServiceName = "other" }), "ImmutableField", 1, 0},
+		"no lock": {asManifest(func(s *appsv1.StatefulSet) {
+			s.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(0))}
+		}), "PartitionUnlocks", 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			live := newStatefulSet(markConverged, withEtcd(func(c *corev1.Container) { // the defaults of the API server
+				c.ImagePullPolicy, c.Ports[0].Protocol, c.ReadinessProbe.PeriodSeconds = corev1.PullIfNotPresent, corev1.ProtocolTCP, 10
+			}))
+			p, findings := propose(t, newTestCluster(withPods(live, oldRevision)...), test.files)
+			if findings != test.findings || len(p.Changes) != test.changes || len(p.PodsToReplace) != test.pods || test.pods == 3 && p.LeaderMoves != 2 {
+				t.Errorf("%+v, want %+v", p, test)
+			}
+		})
+	}
+}
+
+func TestPlanComparesAnEditedConfigMapWithTheOneInTheCluster(t *testing.T) {
+	from := func(c *corev1.Container) {
+		c.Env = []corev1.EnvVar{{Name: "ETCD_NAME", ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.name"}}}}
+		c.Args, c.EnvFrom = c.Args[1:], []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "env"}}}}
+	}
+	objects := []runtime.Object{
+		newStatefulSet(markConverged, withEtcd(from)),
+		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "env"}, Data: map[string]string{"ETCD_DATA_DIR": "/var/lib/etcd/a"}},
+	}
+	for i := range 3 {
+		objects = append(objects, newPod(i, oldRevision, func(p *corev1.Pod) { from(&p.Spec.Containers[0]) }))
+	}
+	const edited = `{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "env"}, "data": {"ETCD_DATA_DIR": "/var/lib/etcd/b"}}`
+	if p, findings := propose(t, newTestCluster(objects...), asManifest(withEtcd(from))+edited); findings != "DataMoves" || len(p.Changes) != 1 {
+		t.Errorf("%+v", p)
+	}
+}
+
+func TestThePlanOfARevertReplacesOnlyTheUpdatedPods(t *testing.T) {
+	live := newStatefulSet(markConverged, changeTemplate, withArguments("--log-level=debug"))
+	data, _ := json.Marshal(newStatefulSet())
+	revision := &appsv1.ControllerRevision{Data: runtime.RawExtension{Raw: data}, ObjectMeta: metav1.ObjectMeta{
+		Namespace: "db", Name: oldRevision, Labels: live.Spec.Template.Labels, OwnerReferences: []metav1.OwnerReference{{UID: uid, Controller: new(true)}},
+	}}
+	cluster := newTestCluster(live, revision, newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, newRevision))
+	if p, _ := propose(t, cluster, asManifest()); !slices.Equal(p.PodsToReplace, []string{"etcd-2"}) {
+		t.Errorf("%+v", p)
+	}
+}
+
+func TestThePlanOfAManifestIsReadable(t *testing.T) {
+	cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
+	cluster.in.WriteString(asManifest(withEtcd(func(c *corev1.Container) {
+		c.Args[0], c.Env = "--data-dir=/var/lib/etcd", []corev1.EnvVar{{Name: "ROOT_PASSWORD", Value: "s3cret"}}
+	})))
+	code, _ := cluster.run(t, "plan", "-f", "-")
+	if text := cluster.out.String(); code != plugin.ExitStop || strings.Contains(text, "s3cret") || !golden.Matches(t, "a moved directory", text) {
+		t.Errorf("exit code %d: %s", code, text)
+	}
+}
+
+func TestAPlanWithNothingToJudgeFails(t *testing.T) {
+	cluster := newTestCluster()
+	cluster.in.WriteString(asManifest())
+	if code, text := cluster.run(t, "plan", "-f", "-"); code != plugin.ExitError || !strings.Contains(cluster.errOut.String(), "db/etcd") {
+		t.Errorf("exit code %d: %s", code, text)
+	}
+}
+
+func TestThePrintedOverridesAddUpAndWaiveNothingElse(t *testing.T) {
+	set := newStatefulSet(markConverged, changeTemplate, withArguments("--wal-dir=/var/lib/etcd/w", "--unsafe-no-fsync"))
+	for open := 2; open > 0; open-- {
+		findings, _ := jsonOf(t, set, "plan", "etcd")["findings"].([]any)
+		if len(findings) != open {
+			t.Fatalf("want %d findings: %v", open, findings)
+		}
+		_, value, _ := strings.Cut(findings[0].(map[string]any)["override"].(string), events.AnnotationOverride+"=")
+		set.Annotations[events.AnnotationOverride] = strings.Trim(value, "'")
+	}
+	if plan := jsonOf(t, set, "plan", "etcd"); plan["findings"] != nil || plan["problem"] != nil {
+		t.Errorf("%v", plan)
+	}
+}
