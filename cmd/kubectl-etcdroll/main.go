@@ -4,6 +4,9 @@ package main
 
 import (
 	"os"
+	"os/signal"
+	"syscall"
+	"time"
 
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	_ "k8s.io/client-go/plugin/pkg/client/auth" // the login methods of kubectl
@@ -14,7 +17,21 @@ import (
 // version and commit are set by the linker.
 var version, commit = "dev", "unknown"
 
+// timeToStop is how long a command has to end by itself after a signal.
+const timeToStop = 500 * time.Millisecond
+
+// exitAfterSignal ends the plugin if a command does not notice that its context is cancelled, because it computes or
+// waits for its input. The exit code is the one that a shell shows for a killed program.
+func exitAfterSignal(signals <-chan os.Signal) {
+	received, _ := (<-signals).(syscall.Signal)
+	time.Sleep(timeToStop)
+	os.Exit(128 + int(received))
+}
+
 func main() {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
+	go exitAfterSignal(signals)
 	streams := genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr}
 	os.Exit(kubectl.Main(os.Args[1:], version+" "+commit, streams))
 }

@@ -73,7 +73,8 @@ func storageOf(set *appsv1.StatefulSet, etcd Process, file string) (kind guard.S
 	changing := variableChangedByRestart(set, c, file+mount.SubPathExpr)
 	switch {
 	case isPersistent(set, mount.Name) && changing != "":
-		return guard.Ephemeral, where + ", but in a new directory after each restart, because " + changing + " changes"
+		where = strings.ReplaceAll(where, outputOfHostname, "$(hostname -i)")
+		return guard.Ephemeral, where + ", but in a new directory after each restart, because " + describeChanging(changing) + " changes"
 	case isPersistent(set, mount.Name):
 		return guard.Persistent, where
 	case volume == nil:
@@ -111,6 +112,17 @@ func variableChangedByRestart(set *appsv1.StatefulSet, c *corev1.Container, path
 		}
 	}
 	return ""
+}
+
+// outputOfHostname is the value of hostname -i. The other outputs of that program are known.
+var outputOfHostname = script.UnknownValue("hostname")
+
+// describeChanging names a result of variableChangedByRestart in a message.
+func describeChanging(variable string) string {
+	if variable == outputOfHostname {
+		return "the IP address from hostname -i"
+	}
+	return variable
 }
 
 // isPersistent reports whether the volume with this name keeps its data when the pod is

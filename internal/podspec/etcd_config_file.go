@@ -70,6 +70,7 @@ func (pod Start) flagValue(value any) string {
 // because a sidecar may pass them to etcd.
 func (pod Start) mountedSettings(c *corev1.Container) []map[string]setting {
 	var all []map[string]setting
+	pod.simulations = pod.guesses // most of these texts are no scripts, so they must not use up the limits of the pod
 	var mounted, others []corev1.Volume
 	for _, v := range pod.spec.Volumes {
 		if slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == v.Name }) {

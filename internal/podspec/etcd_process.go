@@ -141,7 +141,11 @@ func (pod Start) startedByCommand(c *corev1.Container) (Process, bool) {
 	if len(line) == 0 {
 		return Process{}, false
 	}
-	return pod.etcdAmong(c, pod.calls(c, line))
+	p, starts := pod.etcdAmong(c, pod.calls(c, line))
+	if starts && len(c.Command)+len(c.Args) == len(line) {
+		p.whySettingsIncomplete = cmp.Or(pod.whyStartUnread(c), p.whySettingsIncomplete)
+	}
+	return p, starts
 }
 
 // etcdAmong finds the call that starts etcd, and reads the settings of etcd. If there are several,
@@ -186,6 +190,12 @@ func (pod Start) memberSettings(c *corev1.Container, call script.Call, arguments
 	p.settings, p.whySettingsIncomplete = pod.configFileSettings(file, text), ""
 	if len(p.settings) == 0 {
 		p.whySettingsIncomplete = "etcd's configuration file " + file + " cannot be read from here"
+		for i := range pod.spec.InitContainers { // one of them may write the file
+			if why := pod.whyStartUnread(&pod.spec.InitContainers[i]); why != "" {
+				p.whySettingsIncomplete += ", and " + why
+				break
+			}
+		}
 	}
 	return p
 }
@@ -263,7 +273,7 @@ func (pod Start) startedByImage(c *corev1.Container) Process {
 		}
 	}
 	p.addSimilarVariables(env)
-	whyUnknown := pod.whyVariablesUnknown(c)
+	whyUnknown := cmp.Or(pod.whyStartUnread(c), pod.whyVariablesUnknown(c))
 	p.whySettingsIncomplete = cmp.Or(whyUnknown, p.whySettingsIncomplete)
 	for _, image := range knownImages {
 		if image.name.MatchString(c.Image) && whyUnknown == "" { // otherwise an unknown variable may set another directory

@@ -2,7 +2,6 @@ package podspec
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"slices"
 	"strconv"
@@ -33,7 +32,8 @@ type Start struct {
 	alreadyRunning bool              // the ConfigMaps may have changed since the pod got its environment
 	assumeMissing  bool              // a mounted file counts as missing if etcdroll cannot know whether it exists
 	existingData   func() volumePath // where scripts find data of etcd from an earlier start; nil for the first start
-	simulatedLines *int              // simulated command lines so far, to limit the work; shared by all copies
+	simulations    *simulations      // shared by all copies
+	guesses        *simulations      // of texts in ConfigMaps that may be scripts
 }
 
 // OfTemplate describes how a new pod with this index would start, so that etcdroll can check the template before
@@ -46,7 +46,7 @@ func OfTemplate(set *appsv1.StatefulSet, index int, maps ConfigMaps) Start {
 	meta.Name, meta.Namespace = set.Name+"-"+strconv.Itoa(index), set.Namespace
 	return Start{
 		Meta: meta, spec: &set.Spec.Template.Spec, service: set.Spec.ServiceName, configMaps: maps,
-		simulatedLines: new(int), // all copies of this Start share the counter
+		simulations: newSimulations(&set.Spec.Template.Spec), guesses: newSimulations(&corev1.PodSpec{}),
 	}
 }
 
@@ -55,7 +55,7 @@ func OfTemplate(set *appsv1.StatefulSet, index int, maps ConfigMaps) Start {
 func OfPod(pod *corev1.Pod, maps ConfigMaps) Start {
 	return Start{
 		Meta: pod.ObjectMeta, spec: &pod.Spec, service: pod.Spec.Subdomain, configMaps: maps, alreadyRunning: true,
-		simulatedLines: new(int), // all copies of this Start share the counter
+		simulations: newSimulations(&pod.Spec), guesses: newSimulations(&corev1.PodSpec{}),
 	}
 }
 
@@ -80,9 +80,10 @@ func (pod Start) Environment(c *corev1.Container) map[string]string {
 			}
 		}
 	}
+	room := script.MaxHandling
 	for _, e := range c.Env {
 		if e.ValueFrom == nil {
-			env[e.Name] = expandVariables(e.Value, env)
+			env[e.Name] = expandWithin(e.Value, env, &room)
 		} else {
 			env[e.Name] = pod.valueFrom(e.Name, e.ValueFrom)
 		}
@@ -132,7 +133,15 @@ func (pod Start) valueFrom(name string, from *corev1.EnvVarSource) string {
 // expandVariables replaces $(NAME) with its value and $$ with $. As in Kubernetes, an
 // unknown name stays unchanged.
 func expandVariables(text string, env map[string]string) string {
+	room := script.MaxSize
+	return expandWithin(text, env, &room)
+}
+
+// expandWithin is expandVariables with a limit for the bytes that it inserts, because each variable can double the
+// one before. It takes them from room.
+func expandWithin(text string, env map[string]string, room *int) string {
 	var out strings.Builder
+	afterLastEnd := len(text) - 1 - strings.LastIndexByte(text, ')')
 	for {
 		dollar := strings.IndexByte(text, '$')
 		if dollar < 0 || dollar == len(text)-1 {
@@ -141,13 +150,16 @@ func expandVariables(text string, env map[string]string) string {
 		}
 		out.WriteString(text[:dollar])
 		rest := text[dollar+1:]
-		end := strings.IndexByte(rest, ')')
 		switch {
 		case rest[0] == '$':
 			out.WriteByte('$')
 			text = rest[1:]
-		case rest[0] == '(' && end > 0:
-			if value, known := env[rest[1:end]]; known {
+		case rest[0] == '(' && len(rest) > afterLastEnd:
+			end := strings.IndexByte(rest, ')')
+			if value, known := env[rest[1:end]]; len(value) > *room {
+				out.WriteString(script.TooLong)
+			} else if known {
+				*room -= len(value)
 				out.WriteString(value)
 			} else {
 				out.WriteString("$" + rest[:end+1])
@@ -162,42 +174,6 @@ func expandVariables(text string, env map[string]string) string {
 
 func commandLine(c *corev1.Container) []string { return slices.Concat(c.Command, c.Args) }
 
-// calls lists the programs that a command line starts in the container.
-func (pod Start) calls(c *corev1.Container, line []string) []script.Call {
-	list, _ := pod.simulate(c, line)
-	return list
-}
-
-// maxSimulatedLines limits how many command lines of one pod etcdroll simulates. No real pod has so many.
-const maxSimulatedLines = 100
-
-// simulate finds out, without running anything, which programs a command line would start in the container, and the
-// text of the files that it would write. This shows the settings of etcd, and scripts that would remove the member or
-// delete its data.
-func (pod Start) simulate(c *corev1.Container, line []string) ([]script.Call, map[string]string) {
-	*pod.simulatedLines++
-	if *pod.simulatedLines > maxSimulatedLines { // this counts as a script that etcdroll cannot read, so it may be a risk
-		return []script.Call{{Words: []string{"too-many-scripts.sh"}}}, nil
-	}
-	env := pod.Environment(c)
-	words := make([]string, len(line))
-	for i := range line {
-		words[i] = expandVariables(line[i], env)
-	}
-	host := script.Host{Env: env, Dir: workingDir(c), File: func(name string) (string, bool) { return pod.mountedFile(c, name) }}
-	host.OutlivesPod = func(file string) bool {
-		mount, _, mounted := mountOf(c, file)
-		return mounted && outlivesPod(pod.spec, mount.Name)
-	}
-	if !pod.spec.HostNetwork {
-		host.Name, host.Domain = pod.Meta.Name, fmt.Sprintf("%s.%s.svc.cluster.local", pod.service, pod.Meta.Namespace)
-	}
-	if pod.existingData != nil {
-		host.HasData = func(file string) bool { return holdsData(c, file, pod.existingData()) }
-	}
-	return script.Simulate(host, words)
-}
-
 // fileFromInitContainer returns the text of a file, such as etcd's configuration file, that an
 // init container writes to a shared volume. It returns "" if there is none.
 func (pod Start) fileFromInitContainer(c *corev1.Container, name string) string {
@@ -207,7 +183,7 @@ func (pod Start) fileFromInitContainer(c *corev1.Container, name string) string 
 	}
 	for i := range pod.spec.InitContainers {
 		init := &pod.spec.InitContainers[i]
-		_, written := pod.simulate(init, commandLine(init))
+		written := pod.simulate(init, commandLine(init)).Files
 		for _, file := range lookup.SortedKeys(written) {
 			if toVolumePath(init, file) == wanted {
 				return written[file]

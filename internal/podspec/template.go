@@ -1,7 +1,6 @@
 package podspec
 
 import (
-	"cmp"
 	"math"
 	"strconv"
 	"strings"
@@ -20,19 +19,31 @@ const defaultGrace = 30 * time.Second
 // Template returns what the gates, the checks before each step, need to know about the pod
 // template.
 func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
-	firstPod := OfTemplate(set, 0, maps)
+	pods := typicalPods(set, maps)
+	firstPod := pods[0]
 	t := guard.Template{Grace: defaultGrace}
-	t.SetRisk(stopRisk(set, maps))
 	if s := firstPod.spec.TerminationGracePeriodSeconds; s != nil {
 		t.Grace = time.Duration(*s) * time.Second
 	}
 	processes := firstPod.etcdProcesses()
 	etcd := firstPod.mainEtcd(processes)
+	var found []scriptRisk
+	for _, pod := range pods {
+		found = append(found, pod.risksAtStop()...)
+	}
+	for _, risk := range firstPod.membershipRisks(set, etcd) {
+		found = append(found, scriptRisk{Risk: risk})
+	}
+	for _, pod := range pods {
+		found = append(found, pod.risksAtStart()...)
+	}
+	for _, risk := range sumUpRisks(found) {
+		t.SetRisk(risk)
+	}
 	if etcd.Container == nil {
 		t.DataDetail = "no container runs etcd"
 		return t
 	}
-	t.SetRisk(cmp.Or(firstPod.membershipRisk(set, etcd), startRisk(set, maps)))
 	t.Flags = etcd.flags
 	t.Version = imageVersion(etcd.Container.Image)
 	t.QuotaBytes = quotaBytes(etcd)

@@ -112,7 +112,7 @@ func TestAConfigMapDoesNotChangeTheVariablesOfARunningPod(t *testing.T) {
 	pod := etcdPod("etcd-0", observetest.OldRevision)
 	pod.Spec.Containers[0].Env = []corev1.EnvVar{fromConfigMap("LEAVE")}
 	setPreStop(&pod.Spec.Containers[0], "sh", "-c", `if [ "$LEAVE" = true ]; then etcdctl member remove $ID; fi`)
-	if podspec.RiskOfPod(pod, podspec.ConfigMaps{"settings": {"LEAVE": "false"}}).What == "" {
+	if len(podspec.RiskOfPod(pod, podspec.ConfigMaps{"settings": {"LEAVE": "false"}})) == 0 {
 		t.Error("the removal of the member is not found")
 	}
 }

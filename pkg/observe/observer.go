@@ -168,7 +168,9 @@ func (o *Observer) checkOldHooks(ctx context.Context, s *Observation) error {
 			_, err := o.readConfigMaps(ctx, s.Object.Namespace, &pod.Spec, s.configMaps)
 			errs = append(errs, err)
 		}
-		s.Template.SetRisk(podspec.RiskOfPod(pod, s.configMaps))
+		for _, risk := range podspec.RiskOfPod(pod, s.configMaps) {
+			s.Template.SetRisk(risk)
+		}
 	}
 	return safetext.JoinErrors(errs...)
 }

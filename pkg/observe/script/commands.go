@@ -35,16 +35,16 @@ func init() {
 		"cd": changeDirectory, "pwd": pwd, "set": setOptions, "shift": shift, "unset": unset, "read": read, "trap": trap,
 		"test": test, "[": bracket,
 		"echo": echo, "printf": printf, "cat": cat, "cp": cp, "sed": sed, "tee": tee,
-		"hostname": hostname, "dirname": partOfPath(path.Dir), "basename": partOfPath(path.Base), "seq": seq,
+		"hostname": hostname, "dirname": partOfPath(path.Dir), "basename": partOfPath(path.Base), "seq": seq, "sleep": sleep,
 	}
-	for _, name := range []string{"ulimit", "umask", "sleep", "mkdir", "ln", "chmod", "chown", "touch", "install", "sync"} {
+	for _, name := range []string{"ulimit", "umask", "mkdir", "ln", "chmod", "chown", "touch", "install", "sync"} {
 		commands[name] = succeed
 	}
 	// Simulate also reports these commands. rm and mv may delete the data of etcd. A script uses wait until etcd has
 	// stopped, and may then remove the member from its cluster.
 	for _, name := range []string{"rm", "mv", "wait"} {
 		commands[name] = func(sim *simulation, s *shell, args []string) exitStatus {
-			sim.calls = append(sim.calls, s.newCall(append([]string{name}, args...)))
+			sim.record(s.newCall(append([]string{name}, args...)))
 			return success
 		}
 	}
@@ -52,6 +52,11 @@ func init() {
 
 func succeed(*simulation, *shell, []string) exitStatus { return success }
 func fail(*simulation, *shell, []string) exitStatus    { return failure }
+
+func sleep(sim *simulation, _ *shell, _ []string) exitStatus {
+	sim.sleeps++
+	return success
+}
 
 // test imitates the shell command test, as in test -f FILE.
 func test(sim *simulation, s *shell, args []string) exitStatus { return sim.singleBracket(s, args) }
@@ -83,21 +88,22 @@ func execute(sim *simulation, s *shell, args []string) exitStatus {
 // eval imitates the shell command eval, whose arguments are the text of a script.
 func eval(sim *simulation, s *shell, args []string) exitStatus {
 	text := strings.Join(args, " ")
-	return sim.scriptInSameShell(s, text, text)
+	return sim.scriptInSameShell(s, "", text)
 }
 
-// scriptInSameShell simulates the text that eval or source runs. If it cannot read the text, it records a call
-// with this name, because the text may do anything.
-func (sim *simulation) scriptInSameShell(s *shell, name, text string) exitStatus {
-	result, isScript := sim.script(s, text)
-	if !isScript {
-		sim.calls = append(sim.calls, s.newCall([]string{"source", name}))
+// scriptInSameShell simulates the text that eval or source runs. If the text is not known, it records a call
+// of the file or the text, because the text may do anything.
+func (sim *simulation) scriptInSameShell(s *shell, file, text string) exitStatus {
+	result, isKnown := sim.script(s, file, text)
+	if !isKnown {
+		sim.record(s.newCall([]string{"source", cmp.Or(file, text)}))
 	}
 	return result
 }
 
 // changeDirectory imitates cd. After cd without an argument, or with a flag, the directory is not known.
-func changeDirectory(_ *simulation, s *shell, args []string) exitStatus {
+func changeDirectory(sim *simulation, s *shell, args []string) exitStatus {
+	sim.handle(len(s.dir))
 	switch {
 	case len(args) != 1 || strings.HasPrefix(args[0], "-"):
 		s.dir = UnknownValue("cd")
@@ -105,6 +111,9 @@ func changeDirectory(_ *simulation, s *shell, args []string) exitStatus {
 		s.dir = args[0]
 	default:
 		s.dir = path.Join(s.dir, args[0])
+	}
+	if len(s.dir) > 4096 { // longer than Linux allows
+		s.dir = UnknownValue("cd")
 	}
 	return success
 }
@@ -139,7 +148,7 @@ func shift(_ *simulation, s *shell, args []string) exitStatus {
 // unset imitates the shell command unset, which removes variables.
 func unset(_ *simulation, s *shell, args []string) exitStatus {
 	for _, name := range args {
-		delete(s.vars, name)
+		s.vars.remove(name)
 	}
 	return success
 }
@@ -178,6 +187,7 @@ func echo(_ *simulation, s *shell, args []string) exitStatus {
 // printf imitates the shell command printf, with which scripts make arguments for etcd.
 func printf(sim *simulation, s *shell, args []string) exitStatus {
 	if len(args) > 0 {
+		sim.handleFormat(args[0])
 		text, _, err := expand.Format(sim.expandConfig(s), args[0], args[1:])
 		if err != nil {
 			text = UnknownValue("printf")
@@ -209,7 +219,7 @@ func cp(sim *simulation, s *shell, args []string) exitStatus {
 		to += path.Base(from)
 	}
 	if text, known := sim.file(s, from); known {
-		s.files[absolute(s.dir, to)] = text
+		s.files.put(absolute(s.dir, to), text)
 	}
 	return success
 }
@@ -226,7 +236,8 @@ func tee(sim *simulation, s *shell, args []string) exitStatus {
 		if appends {
 			before, _ = sim.file(s, name)
 		}
-		s.files[absolute(s.dir, name)] = before + s.input
+		s.files.put(absolute(s.dir, name), before)
+		sim.appendTo(s, absolute(s.dir, name), s.input)
 	}
 	s.print(s.input)
 	return success
@@ -299,8 +310,8 @@ func seq(_ *simulation, s *shell, args []string) exitStatus {
 		s.print(UnknownValue("seq"))
 		return success
 	}
-	for n := first; n <= min(last, first+maxTurns); n++ {
-		s.print(strconv.Itoa(n) + "\n")
+	for i := 0; i <= maxTurns && first+i <= last; i++ {
+		s.print(strconv.Itoa(first+i) + "\n")
 	}
 	return success
 }
@@ -308,10 +319,11 @@ func seq(_ *simulation, s *shell, args []string) exitStatus {
 // file returns the text of a file that the script has written or that is mounted. The text of a mounted
 // Secret, for example, is not known.
 func (sim *simulation) file(s *shell, name string) (text string, known bool) {
+	sim.handle(itemCost + len(s.dir))
 	if name = absolute(s.dir, name); !path.IsAbs(name) {
 		return "", false
 	}
-	if text, written := s.files[name]; written {
+	if text, written := s.files.lookup(name); written {
 		return text, true
 	}
 	if sim.host.File == nil {
@@ -325,6 +337,7 @@ func (sim *simulation) file(s *shell, name string) (text string, known bool) {
 // unknown output of the program cat.
 func (sim *simulation) contentOf(s *shell, name string) string {
 	if text, known := sim.file(s, name); known {
+		sim.handle(min(len(text), MaxValue) / 4)
 		return text
 	}
 	return UnknownValue("cat")

@@ -1,7 +1,6 @@
 package script
 
 import (
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -49,6 +48,8 @@ func and(a, b exitStatus) exitStatus { return not(or(not(a), not(b))) }
 // doubleBracket evaluates a condition [[ ... ]] of a container's script. The result is uncertain if it depends on a
 // value that etcdroll does not know.
 func (sim *simulation) doubleBracket(s *shell, x syntax.TestExpr) exitStatus {
+	sim.enter()
+	defer sim.leave()
 	switch x := x.(type) {
 	case *syntax.ParenTest:
 		return sim.doubleBracket(s, x.X)
@@ -76,11 +77,11 @@ func (sim *simulation) doubleBracket(s *shell, x syntax.TestExpr) exitStatus {
 		left := sim.word(s, a)
 		switch x.Op {
 		case syntax.TsMatch, syntax.TsMatchShort:
-			return matchesGlob(left, sim.expanded(s, b, expand.Pattern))
+			return sim.matchesGlob(left, sim.expanded(s, b, expand.Pattern))
 		case syntax.TsNoMatch:
-			return not(matchesGlob(left, sim.expanded(s, b, expand.Pattern)))
+			return not(sim.matchesGlob(left, sim.expanded(s, b, expand.Pattern)))
 		case syntax.TsReMatch:
-			return s.matchRegexp(left, sim.word(s, b))
+			return sim.matchRegexp(s, left, sim.word(s, b))
 		}
 		return sim.compare(left, x.Op.String(), sim.word(s, b))
 	}
@@ -89,6 +90,7 @@ func (sim *simulation) doubleBracket(s *shell, x syntax.TestExpr) exitStatus {
 
 // singleBracket evaluates a condition [ ... ] of a container's script. words is the text between the brackets.
 func (sim *simulation) singleBracket(s *shell, words []string) exitStatus {
+	sim.handle(len(words))
 	for _, operator := range []struct {
 		word  string
 		apply func(a, b exitStatus) exitStatus
@@ -145,8 +147,7 @@ func (sim *simulation) unary(s *shell, operator, x string) exitStatus {
 // start of a member. etcdroll does not know the output of a program. But in a pod that restarts it is not
 // empty: ls lists the data, and etcdctl lists the member.
 func (sim *simulation) hasOutput(value string) exitStatus {
-	isOutput := slices.ContainsFunc(sim.calls, func(c Call) bool { return value == UnknownValue(path.Base(c.Words[0])) })
-	if sim.podRestarts() && isOutput {
+	if sim.podRestarts() && sim.outputs[value] {
 		return success
 	}
 	return uncertain
@@ -207,10 +208,15 @@ func (sim *simulation) compare(a, operator, b string) exitStatus {
 }
 
 // matchesGlob succeeds if the text matches a pattern such as etcd-*.
-func matchesGlob(text, glob string) exitStatus {
+func (sim *simulation) matchesGlob(text, glob string) exitStatus {
 	if glob == "*" {
 		return success
 	}
+	if !strings.ContainsAny(glob, `*?[\(`) && !IsUnknown(text) {
+		return exitStatusOf(text == glob)
+	}
+	sim.handleMatch(len(glob), len(text))
+	sim.handle(8 * itemCost)
 	expression, err := pattern.Regexp(glob, pattern.EntireString)
 	if err != nil || IsUnknown(text) || IsUnknown(glob) {
 		return uncertain
@@ -223,11 +229,12 @@ func matchesGlob(text, glob string) exitStatus {
 }
 
 // matchRegexp evaluates =~ and sets BASH_REMATCH.
-func (s *shell) matchRegexp(text, expression string) exitStatus {
-	r, err := regexp.Compile(expression)
-	if err != nil || IsUnknown(text) || IsUnknown(expression) {
+func (sim *simulation) matchRegexp(s *shell, text, expression string) exitStatus {
+	r, size := sim.compile(expression)
+	if r == nil || IsUnknown(text) || IsUnknown(expression) {
 		return uncertain
 	}
+	sim.handleMatch(size, len(text)*(1+r.NumSubexp()/8))
 	s.matched = r.FindStringSubmatch(text)
 	return exitStatusOf(s.matched != nil)
 }

@@ -4,12 +4,11 @@
 package script
 
 import (
+	"maps"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
-
-	"mvdan.cc/sh/v3/expand"
 )
 
 // Host describes the container whose command line is simulated.
@@ -45,32 +44,43 @@ type Call struct {
 	AtStop      bool // the program runs only when the container stops
 	Background  bool // the script continues while the program runs
 	Conditional bool // the call depends on a condition that etcdroll cannot know
+
+	// Unread is set if the call is no program, but stands for the rest of a shell script whose text is known. It says
+	// why that cannot be read: a parse error with its line, or a limit.
+	Unread string
 }
 
-// maxCommands limits how many commands Simulate goes through. Real scripts run a few hundred.
-const maxCommands = 5000
-
-// bytesPerCommand is the length of a text that takes as much time to handle as one command.
-const bytesPerCommand = 256
+// Result is what a command line would do.
+type Result struct {
+	Calls     []Call
+	Files     map[string]string // that it writes
+	Scripts   []string          // the texts that it runs as shell scripts, sorted
+	Work      Work
+	OverLimit bool // the allowed work did not suffice
+}
 
 // Simulate lists the programs that the command line would start, in order, and the files that it would
 // write. From this, etcdroll learns the settings of etcd. If a script starts etcd in several places, the
 // last call is the one for the normal case, because scripts handle special cases first.
 func Simulate(h Host, line []string) (calls []Call, files map[string]string) {
-	defer func() { // if the parser panics, etcdroll must still work for other StatefulSets
-		if recover() != nil {
-			calls, files = []Call{{Words: line}}, nil
+	result := Read(h, line, Limits())
+	return result.Calls, result.Files
+}
+
+// Read is Simulate with all that it finds out. allowed is at most Limits.
+func Read(h Host, line []string, allowed Work) Result {
+	sim := &simulation{host: h, allowed: allowed, parsed: map[string]parsed{}, outputs: map[string]bool{}}
+	s := shell{dir: h.Dir}
+	sim.withinLimits(false, func() {
+		for name, value := range h.Env {
+			sim.handle(4 * itemCost)
+			s.set(name, value)
+			s.export(name)
 		}
-	}()
-	sim := &simulation{host: h, workLeft: maxCommands, allFunctions: functions{}}
-	s := shell{dir: h.Dir, vars: map[string]expand.Variable{}, functions: functions{}, files: map[string]string{}}
-	for name, value := range h.Env {
-		s.set(name, value)
-		s.export(name)
-	}
-	sim.start(&s, line)
-	sim.runTrapHandlers()
-	return sim.calls, s.files
+		sim.start(&s, line)
+	})
+	sim.withinLimits(true, sim.runTrapHandlers)
+	return Result{Calls: sim.calls, Files: maps.Collect(s.files.all()), Scripts: slices.Sorted(maps.Keys(sim.parsed)), Work: sim.work, OverLimit: sim.overLimit}
 }
 
 // EtcdArguments returns the arguments of etcd, if the call starts a member.
@@ -113,7 +123,11 @@ func IsEtcdFlag(word string) bool { return memberFlag.MatchString(word) }
 var removal = regexp.MustCompile(`\bmember[ /]+remove\b|\betcdctl .*\bmember\b.* remove\b|MemberRemove|(\b|-X)DELETE\b.*/v2/members/|/v2/members/.*(\b|-X)DELETE\b`)
 
 // RemovesMember reports whether the call removes a member from the cluster.
-func (c Call) RemovesMember() bool { return removal.MatchString(strings.Join(c.Words, " ")) }
+func (c Call) RemovesMember() bool {
+	line := strings.Join(c.Words, " ")
+	mayMatch := strings.Contains(line, "emove") || strings.Contains(line, "DELETE") // much faster than the expression
+	return mayMatch && removal.MatchString(line)
+}
 
 // DeletedPaths lists the directories that the call deletes with their content, or moves away, so that etcdroll
 // notices a script that destroys the data of etcd. An unknown part of a path becomes a wildcard, because it may be
@@ -296,13 +310,13 @@ func (sim *simulation) indexOfProgram(s *shell, words []string) int {
 	return -1
 }
 
-// scriptOf returns the text of the script that the command runs, and the arguments of the
-// script. The first argument is $0, the name of the script.
-func (sim *simulation) scriptOf(s *shell, words []string) (text string, arguments []string, found bool) {
+// scriptOf returns the shell script that the command runs: its text, its file if it is not inline, and its arguments.
+// The first argument is $0, the name of the script. before has the words that unwrap has left out.
+func (sim *simulation) scriptOf(s *shell, before, words []string) (text, file string, arguments []string, found bool) {
 	if !slices.Contains(shells, path.Base(words[0])) {
 		text, found = sim.file(s, words[0])
 		isPath := strings.Contains(words[0], "/") // a shell looks for other names in the image, not in the working directory
-		return text, words, found && isPath
+		return text, words[0], words, found && isPath && sim.isShellScript(before, words[0], text)
 	}
 	// The first argument of these is a user, not a file.
 	changesUser := slices.Contains([]string{"su", "runuser"}, path.Base(words[0]))
@@ -323,11 +337,11 @@ func (sim *simulation) scriptOf(s *shell, words []string) (text string, argument
 			if len(rest) == 0 {
 				rest = words[:1] // $0 is then the shell
 			}
-			return word, rest, true
+			return word, "", rest, true
 		case !changesUser:
 			text, found = sim.file(s, word)
-			return text, words[i+1:], found
+			return text, word, words[i+1:], found
 		}
 	}
-	return "", nil, false
+	return "", "", nil, false
 }

@@ -3,7 +3,6 @@ package script
 import (
 	"strings"
 	"testing"
-	"time"
 )
 
 // host is a fake pod, etcd-1 of a StatefulSet with three pods. In it, the tests simulate scripts.
@@ -243,52 +242,6 @@ func TestAnUnreadableScriptIsNamed(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%q: got %q, want %q", line, got, want)
-		}
-	}
-}
-
-// FuzzTrace checks that no script causes a panic or takes longer than ten seconds.
-func FuzzTrace(f *testing.F) {
-	for _, seed := range []string{
-		"exec etcd --name=$(hostname)", "for i in a b; do x=${x:+$x,}$i; done; etcd", "case $1 in a|b) etcd;; esac", "[[ $a =~ (b) ]] && echo ${BASH_REMATCH[1]}", "a=(1 2); echo ${a[@]} ${#a}",
-		"f() { shift 9; return 3; }; f x; eval '$0'", "cat <<E | tee /f\n$x\nE\n. /f", "((i++)); let i=1/0; echo $((1%0))", "printf %s; printf '%d' x; seq; [ ]; test !; [ a -a ]", "trap 'etcd' TERM", "while read a; do b; done < /x",
-	} {
-		f.Add(seed)
-	}
-	f.Fuzz(func(t *testing.T, script string) {
-		done := make(chan bool)
-		go func() {
-			for _, c := range calls("bash", "-c", script) {
-				c.EtcdArguments()
-				c.RemovesMember()
-				c.UnreadProgram()
-			}
-			close(done)
-		}()
-		select {
-		case <-done:
-		case <-time.After(10 * time.Second):
-			t.Fatal("no answer within 10 s")
-		}
-	})
-}
-
-// A pod template must not be able to keep etcdroll busy, because it also serves other
-// StatefulSets.
-func TestNoScriptTakesLong(t *testing.T) {
-	for _, script := range []string{
-		`while true; do x=$x$x.; done`,
-		`f() { f; f; }; f`,
-		`for a in {1..999999999}; do :; done`,
-		`x=y; for a in 1 2 3 4 5 6 7 8 9; do for b in 1 2 3 4 5 6 7 8 9; do for c in 1 2 3 4 5 6 7 8 9; do for d in 1 2 3 4 5 6 7 8 9; do x="$x$x"; done; done; done; done`,
-		`f() { if a; then f; else f; fi; f; }; f`,
-		`seq 1 999999999999`, `printf %999999999d 1`, `f() { echo $(f)$(f); }; f`, `eval "$0 $@"; . /scripts/start.sh`, `exec sh /scripts/start.sh`,
-		strings.Repeat("$(", 1<<19), strings.Repeat("if a; then ", 1<<16),
-	} {
-		began := time.Now()
-		calls("sh", "-c", script)
-		if took := time.Since(began); took > 5*time.Second {
-			t.Errorf("%s: %s", script, took)
 		}
 	}
 }

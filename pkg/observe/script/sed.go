@@ -26,12 +26,12 @@ func sed(sim *simulation, s *shell, args []string) exitStatus {
 		text = sim.contentOf(s, file)
 	}
 	extended := slices.Contains(args, "-E") || slices.Contains(args, "-r")
-	changed, ok := substitute(text, words, extended)
+	changed, ok := sim.substitute(text, words, extended)
 	switch {
 	case !ok || isOnlyUnknown(text): // too complicated to imitate, so sed counts as an unknown program
 		return sim.start(s, append([]string{"sed"}, args...))
 	case slices.ContainsFunc(args, editsInPlace.MatchString):
-		s.files[file] = changed
+		s.files.put(file, changed)
 	default:
 		s.print(changed)
 	}
@@ -41,7 +41,7 @@ func sed(sim *simulation, s *shell, args []string) exitStatus {
 // substitute imitates the command s/old/new/ of the program sed, with which scripts edit the configuration file of
 // etcd. The command is the first of the words. ok is false if it is another one, or too complicated. extended means
 // that operators in old have no backslash.
-func substitute(text string, words []string, extended bool) (changed string, ok bool) {
+func (sim *simulation) substitute(text string, words []string, extended bool) (changed string, ok bool) {
 	if len(words) == 0 || len(words) > 2 || len(words[0]) < 2 || words[0][0] != 's' {
 		return "", false
 	}
@@ -57,16 +57,27 @@ func substitute(text string, words []string, extended bool) (changed string, ok 
 	if !extended {
 		expression = basicToExtended.Replace(expression)
 	}
-	old, err := regexp.Compile(expression)
-	if err != nil {
+	old, size := sim.compile(expression)
+	if old == nil {
 		return "", false
 	}
+	sim.handle(len(text) + itemCost*strings.Count(text, "\n"))
+	replacement = replacementToGo.Replace(replacement)
+	groups := strings.Count(replacement, "${")
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
-		if flags == "" && len(old.FindAllString(line, 2)) > 1 { // sed replaces only the first match, ReplaceAllString all
+		sim.handle(size * len(line) / 8)
+		matches := len(old.FindAllStringIndex(line, 8))
+		if flags == "" && matches > 1 { // sed replaces only the first match, ReplaceAllString all
 			return "", false
 		}
-		lines[i] = old.ReplaceAllString(line, replacementToGo.Replace(replacement))
+		if matches == 8 { // or more
+			matches = len(line)
+		}
+		if matches > 0 {
+			sim.handle(matches*(len(replacement)+len(line)/8) + groups*len(line))
+			lines[i] = old.ReplaceAllString(line, replacement)
+		}
 	}
 	return strings.Join(lines, "\n"), true
 }

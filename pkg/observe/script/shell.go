@@ -1,14 +1,10 @@
 package script
 
 import (
-	"fmt"
-	"io"
 	"maps"
 	"path"
-	"reflect"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"mvdan.cc/sh/v3/expand"
@@ -27,12 +23,23 @@ const (
 
 // simulation finds out which programs a container's script would start. It runs nothing.
 type simulation struct {
-	host     Host
-	calls    []Call
-	workLeft int // number of commands after which the simulation gives up
+	host       Host
+	calls      []Call
+	etcdStarts int             // how many of the calls start etcd
+	outputs    map[string]bool // the unknown values that stand for what the calls print
+
+	work, allowed Work
+	overLimit     bool
+	calculates    bool // the word that is about to be expanded has a calculation
+	nesting       int
+	parsed        map[string]parsed // by text
+	scriptFile    string            // the file that is being simulated; "" for the command line
+
+	running []runningFunction // the innermost is last
+	sleeps  int               // how often the script has called sleep
 
 	trapHandlers []trapHandler
-	allFunctions functions // of all scripts, because a trap handler may use functions that the script defines later
+	allFunctions table[*syntax.Stmt] // of all scripts, because a trap handler may use functions that the script defines later
 
 	// dependsOnPerson says that the last condition may be true only after a person has created a file, for
 	// example to request a restore.
@@ -43,20 +50,19 @@ type simulation struct {
 	intendedResult exitStatus
 }
 
-type functions map[string]*syntax.Stmt
-
 // shell is the state of the simulated shell, which the commands of a script change.
 type shell struct {
-	vars          map[string]expand.Variable
+	vars          table[expand.Variable]
 	exportAll     bool   // after set -a, which exports every new variable
 	exitOnError   bool   // after set -e
 	dir           string // working directory; "" if it is not known
-	functions     functions
-	files         map[string]string // files that the script has written
-	name          string            // $0
+	functions     table[*syntax.Stmt]
+	files         table[string] // files that the script has written
+	name          string        // $0
 	arguments     []string
 	matched       []string // BASH_REMATCH
 	input, output string
+	keepsOutput   bool        // the output goes to a file, a pipe or $(...), and not to the log
 	skips         skippedPart // because of the last command
 
 	atStop      bool        // the commands run only when the container stops
@@ -88,47 +94,54 @@ type trapHandler struct {
 // runTrapHandlers simulates the scripts that the shell command trap has registered. They come last, because
 // they run when the container stops.
 func (sim *simulation) runTrapHandlers() {
-	sim.workLeft = max(sim.workLeft, maxCommands/5) // it may be 0 after a long script
+	// A script that has passed a limit must not hide its handlers.
+	sim.allowed.Steps = max(sim.allowed.Steps, sim.work.Steps+sim.allowed.Steps/5)
+	sim.allowed.Handling = max(sim.allowed.Handling, sim.work.Handling+sim.allowed.Handling/5)
 	for len(sim.trapHandlers) > 0 {
 		h := sim.trapHandlers[0]
 		sim.trapHandlers = sim.trapHandlers[1:]
 		s := h.shell.copy()
 		s.skips, s.atStop = nothing, true
-		maps.Copy(s.functions, sim.allFunctions)
-		sim.script(s, h.text)
+		sim.addFunctions(s, sim.allFunctions)
+		sim.script(s, "", h.text)
+	}
+}
+
+func (sim *simulation) addFunctions(s *shell, functions table[*syntax.Stmt]) {
+	for name, body := range functions.notSharedWith(s.functions) {
+		sim.handle(4 * itemCost)
+		s.functions.put(name, body)
 	}
 }
 
 // copy returns a shell whose commands do not change s, as for a subshell.
 func (s *shell) copy() *shell {
 	c := *s
-	c.vars, c.functions, c.files = maps.Clone(s.vars), maps.Clone(s.functions), maps.Clone(s.files)
 	return &c
 }
-
-// maxLength limits the length of a value, in bytes.
-const maxLength = 16 << 10
 
 // set gives a variable of the simulated shell a value. A very long value counts as unknown, so that a
 // script cannot use up the memory.
 func (s *shell) set(name, value string) {
-	if len(value) > maxLength {
-		value = UnknownValue(name)
+	if len(value) > MaxValue {
+		value = TooLong
 	}
-	s.vars[name] = expand.Variable{Set: true, Exported: s.exportAll || s.vars[name].Exported, Kind: expand.String, Str: value}
+	s.vars.put(name, expand.Variable{Set: true, Exported: s.exportAll || s.vars.get(name).Exported, Kind: expand.String, Str: value})
 }
 
 // export makes programs receive the variable.
 func (s *shell) export(name string) {
-	v := s.vars[name]
-	v.Exported = true
-	s.vars[name] = v
+	if v := s.vars.get(name); !v.Exported {
+		v.Exported = true
+		s.vars.put(name, v)
+	}
 }
 
 // environment returns the variables that a program receives.
-func (s *shell) environment() map[string]string {
+func (sim *simulation) environment(s *shell) map[string]string {
 	env := map[string]string{}
-	for name, v := range s.vars {
+	for name, v := range s.vars.all() {
+		sim.handle(itemCost)
 		if v.Exported && v.Set {
 			env[name] = v.String()
 		}
@@ -139,9 +152,25 @@ func (s *shell) environment() map[string]string {
 // print adds text to the output of the simulated command. A very long output counts as unknown, so
 // that a script cannot use up the memory.
 func (s *shell) print(text string) {
-	s.output += text
-	if len(s.output) > maxLength {
-		s.output = UnknownValue("output")
+	if !s.keepsOutput || s.output == TooLong {
+		return
+	}
+	if len(s.output)+len(text) > MaxValue {
+		s.output = TooLong
+	} else {
+		s.output += text
+	}
+}
+
+// appendTo adds text to a file that the script writes.
+func (sim *simulation) appendTo(s *shell, file, text string) {
+	before := s.files.get(file)
+	if len(before)+len(text) > MaxSize {
+		before, text = "", TooLong
+	}
+	if file != "/dev/null" && file != "/dev/stderr" {
+		sim.handle(itemCost + (len(before)+len(text))/4)
+		s.files.put(file, before+text)
 	}
 }
 
@@ -151,16 +180,23 @@ var editsInPlace = regexp.MustCompile(`^(--in-?place|-[a-zA-Z]*i)`)
 // start simulates the start of a program. If the program is a script with a known text, start simulates
 // the commands in it. Otherwise it records the call, because the program may be etcd.
 func (sim *simulation) start(s *shell, words []string) exitStatus {
+	wrapped := words
 	words = sim.unwrap(s, words)
 	if len(words) == 0 {
 		return success
 	}
-	if text, arguments, found := sim.scriptOf(s, words); found {
+	if text, file, arguments, found := sim.scriptOf(s, wrapped[:len(wrapped)-len(words)], words); found {
 		inner := s.copy()
-		inner.name, inner.arguments, inner.functions = arguments[0], arguments[1:], functions{}
-		inner.exitOnError = len(words) > 1 && exitOnError.MatchString(words[1])                    // sh -ec
-		maps.DeleteFunc(inner.vars, func(_ string, v expand.Variable) bool { return !v.Exported }) // the script does not receive these
-		if result, isScript := sim.script(inner, text); isScript {
+		inner.name, inner.arguments, inner.functions = arguments[0], arguments[1:], table[*syntax.Stmt]{}
+		inner.exitOnError = len(words) > 1 && exitOnError.MatchString(words[1]) // sh -ec
+		for name, v := range s.vars.all() {
+			sim.handle(itemCost / 4)
+			if !v.Exported { // the script does not receive it
+				sim.handle(2 * itemCost)
+				inner.vars.remove(name)
+			}
+		}
+		if result, isKnown := sim.script(inner, file, text); isKnown {
 			s.output, s.files = inner.output, inner.files
 			return result
 		}
@@ -171,14 +207,17 @@ func (sim *simulation) start(s *shell, words []string) exitStatus {
 	call := s.newCall(words)
 	_, startsEtcd := call.EtcdArguments()
 	if startsEtcd || path.Base(words[0]) == "etcdctl" { // the caller needs the variables of only these two
-		sim.countWork((len(s.vars) + len(s.files)) / 10) // for the copies in the next line
-		call.Env, call.Files = s.environment(), maps.Clone(s.files)
+		call.Env, call.Files = sim.environment(s), maps.Collect(s.files.all())
+		sim.handle(len(call.Files) * itemCost)
 	}
-	sim.calls = append(sim.calls, call)
+	sim.record(call)
 	if startsEtcd {
+		sim.etcdStarts++
 		s.skips = restOfScript // the script waits for etcd, unless etcd runs in the background
 	}
-	s.print(UnknownValue(path.Base(words[0])))
+	output := UnknownValue(path.Base(words[0]))
+	sim.outputs[output] = true
+	s.print(output)
 	if sim.podRestarts() && sim.asksOtherMembers(call) {
 		return success // etcdroll restarts a pod only while all other members are healthy
 	}
@@ -188,8 +227,8 @@ func (sim *simulation) start(s *shell, words []string) exitStatus {
 // forgetFiles marks the text of files as unknown, because a program such as sed -i has changed them.
 func (s *shell) forgetFiles(names []string) {
 	for _, name := range names {
-		if name = absolute(s.dir, name); s.files[name] != "" {
-			s.files[name] = UnknownValue(name)
+		if name = absolute(s.dir, name); s.files.get(name) != "" {
+			s.files.put(name, UnknownValue(name))
 		}
 	}
 }
@@ -197,28 +236,6 @@ func (s *shell) forgetFiles(names []string) {
 // newCall describes the start of a program by the simulated shell.
 func (s *shell) newCall(words []string) Call {
 	return Call{Words: words, Dir: s.dir, AtStop: s.atStop, Background: s.background, Conditional: s.conditional || s.maySkip != nothing}
-}
-
-// script simulates the commands of a script. It returns false if the text is no shell script, or is not
-// known.
-func (sim *simulation) script(s *shell, text string) (exitStatus, bool) {
-	file, err := syntax.NewParser(syntax.Variant(syntax.LangBash)).Parse(strings.NewReader(text), "")
-	if err != nil || isOnlyUnknown(text) {
-		return uncertain, false
-	}
-	return sim.statements(s, file.Stmts), true
-}
-
-// isOnlyUnknown reports whether the text is a single word that is not known, such as $(SCRIPT).
-func isOnlyUnknown(text string) bool { return IsUnknown(text) && len(strings.Fields(text)) == 1 }
-
-// countWork lets the simulation give up a script that takes too long, such as an endless loop. The rest
-// of the script may do anything, so it counts as a call of an unknown script.
-func (sim *simulation) countWork(commands int) {
-	if sim.workLeft >= 0 && sim.workLeft < commands {
-		sim.calls = append(sim.calls, Call{Words: []string{"the-end-of-a-long-script.sh"}})
-	}
-	sim.workLeft -= commands
 }
 
 // statements simulates the commands of a container's script, up to one that skips the others, such as exit or
@@ -267,26 +284,26 @@ func (sim *simulation) condition(s *shell, evaluate func() exitStatus) exitStatu
 
 // statement simulates one command of a container's script with its redirections, such as echo a > file.
 func (sim *simulation) statement(s *shell, statement *syntax.Stmt) exitStatus {
-	sim.countWork(1)
-	if sim.workLeft < 0 { // as after an endless loop
-		s.skips = restOfScript
-		return uncertain
+	sim.step()
+	if _, isChain := statement.Cmd.(*syntax.BinaryCmd); !isChain { // nobody sees a && b && c as nested
+		sim.enter()
+		defer sim.leave()
 	}
 	if statement.Background {
 		s = s.copy()
 		s.background = true
 	}
-	inputBefore, outputBefore := s.input, s.output
+	inputBefore, outputBefore, keptBefore := s.input, s.output, s.keepsOutput
 	target := sim.redirect(s, statement.Redirs)
 	if target != "" {
-		s.output = ""
+		s.output, s.keepsOutput = "", true
 	}
 	sim.dependsOnPerson = false // it was about an earlier condition
 	result := sim.command(s, statement.Cmd)
 	s.input = inputBefore
 	if target != "" {
-		s.files[target] += s.output
-		s.output = outputBefore
+		sim.appendTo(s, target, s.output)
+		s.output, s.keepsOutput = outputBefore, keptBefore
 	}
 	if statement.Negated {
 		return not(result)
@@ -314,9 +331,9 @@ func (sim *simulation) redirect(s *shell, list []*syntax.Redirect) (target strin
 			target = absolute(s.dir, sim.word(s, r.Word))
 			appends := r.Op == syntax.AppOut || r.Op == syntax.AppAll // >> and &>>
 			if !appends {
-				delete(s.files, target)
+				s.files.remove(target)
 			} else if text, known := sim.file(s, target); known { // it may be a mounted file
-				s.files[target] = text
+				s.files.put(target, text)
 			}
 		}
 	}
@@ -332,8 +349,8 @@ func (sim *simulation) command(s *shell, command syntax.Command) exitStatus {
 		sim.declare(s, c)
 	case *syntax.FuncDecl:
 		if c.Name != nil {
-			s.functions[c.Name.Value] = c.Body
-			sim.allFunctions[c.Name.Value] = c.Body // for handlers of trap
+			s.functions.put(c.Name.Value, c.Body)
+			sim.allFunctions.put(c.Name.Value, c.Body) // for handlers of trap
 		}
 	case *syntax.Block:
 		return sim.statements(s, c.Stmts)
@@ -347,7 +364,7 @@ func (sim *simulation) command(s *shell, command syntax.Command) exitStatus {
 	case *syntax.BinaryCmd:
 		return sim.binaryCommand(s, c)
 	case *syntax.WhileClause:
-		sim.loop(s, c.Do, func() exitStatus {
+		sim.loop(s, c.Do, maxTurns, func() exitStatus {
 			result := sim.condition(s, func() exitStatus { return sim.statements(s, c.Cond) })
 			if c.Until {
 				return not(result)
@@ -373,6 +390,7 @@ func (sim *simulation) command(s *shell, command syntax.Command) exitStatus {
 // assign simulates assignments in a container's script, such as NAME=value, NAME+=value and NAME=(a b).
 func (sim *simulation) assign(s *shell, list []*syntax.Assign) {
 	for _, a := range list {
+		sim.handle(4 * itemCost)
 		switch {
 		case a.Name == nil || a.Naked: // a flag, or a name without a value as in export NAME
 		case a.Array != nil:
@@ -381,19 +399,20 @@ func (sim *simulation) assign(s *shell, list []*syntax.Assign) {
 				words = append(words, e.Value)
 			}
 			list := sim.fields(s, words)
-			if before := s.vars[a.Name.Value]; a.Append && before.Kind == expand.Indexed {
+			if before := s.vars.get(a.Name.Value); a.Append && before.Kind == expand.Indexed {
 				list = slices.Concat(before.List, list)
 			} else if a.Append && before.Str != "" {
 				list = slices.Concat([]string{before.Str}, list)
 			}
-			if len(strings.Join(list, "")) > maxLength {
-				list = []string{UnknownValue(a.Name.Value)}
+			sim.handle(len(list) * itemCost / 4)
+			if len(strings.Join(list, " ")) > MaxValue {
+				list = []string{TooLong}
 			}
-			s.vars[a.Name.Value] = expand.Variable{Set: true, Kind: expand.Indexed, List: list}
+			s.vars.put(a.Name.Value, expand.Variable{Set: true, Kind: expand.Indexed, List: list})
 		case a.Value == nil:
 			s.set(a.Name.Value, "")
 		case a.Append:
-			s.set(a.Name.Value, s.vars[a.Name.Value].String()+sim.word(s, a.Value))
+			s.set(a.Name.Value, variables{s, sim}.Get(a.Name.Value).String()+sim.word(s, a.Value))
 		default:
 			s.set(a.Name.Value, sim.word(s, a.Value))
 		}
@@ -424,14 +443,14 @@ func (sim *simulation) simpleCommand(s *shell, c *syntax.CallExpr) exitStatus {
 		return success
 	}
 	if len(c.Assigns) > 0 { // NAME=value before a command is for this command only
-		before := maps.Clone(s.vars)
+		before := s.vars
 		defer func() { s.vars = before }()
 		sim.assign(s, c.Assigns)
 		for _, a := range c.Assigns {
 			s.export(a.Name.Value)
 		}
 	}
-	if body := s.functions[words[0]]; body != nil {
+	if body := s.functions.get(words[0]); body != nil {
 		return sim.callFunction(s, body, words[1:])
 	}
 	if imitation, known := commands[words[0]]; known {
@@ -442,9 +461,15 @@ func (sim *simulation) simpleCommand(s *shell, c *syntax.CallExpr) exitStatus {
 
 // callFunction simulates a call of a function that a container's script defines.
 func (sim *simulation) callFunction(s *shell, body *syntax.Stmt, arguments []string) exitStatus {
+	call := runningFunction{body, arguments, s.vars, sim.sleeps}
+	if sim.waitsByRecursion(s, call) {
+		return uncertain
+	}
 	argumentsBefore, maySkipBefore := s.arguments, s.maySkip
 	s.arguments = arguments
+	sim.running = append(sim.running, call)
 	result := sim.statement(s, body)
+	sim.running = sim.running[:len(sim.running)-1]
 	s.arguments = argumentsBefore
 	s.continueAfter(restOfFunction, maySkipBefore)
 	return result
@@ -485,19 +510,17 @@ func (sim *simulation) binaryCommand(s *shell, c *syntax.BinaryCmd) exitStatus {
 	case syntax.OrStmt:
 		return sim.branch(s, sim.condition(s, left), func(*shell) exitStatus { return success }, right)
 	}
-	callsBefore := len(sim.calls)
+	startsBefore := sim.etcdStarts
 	writer := s.copy() // the left side of a pipe
-	writer.output = ""
+	writer.output, writer.keepsOutput = "", true
 	sim.statement(writer, c.X)
 	reader := s.copy()
 	reader.input = writer.output
 	result := right(reader)
 	s.output, s.files = reader.output, reader.files
 	// If the pipe starts etcd, the script waits here. Otherwise the script continues, even after an exit in the pipe.
-	for _, call := range sim.calls[callsBefore:] {
-		if _, startsEtcd := call.EtcdArguments(); startsEtcd {
-			s.skips = max(reader.skips, writer.skips)
-		}
+	if sim.etcdStarts > startsBefore {
+		s.skips = max(reader.skips, writer.skips)
 	}
 	return result
 }
@@ -537,7 +560,7 @@ func (sim *simulation) bothBranches(s *shell, first, last func(*shell) exitStatu
 		if next.output != other.output {
 			next.output = s.output + UnknownValue("output")
 		}
-		next.merge(other)
+		sim.merge(next, other)
 		if result != otherResult {
 			result = uncertain
 		}
@@ -552,90 +575,26 @@ func (sim *simulation) bothBranches(s *shell, first, last func(*shell) exitStatu
 
 // merge combines the states of the simulated shell after two branches, because etcdroll cannot know which of them
 // runs. Everything that differs between s and other becomes unknown.
-func (s *shell) merge(other *shell) {
-	for _, vars := range []map[string]expand.Variable{s.vars, other.vars} {
-		for name := range vars {
-			if !reflect.DeepEqual(s.vars[name], other.vars[name]) {
-				s.set(name, UnknownValue(name))
-				if other.vars[name].Exported {
-					s.export(name)
-				}
-			}
+func (sim *simulation) merge(s, other *shell) {
+	for _, name := range differences(s.vars, other.vars, sameVariable) {
+		sim.handle(2 * itemCost)
+		s.set(name, UnknownValue(name))
+		if other.vars.get(name).Exported {
+			s.export(name)
 		}
 	}
 	if s.dir != other.dir {
 		s.dir = UnknownValue("cd")
 	}
-	maps.Copy(s.functions, other.functions)
-	for _, files := range []map[string]string{maps.Clone(s.files), other.files} {
-		for name := range files {
-			if s.files[name] != other.files[name] {
-				s.files[name] = UnknownValue(name)
-			}
-		}
+	sim.addFunctions(s, other.functions)
+	for _, name := range differences(s.files, other.files, func(a, b string) bool { return a == b }) {
+		sim.handle(2 * itemCost)
+		s.files.put(name, UnknownValue(name))
 	}
 }
 
-// maxTurns limits a loop. Scripts loop over the members, and a cluster has fewer.
-const maxTurns = 16
-
-// loop simulates a loop of a container's script: it runs the body as long as condition succeeds.
-func (sim *simulation) loop(s *shell, body []*syntax.Stmt, condition func() exitStatus) {
-	maySkipBefore := s.maySkip
-	for range maxTurns {
-		before := maps.Clone(s.vars)
-		result := condition()
-		if result == failure || s.skips != nothing {
-			break
-		}
-		sim.branch(s, result, func(s *shell) exitStatus { return sim.statements(s, body) }, func(*shell) exitStatus { return success })
-		if s.skips == restOfTurn {
-			s.skips = nothing
-		}
-		// One turn shows all programs that the loop starts, if etcdroll cannot know the number of turns, or if the loop
-		// changes no variable and only waits.
-		if s.skips != nothing || result == uncertain || reflect.DeepEqual(before, s.vars) {
-			break
-		}
-	}
-	s.continueAfter(restOfLoop, maySkipBefore)
-}
-
-// forClause simulates a for loop of a container's script, over words or with a counter: for ((i=0; i<3; i++)).
-func (sim *simulation) forClause(s *shell, c *syntax.ForClause) {
-	switch l := c.Loop.(type) {
-	case *syntax.WordIter:
-		if l.Name == nil {
-			return
-		}
-		items := sim.fields(s, l.Items)
-		if !l.InPos.IsValid() { // for NAME; do
-			items = s.arguments
-		}
-		sim.loop(s, c.Do, func() exitStatus {
-			if len(items) == 0 {
-				return failure
-			}
-			s.set(l.Name.Value, items[0])
-			items = items[1:]
-			return success
-		})
-	case *syntax.CStyleLoop:
-		if l.Init != nil {
-			sim.arithmetic(s, l.Init)
-		}
-		first := true
-		sim.loop(s, c.Do, func() exitStatus {
-			if !first && l.Post != nil {
-				sim.arithmetic(s, l.Post)
-			}
-			first = false
-			if l.Cond == nil {
-				return success
-			}
-			return sim.arithmetic(s, l.Cond)
-		})
-	}
+func sameVariable(a, b expand.Variable) bool {
+	return a.Set == b.Set && a.Exported == b.Exported && a.Kind == b.Kind && a.Str == b.Str && slices.Equal(a.List, b.List)
 }
 
 // caseItems simulates the command case of a container's script. It runs the first of the items whose pattern
@@ -646,140 +605,9 @@ func (sim *simulation) caseItems(s *shell, word string, items []*syntax.CaseItem
 	}
 	matches := failure
 	for _, pattern := range items[0].Patterns {
-		matches = or(matches, matchesGlob(word, sim.expanded(s, pattern, expand.Pattern)))
+		matches = or(matches, sim.matchesGlob(word, sim.expanded(s, pattern, expand.Pattern)))
 	}
 	return sim.branch(s, matches,
 		func(s *shell) exitStatus { return sim.statements(s, items[0].Stmts) },
 		func(s *shell) exitStatus { return sim.caseItems(s, word, items[1:]) })
-}
-
-// arithmetic evaluates a calculation of a container's script, such as ((i < 3)). As in a shell, the result 0 counts
-// as a failure.
-func (sim *simulation) arithmetic(s *shell, x syntax.ArithmExpr) exitStatus {
-	n, err := expand.Arithm(sim.expandConfig(s), x)
-	switch {
-	case err != nil:
-		return uncertain
-	case n == 0:
-		return failure
-	}
-	return success
-}
-
-// fields replaces variables and $(commands) in a command of a container's script, to see the flags that etcd would
-// receive. As in a shell, one word can become several words or none.
-func (sim *simulation) fields(s *shell, list []*syntax.Word) []string {
-	var words []string
-	for _, one := range list {
-		for word, err := range expand.FieldsSeq(sim.expandConfig(s), one) {
-			words = append(words, sim.limited(word, err))
-			if err != nil || len(words) >= maxCommands { // as with {1..999999999}
-				break
-			}
-		}
-	}
-	return words
-}
-
-// word replaces variables and $(commands) in a word of a container's script. Unlike fields, it does not split the
-// result at spaces. A shell does the same in NAME=$VALUE.
-func (sim *simulation) word(s *shell, w *syntax.Word) string {
-	if w == nil {
-		return ""
-	}
-	return sim.expanded(s, w, expand.Literal)
-}
-
-// expanded replaces variables and $(commands) in a word of a container's script. expandWord is the function of the
-// package expand for this kind of word, such as a pattern.
-func (sim *simulation) expanded(s *shell, w *syntax.Word, expandWord func(*expand.Config, *syntax.Word) (string, error)) string {
-	text, err := expandWord(sim.expandConfig(s), w)
-	return sim.limited(text, err)
-}
-
-// limited returns the text of an expanded word. If the word is invalid or very long, its text counts as
-// unknown. So a script such as x=$x$x in a loop cannot use up time and memory.
-func (sim *simulation) limited(text string, err error) string {
-	sim.countWork(len(text) / bytesPerCommand)
-	if err != nil || len(text) > maxLength {
-		return UnknownValue("word")
-	}
-	return text
-}
-
-// expandConfig lets the package expand use the variables of a container's script, and simulate the commands in
-// $(...) and <(...).
-func (sim *simulation) expandConfig(s *shell) *expand.Config {
-	return &expand.Config{Env: variables{s, sim}, CmdSubst: func(w io.Writer, c *syntax.CmdSubst) error {
-		inner := s.copy()
-		inner.output = ""
-		if len(c.Stmts) == 1 && c.Stmts[0].Cmd == nil && len(c.Stmts[0].Redirs) == 1 { // $(<file)
-			inner.output = sim.contentOf(inner, sim.word(inner, c.Stmts[0].Redirs[0].Word))
-		}
-		sim.statements(inner, c.Stmts)
-		_, err := fmt.Fprint(w, inner.output)
-		return err
-	}, ProcSubst: func(p *syntax.ProcSubst) (string, error) {
-		sim.statements(s.copy(), p.Stmts)
-		return UnknownValue("pipe"), nil
-	}}
-}
-
-// variables gives the package expand access to the variables of the simulated shell.
-type variables struct {
-	*shell
-	sim *simulation
-}
-
-// Get returns the value of a variable in a container's script, or of a special one such as $1 and $@. Values that
-// only a real run shows, such as $RANDOM, are unknown.
-func (v variables) Get(name string) expand.Variable {
-	list := func(l []string) expand.Variable { return expand.Variable{Set: true, Kind: expand.Indexed, List: l} }
-	text := func(value string, set bool) expand.Variable {
-		return expand.Variable{Set: set, Kind: expand.String, Str: value}
-	}
-	switch name {
-	case "@", "*":
-		return list(v.arguments)
-	case "0":
-		return text(v.name, true)
-	case "#":
-		return text(strconv.Itoa(len(v.arguments)), true)
-	case "BASH_REMATCH":
-		return list(v.matched)
-	case "?":
-		return text(UnknownValue("status"), true)
-	case "RANDOM", "SRANDOM", "EPOCHSECONDS":
-		return text(UnknownValue(name), true)
-	}
-	if n, err := strconv.Atoi(name); err == nil {
-		if n < 1 || n > len(v.arguments) {
-			return text("", false)
-		}
-		return text(v.arguments[n-1], true)
-	}
-	if strings.HasPrefix(name, "HOME ") {
-		return text("", true) // for ~user; otherwise the package expand would look up the user on this machine
-	}
-	v.sim.countWork(len(v.vars[name].Str) / bytesPerCommand)
-	if v.sim.workLeft < 0 { // one word can repeat a long value a thousand times
-		return text(UnknownValue(name), true)
-	}
-	return v.vars[name]
-}
-
-// Each is part of the interface expand.Environ, through which the package expand reads the variables of a script.
-func (v variables) Each(yield func(string, expand.Variable) bool) {
-	for name := range v.vars {
-		if !yield(name, v.Get(name)) {
-			return
-		}
-	}
-}
-
-// Set is part of the interface expand.WriteEnviron. The package expand calls it if a script assigns a value with an
-// expression such as ${NAME:=value}.
-func (v variables) Set(name string, value expand.Variable) error {
-	v.set(name, value.String())
-	return nil
 }

@@ -1,0 +1,146 @@
+package podspec
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/observe/script"
+)
+
+// The limits for all command lines of one pod. docs/scripts.md states them.
+const (
+	maxCommandLines = 100
+	maxPodWork      = 8 * script.MaxSteps // etcdroll reads a line up to four times, with different assumptions
+)
+
+// workOfShortLine is allowed for each line after maxPodWork, so that a long script hides no plain rm -rf.
+var workOfShortLine = script.Work{Size: 2 << 10, Steps: 30, Handling: 16 << 10}
+
+var overPodLimit = fmt.Sprintf("the pod has too many or too long scripts: the limit is %d command lines, and the work of %d commands", maxCommandLines, maxPodWork)
+
+// simulations has the command lines of one pod that are simulated already. It is not safe for concurrent use.
+type simulations struct {
+	results map[simulationKey]simulated
+	tooMany map[containerLine]bool // the lines after maxCommandLines
+	work    int
+}
+
+type containerLine struct{ container, words string }
+
+// simulationKey has all that a result depends on, besides the pod.
+type simulationKey struct {
+	containerLine
+	hasConfigMaps, assumeMissing, hasData bool
+}
+
+// simulated is what a command line would do.
+type simulated struct {
+	script.Result
+	mountedFiles map[string]bool // those of ConfigMaps and Secrets that it has looked at
+}
+
+func keyOfLine(c *corev1.Container, line []string) containerLine {
+	return containerLine{c.Name, strings.Join(line, "\x00")}
+}
+
+// newSimulations counts the command lines in the order of the pod spec, so that the same ones are read for each question.
+func newSimulations(spec *corev1.PodSpec) *simulations {
+	s := &simulations{results: map[simulationKey]simulated{}, tooMany: map[containerLine]bool{}}
+	count := 0
+	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
+		for _, line := range commandLinesOf(&c) {
+			if count++; count > maxCommandLines {
+				s.tooMany[keyOfLine(&c, line)] = true
+			}
+		}
+	}
+	return s
+}
+
+// commandLinesOf lists the command line of a container and those of its hooks.
+func commandLinesOf(c *corev1.Container) [][]string {
+	lines := [][]string{commandLine(c)}
+	if c.Lifecycle != nil {
+		for _, hook := range []*corev1.LifecycleHandler{c.Lifecycle.PostStart, c.Lifecycle.PreStop} {
+			if hook != nil && hook.Exec != nil {
+				lines = append(lines, hook.Exec.Command)
+			}
+		}
+	}
+	return lines
+}
+
+// calls lists the programs that a command line starts in the container.
+func (pod Start) calls(c *corev1.Container, line []string) []script.Call {
+	return pod.simulate(c, line).Calls
+}
+
+// simulate finds out, without running anything, which programs a command line would start in the container, and the
+// text of the files that it would write. This shows the settings of etcd, and scripts that would remove the member or
+// delete its data. The caller must not change the result.
+func (pod Start) simulate(c *corev1.Container, line []string) simulated {
+	if len(line) == 0 {
+		return simulated{}
+	}
+	done := pod.simulations
+	key := simulationKey{keyOfLine(c, line), len(pod.configMaps) > 0, pod.assumeMissing, pod.existingData != nil}
+	if result, known := done.results[key]; known {
+		return result
+	}
+	notRead := script.Call{Words: []string{"too-many-scripts.sh"}, Unread: overPodLimit}
+	if done.tooMany[key.containerLine] || len(done.results) >= 6*maxCommandLines || done.work >= 2*maxPodWork {
+		return simulated{Result: script.Result{Calls: []script.Call{notRead}}}
+	}
+	allowed := script.Limits()
+	if done.work >= maxPodWork {
+		allowed = workOfShortLine
+	}
+	result := simulated{mountedFiles: map[string]bool{}}
+	host := pod.host(c, result.mountedFiles)
+	words, room := make([]string, len(line)), script.MaxSize
+	for i := range line {
+		words[i] = expandWithin(line[i], host.Env, &room)
+	}
+	result.Result = script.Read(host, words, allowed)
+	if result.OverLimit && allowed == workOfShortLine {
+		result.Calls = append(slices.DeleteFunc(result.Calls, func(call script.Call) bool { return call.Unread != "" }), notRead)
+	}
+	done.work += result.Work.Total()
+	done.results[key] = result
+	return result
+}
+
+// host describes the container to the simulation. It notes in looked which mounted files the simulation asks for.
+func (pod Start) host(c *corev1.Container, looked map[string]bool) script.Host {
+	host := script.Host{Env: pod.Environment(c), Dir: workingDir(c)}
+	host.File = func(name string) (string, bool) {
+		text, mounted := pod.mountedFile(c, name)
+		if text != "" {
+			looked[name] = true
+		}
+		return text, mounted
+	}
+	host.OutlivesPod = func(file string) bool {
+		mount, _, mounted := mountOf(c, file)
+		return mounted && outlivesPod(pod.spec, mount.Name)
+	}
+	if !pod.spec.HostNetwork {
+		host.Name, host.Domain = pod.Meta.Name, fmt.Sprintf("%s.%s.svc.cluster.local", pod.service, pod.Meta.Namespace)
+	}
+	if pod.existingData != nil {
+		host.HasData = func(file string) bool { return holdsData(c, file, pod.existingData()) }
+	}
+	return host
+}
+
+// whyStartUnread says why the start script of the container cannot be read to its end; "" if it can.
+func (pod Start) whyStartUnread(c *corev1.Container) string {
+	calls := pod.calls(c, commandLine(c))
+	if i := slices.IndexFunc(calls, func(call script.Call) bool { return call.Unread != "" && !call.AtStop }); i >= 0 {
+		return cannotRead(startScriptOf(c), calls[i].Unread)
+	}
+	return ""
+}

@@ -1,0 +1,136 @@
+package podspec
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe/script"
+)
+
+// risksAtStart lists the scripts that would remove the member from the cluster, or delete its data, whenever the pod
+// restarts, and those that cannot be read. It ignores a command in an if whose condition etcdroll cannot know, because
+// there may be a good reason for it, such as a restore.
+func (pod Start) risksAtStart() (risks []scriptRisk) {
+	dataDir := pod.lazyDataDir()
+	for s := range pod.scriptsAtRestart(dataDir) {
+		for _, call := range s.calls {
+			if harm := callRisk(call, s.container, dataDir); harm != "" && !call.Conditional {
+				risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{
+					Kind: kindStart, What: safetext.OneLine(fmt.Sprintf("container %s %s at every start", s.container.Name, harm), 500),
+					Remedy: "let it do this only if the data directory does not contain the subdirectory member/",
+				}})
+				break
+			}
+		}
+		switch i := slices.IndexFunc(s.calls, func(call script.Call) bool { return call.Unread != "" }); {
+		case i < 0:
+		case s.calls[i].Unread == overPodLimit:
+			risks = append(risks, scriptRisk{overPodLimit: &pod})
+		default:
+			risks = append(risks, scriptRisk{Risk: guard.Risk{
+				Code: guard.CodeScriptUnreadable, What: cannotRead(s.name, s.calls[i].Unread),
+				Remedy: "correct or shorten the script, so that etcdroll can see whether it deletes the data or removes the member",
+				Script: pod.digestOfScript(s.container, s.line, []simulated{s.result}, nil),
+			}})
+		}
+	}
+	return risks
+}
+
+// ConditionalRisk says which start script removes the member or deletes its data under a condition that etcdroll
+// cannot know. This blocks no rollout, so a person must check the condition.
+func ConditionalRisk(set *appsv1.StatefulSet, maps ConfigMaps) string {
+	for _, pod := range typicalPods(set, maps) {
+		dataDir := pod.lazyDataDir()
+		for s := range pod.scriptsAtRestart(dataDir) {
+			for _, call := range s.calls {
+				call.Conditional = false // assume that the condition is true
+				if risk := callRisk(call, s.container, dataDir); risk != "" {
+					return fmt.Sprintf("under a condition that etcdroll cannot check, container %s %s when it restarts", s.container.Name, safetext.OneLine(risk, 300))
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// lazyDataDir finds the data directory only when a script needs it, because this takes long.
+func (pod Start) lazyDataDir() func() volumePath {
+	return sync.OnceValue(func() volumePath { return pod.Etcd().dataDir() })
+}
+
+// startScript is the command line of a container, or its postStart hook.
+type startScript struct {
+	container *corev1.Container
+	name      string
+	line      []string
+	result    simulated
+	calls     []script.Call // without those of stop handlers
+}
+
+func startScriptOf(c *corev1.Container) string { return "the start script of container " + c.Name }
+
+// scriptsAtRestart lists what each container starts if the data of etcd already exists.
+func (pod Start) scriptsAtRestart(dataDir func() volumePath) iter.Seq[startScript] {
+	pod = pod.withExistingData(dataDir)
+	read := func(c *corev1.Container, name string, line []string) startScript {
+		result := pod.simulate(c, line)
+		return startScript{c, name, line, result, slices.DeleteFunc(slices.Clone(result.Calls), func(call script.Call) bool { return call.AtStop })}
+	}
+	return func(yield func(startScript) bool) {
+		for _, c := range slices.Concat(pod.spec.InitContainers, pod.spec.Containers) {
+			if !yield(read(&c, startScriptOf(&c), commandLine(&c))) {
+				return
+			}
+			hasHook := c.Lifecycle != nil && c.Lifecycle.PostStart != nil && c.Lifecycle.PostStart.Exec != nil
+			if hasHook && !yield(read(&c, "postStart of container "+c.Name, c.Lifecycle.PostStart.Exec.Command)) {
+				return
+			}
+		}
+	}
+}
+
+// membershipRisks finds settings that separate a member from the others when it restarts: it would form a new cluster,
+// or the others would not know its new address.
+func (pod Start) membershipRisks(set *appsv1.StatefulSet, etcd Process) (risks []guard.Risk) {
+	if Replicas(set) < 2 {
+		return nil
+	}
+	value, from := etcd.Setting("force-new-cluster")
+	if forced, _ := strconv.ParseBool(value); forced {
+		risks = append(risks, guard.Risk{Kind: kindForceNewCluster, What: fmt.Sprintf("each member that restarts forms a cluster of its own (%s)", from), Remedy: "remove this setting"})
+	}
+	peers, from := etcd.Setting("initial-cluster")
+	if service, _ := etcd.Setting("discovery"); service != "" { // each member then announces its own address
+		peers, from = etcd.Setting("initial-advertise-peer-urls")
+	}
+	if variable := variableChangedByRestart(set, etcd.Container, peers); variable != "" && !pod.updatesPeerAddress(etcd) {
+		risks = append(risks, guard.Risk{
+			Kind:   kindPeerAddress,
+			What:   fmt.Sprintf("the other members no longer find a member that restarts, because its peer address contains %s (%s)", describeChanging(variable), from),
+			Remedy: "use the DNS names of the pods, and correct the existing members with etcdctl member update",
+		})
+	}
+	return risks
+}
+
+// updatesPeerAddress reports whether a script of the pod tells the other members the new address
+// when the pod restarts. Otherwise they would not find this member again.
+func (pod Start) updatesPeerAddress(etcd Process) bool {
+	isUpdate := func(call script.Call) bool { return strings.Contains(strings.Join(call.Words, " "), "member update") }
+	for s := range pod.scriptsAtRestart(etcd.dataDir) {
+		if slices.ContainsFunc(s.calls, isUpdate) {
+			return true
+		}
+	}
+	return false
+}

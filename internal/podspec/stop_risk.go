@@ -1,0 +1,170 @@
+package podspec
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe/script"
+)
+
+// RiskOfPod lists how a running pod would remove its member from the cluster, or delete its data,
+// when it stops. The pod may still have a hook that the template no longer has.
+func RiskOfPod(pod *corev1.Pod, maps ConfigMaps) []guard.Risk {
+	if pod == nil {
+		return nil
+	}
+	risks := sumUpRisks(OfPod(pod, maps).risksAtStop())
+	for i := range risks {
+		risks[i].What = "pod " + pod.Name + " still runs an older template: " + risks[i].What
+	}
+	return risks
+}
+
+// replaceByHand is the way out for pods that delete their data or leave the cluster when they stop. Kubernetes
+// runs their old hooks once more, so a rolling update could destroy one member after the other.
+const replaceByHand = "save a snapshot, set the updateStrategy to OnDelete, and remove this from the pod template; " +
+	"then delete one old pod at a time, and wait until its member has joined the cluster again; at the end, restore the updateStrategy"
+
+const checkStopScript = "find out what it does. If it removes the member or deletes its data, " + replaceByHand
+
+// risksAtStop lists how the pod would remove its member from the cluster, or delete its data, when
+// it stops: through a preStop hook, or through commands that a start script runs after the end of etcd.
+func (pod Start) risksAtStop() (risks []scriptRisk) {
+	pod.assumeMissing = true         // a script may do nothing if a certain file exists, but the file may be missing
+	etcd := sync.OnceValue(pod.Etcd) // takes long and is seldom needed
+	for _, c := range pod.longRunningContainers() {
+		risks = append(risks, pod.risksOfStopHandler(c, etcd)...)
+		if c.Lifecycle != nil && c.Lifecycle.PreStop != nil {
+			risks = append(risks, pod.risksOfPreStop(c, etcd)...)
+		}
+	}
+	return risks
+}
+
+func (pod Start) risksOfStopHandler(c *corev1.Container, etcd func() Process) []scriptRisk {
+	result := pod.simulate(c, commandLine(c))
+	return pod.risksOfStopScript(c, etcd, stopScript{
+		name: "the stop handler of container " + c.Name, sentence: "container " + c.Name + " %s when it stops",
+		line: commandLine(c), results: []simulated{result}, calls: callsAtStop(result.Calls),
+		// A single word without a path is usually a function from a file of the image, which only stops etcd.
+		mayLeave: func(call script.Call) bool { return call.AtStop && strings.ContainsAny(call.UnreadProgram(), "/ ") },
+	})
+}
+
+func (pod Start) risksOfPreStop(c *corev1.Container, etcd func() Process) []scriptRisk {
+	hook, name := c.Lifecycle.PreStop, "preStop of container "+c.Name
+	if get := hook.HTTPGet; get != nil && c == etcd().Container {
+		return []scriptRisk{{Risk: guard.Risk{
+			What:   fmt.Sprintf("%s calls %s on port %s, and etcdroll cannot know whether this removes the member from the cluster", name, get.Path, get.Port.String()),
+			Remedy: checkStopScript,
+			Script: digestOf(scriptIdentity{Line: requestOf(get), Image: c.Image}),
+		}}}
+	}
+	if hook.Exec == nil {
+		return nil
+	}
+	// The hook is simulated twice, to miss no call:
+	//   - without the data of etcd. If the hook checks the output of a program, both branches then count.
+	//   - with the data. If the hook deletes the data only if it exists, the deletion is then certain.
+	line := hook.Exec.Command
+	without, with := pod.simulate(c, line), pod.withExistingData(func() volumePath { return etcd().dataDir() }).simulate(c, line)
+	risks := pod.risksOfStopScript(c, etcd, stopScript{
+		name: name, sentence: name + " %s",
+		line: line, results: []simulated{without, with}, calls: slices.Concat(without.Calls, with.Calls),
+		mayLeave: func(call script.Call) bool { return call.UnreadProgram() != "" },
+	})
+	if strings.Contains(strings.Join(line, " "), "/opt/bitnami/scripts/etcd/prestop.sh") {
+		for i := range risks {
+			risks[i].Remedy += ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
+			risks[i].ChartValue = guard.Setting{Key: "removeMemberOnContainerTermination", Value: "false"}
+		}
+	}
+	return risks
+}
+
+// requestOf describes a hook in the same words before and after the API server has filled in its defaults.
+func requestOf(get *corev1.HTTPGetAction) []string {
+	words := []string{string(cmp.Or(get.Scheme, corev1.URISchemeHTTP)), get.Host, get.Port.String(), cmp.Or(get.Path, "/")}
+	for _, header := range get.HTTPHeaders {
+		words = append(words, header.Name, header.Value)
+	}
+	return words
+}
+
+// stopScript is a preStop hook, or the part of a start script that runs when the container stops.
+type stopScript struct {
+	name     string
+	sentence string // with %s for what the script does
+	line     []string
+	results  []simulated
+	calls    []script.Call
+	mayLeave func(script.Call) bool // whether the call is of an unknown program that may remove the member
+}
+
+// risksOfStopScript returns the harm that the script is known to do, and the part that cannot be read.
+func (pod Start) risksOfStopScript(c *corev1.Container, etcd func() Process, s stopScript) (risks []scriptRisk) {
+	dataDir := func() volumePath { return etcd().dataDir() }
+	var unread string
+	isCutOff := false
+	var unknownPrograms []script.Call
+	for _, call := range s.calls {
+		switch harm := callRisk(call, c, dataDir); {
+		case call.Unread == overPodLimit:
+			isCutOff = true
+		case call.Unread != "":
+			unread = cmp.Or(unread, cannotRead(s.name, call.Unread))
+		case harm != "" && len(risks) == 0:
+			risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{Kind: kindStop, What: safetext.OneLine(fmt.Sprintf(s.sentence, harm), 300), Remedy: replaceByHand}})
+		case harm == "" && s.mayLeave(call) && c == etcd().Container:
+			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+safetext.OneLine(call.UnreadProgram(), 200))+", and etcdroll cannot check whether this removes the member from the cluster")
+			unknownPrograms = append(unknownPrograms, call)
+		}
+	}
+	if isCutOff {
+		risks = append(risks, scriptRisk{overPodLimit: &pod})
+	}
+	if unread != "" {
+		risks = append(risks, scriptRisk{Risk: guard.Risk{What: unread, Remedy: checkStopScript, Script: pod.digestOfScript(c, s.line, s.results, unknownPrograms)}})
+	}
+	return risks
+}
+
+// longRunningContainers lists the containers that run until the pod stops, because these can do harm
+// at that moment. An init container with the restart policy Always is one of them.
+func (pod Start) longRunningContainers() []*corev1.Container {
+	var list []*corev1.Container
+	for i := range pod.spec.InitContainers {
+		if c := &pod.spec.InitContainers[i]; c.RestartPolicy != nil && *c.RestartPolicy == corev1.ContainerRestartPolicyAlways {
+			list = append(list, c)
+		}
+	}
+	for i := range pod.spec.Containers {
+		list = append(list, &pod.spec.Containers[i])
+	}
+	return list
+}
+
+// callsAtStop selects the calls of a start script that run when the container stops, because they may remove the member
+// from the cluster. These are the calls in handlers of trap, and those after the script has waited for the end of etcd.
+// If the script starts etcd several times, only the last etcd counts. The others only prepare the data.
+func callsAtStop(calls []script.Call) []script.Call {
+	var atStop []script.Call
+	etcdInBackground, etcdEnded := false, false
+	for _, call := range calls {
+		if _, startsEtcd := call.EtcdArguments(); startsEtcd {
+			etcdInBackground, etcdEnded, atStop = call.Background, false, nil
+		}
+		etcdEnded = etcdEnded || etcdInBackground && call.Words[0] == "wait"
+		if etcdEnded || call.AtStop {
+			atStop = append(atStop, call)
+		}
+	}
+	return atStop
+}
