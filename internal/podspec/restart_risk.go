@@ -32,8 +32,11 @@ type scriptRisk struct {
 // member differently, or the members above a certain index.
 func typicalPods(set *appsv1.StatefulSet, maps ConfigMaps) (pods []Start) {
 	last := max(0, Replicas(set)-1)
+	var before *simulations
 	for _, index := range slices.Compact([]int{0, min(1, last), last}) {
-		pods = append(pods, OfTemplate(set, index, maps))
+		pod := OfTemplate(set, index, maps)
+		pod.simulations.podBefore, before = before, pod.simulations
+		pods = append(pods, pod)
 	}
 	return pods
 }

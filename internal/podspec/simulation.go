@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -16,16 +17,30 @@ const (
 	maxPodWork      = 8 * script.MaxSteps // etcdroll reads a line up to four times, with different assumptions
 )
 
+// maxResults also limits the lines that maxCommandLines does not count: probes, and texts that may be scripts.
+const maxResults = 6 * maxCommandLines
+
 // workOfShortLine is allowed for each line after maxPodWork, so that a long script hides no plain rm -rf.
 var workOfShortLine = script.Work{Size: 2 << 10, Steps: 30, Handling: 16 << 10}
 
 var overPodLimit = fmt.Sprintf("the pod has too many or too long scripts: the limit is %d command lines, and the work of %d commands", maxCommandLines, maxPodWork)
 
-// simulations has the command lines of one pod that are simulated already. It is not safe for concurrent use.
+// simulations has the command lines of one pod that are simulated already.
 type simulations struct {
+	mutex   sync.Mutex // not held during a simulation, which may need another one for the data directory
 	results map[simulationKey]simulated
 	tooMany map[containerLine]bool // the lines after maxCommandLines
 	work    int
+
+	podBefore *simulations // of the same template; nil for the first
+}
+
+// usedWork counts a pod as over its limit if the one before is, because the template is refused then anyway.
+func (s *simulations) usedWork() int {
+	if s.podBefore != nil && s.podBefore.usedWork() >= maxPodWork {
+		return maxPodWork + s.work
+	}
+	return s.work
 }
 
 type containerLine struct{ container, words string }
@@ -87,18 +102,22 @@ func (pod Start) simulate(c *corev1.Container, line []string) simulated {
 	}
 	done := pod.simulations
 	key := simulationKey{keyOfLine(c, line), len(pod.configMaps) > 0, pod.assumeMissing, pod.existingData != nil}
-	if result, known := done.results[key]; known {
+	done.mutex.Lock()
+	result, known := done.results[key]
+	count, work := len(done.results), done.usedWork()
+	done.mutex.Unlock()
+	if known {
 		return result
 	}
 	notRead := script.Call{Words: []string{"too-many-scripts.sh"}, Unread: overPodLimit}
-	if done.tooMany[key.containerLine] || len(done.results) >= 6*maxCommandLines || done.work >= 2*maxPodWork {
+	if done.tooMany[key.containerLine] || count >= maxResults || work >= 2*maxPodWork {
 		return simulated{Result: script.Result{Calls: []script.Call{notRead}}}
 	}
 	allowed := script.Limits()
-	if done.work >= maxPodWork {
+	if work >= maxPodWork {
 		allowed = workOfShortLine
 	}
-	result := simulated{mountedFiles: map[string]bool{}}
+	result = simulated{mountedFiles: map[string]bool{}}
 	host := pod.host(c, result.mountedFiles)
 	words, room := make([]string, len(line)), script.MaxSize
 	for i := range line {
@@ -108,6 +127,8 @@ func (pod Start) simulate(c *corev1.Container, line []string) simulated {
 	if result.OverLimit && allowed == workOfShortLine {
 		result.Calls = append(slices.DeleteFunc(result.Calls, func(call script.Call) bool { return call.Unread != "" }), notRead)
 	}
+	done.mutex.Lock()
+	defer done.mutex.Unlock()
 	done.work += result.Work.Total()
 	done.results[key] = result
 	return result

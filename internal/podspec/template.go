@@ -2,6 +2,7 @@ package podspec
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,17 +28,14 @@ func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 	}
 	processes := firstPod.etcdProcesses()
 	etcd := firstPod.mainEtcd(processes)
-	var found []scriptRisk
+	var atStop, ofSettings, atStart []scriptRisk
 	for _, pod := range pods {
-		found = append(found, pod.risksAtStop()...)
+		atStop, atStart = append(atStop, pod.risksAtStop()...), append(atStart, pod.risksAtStart()...)
 	}
 	for _, risk := range firstPod.membershipRisks(set, etcd) {
-		found = append(found, scriptRisk{Risk: risk})
+		ofSettings = append(ofSettings, scriptRisk{Risk: risk})
 	}
-	for _, pod := range pods {
-		found = append(found, pod.risksAtStart()...)
-	}
-	for _, risk := range sumUpRisks(found) {
+	for _, risk := range sumUpRisks(slices.Concat(atStop, ofSettings, atStart)) {
 		t.SetRisk(risk)
 	}
 	if etcd.Container == nil {

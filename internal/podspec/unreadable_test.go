@@ -22,7 +22,7 @@ const (
 	noShell   = "\nfi\n"
 )
 
-var tooManySteps = strings.Repeat(":;", script.MaxSteps)
+var tooManySteps = strings.Repeat(":;", script.MaxSteps+1)
 
 // change edits the pod template, and the ConfigMap that is mounted at /scripts.
 type change func(spec *corev1.PodSpec, files map[string]string)

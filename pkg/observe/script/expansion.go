@@ -13,8 +13,7 @@ import (
 // arithmetic evaluates a calculation of a container's script, such as ((i < 3)). As in a shell, the result 0 counts
 // as a failure.
 func (sim *simulation) arithmetic(s *shell, x syntax.ArithmExpr) exitStatus {
-	sim.handleExpansion(s, x)
-	sim.calculates = true // also if x is a single word
+	sim.handleExpansion(s, x, true)
 	n, err := expand.Arithm(sim.expandConfig(s), x)
 	switch {
 	case err != nil:
@@ -30,7 +29,7 @@ func (sim *simulation) arithmetic(s *shell, x syntax.ArithmExpr) exitStatus {
 func (sim *simulation) fields(s *shell, list []*syntax.Word) []string {
 	var words []string
 	for _, one := range list {
-		parts := sim.handleExpansion(s, one)
+		parts := sim.handleExpansion(s, one, false)
 		sim.handle(braceAlternatives(one) * parts * itemCost)
 		for word, err := range expand.FieldsSeq(sim.expandConfig(s), one) {
 			words = append(words, sim.limited(word, err))
@@ -54,7 +53,7 @@ func (sim *simulation) word(s *shell, w *syntax.Word) string {
 // expanded replaces variables and $(commands) in a word of a container's script. expandWord is the function of the
 // package expand for this kind of word, such as a pattern.
 func (sim *simulation) expanded(s *shell, w *syntax.Word, expandWord func(*expand.Config, *syntax.Word) (string, error)) string {
-	sim.handleExpansion(s, w)
+	sim.handleExpansion(s, w, false)
 	text, err := expandWord(sim.expandConfig(s), w)
 	return sim.limited(text, err)
 }
@@ -77,7 +76,7 @@ func (sim *simulation) limited(text string, err error) string {
 func (sim *simulation) expandConfig(s *shell) *expand.Config {
 	var env expand.Environ = variables{s, sim}
 	if sim.calculates {
-		env = operands{variables{s, sim}}
+		env = operands{variables{s, sim}, new(int)}
 	}
 	return &expand.Config{Env: env, CmdSubst: func(w io.Writer, c *syntax.CmdSubst) error {
 		inner := s.copy()
@@ -87,6 +86,9 @@ func (sim *simulation) expandConfig(s *shell) *expand.Config {
 		}
 		sim.statements(inner, c.Stmts)
 		sim.handle(len(inner.output))
+		if o, calculates := env.(operands); calculates {
+			o.handleValue(inner.output)
+		}
 		_, err := fmt.Fprint(w, inner.output)
 		return err
 	}, ProcSubst: func(p *syntax.ProcSubst) (string, error) {

@@ -2,6 +2,7 @@ package script
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,9 +14,10 @@ import (
 // what a word will cost before it is expanded.
 
 // handleExpansion counts the parts of a word or a calculation, and returns their number.
-func (sim *simulation) handleExpansion(s *shell, root syntax.Node) (parts int) {
+func (sim *simulation) handleExpansion(s *shell, root syntax.Node, isCalculation bool) (parts int) {
 	depth := 0
-	sim.calculates = false
+	var literals []string
+	sim.calculates = isCalculation
 	syntax.Walk(root, func(n syntax.Node) bool {
 		switch n := n.(type) {
 		case nil:
@@ -23,6 +25,10 @@ func (sim *simulation) handleExpansion(s *shell, root syntax.Node) (parts int) {
 			return true
 		case *syntax.CmdSubst, *syntax.ProcSubst: // their commands count when they run
 			return false
+		case *syntax.Lit:
+			literals = append(literals, n.Value)
+		case *syntax.SglQuoted:
+			literals = append(literals, n.Value)
 		case *syntax.ArithmExp:
 			sim.calculates = true
 		case *syntax.ParamExp:
@@ -36,23 +42,44 @@ func (sim *simulation) handleExpansion(s *shell, root syntax.Node) (parts int) {
 		sim.handle(itemCost / 4)
 		return true
 	})
+	if sim.calculates && slices.ContainsFunc(literals, mayBeDeepCalculation) {
+		panic(overLimit(overNesting))
+	}
 	return parts
+}
+
+// mayBeDeepCalculation is for quoted text, which the parser has not looked into: $(("((1))")).
+func mayBeDeepCalculation(text string) bool {
+	return strings.Count(text, "(")+strings.Count(text, "[") > 5*MaxNesting
 }
 
 // operands are the variables of a word with a calculation. That evaluates a value as a calculation too, which may
 // name the same variable again.
-type operands struct{ variables }
+type operands struct {
+	variables
+	brackets *int // in all values so far; the package expand takes several KiB of stack for each
+}
 
 func (o operands) Get(name string) expand.Variable {
 	value := o.variables.Get(name)
-	for _, text := range append([]string{value.Str}, value.List...) {
-		for _, c := range []byte(text) {
-			if strings.IndexByte("([+-*/%!~?=<>&|^,", c) >= 0 {
-				o.sim.handle(8 * itemCost)
-			}
-		}
+	o.handleValue(value.Str)
+	for _, item := range value.List {
+		o.handleValue(item)
 	}
 	return value
+}
+
+func (o operands) handleValue(text string) {
+	for _, c := range []byte(text) {
+		switch {
+		case c == '(' || c == '[':
+			if *o.brackets++; *o.brackets > 5*MaxNesting { // not each is nested in the one before
+				panic(overLimit(overNesting))
+			}
+		case strings.IndexByte("+-*!~?=", c) >= 0:
+			o.sim.handle(8 * itemCost)
+		}
+	}
 }
 
 // handlePattern counts expansions such as ${a%pattern} and ${a//old/new}.
