@@ -25,6 +25,9 @@ var workOfShortLine = script.Work{Size: 2 << 10, Steps: 30, Handling: 16 << 10}
 
 var overPodLimit = fmt.Sprintf("the pod has too many or too long scripts: the limit is %d command lines, and the work of %d commands", maxCommandLines, maxPodWork)
 
+// scriptCache serves all pods and StatefulSets. A result from it counts towards the limits of a pod like a new one.
+var scriptCache = new(script.Cache)
+
 // simulations has the command lines of one pod that are simulated already.
 type simulations struct {
 	mutex   sync.Mutex // not held during a simulation, which may need another one for the data directory
@@ -121,11 +124,11 @@ func (pod Start) simulate(c *corev1.Container, line []string) simulated {
 	host := pod.host(c, result.mountedFiles)
 	words, room := make([]string, len(line)), script.MaxSize
 	for i := range line {
-		words[i] = expandWithin(line[i], host.Env, &room)
+		words[i] = expandWithin(line[i][:min(len(line[i]), 2*script.MaxSize)], host.Env, &room) // still over the limit
 	}
-	result.Result = script.Read(host, words, allowed)
+	result.Result = scriptCache.Read(host, words, allowed)
 	if result.OverLimit && allowed == workOfShortLine {
-		result.Calls = append(slices.DeleteFunc(result.Calls, func(call script.Call) bool { return call.Unread != "" }), notRead)
+		result.Calls = append(slices.DeleteFunc(slices.Clone(result.Calls), func(call script.Call) bool { return call.Unread != "" }), notRead)
 	}
 	done.mutex.Lock()
 	defer done.mutex.Unlock()

@@ -247,16 +247,29 @@ func BenchmarkEtcd(b *testing.B) {
 if [ -e /data/id ]; then etcdctl member list | grep "${HOSTNAME##*-}"; else until ping -c1 etcd-0; do sleep 1; done; fi
 `
 	set, maps := setWith(start(strings.Repeat(part, 5) + startEtcd))
-	for b.Loop() {
-		OfTemplate(set, 0, maps).Etcd()
-	}
+	b.Run("first", func(b *testing.B) {
+		for b.Loop() {
+			scriptCache = new(script.Cache)
+			OfTemplate(set, 0, maps).Etcd()
+		}
+	})
+	b.Run("again", func(b *testing.B) {
+		for b.Loop() {
+			OfTemplate(set, 0, maps).Etcd()
+		}
+	})
 }
 
 // BenchmarkTemplate judges a template that uses up all limits of its pods.
 func BenchmarkTemplate(b *testing.B) {
 	text := "for a in {a..z}; do for b in {a..z}; do for c in {a..z}; do if t; then V=$a$b$c; fi; done; done; done"
-	set, maps := setWith(slices.Repeat([]change{sidecar(sh(text)...)}, 2*maxCommandLines)...)
+	var sidecars []change
+	for i := range 2 * maxCommandLines {
+		sidecars = append(sidecars, sidecar(sh(fmt.Sprint(text, " #", i))...))
+	}
+	set, maps := setWith(sidecars...)
 	for b.Loop() {
+		scriptCache = new(script.Cache)
 		Template(set, maps)
 	}
 }

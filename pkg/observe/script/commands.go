@@ -326,11 +326,8 @@ func (sim *simulation) file(s *shell, name string) (text string, known bool) {
 	if text, written := s.files.lookup(name); written {
 		return text, true
 	}
-	if sim.host.File == nil {
-		return "", false
-	}
-	text, mounted := sim.host.File(name)
-	return text, mounted && text != UnknownValue(name)
+	mounted := sim.ask(isMounted, name)
+	return mounted.text, mounted.yes && mounted.text != UnknownValue(name)
 }
 
 // contentOf returns the text of a file. If etcdroll does not know the text, the result is $(cat): the

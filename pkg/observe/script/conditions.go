@@ -126,19 +126,17 @@ func (sim *simulation) unary(s *shell, operator, x string) exitStatus {
 		return exitStatusOf(x != "")
 	case "-e", "-f", "-s", "-r", "-d", "-x":
 		x = absolute(s.dir, x)
-		if sim.host.HasData != nil && sim.host.HasData(x) {
+		if sim.ask(hasData, x).yes {
 			return success
 		}
 		if _, known := sim.file(s, x); known {
 			return exitStatusOf(operator != "-d") // it is a file and not a directory
 		}
-		if sim.host.File != nil {
-			if _, mounted := sim.host.File(x); mounted {
-				return success
-			}
+		if sim.ask(isMounted, x).yes {
+			return success
 		}
 		// On a volume that outlives the pod, a person may have to create the file, for example to request a restore.
-		sim.dependsOnPerson = sim.host.OutlivesPod != nil && sim.host.OutlivesPod(x)
+		sim.dependsOnPerson = sim.ask(outlivesPod, x).yes
 	}
 	return uncertain
 }
@@ -147,19 +145,19 @@ func (sim *simulation) unary(s *shell, operator, x string) exitStatus {
 // start of a member. etcdroll does not know the output of a program. But in a pod that restarts it is not
 // empty: ls lists the data, and etcdctl lists the member.
 func (sim *simulation) hasOutput(value string) exitStatus {
-	if sim.podRestarts() && sim.outputs[value] {
+	if sim.outputs[value] && sim.ask(podRestarts, "").yes {
 		return success
 	}
 	return uncertain
 }
 
-// podRestarts reports whether the simulated pod finds data of etcd from an earlier start.
-func (sim *simulation) podRestarts() bool { return sim.host.HasData != nil }
-
 var healthCheck = regexp.MustCompile(`^\S*etcdctl\b.* (endpoint (health|status)|cluster-health|member list)\b`)
 
 // asksOtherMembers reports whether a script checks with this call that the rest of the cluster runs.
 func (sim *simulation) asksOtherMembers(call Call) bool {
+	if !strings.Contains(call.Words[0], "etcdctl") {
+		return false
+	}
 	line, variable := strings.Join(call.Words, " "), call.Env["ETCDCTL_ENDPOINTS"]
 	namesEndpoints := variable != "" || strings.Contains(line, "--endpoint") // the default is the pod's own member
 	isNamed := func(address string) bool { return strings.Contains(line+variable, address) }

@@ -54,6 +54,10 @@ func parseStatements(text string) (p parsed) {
 			p.unread = parseFailure(err)
 			break
 		}
+		if len(p.statements) > 2*MaxSteps { // the simulation does not get so far, even in a handler
+			p.unread = overSteps
+			break
+		}
 		p.statements = append(p.statements, statement)
 	}
 	return p

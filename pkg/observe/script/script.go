@@ -69,7 +69,12 @@ func Simulate(h Host, line []string) (calls []Call, files map[string]string) {
 
 // Read is Simulate with all that it finds out. allowed is at most Limits.
 func Read(h Host, line []string, allowed Work) Result {
-	sim := &simulation{host: h, allowed: allowed, parsed: map[string]parsed{}, outputs: map[string]bool{}}
+	result, _ := simulate(h, line, allowed)
+	return result
+}
+
+func simulate(h Host, line []string, allowed Work) (Result, map[question]answer) {
+	sim := &simulation{host: h, allowed: allowed, parsed: map[string]parsed{}, outputs: map[string]bool{}, answers: map[question]answer{}}
 	s := shell{dir: h.Dir}
 	sim.withinLimits(false, func() {
 		for name, value := range h.Env {
@@ -80,7 +85,7 @@ func Read(h Host, line []string, allowed Work) Result {
 		sim.start(&s, line)
 	})
 	sim.withinLimits(true, sim.runTrapHandlers)
-	return Result{Calls: sim.calls, Files: maps.Collect(s.files.all()), Scripts: slices.Sorted(maps.Keys(sim.parsed)), Work: sim.work, OverLimit: sim.overLimit}
+	return Result{Calls: sim.calls, Files: maps.Collect(s.files.all()), Scripts: slices.Sorted(maps.Keys(sim.parsed)), Work: sim.work, OverLimit: sim.overLimit}, sim.answers
 }
 
 // EtcdArguments returns the arguments of etcd, if the call starts a member.

@@ -24,6 +24,7 @@ const (
 // simulation finds out which programs a container's script would start. It runs nothing.
 type simulation struct {
 	host       Host
+	answers    map[question]answer
 	calls      []Call
 	etcdStarts int             // how many of the calls start etcd
 	outputs    map[string]bool // the unknown values that stand for what the calls print
@@ -218,7 +219,7 @@ func (sim *simulation) start(s *shell, words []string) exitStatus {
 	output := UnknownValue(path.Base(words[0]))
 	sim.outputs[output] = true
 	s.print(output)
-	if sim.podRestarts() && sim.asksOtherMembers(call) {
+	if sim.asksOtherMembers(call) && sim.ask(podRestarts, "").yes {
 		return success // etcdroll restarts a pod only while all other members are healthy
 	}
 	return uncertain
