@@ -84,7 +84,9 @@ func (pod Start) digestOfScript(c *corev1.Container, line []string, results []si
 }
 
 // addScriptVariables adds the variables whose values the command line runs, as in eval "$SCRIPT".
-func (pod Start) addScriptVariables(id *scriptIdentity, names map[string]bool, c *corev1.Container, results []simulated, unknownPrograms []script.Call) {
+func (pod Start) addScriptVariables(id *scriptIdentity, names map[string]bool, c *corev1.Container, results []simulated,
+	unknownPrograms []script.Call,
+) {
 	inLine := strings.Join(id.Line, " ")
 	var texts []string
 	for _, result := range results {
@@ -105,7 +107,8 @@ func (pod Start) addScriptVariables(id *scriptIdentity, names map[string]bool, c
 		if !used[name] {
 			continue
 		}
-		isCode := strings.ContainsAny(value, " \n;") && (strings.Contains(inLine, "$("+name+")") || strings.Contains(ran, strings.Join(strings.Fields(value), " ")))
+		isCode := strings.ContainsAny(value, " \n;") &&
+			(strings.Contains(inLine, "$("+name+")") || strings.Contains(ran, strings.Join(strings.Fields(value), " ")))
 		if isCode || programs[value] || slices.Contains(texts, value) || len(value) > script.MaxValue {
 			id.Variables[name] = cmp.Or(written[name], value)
 		}

@@ -23,7 +23,8 @@ const maxResults = 6 * maxCommandLines
 // workOfShortLine is allowed for each line after maxPodWork, so that a long script hides no plain rm -rf.
 var workOfShortLine = script.Work{Size: 2 << 10, Steps: 30, Handling: 16 << 10}
 
-var overPodLimit = fmt.Sprintf("the pod has too many or too long scripts: the limit is %d command lines, and the work of %d commands", maxCommandLines, maxPodWork)
+var overPodLimit = fmt.Sprintf("the pod has too many or too long scripts: the limit is %d command lines, and the work of %d commands",
+	maxCommandLines, maxPodWork)
 
 // scriptCache serves all pods and StatefulSets. A result from it counts towards the limits of a pod like a new one.
 var scriptCache = new(script.Cache)

@@ -62,7 +62,8 @@ func (pod Start) risksOfPreStop(c *corev1.Container, etcd func() Process) []scri
 	hook, name := c.Lifecycle.PreStop, "preStop of container "+c.Name
 	if get := hook.HTTPGet; get != nil && c == etcd().Container {
 		return []scriptRisk{{Risk: guard.Risk{
-			What:   fmt.Sprintf("%s calls %s on port %s, and etcdroll cannot know whether this removes the member from the cluster", name, get.Path, get.Port.String()),
+			What: fmt.Sprintf("%s calls %s on port %s, and etcdroll cannot know whether this removes the member from the cluster",
+				name, safetext.OneLine(get.Path, 200), get.Port.String()),
 			Remedy: checkStopScript,
 			Script: digestOf(scriptIdentity{Line: requestOf(get), Image: c.Image}),
 		}}}
@@ -80,9 +81,9 @@ func (pod Start) risksOfPreStop(c *corev1.Container, etcd func() Process) []scri
 		line: line, results: []simulated{without, with}, calls: slices.Concat(without.Calls, with.Calls),
 		mayLeave: func(call script.Call) bool { return call.UnreadProgram() != "" },
 	})
-	if strings.Contains(strings.Join(line, " "), "/opt/bitnami/scripts/etcd/prestop.sh") {
+	if strings.Contains(strings.Join(line, " "), "/opt/bitnami/scripts/etcd/prestop.sh") { // known to remove the member
 		for i := range risks {
-			risks[i].Remedy += ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
+			risks[i].Remedy = replaceByHand + ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
 			risks[i].ChartValue = guard.Setting{Key: "removeMemberOnContainerTermination", Value: "false"}
 		}
 	}
@@ -121,9 +122,11 @@ func (pod Start) risksOfStopScript(c *corev1.Container, etcd func() Process, s s
 		case call.Unread != "":
 			unread = cmp.Or(unread, cannotRead(s.name, call.Unread))
 		case harm != "" && len(risks) == 0:
-			risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{Kind: kindStop, What: safetext.OneLine(fmt.Sprintf(s.sentence, harm), 300), Remedy: replaceByHand}})
+			what := safetext.OneLine(fmt.Sprintf(s.sentence, harm), 300)
+			risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{Kind: kindStop, What: what, Remedy: replaceByHand}})
 		case harm == "" && s.mayLeave(call) && c == etcd().Container:
-			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+safetext.OneLine(call.UnreadProgram(), 200))+", and etcdroll cannot check whether this removes the member from the cluster")
+			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+safetext.OneLine(call.UnreadProgram(), 200))+
+				", and etcdroll cannot check whether this removes the member from the cluster")
 			unknownPrograms = append(unknownPrograms, call)
 		}
 	}
@@ -131,7 +134,8 @@ func (pod Start) risksOfStopScript(c *corev1.Container, etcd func() Process, s s
 		risks = append(risks, scriptRisk{overPodLimit: &pod})
 	}
 	if unread != "" {
-		risks = append(risks, scriptRisk{Risk: guard.Risk{What: unread, Remedy: checkStopScript, Script: pod.digestOfScript(c, s.line, s.results, unknownPrograms)}})
+		digest := pod.digestOfScript(c, s.line, s.results, unknownPrograms)
+		risks = append(risks, scriptRisk{Risk: guard.Risk{What: unread, Remedy: checkStopScript, Script: digest}})
 	}
 	return risks
 }

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -28,6 +29,7 @@ func BenchmarkCostly(b *testing.B) {
 
 // measure also reports the most memory that the Go runtime holds, with stacks and garbage.
 func measure(b *testing.B, text string) {
+	b.ReportAllocs()
 	debug.FreeOSMemory()
 	stop, peak := make(chan struct{}), make(chan uint64)
 	go func() {
@@ -45,13 +47,24 @@ func measure(b *testing.B, text string) {
 		}
 	}()
 	var work Work
+	var used time.Duration
 	for b.Loop() {
+		before := processorTime()
 		work = readScript(text).Work
+		used += processorTime() - before
 		b.StopTimer()
 		runtime.GC() // the peak is that of one reading
 		b.StartTimer()
 	}
 	close(stop)
+	b.ReportMetric(used.Seconds()*1000/float64(b.N), "cpu-ms/op")
 	b.ReportMetric(float64(<-peak)/(1<<20), "peak-MiB")
 	b.ReportMetric(float64(work.Steps), "commands")
+}
+
+// processorTime depends less than a clock on what else the machine does.
+func processorTime() time.Duration {
+	var used syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // fails only for wrong arguments
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

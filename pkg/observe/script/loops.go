@@ -100,7 +100,8 @@ type runningFunction struct {
 func (sim *simulation) waitsByRecursion(s *shell, call runningFunction) bool {
 	for _, outer := range slices.Backward(sim.running) {
 		if outer.body == call.body {
-			return outer.sleeps < call.sleeps && slices.Equal(outer.arguments, call.arguments) && (s.conditional || s.maySkip != nothing || unchanged(outer.vars, call.vars))
+			turnsNotKnown := s.conditional || s.maySkip != nothing || unchanged(outer.vars, call.vars)
+			return turnsNotKnown && outer.sleeps < call.sleeps && slices.Equal(outer.arguments, call.arguments)
 		}
 	}
 	return false

@@ -74,7 +74,10 @@ func Read(h Host, line []string, allowed Work) Result {
 }
 
 func simulate(h Host, line []string, allowed Work) (Result, map[question]answer) {
-	sim := &simulation{host: h, allowed: allowed, parsed: map[string]parsed{}, outputs: map[string]bool{}, answers: map[question]answer{}}
+	sim := &simulation{
+		host: h, allowed: allowed,
+		parsed: map[string]parsed{}, outputs: map[string]bool{}, answers: map[question]answer{},
+	}
 	s := shell{dir: h.Dir}
 	sim.withinLimits(false, func() {
 		for name, value := range h.Env {
@@ -85,7 +88,8 @@ func simulate(h Host, line []string, allowed Work) (Result, map[question]answer)
 		sim.start(&s, line)
 	})
 	sim.withinLimits(true, sim.runTrapHandlers)
-	return Result{Calls: sim.calls, Files: maps.Collect(s.files.all()), Scripts: slices.Sorted(maps.Keys(sim.parsed)), Work: sim.work, OverLimit: sim.overLimit}, sim.answers
+	files, scripts := maps.Collect(s.files.all()), slices.Sorted(maps.Keys(sim.parsed))
+	return Result{Calls: sim.calls, Files: files, Scripts: scripts, Work: sim.work, OverLimit: sim.overLimit}, sim.answers
 }
 
 // EtcdArguments returns the arguments of etcd, if the call starts a member.
