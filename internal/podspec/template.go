@@ -1,8 +1,8 @@
 package podspec
 
 import (
-	"cmp"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,19 +20,28 @@ const defaultGrace = 30 * time.Second
 // Template returns what the gates, the checks before each step, need to know about the pod
 // template.
 func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
-	firstPod := OfTemplate(set, 0, maps)
+	pods := typicalPods(set, maps)
+	firstPod := pods[0]
 	t := guard.Template{Grace: defaultGrace}
-	t.SetRisk(stopRisk(set, maps))
 	if s := firstPod.spec.TerminationGracePeriodSeconds; s != nil {
 		t.Grace = time.Duration(*s) * time.Second
 	}
 	processes := firstPod.etcdProcesses()
 	etcd := firstPod.mainEtcd(processes)
+	var atStop, ofSettings, atStart []scriptRisk
+	for _, pod := range pods {
+		atStop, atStart = append(atStop, pod.risksAtStop()...), append(atStart, pod.risksAtStart()...)
+	}
+	for _, risk := range firstPod.membershipRisks(set, etcd) {
+		ofSettings = append(ofSettings, scriptRisk{Risk: risk})
+	}
+	for _, risk := range sumUpRisks(slices.Concat(atStop, ofSettings, atStart)) {
+		t.SetRisk(risk)
+	}
 	if etcd.Container == nil {
 		t.DataDetail = "no container runs etcd"
 		return t
 	}
-	t.SetRisk(cmp.Or(firstPod.membershipRisk(set, etcd), startRisk(set, maps)))
 	t.Flags = etcd.flags
 	t.Version = imageVersion(etcd.Container.Image)
 	t.QuotaBytes = quotaBytes(etcd)

@@ -176,7 +176,9 @@ func (o *Observer) checkOldHooks(ctx context.Context, s *Observation) error {
 			_, err := readConfigMaps(ctx, cmp.Or(o.Present, o.API), s.Object.Namespace, &pod.Spec, s.presentMaps)
 			errs = append(errs, err)
 		}
-		s.Template.SetRisk(podspec.RiskOfPod(pod, s.presentMaps))
+		for _, risk := range podspec.RiskOfPod(pod, s.presentMaps) {
+			s.Template.SetRisk(risk)
+		}
 	}
 	return safetext.JoinErrors(errs...)
 }

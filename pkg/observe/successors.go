@@ -53,7 +53,9 @@ func (s *Observation) returning(c *successor.Cluster, evicted int) *roll.Returni
 			continue
 		}
 		r := &roll.Returning{Index: evicted, Template: podspec.Template(c.Running[i], s.configMaps), Successor: c.Compare(evicted, c.Running[i], s.Set.CurrentRevision)}
-		r.Template.SetRisk(podspec.RiskOfPod(s.PodObjects[evicted], s.configMaps))
+		for _, risk := range podspec.RiskOfPod(s.PodObjects[evicted], s.configMaps) {
+			r.Template.SetRisk(risk)
+		}
 		return r
 	}
 	return nil

@@ -1,7 +1,6 @@
 package script
 
 import (
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -49,6 +48,8 @@ func and(a, b exitStatus) exitStatus { return not(or(not(a), not(b))) }
 // doubleBracket evaluates a condition [[ ... ]] of a container's script. The result is uncertain if it depends on a
 // value that etcdroll does not know.
 func (sim *simulation) doubleBracket(s *shell, x syntax.TestExpr) exitStatus {
+	sim.enter()
+	defer sim.leave()
 	switch x := x.(type) {
 	case *syntax.ParenTest:
 		return sim.doubleBracket(s, x.X)
@@ -76,11 +77,11 @@ func (sim *simulation) doubleBracket(s *shell, x syntax.TestExpr) exitStatus {
 		left := sim.word(s, a)
 		switch x.Op {
 		case syntax.TsMatch, syntax.TsMatchShort:
-			return matchesGlob(left, sim.expanded(s, b, expand.Pattern))
+			return sim.matchesGlob(left, sim.expanded(s, b, expand.Pattern))
 		case syntax.TsNoMatch:
-			return not(matchesGlob(left, sim.expanded(s, b, expand.Pattern)))
+			return not(sim.matchesGlob(left, sim.expanded(s, b, expand.Pattern)))
 		case syntax.TsReMatch:
-			return s.matchRegexp(left, sim.word(s, b))
+			return sim.matchRegexp(s, left, sim.word(s, b))
 		}
 		return sim.compare(left, x.Op.String(), sim.word(s, b))
 	}
@@ -89,6 +90,7 @@ func (sim *simulation) doubleBracket(s *shell, x syntax.TestExpr) exitStatus {
 
 // singleBracket evaluates a condition [ ... ] of a container's script. words is the text between the brackets.
 func (sim *simulation) singleBracket(s *shell, words []string) exitStatus {
+	sim.handle(len(words))
 	for _, operator := range []struct {
 		word  string
 		apply func(a, b exitStatus) exitStatus
@@ -124,19 +126,17 @@ func (sim *simulation) unary(s *shell, operator, x string) exitStatus {
 		return exitStatusOf(x != "")
 	case "-e", "-f", "-s", "-r", "-d", "-x":
 		x = absolute(s.dir, x)
-		if sim.host.HasData != nil && sim.host.HasData(x) {
+		if sim.ask(hasData, x).yes {
 			return success
 		}
 		if _, known := sim.file(s, x); known {
 			return exitStatusOf(operator != "-d") // it is a file and not a directory
 		}
-		if sim.host.File != nil {
-			if _, mounted := sim.host.File(x); mounted {
-				return success
-			}
+		if sim.ask(isMounted, x).yes {
+			return success
 		}
 		// On a volume that outlives the pod, a person may have to create the file, for example to request a restore.
-		sim.dependsOnPerson = sim.host.OutlivesPod != nil && sim.host.OutlivesPod(x)
+		sim.dependsOnPerson = sim.ask(outlivesPod, x).yes
 	}
 	return uncertain
 }
@@ -145,20 +145,19 @@ func (sim *simulation) unary(s *shell, operator, x string) exitStatus {
 // start of a member. etcdroll does not know the output of a program. But in a pod that restarts it is not
 // empty: ls lists the data, and etcdctl lists the member.
 func (sim *simulation) hasOutput(value string) exitStatus {
-	isOutput := slices.ContainsFunc(sim.calls, func(c Call) bool { return value == UnknownValue(path.Base(c.Words[0])) })
-	if sim.podRestarts() && isOutput {
+	if sim.outputs[value] && sim.ask(podRestarts, "").yes {
 		return success
 	}
 	return uncertain
 }
 
-// podRestarts reports whether the simulated pod finds data of etcd from an earlier start.
-func (sim *simulation) podRestarts() bool { return sim.host.HasData != nil }
-
 var healthCheck = regexp.MustCompile(`^\S*etcdctl\b.* (endpoint (health|status)|cluster-health|member list)\b`)
 
 // asksOtherMembers reports whether a script checks with this call that the rest of the cluster runs.
 func (sim *simulation) asksOtherMembers(call Call) bool {
+	if !strings.Contains(call.Words[0], "etcdctl") {
+		return false
+	}
 	line, variable := strings.Join(call.Words, " "), call.Env["ETCDCTL_ENDPOINTS"]
 	namesEndpoints := variable != "" || strings.Contains(line, "--endpoint") // the default is the pod's own member
 	isNamed := func(address string) bool { return strings.Contains(line+variable, address) }
@@ -207,10 +206,15 @@ func (sim *simulation) compare(a, operator, b string) exitStatus {
 }
 
 // matchesGlob succeeds if the text matches a pattern such as etcd-*.
-func matchesGlob(text, glob string) exitStatus {
+func (sim *simulation) matchesGlob(text, glob string) exitStatus {
 	if glob == "*" {
 		return success
 	}
+	if !strings.ContainsAny(glob, `*?[\(`) && !IsUnknown(text) {
+		return exitStatusOf(text == glob)
+	}
+	sim.handleMatch(len(glob), len(text))
+	sim.handle(8 * itemCost)
 	expression, err := pattern.Regexp(glob, pattern.EntireString)
 	if err != nil || IsUnknown(text) || IsUnknown(glob) {
 		return uncertain
@@ -223,11 +227,12 @@ func matchesGlob(text, glob string) exitStatus {
 }
 
 // matchRegexp evaluates =~ and sets BASH_REMATCH.
-func (s *shell) matchRegexp(text, expression string) exitStatus {
-	r, err := regexp.Compile(expression)
-	if err != nil || IsUnknown(text) || IsUnknown(expression) {
+func (sim *simulation) matchRegexp(s *shell, text, expression string) exitStatus {
+	r, size := sim.compile(expression)
+	if r == nil || IsUnknown(text) || IsUnknown(expression) {
 		return uncertain
 	}
+	sim.handleMatch(size, len(text)*(1+r.NumSubexp()/8))
 	s.matched = r.FindStringSubmatch(text)
 	return exitStatusOf(s.matched != nil)
 }
