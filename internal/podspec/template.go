@@ -1,6 +1,7 @@
 package podspec
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
