@@ -78,6 +78,7 @@ func TestPlanJudgesAManifestWithoutApplyingIt(t *testing.T) {
 		"a new account":     {asManifest(func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.ServiceAccountName = "new" }) + account, "", 1, 3},
 		"wrong settings":    {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "roll"} }) + settings, "ConfigInvalid", 1, 0},
 		"a strict budget":   {asManifest() + budget, "DisruptionAllowed", 0, 0},
+		"a wave in words":   {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationWave: "two"} }), "AnnotationInvalid", 0, 0},
 		"another Service":   {asManifest(func(s *appsv1.StatefulSet) { s.Spec.ServiceName = "other" }), "ImmutableField", 1, 0},
 		"no lock": {asManifest(func(s *appsv1.StatefulSet) {
 			s.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(0))}

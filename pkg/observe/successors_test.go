@@ -295,6 +295,7 @@ func TestTheRevertOfAHarmfulChangeIsNotBlocked(t *testing.T) {
 	}
 }
 
+// Case ET-45 in test/cases.
 func TestAnOverrideWaivesOneFinding(t *testing.T) {
 	shortGrace := func(s *corev1.PodSpec) { s.TerminationGracePeriodSeconds = new(int64(1)) }
 	c := newChange(t, nil, all(shortGrace, flags("--force-new-cluster", "--name=x", "--unsafe-no-fsync")))
@@ -377,5 +378,26 @@ func TestWhatCannotBeReadAndDoesNotChangeIsANote(t *testing.T) {
 	observer := Observer{API: c.Cluster, NewEtcdAPI: func(guard.Limits) EtcdAPI { return c.Cluster }, Clock: time.Now}
 	if _, d, err := observer.Decide(t.Context(), events.Target{Namespace: "db", Name: "etcd"}, roll.Intent{}); err == nil {
 		t.Errorf("after a timeout: %s", d)
+	}
+}
+
+// Case ET-45 in test/cases.
+func TestAnUnreadableScriptBlocksUntilExactlyThatScriptIsAccepted(t *testing.T) {
+	sidecar := func(script string) edit {
+		return func(s *corev1.PodSpec) {
+			s.Containers = append(s.Containers[:1:1], corev1.Container{Name: "backup", Command: []string{"sh", "-c", script}})
+		}
+	}
+	c := newChange(t, nil, sidecar("if then"))
+	_, d := c.decide(roll.Intent{})
+	f := d.Verdict.Get(guard.TemplateSafe)
+	if d.Outcome != roll.Blocked || f.Code != guard.CodeScriptUnreadable {
+		t.Fatal(d)
+	}
+	c.StatefulSet.Annotations[events.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{ConfigKey: f.Setting.YAML()}}
+	c.expect()
+	sidecar("if  then")(&c.StatefulSet.Spec.Template.Spec)
+	if _, d := c.decide(roll.Intent{}); d.Outcome != roll.Blocked {
+		t.Errorf("another script: %s", d)
 	}
 }

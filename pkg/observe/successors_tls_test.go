@@ -66,6 +66,7 @@ func withPeerTLS(t *testing.T, old *corev1.Secret, after edit) change {
 	return c
 }
 
+// Case ET-45 in test/cases.
 func TestTheNewPodAndTheOthersMustAcceptEachOther(t *testing.T) {
 	a, b := peerCA{}.sign(nil), peerCA{}.sign(nil)
 	expired := func(c *x509.Certificate) { c.NotAfter = observetest.Noon.Add(-time.Minute) }

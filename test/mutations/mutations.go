@@ -172,6 +172,12 @@ var All = []Mutation{
 	{Case: "ET-45", Rule: "The new pod and the running members must accept each other's certificates.",
 		Edit:        Edit{Func: "internal/successor.handshake.dial", First: "return"},
 		TestPackage: observePackage, Test: "TestTheNewPodAndTheOthersMustAcceptEachOther"},
+	{Case: "ET-45", Rule: "An override for one finding waives no other.",
+		Edit:        Edit{Func: "pkg/guard.Override.names", First: "return o.Gate == f.Gate"},
+		TestPackage: observePackage, Test: "TestAnOverrideWaivesOneFinding"},
+	{Case: "ET-45", Rule: "A script that cannot be read blocks until it is accepted.",
+		Edit:        Edit{Func: "pkg/guard.riskFindings", First: "return nil"},
+		TestPackage: observePackage, Test: "TestAnUnreadableScriptBlocksUntilExactlyThatScriptIsAccepted"},
 
 	{Case: "ET-46", Rule: "An eviction is judged by the revision that the pod will get.",
 		Edit:        Edit{Func: "pkg/roll.view.afterEviction", First: `return v.o.Snapshot, ""`},

@@ -31,11 +31,11 @@ func judge(facts adoptFacts) []check.Finding {
 		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
 		checkClientAddress, checkPeers, checkDowntime,
 		checkTemplate, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkBudget, checkOldNames,
-		checkNumbers, checkKeys,
+		checkMetadata,
 	}
 	if facts.configIsUnreadable() { // the other checks would be wrong without its settings
 		checks = []func(adoptFacts) []check.Finding{
-			checkInstallation, checkRights, checkSupported, checkConfiguration, checkRunningUpdate, checkPause, checkBudget, checkNumbers, checkKeys,
+			checkInstallation, checkRights, checkSupported, checkConfiguration, checkRunningUpdate, checkPause, checkBudget, checkMetadata,
 		}
 	}
 	findings := []check.Finding{}
@@ -285,6 +285,8 @@ func checkRunningUpdate(facts adoptFacts) []check.Finding {
 	}
 	return []check.Finding{{Severity: check.Warn, Code: "PodsOutdated", What: fmt.Sprintf("pods with an old template: %d. etcdroll replaces them as soon as it manages the StatefulSet", outdated), Remedy: "to prevent this, add --paused"}}
 }
+
+func checkMetadata(facts adoptFacts) []check.Finding { return check.Metadata(facts.set) }
 
 // checkOldNames gives the new name for each old one in config.yaml and in the annotations.
 func checkOldNames(facts adoptFacts) (list []check.Finding) {

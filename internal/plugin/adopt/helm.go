@@ -85,7 +85,7 @@ func (f adoptFacts) valuesFor(found check.Finding) (values []guard.Setting, chan
 	}
 	oneMayBeDown := []guard.Setting{{Key: "pdb.create", Value: "true"}, {Key: "pdb.minAvailable", Value: `""`}, {Key: "pdb.maxUnavailable", Value: "1"}}
 	switch {
-	case found.Code == "NoBudget", slices.ContainsFunc(found.Commands, func(c string) bool { return strings.Contains(c, " patch poddisruptionbudget ") }):
+	case found.Code == "NoBudget", found.Code == guard.Code(guard.DisruptionAllowed) && len(found.Commands) > 0:
 		values, changesChart = oneMayBeDown, true
 	case found.Code == guard.CodeGraceTooShort:
 		values = []guard.Setting{{Key: "terminationGracePeriodSeconds", Value: fmt.Sprintf("%.0f", f.observed.Limits.MinGrace.Seconds())}}

@@ -78,7 +78,7 @@ func (o overlay) GetStatefulSet(ctx context.Context, namespace, name string) (*a
 
 func (o overlay) ConfigMap(ctx context.Context, namespace, name string) (*corev1.ConfigMap, error) {
 	if m, err := o.files.ConfigMap(namespace, name); !apierrors.IsNotFound(err) {
-		return m, err
+		return m, manifest.Refusal(err)
 	}
 	return o.API.ConfigMap(ctx, namespace, name)
 }
@@ -88,7 +88,7 @@ var errUnreadable = errors.New("it cannot be read before the manifests are appli
 func (o overlay) Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
 	proposed, err := o.files.Secret(namespace, name)
 	if err != nil && !apierrors.IsNotFound(err) {
-		return nil, err
+		return nil, manifest.Refusal(err)
 	}
 	live, liveErr := o.API.Secret(ctx, namespace, name)
 	switch {

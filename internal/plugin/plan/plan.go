@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
@@ -190,6 +191,9 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status.Sta
 // and how to continue a halted or paused rollout.
 func planNotes(observed *observe.Observation, decision roll.Decision, s status.Status) []string {
 	notes := slices.Clone(observed.Notes)
+	for _, f := range check.Metadata(observed.Object) {
+		notes = append(notes, f.What+": "+f.Remedy)
+	}
 	if observed.ConfigProblem != nil {
 		notes = append(notes, "this command reads Secrets with your own rights. To use those of etcdroll, add --as=system:serviceaccount:NAMESPACE:"+install.FunctionName)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/podspec"
@@ -103,7 +104,7 @@ func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects,
 func (p *proposal) addChangedConfigMaps(ctx context.Context, c *plugin.Cluster, files manifest.Objects, set *appsv1.StatefulSet) {
 	for _, name := range append(podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec), set.Annotations[events.AnnotationConfig]) {
 		proposed, err := files.ConfigMap(set.Namespace, name)
-		if err != nil {
+		if err != nil { // it is not in the files; a faulty one has failed already
 			continue
 		}
 		live, err := c.API.ConfigMap(ctx, set.Namespace, name)
@@ -123,6 +124,13 @@ func (p *proposal) addChangedConfigMaps(ctx context.Context, c *plugin.Cluster, 
 func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet) {
 	find := func(code guard.Code, remedy, format string, args ...any) {
 		p.Findings = append(p.Findings, status.Finding{Code: code, Key: string(code), What: fmt.Sprintf(format, args...), Remedy: remedy})
+	}
+	for _, f := range check.Metadata(proposed) {
+		if f.Severity == check.Stop {
+			find(f.Code, f.Remedy, "%s", f.What)
+		} else {
+			p.Notes = append(p.Notes, f.What+": "+f.Remedy)
+		}
 	}
 	immutable := func(set *appsv1.StatefulSet) map[string]any {
 		var claims []string

@@ -1,4 +1,4 @@
-package adopt
+package check
 
 import (
 	"fmt"
@@ -6,20 +6,23 @@ import (
 	"strconv"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
+// Metadata reports labels and annotations that do not have the effect that their author wants.
+func Metadata(set *appsv1.StatefulSet) []Finding { return append(checkNumbers(set), checkKeys(set)...) }
+
 // checkNumbers reports a wave or a priority that would silently count as 0.
-func checkNumbers(facts adoptFacts) (list []check.Finding) {
+func checkNumbers(set *appsv1.StatefulSet) (list []Finding) {
 	for _, key := range []string{events.AnnotationWave, events.AnnotationPriority} {
-		value, has := facts.set.Annotations[key]
+		value, has := set.Annotations[key]
 		if _, err := strconv.Atoi(value); has && err != nil {
-			list = append(list, check.Finding{Severity: check.Stop, Code: "AnnotationInvalid",
+			list = append(list, Finding{Severity: Stop, Code: "AnnotationInvalid",
 				What:   fmt.Sprintf("the annotation %s is %s, which is no whole number, so it would count as 0", key, safetext.Quoted(value)),
 				Remedy: `write a whole number in quotes, such as "1", or remove the annotation`})
 		}
@@ -28,20 +31,19 @@ func checkNumbers(facts adoptFacts) (list []check.Finding) {
 }
 
 // checkKeys reports labels and annotations that are meant for etcdroll, but that it does not read.
-func checkKeys(facts adoptFacts) []check.Finding {
-	set := facts.set
+func checkKeys(set *appsv1.StatefulSet) []Finding {
 	list := slices.Concat(strayKeys(set.ObjectMeta, events.TheStatefulSet), strayKeys(set.Spec.Template.ObjectMeta, "the pod template"))
 	for _, claim := range set.Spec.VolumeClaimTemplates {
 		list = append(list, strayKeys(claim.ObjectMeta, "a volumeClaimTemplate")...)
 	}
 	if value, has := set.Labels[events.LabelManaged]; has && value != "true" && value != "false" {
-		list = append(list, check.Finding{Severity: check.Warn, Code: "LabelInvalid", Remedy: `write "true" in the manifest`,
+		list = append(list, Finding{Severity: Warn, Code: "LabelInvalid", Remedy: `write "true" in the manifest`,
 			What: fmt.Sprintf("the label %s has no effect with the value %s", events.LabelManaged, safetext.Quoted(value))})
 	}
 	return list
 }
 
-func strayKeys(meta metav1.ObjectMeta, owner string) (list []check.Finding) {
+func strayKeys(meta metav1.ObjectMeta, owner string) (list []Finding) {
 	for _, has := range []struct {
 		place events.Place
 		keys  map[string]string
@@ -49,14 +51,14 @@ func strayKeys(meta metav1.ObjectMeta, owner string) (list []check.Finding) {
 		for _, key := range lookup.SortedKeys(has.keys) {
 			meant, isOurs := meantKey(key)
 			right := events.Places[meant]
-			found := check.Finding{Severity: check.Warn, Code: "KeyUnknown",
+			found := Finding{Severity: Warn, Code: "KeyUnknown",
 				What:   fmt.Sprintf("the %s %s of %s has no effect, because etcdroll has no such key", has.place.Field, safetext.Quoted(key), owner),
 				Remedy: fmt.Sprintf("write the %s %s on %s instead", right.Field, meant, right.Owner)}
 			switch {
 			case !isOurs, key == meant && right == has.place:
 				continue
 			case key == events.LabelManaged && has.place == events.Place{Field: "label", Owner: "the pod template"}:
-				continue // checkSupported reports it
+				continue // adopt reports it as LabelInTemplate
 			case meant == "":
 				found.Remedy = "remove it, or use one of the annotations in docs/configuration.md"
 			case key == meant:
