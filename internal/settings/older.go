@@ -23,7 +23,9 @@ func (s *Settings) OfOlderTemplate(older *appsv1.StatefulSet, maps podspec.Confi
 		own.FirstPod, own.Etcd = pod, etcd
 		problem := own.deriveAll(older)
 		own.AuthSecret, own.PasswordKey = s.AuthSecret, s.PasswordKey // the password belongs to the cluster, not to a pod
-		if problem == nil && own.validate(older) == nil {
+		// A default is no statement of the pod: its ConfigMap may have been pruned.
+		isGuess := own.origins["tls.enabled"] == "" && s.TLS || own.origins["clientPort"] == "" && own.Port != s.Port
+		if problem == nil && !isGuess && own.validate(older) == nil {
 			valid = append(valid, own)
 		}
 	}

@@ -151,6 +151,7 @@ func TestEachMemberIsAskedAsItsOwnPodSays(t *testing.T) {
 		"TLS is switched off":                  {secure("a"), plain, "", "2379 a", "2379"},
 		"another CA":                           {secure("a"), secure("b"), "", "2379 a", "2379 b"},
 		"the old Secret is gone":               {secure("gone"), secure("b"), "", "2379 b", "2379 b"},
+		"the old pod shows no address":         {flags("--listen-client-urls="), secure("b"), "", "2379 b", "2379 b"},
 		"another port":                         {nil, flags("--listen-client-urls=http://0.0.0.0:2479"), "clientPort: 2479", "2379", "2479"},
 		"a password where the pod shows HTTP":  {nil, secure("b"), "auth: {secretName: password}", "2379", "2379 b"},
 		"no password in plain text by a guess": {unknownURL, secure("b"), "auth: {secretName: password}", "2379 b", "2379 b"},
