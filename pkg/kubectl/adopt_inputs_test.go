@@ -58,7 +58,7 @@ func TestAdoptNamesMistakesInManifests(t *testing.T) {
 			cluster.in.WriteString(c.manifests)
 			exit, failure := cluster.run(t, "adopt", "-R", "-f", "-", "-o", "json")
 			var reports []struct{ Findings []check.Finding }
-			_ = json.Unmarshal([]byte(cluster.out.String()), &reports) // a refusal prints none
+			_ = json.Unmarshal(cluster.out.Bytes(), &reports) // a refusal prints none
 			var codes []guard.Code
 			text := failure
 			for _, r := range reports {

@@ -14,7 +14,7 @@ func jsonOf(t *testing.T, set *appsv1.StatefulSet, args ...string) (fields map[s
 	t.Helper()
 	cluster := newTestCluster(withPods(set, oldRevision)...)
 	_, text := cluster.run(t, append(args, "-o", "json")...)
-	if err := json.Unmarshal([]byte(cluster.out.String()), &fields); err != nil {
+	if err := json.Unmarshal(cluster.out.Bytes(), &fields); err != nil {
 		t.Fatalf("%v: %s", err, text)
 	}
 	return fields
