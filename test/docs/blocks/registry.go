@@ -88,7 +88,7 @@ var Registry = map[string]Proof{
 	"docs/kubectl.md | adopt | helm template etcd ./chart | kubectl etcdroll adopt -f - -o json": {
 		Test: "pkg/kubectl/adopt_test.go: TestManifestsAreJudgedWithoutACluster", MustContain: []string{`"-f", "-"`, `"-o", "json"`}},
 	"docs/kubectl.md | plan -f | helm template etcd ./chart | kubectl etcdroll plan -f - -n prod -o json": {
-		Test: "pkg/kubectl/plan_files_test.go: propose", MustContain: []string{`"plan", "-f", "-", "-o", "json"`}},
+		Test: "pkg/kubectl/plan_files_test.go: TestPlanJudgesAManifestWithoutApplyingIt", MustContain: []string{"propose(t, "}},
 	"docs/security.md | If the function's token is stolen | kubectl apply -k config/components/function-changes": {
 		Test: "test/config/function_changes_test.go: TestTheFunctionsTokenChangesNothingElse", MustContain: []string{`"function-changes"`}},
 	"docs/security.md | Check what you install | cosign verify ghcr.io/etcdroll/roll-fn:v0.1.0 \\": {
