@@ -2,6 +2,7 @@ package kubectl
 
 import (
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +21,7 @@ import (
 func asManifest(changes ...func(*appsv1.StatefulSet)) string {
 	set := newStatefulSet()
 	set.TypeMeta = metav1.TypeMeta{APIVersion: "apps/v1", Kind: "StatefulSet"}
-	set.ObjectMeta, set.Status, set.Spec.UpdateStrategy = metav1.ObjectMeta{Name: "etcd"}, appsv1.StatefulSetStatus{}, appsv1.StatefulSetUpdateStrategy{}
+	set.ObjectMeta, set.Status, set.Spec.UpdateStrategy = metav1.ObjectMeta{Name: "etcd", Labels: set.Labels}, appsv1.StatefulSetStatus{}, appsv1.StatefulSetUpdateStrategy{}
 	for _, change := range changes {
 		change(set)
 	}
@@ -71,15 +72,19 @@ func TestPlanJudgesAManifestWithoutApplyingIt(t *testing.T) {
 		files, findings string
 		changes, pods   int
 	}{
-		"nothing changes":   {asManifest(), "", 0, 0},
-		"a harmless flag":   {asManifest(withArguments("--log-level=debug")), "", 1, 3},
-		"two conflicts":     {asManifest(withArguments("--wal-dir=/var/lib/etcd/w", "--quota-backend-bytes=5")), "DataMoves QuotaTooSmall", 2, 3},
-		"a skipped version": {asManifest(withEtcd(func(c *corev1.Container) { c.Image = "x/etcd:v3.8.0" })), "UpgradeSupported", 1, 3},
-		"a new account":     {asManifest(func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.ServiceAccountName = "new" }) + account, "", 1, 3},
-		"wrong settings":    {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "roll"} }) + settings, "ConfigInvalid", 1, 0},
-		"a strict budget":   {asManifest() + budget, "DisruptionAllowed", 0, 0},
-		"a wave in words":   {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationWave: "two"} }), "AnnotationInvalid", 0, 0},
-		"another Service":   {asManifest(func(s *appsv1.StatefulSet) { s.Spec.ServiceName = "other" }), "ImmutableField", 1, 0},
+		"nothing changes":       {asManifest(), "", 0, 0},
+		"a harmless flag":       {asManifest(withArguments("--log-level=debug")), "", 1, 3},
+		"two conflicts":         {asManifest(withArguments("--wal-dir=/var/lib/etcd/w", "--quota-backend-bytes=5")), "DataMoves QuotaTooSmall", 2, 3},
+		"a skipped version":     {asManifest(withEtcd(func(c *corev1.Container) { c.Image = "x/etcd:v3.8.0" })), "UpgradeSupported", 1, 3},
+		"a new account":         {asManifest(func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.ServiceAccountName = "new" }) + account, "", 1, 3},
+		"wrong settings":        {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "roll"} }) + settings, "ConfigInvalid", 1, 0},
+		"a strict budget":       {asManifest() + budget, "DisruptionAllowed", 0, 0},
+		"a wave in words":       {asManifest(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationWave: "two"} }), "AnnotationInvalid", 0, 0},
+		"no label":              {asManifest(func(s *appsv1.StatefulSet) { s.Labels = nil }), "LabelRemoved", 0, 0},
+		"other ordinals":        {asManifest(func(s *appsv1.StatefulSet) { s.Spec.Ordinals = &appsv1.StatefulSetOrdinals{Start: 1} }), "OrdinalsChange", 1, 0},
+		"other pod labels":      {asManifest(func(s *appsv1.StatefulSet) { s.Spec.Template.Labels["app"] = "x" }), "SelectorMismatch", 1, 3},
+		"another storage class": {asManifest(func(s *appsv1.StatefulSet) { s.Spec.VolumeClaimTemplates[0].Spec.StorageClassName = new("x") }), "ImmutableField", 1, 0},
+		"another Service":       {asManifest(func(s *appsv1.StatefulSet) { s.Spec.ServiceName = "other" }), "ImmutableField", 1, 0},
 		"no lock": {asManifest(func(s *appsv1.StatefulSet) {
 			s.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(0))}
 		}), "PartitionUnlocks", 0, 0},
@@ -88,6 +93,7 @@ func TestPlanJudgesAManifestWithoutApplyingIt(t *testing.T) {
 			live := newStatefulSet(markConverged, withEtcd(func(c *corev1.Container) { // the defaults of the API server
 				c.ImagePullPolicy, c.Ports[0].Protocol, c.ReadinessProbe.PeriodSeconds = corev1.PullIfNotPresent, corev1.ProtocolTCP, 10
 			}))
+			live.Annotations[corev1.LastAppliedConfigAnnotation] = strings.TrimSuffix(asManifest(), "---\n")
 			p, findings := propose(t, newTestCluster(withPods(live, oldRevision)...), test.files)
 			if findings != test.findings || len(p.Changes) != test.changes || len(p.PodsToReplace) != test.pods || test.pods == 3 && p.LeaderMoves != 2 {
 				t.Errorf("%+v, want %+v", p, test)
@@ -151,6 +157,10 @@ func TestThePrintedOverridesAddUpAndWaiveNothingElse(t *testing.T) {
 		findings, _ := jsonOf(t, set, "plan", "etcd")["findings"].([]any)
 		if len(findings) != open {
 			t.Fatalf("want %d findings: %v", open, findings)
+		}
+		set.Annotations[events.AnnotationPhase] = "Blocked"
+		if shown := jsonOf(t, set, "status", "etcd")["findings"]; !reflect.DeepEqual(shown, findings) {
+			t.Errorf("status has %v, and plan %v", shown, findings)
 		}
 		_, value, _ := strings.Cut(findings[0].(map[string]any)["override"].(string), events.AnnotationOverride+"=")
 		set.Annotations[events.AnnotationOverride] = strings.Trim(value, "'")

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/podspec"
@@ -95,6 +93,7 @@ func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects,
 	p := proposal{Namespace: live.Namespace, Name: live.Name, Changes: []change{}, PodsToReplace: []string{}, Findings: []status.Finding{}, Notes: observed.Notes}
 	p.Changes = append(p.Changes, differences("template", live.Spec.Template, proposed.Spec.Template)...)
 	p.addChangedConfigMaps(ctx, c, files, observed.Object)
+	p.judgeMetadata(live, proposed)
 	p.judgeSpec(live, proposed)
 	p.addForecast(c.Flags, observed)
 	p.Blocked = len(p.Findings) > 0
@@ -117,42 +116,6 @@ func (p *proposal) addChangedConfigMaps(ctx context.Context, c *plugin.Cluster, 
 				p.Changes = append(p.Changes, change{"ConfigMap " + name + " key " + key, size(old), size(proposed.Data[key])})
 			}
 		}
-	}
-}
-
-// judgeSpec reports what is wrong outside of the pod template.
-func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet) {
-	find := func(code guard.Code, remedy, format string, args ...any) {
-		p.Findings = append(p.Findings, status.Finding{Code: code, Key: string(code), What: fmt.Sprintf(format, args...), Remedy: remedy})
-	}
-	for _, f := range check.Metadata(proposed) {
-		if f.Severity == check.Stop {
-			find(f.Code, f.Remedy, "%s", f.What)
-		} else {
-			p.Notes = append(p.Notes, f.What+": "+f.Remedy)
-		}
-	}
-	immutable := func(set *appsv1.StatefulSet) map[string]any {
-		var claims []string
-		for _, claim := range set.Spec.VolumeClaimTemplates {
-			claims = append(claims, claim.Name)
-		}
-		return map[string]any{
-			"selector": set.Spec.Selector, "serviceName": set.Spec.ServiceName, "volumeClaimTemplates": claims,
-			"podManagementPolicy": cmp.Or(set.Spec.PodManagementPolicy, appsv1.OrderedReadyPodManagement),
-		}
-	}
-	for _, c := range differences("spec", immutable(live), immutable(proposed)) {
-		p.Changes = append(p.Changes, c)
-		find("ImmutableField", "keep the old value", "the API server refuses a change of %s", c.Field)
-	}
-	before, after := plugin.ReadSet(live), plugin.ReadSet(proposed)
-	if proposed.Spec.Replicas != nil && before.Replicas != after.Replicas {
-		p.Changes = append(p.Changes, change{"spec.replicas", fmt.Sprint(before.Replicas), fmt.Sprint(after.Replicas)})
-		p.Notes = append(p.Notes, "the new number of replicas was not judged. etcdroll adds and removes no members")
-	}
-	if r := proposed.Spec.UpdateStrategy.RollingUpdate; r != nil && r.Partition != nil && after.Partition < before.Replicas && after.Unlocked() {
-		find("PartitionUnlocks", "remove the partition from the manifest", "with partition %d, Kubernetes would replace pods without etcdroll", after.Partition)
 	}
 }
 

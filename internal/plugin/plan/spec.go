@@ -1,0 +1,76 @@
+package plan
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+func (p *proposal) find(code guard.Code, remedy, format string, args ...any) {
+	p.Findings = append(p.Findings, status.Finding{Code: code, Key: string(code), What: fmt.Sprintf(format, args...), Remedy: remedy})
+}
+
+func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
+	for _, f := range check.Metadata(proposed) {
+		if f.Severity == check.Stop {
+			p.find(f.Code, f.Remedy, "%s", f.What)
+		} else {
+			p.Notes = append(p.Notes, f.What+": "+f.Remedy)
+		}
+	}
+	var applied metav1.PartialObjectMetadata
+	_ = json.Unmarshal([]byte(live.Annotations[corev1.LastAppliedConfigAnnotation]), &applied) // other tools than kubectl leave none
+	const remedy = `give the StatefulSet the label ` + events.LabelManaged + `: "true". To stop using etcdroll, run kubectl etcdroll remove first`
+	switch _, hasLabel := proposed.Labels[events.LabelManaged]; {
+	case events.IsManaged(proposed.Labels):
+	case hasLabel || events.IsManaged(applied.Labels):
+		p.find("LabelRemoved", remedy, "the StatefulSet would stay locked, and etcdroll would no longer manage it")
+	default:
+		p.Notes = append(p.Notes, "the manifest lacks the label "+events.LabelManaged+". If your deployment tool has set it, the tool will remove it")
+	}
+}
+
+// judgeSpec reports what is wrong outside of the pod template. No gate sees this, because Kubernetes acts on it at once.
+func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet) {
+	for _, c := range differences("spec", immutableFields(live), immutableFields(proposed)) {
+		p.Changes = append(p.Changes, c)
+		p.find("ImmutableField", "keep the old value", "the API server refuses a change of %s", c.Field)
+	}
+	if selector, err := metav1.LabelSelectorAsSelector(live.Spec.Selector); err == nil && !selector.Matches(labels.Set(proposed.Spec.Template.Labels)) {
+		p.find("SelectorMismatch", "keep these labels", "the API server refuses a pod template whose labels do not match the selector %s", selector)
+	}
+	before, after := plugin.ReadSet(live), plugin.ReadSet(proposed)
+	if proposed.Spec.Replicas != nil && before.Replicas != after.Replicas {
+		p.Changes = append(p.Changes, change{"spec.replicas", fmt.Sprint(before.Replicas), fmt.Sprint(after.Replicas)})
+		p.Notes = append(p.Notes, "the new number of replicas was not judged. etcdroll adds and removes no members")
+	}
+	if before.FirstOrdinal != after.FirstOrdinal {
+		p.Changes = append(p.Changes, change{"spec.ordinals.start", fmt.Sprint(before.FirstOrdinal), fmt.Sprint(after.FirstOrdinal)})
+		p.find("OrdinalsChange", "keep the old value", "Kubernetes would delete pods that have members, and create pods that have none, whatever the partition is")
+	}
+	if r := proposed.Spec.UpdateStrategy.RollingUpdate; r != nil && r.Partition != nil && after.Partition < before.Replicas && after.Unlocked() {
+		p.find("PartitionUnlocks", "remove the partition from the manifest", "with partition %d, Kubernetes would replace pods without etcdroll", after.Partition)
+	}
+}
+
+func immutableFields(set *appsv1.StatefulSet) map[string]any {
+	var claims []map[string]any
+	for _, claim := range set.Spec.VolumeClaimTemplates {
+		claims = append(claims, map[string]any{"name": claim.Name, "metadata": map[string]string{"name": claim.Name}, "spec": claim.Spec})
+	}
+	return map[string]any{
+		"selector": set.Spec.Selector, "serviceName": set.Spec.ServiceName, "volumeClaimTemplates": claims,
+		"podManagementPolicy": cmp.Or(set.Spec.PodManagementPolicy, appsv1.OrderedReadyPodManagement),
+	}
+}
