@@ -153,3 +153,11 @@ func (m Member) MayTakeOverFiles() bool {
 
 // Version is that of etcd as the image names it; "" if it names none.
 func (m Member) Version() string { return imageVersion(m.Etcd.Container.Image) }
+
+// Shadowed lists the flags that a variable sets too. etcd then refuses to start.
+func (m Member) Shadowed() []string { return m.Etcd.shadowed }
+
+// VariableOf returns the variable that etcd accepts for a flag.
+func VariableOf(flag string) string {
+	return "ETCD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}

@@ -44,7 +44,7 @@ func (m Member) Files() Files {
 		if strings.Replace(data, "/member/snap", "/member/wal", 1) != log {
 			places = append(places, log+" for the WAL")
 		}
-		places = append(places, strings.Replace(strings.Replace(data, "/member/snap", "", 1), " on ", "/ on ", 1))
+		places = append(places, strings.Replace(data, "/member/snap ", "/ ", 1))
 	}
 	slices.Sort(places)
 	f.Where = strings.Join(slices.Compact(places), " and ")
@@ -127,4 +127,15 @@ func (m Member) IsProjected(file string) bool {
 	mount, _, _ := mountOf(m.Etcd.Container, file)
 	volume := volumeNamed(m.Spec(), mount.Name)
 	return volume != nil && volume.Projected != nil
+}
+
+// IsLeftOut reports whether the file is on the volume of a Secret or ConfigMap whose items do not have it.
+func (m Member) IsLeftOut(file string) bool {
+	mount, _, _ := mountOf(m.Etcd.Container, file)
+	volume := volumeNamed(m.Spec(), mount.Name)
+	if volume == nil || volume.Projected != nil || script.IsUnknown(file) || strings.Contains(file, "/..data/") {
+		return false
+	}
+	_, err := m.Pod.SecretOrConfigMapOf(m.Etcd.Container, file)
+	return err != nil && len(projections(volume)) > 0
 }

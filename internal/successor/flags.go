@@ -32,16 +32,42 @@ func (c *comparison) dangerousFlags() {
 	}
 }
 
-// heartbeat checks the times of raft in both directions, because an old and a new pod will each lead for a while.
-func (c *comparison) heartbeat() {
-	milliseconds := func(m podspec.Member, flag, usual string) int {
-		n, _ := strconv.Atoi(cmp.Or(m.Value(flag).Text, usual))
+// shadowedFlags reports a setting that the new pod has both as a flag and as a variable.
+func (c *comparison) shadowedFlags() {
+	for _, flag := range c.next.Shadowed() {
+		if !slices.Contains(c.old.Shadowed(), flag) || c.next.IsExact() && !slices.Contains(c.next.WithoutConfigMaps().Shadowed(), flag) {
+			c.conflict(guard.CodeFlagsInvalid, flag, "etcd would not start in the new %s, because it has both --%s and %s", c.pod(), flag, podspec.VariableOf(flag))
+		}
+	}
+}
+
+// raftTimes are in milliseconds, and 0 if they cannot be read.
+type raftTimes struct{ heartbeat, timeout int }
+
+func timesOf(value func(flag string) podspec.Value) raftTimes {
+	read := func(flag, usual string) (n int) {
+		if v := value(flag); v.Known {
+			n, _ = strconv.Atoi(cmp.Or(v.Text, usual))
+		}
 		return n
 	}
-	for _, pair := range [][2]podspec.Member{{c.old, c.next}, {c.next, c.old}} {
-		heartbeat, timeout := milliseconds(pair[0], "heartbeat-interval", "100"), milliseconds(pair[1], "election-timeout", "1000")
-		if c.Set.Replicas > 1 && timeout > 0 && heartbeat >= timeout && pair[0].IsExact() && pair[1].IsExact() {
-			c.conflict(guard.CodeElectionsLikely, "", "during the rollout, a leader with --heartbeat-interval=%d would have followers with --election-timeout=%d", heartbeat, timeout)
+	return raftTimes{read("heartbeat-interval", "100"), read("election-timeout", "1000")}
+}
+
+// heartbeat checks the times of raft in both directions, because an old and a new pod will each lead for a while.
+func (c *comparison) heartbeat() {
+	old, next := timesOf(c.before), timesOf(func(flag string) podspec.Value { return c.next.Value(flag) })
+	if old == next {
+		return
+	}
+	if next.timeout > 0 && (5*next.heartbeat > next.timeout || next.timeout > 50000) {
+		c.conflict(guard.CodeFlagsInvalid, "election-timeout", "etcd would not start in the new %s: --election-timeout=%d must be at least five times --heartbeat-interval=%d, and at most 50000",
+			c.pod(), next.timeout, next.heartbeat)
+		return
+	}
+	for _, mixed := range []raftTimes{{old.heartbeat, next.timeout}, {next.heartbeat, old.timeout}} {
+		if c.Set.Replicas > 1 && mixed.timeout > 0 && mixed.heartbeat >= mixed.timeout {
+			c.conflict(guard.CodeElectionsLikely, "", "during the rollout, a leader with --heartbeat-interval=%d would have followers with --election-timeout=%d", mixed.heartbeat, mixed.timeout)
 		}
 	}
 }

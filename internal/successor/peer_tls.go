@@ -14,10 +14,11 @@ import (
 
 // file is a file that a flag of etcd names.
 type file struct {
-	flag   string
-	source string // the key of a Secret or ConfigMap, else the path; "" if the flag is not set
-	data   []byte // nil if it cannot be read
-	absent bool   // it certainly does not exist
+	flag    string
+	source  string // the key of a Secret or ConfigMap, else the path; "" if the flag is not set
+	data    []byte // nil if it cannot be read
+	absent  bool   // its Secret or ConfigMap lacks it
+	leftOut bool   // the items of its volume lack it
 }
 
 func (f file) String() string { return "--" + f.flag + " (" + f.source + ")" }
@@ -36,7 +37,9 @@ func readFile(m podspec.Member, objects Objects, flag string) file {
 	if ref, err := m.Pod.SecretOrConfigMapOf(m.Etcd.Container, name); err == nil {
 		object := objects.Get(ref.Kind, ref.Name)
 		f.source, f.data = ref.String(), object.Data[ref.Key]
-		f.absent = object.Exists == guard.Yes && len(f.data) == 0 && !m.IsProjected(name)
+		f.absent = object.Exists != guard.Unknown && len(f.data) == 0 && !m.IsProjected(name)
+	} else {
+		f.leftOut = m.IsLeftOut(name)
 	}
 	return f
 }
@@ -100,7 +103,7 @@ func (p peerTLS) whyUnusable() string {
 		return "an https URL in --" + listenFlag + " needs --peer-cert-file and --peer-key-file"
 	}
 	for _, f := range []file{p.cert, p.key, p.clientCert, p.clientKey, p.ca} {
-		if f.absent {
+		if f.absent || f.leftOut && p.exact {
 			return f.String() + " is missing or empty"
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/hex"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,6 +17,9 @@ const (
 	maxFilesLength = 250
 	maxCAs         = 8
 )
+
+// rememberedFlags are judged only when they change, and no member reports them.
+var rememberedFlags = []string{"unsafe-no-fsync", "v2-deprecation", "heartbeat-interval", "election-timeout", advertiseFlag}
 
 // recorded returns what still holds of the record about one member. Its files stay where they are until it gets
 // another template. Its CAs are loaded again at each start.
@@ -41,7 +45,7 @@ func (c *Cluster) Starts() map[int]roll.Start {
 		} else if c.Member(i).Reached && c.running(i).Etcd.Container != nil {
 			start = c.completed(i, start)
 		}
-		if start.Files != "" || start.PeerCAs != "" {
+		if start.Files != "" || start.PeerCAs != "" || start.Settings != nil {
 			starts[i] = start
 		}
 	}
@@ -54,6 +58,14 @@ func (c *Cluster) completed(index int, start roll.Start) roll.Start {
 	if files := m.Files(); start.Files == "" && files.Known && len(files.Where) <= maxFilesLength && len(c.Present.ConfigMaps) > 0 {
 		if m.WithoutConfigMaps().Files() != files {
 			start.Files = files.Where
+		}
+	}
+	if start.Settings == nil && len(c.Present.ConfigMaps) > 0 && m.IsExact() && !maps.Equal(m.WithoutConfigMaps().Etcd.Values(), m.Etcd.Values()) {
+		start.Settings = map[string]string{}
+		for _, flag := range rememberedFlags {
+			if value := m.Value(flag); value.Text != "" {
+				start.Settings[flag] = value.Text
+			}
 		}
 	}
 	if start.PeerCAs == "" && slices.ContainsFunc(c.peerURLsOf(index, m), podspec.ClientURL.UsesTLS) {

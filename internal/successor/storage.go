@@ -11,10 +11,10 @@ import (
 
 // files checks that the new pod finds the member's files. Without them, etcd starts with an empty log under the
 // old member's ID, and the others refuse it.
-func (c *comparison) files(recorded string) {
+func (c *comparison) files() {
 	old, next := c.old.Files(), c.next.Files()
-	if recorded != "" {
-		old.Where, old.Known = recorded, true
+	if c.start.Files != "" {
+		old.Where, old.Known = c.start.Files, true
 	}
 	switch {
 	case old.Ephemeral && c.Limits.AllowEphemeral: // the owner says that a new pod needs none of these files

@@ -12,6 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe/script"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -61,7 +62,7 @@ func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) 
 	if c.Pod(index).Revision == revision { // what differs then is the work of admission webhooks
 		own = podspec.MemberOf(next, index, c.Present.ConfigMaps)
 	}
-	best := c.compare(index, own, successor, c.recorded(index).Files)
+	best := c.compare(index, own, successor, c.recorded(index))
 	if len(best.Conflicts) == 0 || c.Member(index).Reached {
 		return best
 	}
@@ -75,7 +76,7 @@ func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) 
 		if witness == nil || i < len(c.Running) && !c.Member(i).Reached {
 			continue
 		}
-		result := c.compare(index, podspec.MemberOf(witness, index, c.Present.ConfigMaps), successor, "")
+		result := c.compare(index, podspec.MemberOf(witness, index, c.Present.ConfigMaps), successor, roll.Start{})
 		if len(result.Conflicts) < len(best.Conflicts) {
 			best = result
 		}
@@ -85,7 +86,13 @@ func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) 
 
 // CompareNewMembers judges a StatefulSet without pods. There is no stored state, but the members must accept each other.
 func (c *Cluster) CompareNewMembers() []guard.Successor {
-	results := make([]guard.Successor, len(c.Running))
+	results, get := make([]guard.Successor, len(c.Running)), c.Future.Get
+	c.Future.Get = func(kind, name string) Object { // an object may still be created, or be in other files
+		if object := get(kind, name); object.Exists == guard.Yes {
+			return object
+		}
+		return Object{}
+	}
 	for i := range c.Running {
 		c.Running[i] = c.Template
 	}
@@ -102,23 +109,25 @@ type comparison struct {
 	*Cluster
 	index     int
 	old, next podspec.Member
+	start     roll.Start // what the old pod has read, as far as it is recorded
 	result    guard.Successor
 }
 
-func (c *Cluster) compare(index int, old, next podspec.Member, recordedFiles string) guard.Successor {
-	one := comparison{Cluster: c, index: index, old: old, next: next}
+func (c *Cluster) compare(index int, old, next podspec.Member, start roll.Start) guard.Successor {
+	one := comparison{Cluster: c, index: index, old: old, next: next, start: start}
 	one.requiredObjects()
 	if old.Etcd.Container == nil || next.Etcd.Container == nil {
 		one.unreadable(old.Etcd.Container != next.Etcd.Container, guard.CodeValueUnknown, "container", "the container that runs etcd")
 		return one.result
 	}
-	one.files(recordedFiles)
+	one.files()
 	one.name()
 	one.peerURLs()
 	one.peerCertificates()
 	one.quota()
 	one.version()
 	one.dangerousFlags()
+	one.shadowedFlags()
 	one.heartbeat()
 	one.hiddenSources()
 	return one.result
@@ -140,10 +149,18 @@ func (c *comparison) unreadable(changed bool, code guard.Code, kind, what string
 	}
 }
 
+// before returns a setting of the running member.
+func (c *comparison) before(flag string) podspec.Value {
+	if text := c.start.Settings[flag]; c.start.Settings != nil && slices.Contains(rememberedFlags, flag) {
+		return podspec.Value{Text: text, Known: !script.IsUnknown(text)}
+	}
+	return c.old.Value(flag)
+}
+
 // value returns a setting of the new pod, if it can be judged. One that etcdroll cannot see is left to hiddenSources,
 // unless the old pod shows it: then it has been removed.
 func (c *comparison) value(flag string) (text string, changed, known bool) {
-	old, next := c.old.Value(flag), c.next.Value(flag)
+	old, next := c.before(flag), c.next.Value(flag)
 	changed = old.Text != next.Text || next.Known && !old.Known
 	if !next.Known && next.Text != "" {
 		c.unreadable(changed, guard.CodeValueUnknown, flag, "--"+flag+"="+next.Text)

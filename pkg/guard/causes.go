@@ -25,6 +25,7 @@ const (
 	CodePeerNotTrusted         Code = "PeerNotTrusted"
 	CodePeerCertificateUnknown Code = "PeerCertificateUnknown"
 	CodeDangerousFlag          Code = "DangerousFlag"
+	CodeFlagsInvalid           Code = "FlagsInvalid"
 	CodeElectionsLikely        Code = "ElectionsLikely"
 	CodeObjectMissing          Code = "ObjectMissing"
 	CodeObjectUnknown          Code = "ObjectUnknown"
@@ -69,6 +70,7 @@ var causeTable = []CauseInfo{
 		"let etcdroll read the Secrets of the old and the new certificates (chart value secrets), or check them yourself and override this finding"},
 	{ChangeSafe, CodeDangerousFlag, "a new flag can lose data of an existing cluster",
 		"remove the flag, or save a snapshot and override this finding"},
+	{ChangeSafe, CodeFlagsInvalid, "etcd refuses to start with this combination of settings", "correct the settings that the message names"},
 	{ChangeSafe, CodeElectionsLikely, "old and new members would not get each other's heartbeats in time",
 		"use two rollouts. For longer times, raise --election-timeout first. For shorter times, lower --heartbeat-interval first"},
 	{ChangeSafe, CodeObjectMissing, "the pod needs a ServiceAccount, ConfigMap or Secret that does not exist",

@@ -133,7 +133,7 @@ var checks = []GateInfo{
 		"the PodDisruptionBudget allows one pod to stop",
 		Say("Repair the pods that are not Ready. If all pods are Ready, set maxUnavailable: 1 in the PodDisruptionBudget.")),
 	gate(TemplateSafe, Soft, templateSafe, ReadsManifests, always,
-		"the restart loses no data and no member, and the new version of etcd knows all flags",
+		"the restart loses no data and no member, and the new version of etcd has removed none of its flags",
 		Say("Correct the pod template. The message names the problem.")),
 	gate(ChangeSafe, Soft, changeSafe, ReadsManifests, always,
 		"the pod that Kubernetes will create agrees with the member's data, the member list and the other members",

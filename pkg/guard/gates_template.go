@@ -30,6 +30,9 @@ func TemplateFindings(s Snapshot) (causes Verdict) {
 			"Save a snapshot, and restore it into a new StatefulSet. There, put the data directory (--data-dir or ETCD_DATA_DIR, "+
 			"and --wal-dir if you set it) at a fixed path on a volume of volumeClaimTemplates", Setting{}
 		if t.Data == StorageUnknown {
+			if slices.ContainsFunc(t.Risks, func(r Risk) bool { return r.Code == CodeScriptUnreadable }) {
+				remedy = "make the start script readable, because it may name the directory"
+			}
 			setting = Setting{"gates.templateSafe.allowEphemeral", "true"}
 			remedy += "; or, if each new pod already finds the data of the old one, allow this with " + setting.YAML() + " in config.yaml"
 		}

@@ -217,6 +217,8 @@ func TestEachConflictWithTheStoredStateBlocksTheFirstRestart(t *testing.T) {
 		"a quota from a Secret":           {nil, secretVariable("ETCD_QUOTA_BACKEND_BYTES", "a"), "ValueUnknown/quota-backend-bytes"},
 		"no fsync":                        {nil, flags("--unsafe-no-fsync"), "DangerousFlag/unsafe-no-fsync"},
 		"the data of v2 is dropped":       {nil, flags("--v2-deprecation=write-only-drop-data"), "DangerousFlag/v2-deprecation"},
+		"a flag and its variable":         {nil, variable("ETCD_DATA_DIR", "/var/lib/etcd/data"), "FlagsInvalid/data-dir"},
+		"too few heartbeats":              {nil, flags("--heartbeat-interval=500"), "FlagsInvalid/election-timeout"},
 		"slower heartbeats":               {nil, flags("--heartbeat-interval=1000", "--election-timeout=10000"), "ElectionsLikely"},
 		"an image without version":        {nil, image("registry.example/etcd:latest"), "VersionUnknown"},
 		"another digest":                  {image("registry.example/etcd@sha256:1"), image("registry.example/etcd@sha256:2"), "VersionUnknown"},
@@ -274,7 +276,10 @@ func TestAConfigMapThatIsEditedInPlaceIsComparedWithTheRecord(t *testing.T) {
 			"name: {etcd-0: etcd-0, etcd-1: etcd-1, etcd-2: etcd-2}\ndata-dir: %s\nlisten-client-urls: http://0.0.0.0:2379\nlisten-peer-urls: %s", dir, peers)}}
 	}
 	const dir, peers = "/var/lib/etcd/data", "http://0.0.0.0:2380"
-	for want, edited := range map[string]*corev1.ConfigMap{"": file(dir+"/", peers), "DataMoves": file(dir+"2", peers), "PeerURLMismatch": file(dir, peers+"1")} {
+	for want, edited := range map[string]*corev1.ConfigMap{
+		"": file(dir+"/", peers), "DataMoves": file(dir+"2", peers), "PeerURLMismatch": file(dir, peers+"1"),
+		"DangerousFlag/unsafe-no-fsync": file(dir, peers+"\nunsafe-no-fsync: true"), "ElectionsLikely": file(dir, peers+"\nheartbeat-interval: 1000\nelection-timeout: 5000"),
+	} {
 		c := newChange(t, all(configMapAt("/conf", "conf"), container(func(c *corev1.Container) { c.Args = []string{"--config-file=/conf/etcd.yaml"} })), nil)
 		c.ConfigMaps["conf"] = file(dir, peers)
 		c.converge()
@@ -319,7 +324,7 @@ func TestAnOverrideWaivesOneFinding(t *testing.T) {
 
 func TestANewCauseGetsANewMessage(t *testing.T) {
 	c := newChange(t, nil, flags("--name=x"))
-	for _, next := range []edit{nil, flags("--name=$(POD)", "--unsafe-no-fsync")} {
+	for _, next := range []edit{nil, flags("--unsafe-no-fsync"), flags("--name=$(POD)")} {
 		all(next)(&c.StatefulSet.Spec.Template.Spec)
 		_, d := c.decide(roll.Intent{})
 		if d.Write == nil {

@@ -73,31 +73,36 @@ func TestTheNewPodAndTheOthersMustAcceptEachOther(t *testing.T) {
 	good, wrongKey, noKey := a.secret(nil, a), a.secret(nil, a), a.secret(nil, a)
 	wrongKey.Data["tls.key"] = good.Data["tls.key"]
 	delete(noKey.Data, "tls.key")
+	onlyThePair := mounted("/tls", corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{
+		SecretName: "old", Items: []corev1.KeyToPath{{Key: "tls.crt", Path: "tls.crt"}, {Key: "tls.key", Path: "tls.key"}},
+	}})
 	const invalid, untrusted = "PeerCertificateInvalid", "PeerNotTrusted"
 	for name, test := range map[string]struct {
 		old, next *corev1.Secret
 		after     edit
 		want      string
 	}{
-		"the same Secret":           {old: good},
-		"a renewed certificate":     {old: good, next: a.secret(nil, a)},
-		"rotation, step 1":          {old: good, next: a.secret(nil, a, b)},
-		"rotation, step 2":          {old: a.secret(nil, a, b), next: b.secret(nil, a, b)},
-		"rotation, step 3":          {old: b.secret(nil, a, b), next: b.secret(nil, b)},
-		"an allowed name":           {old: good, after: flags("--peer-cert-allowed-cn=x,peer")},
-		"it has expired":            {old: a.secret(expired, a), want: invalid},
-		"the new one has expired":   {old: good, next: a.secret(expired, a), want: invalid},
-		"it is not valid yet":       {old: good, next: a.secret(func(c *x509.Certificate) { c.NotBefore = observetest.Noon.Add(time.Minute) }, a), want: invalid},
-		"the last name is missing":  {old: good, next: a.secret(func(c *x509.Certificate) { c.DNSNames = []string{"etcd-1.etcd.db.svc", "etcd-2.etcd.db.svc"} }, a), want: invalid},
-		"it is only for servers":    {old: good, next: a.secret(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }, a), want: invalid},
-		"another private key":       {old: good, next: wrongKey, want: invalid},
-		"no private key":            {old: good, next: noKey, want: invalid},
-		"the others distrust it":    {old: good, next: b.secret(nil, a, b), want: untrusted},
-		"it distrusts the others":   {old: a.secret(nil, a, b), next: b.secret(nil, b), want: untrusted},
-		"another allowed name":      {old: good, after: flags("--peer-cert-allowed-cn=x"), want: untrusted},
-		"another allowed host":      {old: good, after: flags("--peer-cert-allowed-hostname=x"), want: untrusted},
-		"a certificate of its own":  {old: good, after: flags("--peer-cert-file=", "--peer-key-file=", "--peer-auto-tls"), want: untrusted},
-		"a file that is in no view": {old: good, after: flags("--peer-trusted-ca-file=/etc/ca.crt"), want: "PeerCertificateUnknown"},
+		"the same Secret":              {old: good},
+		"a renewed certificate":        {old: good, next: a.secret(nil, a)},
+		"rotation, step 1":             {old: good, next: a.secret(nil, a, b)},
+		"rotation, step 2":             {old: a.secret(nil, a, b), next: b.secret(nil, a, b)},
+		"rotation, step 3":             {old: b.secret(nil, a, b), next: b.secret(nil, b)},
+		"an allowed name":              {old: good, after: flags("--peer-cert-allowed-cn=x,peer")},
+		"it has expired":               {old: a.secret(expired, a), want: invalid},
+		"the new one has expired":      {old: good, next: a.secret(expired, a), want: invalid},
+		"it is not valid yet":          {old: good, next: a.secret(func(c *x509.Certificate) { c.NotBefore = observetest.Noon.Add(time.Minute) }, a), want: invalid},
+		"the last name is missing":     {old: good, next: a.secret(func(c *x509.Certificate) { c.DNSNames = []string{"etcd-1.etcd.db.svc", "etcd-2.etcd.db.svc"} }, a), want: invalid},
+		"it is only for servers":       {old: good, next: a.secret(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }, a), want: invalid},
+		"another private key":          {old: good, next: wrongKey, want: invalid},
+		"no private key":               {old: good, next: noKey, want: invalid},
+		"its Secret is deleted":        {want: invalid},
+		"the volume leaves out the CA": {old: good, after: onlyThePair, want: invalid},
+		"the others distrust it":       {old: good, next: b.secret(nil, a, b), want: untrusted},
+		"it distrusts the others":      {old: a.secret(nil, a, b), next: b.secret(nil, b), want: untrusted},
+		"another allowed name":         {old: good, after: flags("--peer-cert-allowed-cn=x"), want: untrusted},
+		"another allowed host":         {old: good, after: flags("--peer-cert-allowed-hostname=x"), want: untrusted},
+		"a certificate of its own":     {old: good, after: flags("--peer-cert-file=", "--peer-key-file=", "--peer-auto-tls"), want: untrusted},
+		"a file that is in no view":    {old: good, after: flags("--peer-trusted-ca-file=/etc/ca.crt"), want: "PeerCertificateUnknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if test.next != nil {

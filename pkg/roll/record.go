@@ -110,6 +110,9 @@ type Start struct {
 	At       time.Time `json:"at,omitzero"`
 	Files    string    `json:"files,omitempty"`   // where its data is
 	PeerCAs  string    `json:"peerCAs,omitempty"` // fingerprints
+
+	// Settings has those that the member itself does not report. It is nil if no setting comes from a ConfigMap.
+	Settings map[string]string `json:"settings,omitzero"`
 }
 
 // Stop is a time in which the rollout was blocked, halted, paused or held.

@@ -76,7 +76,7 @@ func failedGateNames(verdict guard.Verdict) []string {
 	return names
 }
 
-// findingKeys names the first cause of each blocking gate that has several.
+// findingKeys names the blocking causes of the gates that have several.
 func findingKeys(verdict guard.Verdict) (keys []string) {
 	for _, f := range verdict.Objections() {
 		if f.Key != "" {
@@ -180,7 +180,7 @@ func (v *view) block(r Reason, index int, verdict guard.Verdict, message string)
 	d.Outcome, d.After, d.Verdict = Blocked, 2*time.Second, verdict
 	d.Write.Status.Phase = PhaseBlocked
 	d.Write.Record.BlockedBy, d.Write.Record.About = failedGateNames(verdict), v.about(r, index, verdict)
-	d.Write.Record.Findings = findingKeys(verdict)
+	d.Write.Record.Findings = findingKeys(verdict.Objections().ByCause(v.o.Snapshot, guard.Plan{Pod: index}))
 	if v.lastRolloutStaysFinished() { // tools may still wait for its end
 		d.Write.Status.ConvergedRevision, d.Write.Status.ConvergedRelease = v.o.Status.ConvergedRevision, v.o.Status.ConvergedRelease
 	}
