@@ -183,7 +183,7 @@ func (s *testbed) checkRefused() {
 	if len(r.Deletions) > 0 {
 		s.Errorf("pods were deleted: %v", r.Deletions)
 	}
-	if stop := answer.reasonToStop(); stop.Code != s.refused.code || !s.refused.isShownIn(stop.What) || !strings.Contains(stop.What+stop.Remedy, s.refused.advice) {
+	if stop := answer.reasonToStop(s.refused.code); !s.refused.isShownIn(stop.What) || !strings.Contains(stop.What+stop.Remedy, s.refused.advice) {
 		s.Errorf("adopt does not refuse with %+v: %+v", s.refused, stop)
 	}
 	s.results = append(s.results, "without the change: refused, no pod restarted")
@@ -221,9 +221,11 @@ type finding struct {
 	Commands               []string
 }
 
-// reasonToStop is the finding that says why etcdroll cannot manage the StatefulSet.
-func (a answer) reasonToStop() finding {
-	i := slices.IndexFunc(a.Findings, func(f finding) bool { return f.Severity == "stop" && len(f.Commands) == 0 })
+// reasonToStop is the finding that says why etcdroll cannot manage the StatefulSet. An empty code matches any.
+func (a answer) reasonToStop(code guard.Code) finding {
+	i := slices.IndexFunc(a.Findings, func(f finding) bool {
+		return (code == "" || f.Code == code) && f.Severity == "stop" && len(f.Commands) == 0
+	})
 	if i < 0 {
 		return finding{}
 	}

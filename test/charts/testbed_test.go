@@ -135,7 +135,7 @@ func (s *testbed) adopt(wantExitCode int) answer {
 	s.Helper()
 	command := "kubectl etcdroll adopt etcd -n " + s.Name
 	if s.config != "" {
-		if stop := s.runAdopt(command, exitStop).reasonToStop(); !strings.Contains(stop.Remedy, command+" --config-file=config.yaml") {
+		if stop := s.runAdopt(command, exitStop).reasonToStop(""); !strings.Contains(stop.Remedy, command+" --config-file=config.yaml") {
 			s.Errorf("adopt does not say how to use config.yaml: %+v", stop)
 		}
 		file := filepath.Join(s.TempDir(), "config.yaml")
