@@ -53,7 +53,7 @@ func TestHelmUpgradeWaitsForTheRollout(t *testing.T) {
 		t.Errorf("helm upgrade ended too early: %+v", set.Status)
 	}
 	s.waitCleanRollout()
-	if out, err := upgrade("registry.local/etcd:v3.6.99"); err == nil {
+	if out, err := upgrade("registry.local/etcd:v3.7.99"); err == nil {
 		t.Errorf("helm upgrade succeeded with a broken image:\n%s", out)
 	}
 	log, err := shared.Kubectl(s.ctx, nil, "-n", s.namespace, "logs", "job/db-etcdroll-wait")

@@ -90,7 +90,7 @@ func (s *testbed) triggerLog() string {
 // resume rolls out an image that does not exist, which halts the rollout. After the image is loaded,
 // the rollout stays halted until a person runs the documented command.
 func (s *testbed) resume() {
-	const lateImage = "registry.local/etcd:v3.6.98"
+	const lateImage = "registry.local/etcd:v3.7.98"
 	must(s.T, s.set.MoveLeader(s.ctx, 0))
 	s.startRollout(etcdset.ToImage(lateImage))
 	must(s.T, s.observer.Until(s.ctx, rolloutTimeout, "not halted", func(v observer.View) bool {
