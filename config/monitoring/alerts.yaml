@@ -47,6 +47,13 @@ spec:
         summary: "{{ $labels.namespace }}/{{ $labels.name }} had {{ $value }} unplanned leader elections during a rollout"
         description: etcdroll did not cause them. Writes stop for about a second during an election.
         runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrollunplannedelection
+    - alert: EtcdrollUnguardedRestart
+      expr: time() - etcdroll_set_unguarded_restart_timestamp_seconds < 3600
+      labels: {severity: warning}
+      annotations:
+        summary: "Kubernetes has restarted a member of {{ $labels.namespace }}/{{ $labels.name }} without the gates"
+        description: Another tool has dropped the lock of the StatefulSet. The chart value lockPolicy prevents this.
+        runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrollunguardedrestart
     - alert: EtcdrollNoProgress
       # Rollouts that wait for a known reason have other alerts, or need none.
       expr: |

@@ -24,6 +24,11 @@ func ForWrite(set *appsv1.StatefulSet, w *roll.Write) (Patch, error) {
 	if w.GiveUpPartitionOwnership {
 		return patchThatGivesUpPartitionOwnership(set, annotations)
 	}
+	if w.CurrentRevision != "" { // the subresource accepts annotations too, so this is still one write
+		p, err := merge(set, annotations, "status", map[string]any{"currentRevision": w.CurrentRevision})
+		p.Subresource = "status"
+		return p, err
+	}
 	if w.SetPartition {
 		return Merge(set, annotations, SpecWithPartition(w.Partition))
 	}
@@ -38,19 +43,23 @@ func SpecWithPartition(partition int) map[string]any {
 // Merge changes annotations and parts of the spec. An annotation with the value nil
 // is removed.
 func Merge(set *appsv1.StatefulSet, annotations, spec map[string]any) (Patch, error) {
+	return merge(set, annotations, "spec", spec)
+}
+
+func merge(set *appsv1.StatefulSet, annotations map[string]any, part string, fields map[string]any) (Patch, error) {
 	body := map[string]any{"metadata": map[string]any{
 		"resourceVersion": set.ResourceVersion,
 		"uid":             set.UID,
 		"annotations":     annotations,
 	}}
-	if spec != nil {
-		body["spec"] = spec
+	if fields != nil {
+		body[part] = fields
 	}
 	text, err := json.Marshal(body)
 	if err != nil {
 		return Patch{}, fmt.Errorf("encode patch: %w", err)
 	}
-	return Patch{types.MergePatchType, text}, nil
+	return Patch{Type: types.MergePatchType, Body: text}, nil
 }
 
 // AnnotationsFor returns the new values of all annotations of etcdroll; nil removes one.
@@ -86,4 +95,6 @@ func WritesAnnotation(key string) bool {
 type Patch struct {
 	Type types.PatchType
 	Body []byte
+
+	Subresource string // "" for the StatefulSet itself
 }

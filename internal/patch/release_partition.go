@@ -80,5 +80,5 @@ func jsonPatch(operations []jsonPatchOperation) (Patch, error) {
 	if err != nil {
 		return Patch{}, fmt.Errorf("encode patch: %w", err)
 	}
-	return Patch{types.JSONPatchType, text}, nil
+	return Patch{Type: types.JSONPatchType, Body: text}, nil
 }

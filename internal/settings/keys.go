@@ -48,6 +48,7 @@ var keys = []key{
 	{path: "tls.secretName", about: "Secret with the client certificate for etcdroll, instead of tls.caFile, tls.certFile and tls.keyFile", at: func(s *Settings) any { return &s.TLSSecret }},
 	{path: "tls.serverName", derived: "the host in `--advertise-client-urls`", about: "name in the members' certificates. It can contain {pod}, {service} and {namespace}", at: func(s *Settings) any { return &s.ServerName }},
 	{path: "auth.secretName", derived: "the Secret of `ETCD_ROOT_PASSWORD` or `ETCD_ROOT_PASSWORD_FILE`", about: "Secret with the password of an etcd user", at: func(s *Settings) any { return &s.AuthSecret }},
+	{path: "autoResume", about: "end a halt for a passing cause (no node, slow pull, slow start, node away) once all gates pass, without waiting for a person", at: func(s *Settings) any { return &s.Limits.AutoResume }},
 	{path: "allowDowntime", about: "update clusters with one or two members, although this interrupts etcd", at: func(s *Settings) any { return &s.Limits.AllowDowntime }},
 
 	{path: "gates.noRecentElection.quietSeconds", about: "etcdroll waits for this time after an unplanned election of a leader", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.NoElectionFor }},

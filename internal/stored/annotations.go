@@ -99,7 +99,7 @@ func EncodeRecord(r roll.Record) (string, error) {
 		func() {
 			r.RecentRevisions = r.RecentRevisions[max(0, len(r.RecentRevisions)-settings.MaxRevisionsPerHour-1):]
 		}, // one more than allowed halts the rollout
-		func() { r.Starts = nil },
+		func() { r.Starts, r.Revisions = nil, nil },
 	}
 	for _, leaveOut := range shorten {
 		leaveOut()

@@ -50,6 +50,9 @@ func (c *comparison) quota() {
 		return
 	}
 	quota = cmp.Or(quota, guard.DefaultQuota)
+	if quota > c.presentQuota() {
+		c.result.HigherQuota = quota
+	}
 	size := c.Member(c.index).DBSize
 	if !c.Member(c.index).Reached { // it will catch up with the others
 		for _, m := range c.Members {

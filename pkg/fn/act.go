@@ -104,17 +104,20 @@ func (a *Actor) safeToReplace(ctx context.Context, observed *observe.Observation
 	if observed.Set.Replicas == 1 {
 		return true // there is no other pod to check, and no other member that could lead
 	}
-	return a.othersUp(ctx, observed, decision.Pod) && !observed.MayNeedLeaderMove(ctx, decision.Pod)
+	return a.othersUp(ctx, observed, decision) && !observed.MayNeedLeaderMove(ctx, decision.Pod)
 }
 
 // othersUp reports whether all pods are up, except the pod to replace.
 // It reads them again. It does not ask their members, because the member of an evicted pod
 // still answers during its grace period. A pod that cannot be read counts as down.
-func (a *Actor) othersUp(ctx context.Context, observed *observe.Observation, index int) bool {
+//
+// The decision may know that other pods are not Ready. Those whose members have answered must still run.
+func (a *Actor) othersUp(ctx context.Context, observed *observe.Observation, decision roll.Decision) bool {
 	up := make([]bool, len(observed.PodObjects))
 	var all sync.WaitGroup
 	for i, before := range observed.PodObjects {
-		if i == index { // the pod to replace may be down
+		unready := slices.Contains(decision.Unready, i)
+		if i == decision.Pod || unready && !observed.Member(i).Reached { // these may be down
 			up[i] = true
 			continue
 		}
@@ -123,7 +126,11 @@ func (a *Actor) othersUp(ctx context.Context, observed *observe.Observation, ind
 		}
 		all.Go(func() {
 			pod, err := a.API.Pod(ctx, observed.Target.Namespace, observed.Set.PodName(i))
-			up[i] = err == nil && pod.UID == before.UID && observe.Pod(pod, observed.Object.UID).Usable()
+			if err != nil || pod.UID != before.UID {
+				return
+			}
+			now := observe.Pod(pod, observed.Object.UID)
+			up[i] = now.Usable() || unready && !now.Terminating && now.Started.Equal(observed.Pod(i).Started)
 		})
 	}
 	all.Wait()

@@ -56,12 +56,22 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 		}
 		texts = append(texts, kubeEventText{"LeaderMoved", "MoveLeader", fmt.Sprintf("%s leads in term %s", leader, term), normal})
 	}
+	if restarts := decision.Write.Record.UnguardedSince(v.Observation.Record); len(restarts) > 0 {
+		var pods []string
+		for _, restart := range restarts {
+			pods = append(pods, v.Observation.Set.PodName(restart.Index))
+		}
+		note := "Kubernetes has replaced " + strings.Join(pods, ", ") + " without the gates of etcdroll; the chart value lockPolicy prevents this"
+		texts = append(texts, kubeEventText{"UnguardedRestart", "Observe", note, warning})
+	}
 	deletesBrokenPod := decision.Step == roll.StepRecover || decision.Step == roll.StepDelete && decision.Reason == roll.ReasonRecovered
 	switch {
 	case deletesBrokenPod:
 		add("Recovered", "Delete", warning)
 	case decision.Step == roll.StepReplace, decision.Step == roll.StepDelete:
 		add("Replacing", "Replace", normal)
+	case decision.Step == roll.StepSetCurrentRevision:
+		add("CurrentRevisionSet", "SetCurrentRevision", normal)
 	case decision.Step == roll.StepEvict:
 		add("Evicting", "Evict", normal)
 	case decision.Step == roll.StepLock:

@@ -35,7 +35,8 @@ type Subject struct {
 	Other     string // NAMESPACE/NAME of another StatefulSet
 }
 
-func isPlainName(name string) bool {
+// IsPlainName says that a shell takes the name as one word, and a program not as a flag.
+func IsPlainName(name string) bool {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
 	return name != "" && name[0] != '-' && strings.Trim(name, allowed) == ""
 }
@@ -53,7 +54,7 @@ func (a Advice) For(s Subject) Advice {
 		for i, word := range words {
 			if parts, isPlaceholder := names[word]; isPlaceholder {
 				words[i] = strings.Join(parts, " -n ")
-				known = known && isPlainName(parts[0]) && isPlainName(parts[len(parts)-1])
+				known = known && IsPlainName(parts[0]) && IsPlainName(parts[len(parts)-1])
 			}
 		}
 		if option.Command = strings.Join(words, " "); known {

@@ -9,6 +9,8 @@ import (
 type Successor struct {
 	Conflicts  []Conflict
 	NotChecked []string // what stays the same, and cannot be read
+
+	HigherQuota int64 // of the new pod, in bytes; 0 unless it is higher than the member's
 }
 
 // Conflict is one way in which a new pod disagrees with the stored state, or may do so.
@@ -34,13 +36,14 @@ func changeSafe(s Snapshot, p Plan) Finding {
 }
 
 // podsToCompare begins with the pod to replace. The other outdated pods count too, so that a rollout which cannot
-// finish does not begin. A pod that is down or evicted cannot wait for them.
+// finish does not begin. A pod that is down or evicted cannot wait for them. A missing pod has only them to
+// be compared with.
 func podsToCompare(s Snapshot, p Plan) (pods []int) {
 	for i := range slices.Backward(s.Successors) {
 		switch {
 		case i == p.Pod:
 			pods = slices.Insert(pods, 0, i)
-		case p.Pod < 0 || !p.PodBroken && s.Set.Outdated(s.Pod(i)):
+		case p.Pod < 0 || (!p.PodBroken || !s.Pod(p.Pod).Exists) && s.Set.Outdated(s.Pod(i)):
 			pods = append(pods, i)
 		}
 	}

@@ -88,7 +88,7 @@ func membershipMatches(s Snapshot, p Plan) Finding {
 		if other := podWithSameMember(s, i); other >= 0 {
 			return fmt.Sprintf("answers as member %s, and so does %s", m.ID, s.Set.PodName(other))
 		}
-		return membershipProblem(s, i, m, s.Member(first), cluster)
+		return membershipProblem(s, p, i, s.Member(first), cluster)
 	})
 	if before := s.Baseline.Cluster; before != 0 && cluster != 0 && before != cluster {
 		problems = append(problems, fault{text: fmt.Sprintf("cluster id %s, was %s when the rollout began", cluster, before)})
@@ -112,7 +112,8 @@ func podWithSameMember(s Snapshot, i int) int {
 // membershipProblem checks the cluster id, the member id and the member list that pod i
 // gives. They must agree with those of the first member, and with what they were when the
 // rollout began.
-func membershipProblem(s Snapshot, i int, m, first Member, cluster ID) string {
+func membershipProblem(s Snapshot, p Plan, i int, first Member, cluster ID) string {
+	m := s.Member(i)
 	switch {
 	case m.Peers == nil:
 		return "gave no member list"
@@ -121,10 +122,12 @@ func membershipProblem(s Snapshot, i int, m, first Member, cluster ID) string {
 	case s.Baseline.Members[i] != 0 && s.Baseline.Members[i] != m.ID:
 		return fmt.Sprintf("is member %s, was %s when the rollout began", m.ID, s.Baseline.Members[i])
 	}
-	listsItself := false
+	listsItself, mayBeUnstarted := false, silentBrokenPods(s, p)
 	for _, peer := range m.Peers {
 		if peer.Name == "" {
-			return fmt.Sprintf("lists member %s that never started", peer.ID)
+			if mayBeUnstarted--; mayBeUnstarted < 0 {
+				return fmt.Sprintf("lists member %s that never started", peer.ID)
+			}
 		}
 		listsItself = listsItself || peer.ID == m.ID
 	}
@@ -138,6 +141,16 @@ func membershipProblem(s Snapshot, i int, m, first Member, cluster ID) string {
 		return "lists other members than the first member does"
 	}
 	return ""
+}
+
+// silentBrokenPods counts the broken pods without a running member. After scaling up, their members may never have started.
+func silentBrokenPods(s Snapshot, p Plan) (count int) {
+	for i := range s.Set.PodCount() {
+		if p.mayBeDown(i) && !s.Member(i).Reached {
+			count++
+		}
+	}
+	return count
 }
 
 // samePeers says that two lists have the same members, in any order. The gate ChangeSafe judges their URLs.

@@ -3,12 +3,19 @@ package guard
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
-// noAlarms passes when no alarm is raised. A user may override the gate for NOSPACE
-// alarms, but not for other types.
-func noAlarms(s Snapshot, _ Plan) Finding {
+// OutOfSpace says that etcd has raised the alarm NOSPACE, and no other one. It then serves reads, and refuses writes.
+func (s Snapshot) OutOfSpace() bool {
+	return s.Probed && s.AlarmsRead == Yes && len(s.Alarms) > 0 &&
+		!slices.ContainsFunc(s.Alarms, func(a Alarm) bool { return a.Kind != AlarmNoSpace })
+}
+
+// noAlarms passes when no alarm is raised, or when the rollout is the way out of NOSPACE. A user may override the
+// gate for NOSPACE alarms, but not for other types.
+func noAlarms(s Snapshot, p Plan) Finding {
 	const threshold = "no alarm"
 	if !s.Probed || s.AlarmsRead != Yes {
 		return fail("alarms could not be read", threshold)
@@ -17,24 +24,35 @@ func noAlarms(s Snapshot, _ Plan) Finding {
 		return pass("none", threshold)
 	}
 	var raised []string
-	kind := Soft
 	for _, a := range s.Alarms {
 		raised = append(raised, fmt.Sprintf("%s on member %s", a.Text, a.Member))
-		if a.Kind != AlarmNoSpace {
-			kind = Hard
-		}
 	}
 	f := fail(strings.Join(raised, "; "), threshold)
-	f.Kind = kind
+	if !s.OutOfSpace() {
+		return f
+	}
+	f.Kind = Soft
+	if awaitsHigherQuota(s) && databaseBelowQuota(s, p).Passed {
+		f.Passed, f.Note = true, "etcd is out of space, and the rollout raises its quota"
+	}
 	return f
+}
+
+func awaitsHigherQuota(s Snapshot) bool {
+	for i, successor := range s.Successors {
+		if successor.HigherQuota > 0 && s.Set.Outdated(s.Pod(i)) {
+			return true
+		}
+	}
+	return false
 }
 
 // databaseBelowQuota passes when no database is close to its quota. Otherwise a restarted
 // member could reach the quota while it catches up.
 func databaseBelowQuota(s Snapshot, p Plan) Finding {
 	largest := 0.0 // share of its quota that a database uses
-	problems := memberProblems(s, p, func(_ int, m Member) string {
-		share := float64(m.DBSize) / float64(quota(s, m))
+	problems := memberProblems(s, p, func(i int, m Member) string {
+		share := float64(m.DBSize) / float64(quota(s, i))
 		largest = max(largest, share)
 		if share >= s.Limits.QuotaStop {
 			return fmt.Sprintf("uses %.0f %% of its quota", 100*share)
@@ -53,6 +71,9 @@ const DefaultQuota = 2 << 30
 
 // quota is the largest size in bytes that the member's database may have. A higher one in the template counts,
 // because the restart brings it. The gate ChangeSafe judges a lower one.
-func quota(s Snapshot, m Member) int64 {
-	return cmp.Or(max(m.Quota, s.Template.QuotaBytes), DefaultQuota)
+func quota(s Snapshot, i int) int64 {
+	if i < len(s.Successors) && s.Successors[i].HigherQuota > 0 {
+		return s.Successors[i].HigherQuota
+	}
+	return cmp.Or(max(s.Member(i).Quota, s.Template.QuotaBytes), DefaultQuota)
 }

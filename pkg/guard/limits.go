@@ -23,6 +23,7 @@ type Limits struct {
 	MinGrace  time.Duration // shortest terminationGracePeriodSeconds of the pod template
 
 	AllowDowntime  bool // a cluster of one or two voters may be restarted, although that interrupts the service
+	AutoResume     bool // a halt for a passing cause ends by itself once all gates pass
 	AllowEphemeral bool // accept data that is not known to be on a persistent volume
 
 	AcceptedScripts string // digests of unreadable scripts that the owner vouches for, separated by commas

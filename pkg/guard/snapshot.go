@@ -117,6 +117,7 @@ type Pod struct {
 	Created      time.Time
 	Node         string
 	NodeDrained  bool // a tool drains the node now, or will soon; read only for evictions
+	NodeSilent   bool // not Ready only because its node does not report
 
 	Trouble Trouble
 	Detail  string // what Kubernetes says about the trouble

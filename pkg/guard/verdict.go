@@ -10,6 +10,7 @@ type Plan struct {
 	Pod       int  // index of the pod to replace; -1 to ask only about the health of the cluster
 	PodBroken bool // the pod is already down, so it need not be healthy
 
+	alsoDown          PodSet
 	ignoreUnreachable bool // only for messages, to find out whether a gate fails only because members do not answer
 }
 
@@ -17,8 +18,14 @@ type Plan struct {
 // healthy.
 var HealthOnly = Plan{Pod: -1}
 
-// mayBeDown says that pod i is the broken pod to replace, so it need not be healthy.
-func (p Plan) mayBeDown(i int) bool { return p.PodBroken && i == p.Pod }
+// Despite returns the plan for a cluster in which these pods are down too. The others must still be a quorum.
+func (p Plan) Despite(down ...int) Plan {
+	p.alsoDown |= podSet(down...)
+	return p
+}
+
+// mayBeDown says that pod i is known to be broken, so it need not be healthy.
+func (p Plan) mayBeDown(i int) bool { return p.PodBroken && i == p.Pod || p.alsoDown&podSet(i) != 0 }
 
 // Verdict has the finding of each gate.
 type Verdict []Finding

@@ -80,7 +80,7 @@ func (o *Observer) readUntilDecided(ctx context.Context, s *Observation) (*Obser
 		case roll.Members:
 			err = o.readMembersAndBudgets(ctx, s)
 		case roll.RightToDelete:
-			err = o.askDeleteRight(ctx, s)
+			err = o.askRights(ctx, s, d.Pod)
 		case roll.WhyNotCreated:
 			s.WhyNotCreated = o.whyNotCreated(ctx, s)
 		default:
@@ -264,23 +264,6 @@ func (o *Observer) readConfigYAML(ctx context.Context, set *appsv1.StatefulSet) 
 		return "", settings.Invalid("ConfigMap %s in namespace %s has no key %s: add it", name, set.Namespace, settings.ConfigKey), nil
 	}
 	return text, nil, nil
-}
-
-// askDeleteRight asks whether etcdroll may delete pods. This right is in a separate
-// Role, which an operator may leave out.
-func (o *Observer) askDeleteRight(ctx context.Context, s *Observation) error {
-	may, err := o.API.MayDeletePods(ctx, s.Target.Namespace)
-	switch {
-	case apierrors.IsForbidden(err): // etcdroll may not even ask
-		may = false
-	case err != nil:
-		return fmt.Errorf("ask for the right to delete pods in %s: %w", s.Target.Namespace, err)
-	}
-	s.MayDelete = guard.No
-	if may {
-		s.MayDelete = guard.Yes
-	}
-	return nil
 }
 
 // updateNow moves Now forward after slow requests. Now is the time of the API server, whose clock may differ from the

@@ -45,7 +45,7 @@ func (o *Observer) Measure(ctx context.Context, target events.Target) (*Observat
 	if err := o.readMembersAndBudgets(ctx, s); err != nil {
 		return nil, roll.Decision{}, err
 	}
-	if err := o.askDeleteRight(ctx, s); err != nil {
+	if err := o.askRights(ctx, s, -1); err != nil {
 		return nil, roll.Decision{}, err
 	}
 	return o.readUntilDecided(ctx, s)

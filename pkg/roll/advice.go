@@ -21,6 +21,9 @@ func (o Observed) Advice(r Reason) guard.Advice {
 	if gates := o.Record.BlockedBy; len(gates) > 0 {
 		subject.Gate = guard.Gate(gates[0])
 	}
+	if r == o.Status.Reason && o.CauseGone() {
+		return guard.Say("The cause is gone.").Run("To resume the rollout", "kubectl etcdroll resume NAME").For(subject)
+	}
 	return Explain(r).Advice.For(subject)
 }
 

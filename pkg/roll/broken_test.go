@@ -9,6 +9,8 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
+const promoteCommand = `kubectl -n db patch statefulset etcd --subresource=status --type=merge -p '{"status":{"currentRevision":"etcd-new"}}'`
+
 // Kubernetes does not replace a broken pod under OrderedReady. With the feature gate MaxUnavailableStatefulSet,
 // it does not under Parallel either. So etcdroll always deletes the pod itself.
 // Case SS-09 in test/cases.
@@ -80,8 +82,8 @@ func TestTheMessageHasTheDeleteCommandForASingleBrokenPod(t *testing.T) {
 			t.Errorf("after a delete, the new pod %s: %s", newPod, d)
 		}
 	}
-	if d := decide(guard.RollingUpdate, oldRev, oldRev); d.Outcome != Blocked || strings.Contains(d.Message, command) {
-		t.Errorf("after a delete, the new pod gets the same broken revision: %s", d)
+	if d := decide(guard.RollingUpdate, oldRev, oldRev); d.Outcome != Blocked || !strings.HasSuffix(d.Message, promoteCommand+" && "+command) {
+		t.Errorf("after a delete alone, the new pod would get the same broken revision: %s", d)
 	}
 }
 

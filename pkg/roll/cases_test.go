@@ -99,7 +99,7 @@ func TestTheRecordDoesNotGrowWithEveryTemplate(t *testing.T) {
 
 // Case ET-13 in test/cases.
 func TestAnAlarmAfterHealthTimeoutHaltsAtOnce(t *testing.T) {
-	o := with(onePodReplaced(), later(pastHealthTimeout), outOfSpace)
+	o := with(onePodReplaced(), later(pastHealthTimeout), outOfSpace, databasesFull)
 	if d := Next(o); d.Outcome != Halted || !strings.Contains(d.Message, "NOSPACE") {
 		t.Errorf("got %s", d)
 	}
@@ -107,7 +107,7 @@ func TestAnAlarmAfterHealthTimeoutHaltsAtOnce(t *testing.T) {
 
 // Case ET-14 in test/cases.
 func TestTheRolloutContinuesWhenTheAlarmIsGone(t *testing.T) {
-	blocked := Next(with(outdated(3), outOfSpace))
+	blocked := Next(with(outdated(3), outOfSpace, databasesFull))
 	if blocked.Outcome != Blocked || !golden.Matches(t, "", blocked.Message) { // 101 in hex
 		t.Fatalf("got %s", blocked)
 	}

@@ -51,7 +51,8 @@ type Effect struct {
 // if the StatefulSet has changed.
 type Write struct {
 	Partition                int
-	SetPartition             bool // write Partition; otherwise it stays as it is
+	SetPartition             bool   // write Partition; otherwise it stays as it is
+	CurrentRevision          string // to write into the status of the StatefulSet; never together with a partition
 	Status                   Status
 	Record                   Record
 	ClearResume              bool // remove the annotation with which the user asked to resume, because etcdroll resumes now
@@ -68,11 +69,16 @@ type Decision struct {
 	Message string
 	Pod     int // index of the pod that the decision is about; -1 when it is about none
 	Verdict guard.Verdict
+	Unready []int // other pods that are not Ready, although the decision takes one down
 
 	Write  *Write        // to the StatefulSet
 	Effect Effect        // the call after it
 	After  time.Duration // check again after this time; 0 waits for a change of the StatefulSet or a pod
 	Needs  MissingData   // nothing is decided yet: read this data and call Next again
+
+	// WatchesPods says that the decision depends on whether the pods are Ready. So even if there is nothing to do, the
+	// trigger sends one event after each change.
+	WatchesPods bool
 }
 
 // String gives the decision in one line.
@@ -81,6 +87,9 @@ func (d Decision) String() string {
 	fmt.Fprintf(&b, "%s (%s): %s", d.Outcome, d.Reason, d.Message)
 	if w := d.Write; w != nil && w.SetPartition {
 		fmt.Fprintf(&b, "; partition becomes %d", w.Partition)
+	}
+	if w := d.Write; w != nil && w.CurrentRevision != "" {
+		fmt.Fprintf(&b, "; the current revision becomes %s", w.CurrentRevision)
 	}
 	switch d.Effect.Kind {
 	case MoveLeader:

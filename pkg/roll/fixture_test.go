@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -138,6 +139,7 @@ func written(d Decision) func(*Observed) {
 			o.Set.ObservedGeneration++
 			o.OwnsPartitionField = true // the API server makes the writer of a field its owner
 		}
+		o.Set.CurrentRevision = cmp.Or(d.Write.CurrentRevision, o.Set.CurrentRevision)
 		if d.Write.GiveUpPartitionOwnership {
 			o.OwnsPartitionField = false
 		}
@@ -194,6 +196,12 @@ func newRevisionIsCurrent(o *Observed) { o.Set.CurrentRevision = newRev }
 // outOfSpace raises the alarm NOSPACE on member 1.
 func outOfSpace(o *Observed) {
 	o.Alarms = []guard.Alarm{{Member: memberID(1), Kind: guard.AlarmNoSpace, Text: "NOSPACE"}}
+}
+
+func databasesFull(o *Observed) {
+	for i := range o.Members {
+		o.Members[i].DBSize = o.Members[i].Quota
+	}
 }
 
 // forming is a new cluster whose members still exit and restart. Its pods have this age.

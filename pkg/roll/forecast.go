@@ -19,8 +19,8 @@ type Forecast struct {
 func Predict(o Observed) Forecast {
 	v := newView(o)
 	plan := guard.Plan{Pod: v.nextPod()} // the pod is -1 when no pod is outdated
-	if broken := v.highestBrokenOutdated(); broken >= 0 {
-		plan = guard.Plan{Pod: broken, PodBroken: true}
+	if broken := v.firstBroken(); broken >= 0 {
+		plan = v.repairPlan(broken)
 	}
 	order, leaderMoves := simulate(v.o)
 	return Forecast{Plan: plan, Verdict: v.judge(plan), Order: order, Moves: leaderMoves}
@@ -47,7 +47,10 @@ func simulate(o Observed) (order []int, moves int) {
 	leaderKnown := o.LeaderIndex() >= 0
 	for range o.Set.PodCount() {
 		v := newView(o)
-		next := v.nextPod()
+		next := v.firstBroken()
+		if next < 0 {
+			next = v.nextPod()
+		}
 		if next < 0 {
 			break
 		}

@@ -22,6 +22,7 @@ var rules = []rule{
 	{"the status is outdated", staleStatus},
 	{"a follower has lost the new leader", strandedFollower},
 	{"a pod is being evicted", evictingPod},
+	{"a repair has changed the current revision", settleCurrentRevision},
 	{"the rollout is finished", alreadyConverged},
 	{"every pod is updated and healthy", converging},
 	{"the event may not start a rollout", onlyAHint},
@@ -33,10 +34,12 @@ var rules = []rule{
 	{"a leader move is under way", movingLeader},
 	{"a replaced pod is starting", replacedPod},
 	{"no member has ever started", neverBootstrapped},
+	{"a missing pod would get the old template", missingPod},
 	{"no pod is outdated", nothingOutdated},
 	{"the template keeps changing", changingTemplate},
 	{"the members were not asked", membersNotAsked},
 	{"an outdated pod is broken", brokenPod},
+	{"the alarm must be disarmed", alarmInTheWay},
 	{"a gate fails", failedGates},
 	{"the next pod leads", moveLeaderFirst},
 	{"the leader has just moved", waitAfterMove},
@@ -71,6 +74,7 @@ func Next(o Observed) Decision {
 // decision has no write, but the annotations show something outdated, finish adds a write for
 // them.
 func (v *view) finish(d Decision) Decision {
+	d.WatchesPods = v.haltedAboutAPod() || v.o.Record.Promotion != nil || v.rec.Recovery != nil
 	if d.Write == nil && d.Needs == "" && v.annotationOutdated() {
 		d.Write, d.Step = &Write{Record: v.rec.clone(), Status: v.o.Status}, StepNote
 	}
@@ -81,6 +85,9 @@ func (v *view) finish(d Decision) Decision {
 	r := &d.Write.Record
 	if len(r.BlockedBy) == 0 {
 		r.Findings = nil
+	}
+	if d.Write.Status.Phase != PhaseBlocked {
+		r.Command = ""
 	}
 	if !r.Done { // a pause or halt after the end is no part of the rollout
 		r.noteStop(v.o.Now, d.Write.Status)
@@ -100,14 +107,17 @@ func (v *view) finish(d Decision) Decision {
 // annotationOutdated says that etcdroll must write the annotations although it takes no step.
 // People who read them must see a new unplanned election, and whether the function now accepts
 // events without a token. The record must show that etcdroll watches the members again, or the next election
-// would seem old. It must have the hold, because only the events of the trigger bring it.
+// would seem old. It must have the hold, because only the events of the trigger bring it. And what the
+// pods show now, an unguarded restart or the proof of a promotion, they may not show later.
 func (v *view) annotationOutdated() bool {
 	newElection := v.rec.UnplannedElections > v.electionsWritten() && v.inProgress()
 	settingChanged := v.o.Set.Managed && !v.o.Set.Deleting && v.o.Status.Unauthenticated != v.o.Unauthenticated
 	watchesAgain := !v.o.Record.UnwatchedSince.IsZero() && v.rec.UnwatchedSince.IsZero() && v.inProgress() &&
 		!v.rec.stopsWatching(v.o.Status) // a write with this status would set the time again, and so on without end
 	holdChanged := v.rec.Hold != v.o.Record.Hold && v.o.RecordUnfinished() && v.o.Set.Managed && !v.o.Set.Deleting
-	return newElection || settingChanged || watchesAgain || holdChanged
+	unguarded := len(v.rec.UnguardedSince(v.o.Record)) > 0
+	promotionFinal := v.o.Record.Promotion != nil && v.rec.Promotion == nil && v.o.Halted() && v.o.Set.Managed && !v.o.Set.Deleting
+	return newElection || settingChanged || watchesAgain || holdChanged || unguarded || promotionFinal
 }
 
 // electionsWritten is how many unplanned elections of this rollout the annotations already show. If they are
@@ -187,24 +197,6 @@ func staleStatus(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	return v.wait(ReasonStatusStale, noPod, soon, "Kubernetes has not processed the latest change of the StatefulSet yet"), true
-}
-
-// haltedRollout does nothing until a person resumes the halt by its id.
-func haltedRollout(v *view) (Decision, bool) {
-	if !v.o.Halted() {
-		return Decision{}, false
-	}
-	id := v.o.Status.HaltID
-	resumedByEvent := v.o.Intent.Kind == Resume && v.o.Intent.HaltID == id
-	if !v.o.ResumedByAnnotation() && !resumedByEvent {
-		return v.done(v.o.Status.Reason, "halted as "+id), true
-	}
-	d := v.step(StepResume, ReasonResumed, noPod, "the rollout continues after halt "+id+"; etcdroll checks all gates again")
-	r := &d.Write.Record // all limits count from 0 again
-	r.Step, r.Attempts, r.MoveTries, r.Contention, r.RecentRevisions = nil, nil, nil, 0, nil
-	r.Cluster, r.Members, r.BrokenLink = 0, nil, nil // a person may have replaced a member, or repaired the network
-	d.Write.ClearResume = v.o.ResumeToken != ""
-	return d, true
 }
 
 // pausedRollout does nothing while a person has paused the rollout.

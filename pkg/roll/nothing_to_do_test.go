@@ -16,10 +16,11 @@ import (
 func seenByTrigger(o Observed) Observed {
 	pods := make([]guard.Pod, len(o.Pods))
 	for i, p := range o.Pods {
-		pods[i] = guard.Pod{Exists: p.Exists, UID: p.UID, Owned: p.Owned, Revision: p.Revision, Terminating: p.Terminating, Created: p.Created}
+		pods[i] = guard.Pod{Exists: p.Exists, UID: p.UID, Owned: p.Owned, Revision: p.Revision, Terminating: p.Terminating}
 	}
 	o.Snapshot = guard.Snapshot{Now: o.Now, Set: o.Set, Pods: pods, Overrides: o.Overrides, Limits: guard.DefaultLimits()}
 	o.Intent, o.ConfigProblem, o.MayDelete, o.WhyNotCreated = Intent{}, nil, guard.Unknown, ""
+	o.OnlyMetadata = true
 	return o
 }
 
@@ -50,7 +51,7 @@ func TestTheTriggerMissesNoStepOfTheFunction(t *testing.T) {
 		o := oddObservation(t)
 		o.Intent = Intent{}
 		trigger, function := Next(seenByTrigger(o)), Next(o)
-		if trigger.NothingToDo() && !function.NothingToDo() {
+		if trigger.NothingToDo() && !trigger.WatchesPods && !function.NothingToDo() {
 			t.Fatalf("the trigger finds nothing to do: %s (rule %q)\nthe function does: %s (rule %q), write %+v",
 				trigger, trigger.Rule, function, function.Rule, function.Write)
 		}

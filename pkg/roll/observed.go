@@ -100,10 +100,13 @@ type Observed struct {
 	// SinceFullSecond only decides when to check again.
 	SinceFullSecond time.Duration
 
+	OnlyMetadata bool // of the pods was read, as in the trigger; so it is unknown whether they are Ready
+
 	Unauthenticated    bool         // the function accepts events without a token; an annotation shows this
 	OwnsPartitionField bool         // etcdroll is a field manager that owns partition
 	OtherManagers      []string     // other field managers that own partition
 	MayDelete          guard.Answer // the right to delete pods
+	MaySetRevision     guard.Answer // the right to patch the status of the StatefulSet; read together with MayDelete
 
 	Returning *Returning    // nil unless a pod is evicted that would not get the new template
 	Starts    map[int]Start // what the record should have; nil if the members were not asked

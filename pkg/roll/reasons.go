@@ -57,6 +57,8 @@ const (
 	ReasonPartitionContention    Reason = "PartitionContention"
 	ReasonRevisionFlapping       Reason = "RevisionFlapping"
 	ReasonDeleteNeeded           Reason = "DeleteNeeded"
+	ReasonCurrentRevisionSet     Reason = "CurrentRevisionSet"
+	ReasonOutOfSpace             Reason = "OutOfSpace"
 )
 
 // Explanation tells people what a Reason says about the rollout, and what they should do. Its command has placeholders;
@@ -103,6 +105,8 @@ var Reasons = []Explanation{
 		guard.Say("Wait, because etcdroll tries again. If this happens several times, check whether kube-controller-manager runs.")),
 	because(ReasonRecovered, "etcdroll has deleted a broken pod, and Kubernetes creates it again.",
 		guard.Say(nothing)),
+	because(ReasonCurrentRevisionSet, "A pod needs the new template, so etcdroll has made it the one from which Kubernetes creates missing pods.",
+		guard.Say(nothing)),
 	because(ReasonMovingLeader, "The leadership moves to another member. After that, etcdroll waits for 5 seconds, so that clients can reconnect.",
 		guard.Say(nothing)),
 	because(ReasonEvicting, "A pod is being evicted, for example because its node is drained. etcdroll waits until the new pod is Ready.",
@@ -122,7 +126,7 @@ var Reasons = []Explanation{
 	because(ReasonPaused, "A person has paused the rollout.",
 		guard.Say("").Run("To continue", "kubectl etcdroll resume NAME")),
 	because(ReasonNotApproved, "The present pod template is not approved.",
-		guard.Say("").Run("To approve it", "kubectl annotate statefulset NAME --overwrite etcdroll.dev/approved=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}')")),
+		guard.Say("").Run("To approve it", "kubectl annotate statefulset NAME --field-manager=etcdroll-plugin --overwrite etcdroll.dev/approved=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}')")),
 	because(ReasonWaitingForWave, "A StatefulSet with a lower wave has not finished its rollout.",
 		guard.Say("Wait. If that rollout is halted, paused or not approved, it needs a person first.").Run("To see it", "kubectl etcdroll status OTHER")),
 	because(ReasonWaitingForTurn, "The trigger limits how many rollouts run at the same time, and others come first.",
@@ -150,9 +154,11 @@ var Reasons = []Explanation{
 	because(ReasonDataMismatch, "The members have different data.",
 		guard.Say("Do not restart any member. Find the member that differs from the others, and replace it.").Run("To compare them", "etcdctl endpoint hashkv --cluster")),
 	because(ReasonNeverBootstrapped, "No pod has ever been Ready, and no member answers.",
-		guard.Say("Correct the template. Then "+useNewTemplate)),
-	because(ReasonOtherPodBroken, "A pod is down, but Kubernetes must update another pod first.",
-		guard.Say("Repair the pod that the message names. If this pod starts only with the new template, "+useNewTemplate)),
+		guard.Say("Correct the template. Then run the command in the message, or "+useNewTemplate)),
+	because(ReasonOtherPodBroken, "A pod is down, and etcdroll lacks a permission to give it the new template.",
+		guard.Say("Run the command in the message. To let etcdroll do this, set repairPods: true in the values of the Helm chart.")),
+	because(ReasonOutOfSpace, "The quota is high enough, but the alarm NOSPACE still stops writes or keeps pods unready.",
+		guard.Say("").Run("To disarm the alarm", "kubectl etcdroll disarm NAME")),
 	because(ReasonLeaderUnknown, "etcdroll does not know which member is the leader.",
 		guard.Say(waitForLeader)),
 	because(ReasonNoCandidate, "The next pod runs the leader, and no other member can take over.",
@@ -178,7 +184,7 @@ var Reasons = []Explanation{
 	because(ReasonRevisionFlapping, "The template changes again and again, so no version can be rolled out.",
 		guard.Say("Stop the tool that changes the template, and resume the rollout.").Run("To find the tool", "kubectl get statefulset NAME -o yaml --show-managed-fields")),
 	because(ReasonDeleteNeeded, "A pod must be deleted, and etcdroll has no right to do this.",
-		guard.Say("Run the command in the message. To give etcdroll this right, set deletePods: true in the values of the Helm chart.")),
+		guard.Say("Run the command in the message. To give etcdroll this right, set repairPods: true in the values of the Helm chart, or deletePods: true for the strategy OnDelete.")),
 }
 
 // NeedsNewTemplate says that a resume would only repeat the same failure until the

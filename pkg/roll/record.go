@@ -24,12 +24,13 @@ const (
 	StepMove            StepKind = "move"              // noted that the leader is asked to hand over now
 
 	// These steps end with their write.
-	StepLock                     StepKind = "lock"              // partition raised, so that Kubernetes replaces no pod
-	StepConverge                 StepKind = "converge"          // marked the rollout as finished
-	StepGiveUpPartitionOwnership StepKind = "release-partition" // removed etcdroll from the owners of the field partition
-	StepResume                   StepKind = "resume"            // cleared a halt
-	StepEvict                    StepKind = "evict"             // allowed the eviction of a pod
-	StepNote                     StepKind = "note"              // changed only annotations
+	StepLock                     StepKind = "lock"                 // partition raised, so that Kubernetes replaces no pod
+	StepConverge                 StepKind = "converge"             // marked the rollout as finished
+	StepGiveUpPartitionOwnership StepKind = "release-partition"    // removed etcdroll from the owners of the field partition
+	StepResume                   StepKind = "resume"               // cleared a halt
+	StepEvict                    StepKind = "evict"                // allowed the eviction of a pod
+	StepSetCurrentRevision       StepKind = "set-current-revision" // chose the revision from which Kubernetes creates missing pods
+	StepNote                     StepKind = "note"                 // changed only annotations
 )
 
 // Step is what etcdroll has begun and not finished, such as the replacement of a pod. It is stored on the
@@ -140,6 +141,8 @@ type Summary struct {
 	Attempts           map[int]int       `json:"attempts,omitempty"` // to replace a pod, by its index
 	Pods               map[int]PodRecord `json:"pods,omitempty"`     // by index
 	Overrides          []string          `json:"overrides,omitempty"`
+
+	Unguarded []UnguardedRestart `json:"unguarded,omitempty"`
 }
 
 // Record is what etcdroll must remember because it cannot be read from the cluster. It is
@@ -186,13 +189,20 @@ type Record struct {
 	Stops           []Stop            `json:"stops,omitempty"`  // times in which the rollout was blocked, halted, paused or held
 	EverConverged   bool              `json:"formed,omitempty"` // an earlier rollout has finished, so the cluster has been healthy before
 
+	Promotion   *Promotion         `json:"promotion,omitempty"`
+	Command     string             `json:"command,omitempty"`     // with which the message of a block ends
+	PassingHalt bool               `json:"passingHalt,omitempty"` // the setting autoResume may end the present halt
+	Recovery    *Recovery          `json:"recovery,omitempty"`
+	Revisions   map[int]string     `json:"revisions,omitempty"` // that the pods ran last, by index; "" if a restart is counted already
+	Unguarded   []UnguardedRestart `json:"unguarded,omitempty"`
+
 	// History has the summaries of earlier rollouts, the oldest first. It is stored in an
 	// annotation of its own, because the trigger does not need it.
 	History []Summary `json:"-"`
 }
 
 // clone copies the record, so that a decision does not change the observation. It does not copy Eviction,
-// UnconfirmedMove, BrokenLink, Findings, Starts and History, because they are only replaced as a whole.
+// UnconfirmedMove, BrokenLink, Findings, Starts, Promotion, Recovery, Revisions, Unguarded and History, because they are only replaced as a whole.
 func (r Record) clone() Record {
 	if r.Step != nil {
 		step := *r.Step
@@ -209,6 +219,13 @@ func (r Record) clone() Record {
 	return r
 }
 
+// begin records a step that replaces a pod.
+func (r *Record) begin(step *Step) {
+	r.Step, r.BlockedBy = step, nil
+	r.Attempts[step.Index]++
+	r.Pods[step.Index] = PodRecord{Began: step.Started}
+}
+
 // copied is a copy of the map. It is never nil, so that entries can be added.
 func copied[K comparable, V any](m map[K]V) map[K]V {
 	if m == nil {
@@ -222,7 +239,7 @@ func (r Record) Summary() Summary {
 	return Summary{
 		Target: r.Target, Started: r.Started, Steps: r.Seq - r.FirstSeq, LeaderMoves: r.LeaderMoves, UnplannedElections: r.UnplannedElections,
 		FirstTerm: r.FirstTerm, LastTerm: r.Term, WorstLag: r.WorstLag,
-		Stops: r.Stops, Attempts: r.Attempts, Pods: r.Pods, Overrides: r.Overrides,
+		Stops: r.Stops, Attempts: r.Attempts, Pods: r.Pods, Overrides: r.Overrides, Unguarded: r.Unguarded,
 	}
 }
 
@@ -249,7 +266,7 @@ func (r *Record) addToHistory(ended Summary) {
 }
 
 // replacedNothing says that a newer template came before the first pod was replaced.
-func (r Summary) replacedNothing() bool { return r.Superseded && len(r.Pods) == 0 }
+func (r Summary) replacedNothing() bool { return r.Superseded && len(r.Pods)+len(r.Unguarded) == 0 }
 
 // noteStop records when the rollout stops, and when it goes on. s is the new status.
 func (r *Record) noteStop(now time.Time, s Status) {

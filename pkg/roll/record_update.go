@@ -21,6 +21,7 @@ func (r Record) updated(o Observed) Record {
 	if o.Starts != nil {
 		r.Starts = o.Starts
 	}
+	r.noteUnguardedRestarts(o)
 	r.endEviction(o)
 	if r.Done {
 		return r // elections between two rollouts are not counted
@@ -33,6 +34,7 @@ func (r Record) updated(o Observed) Record {
 	r.noteLag(o.Snapshot)
 	r.DNSCacheSeconds = cmp.Or(int(o.DNS.CacheTime.Seconds()), r.DNSCacheSeconds)
 	r.endReplacement(o)
+	r.endPromotion(o)
 	return r
 }
 
@@ -60,8 +62,9 @@ func (r Record) newRollout(o Observed) Record {
 	target := o.Set.UpdateRevision
 	next := Record{UID: o.Set.UID, Seq: r.Seq, FirstSeq: r.Seq, Target: target, Started: o.Now, EverConverged: r.EverConverged, History: r.History, Eviction: r.Eviction}.clone()
 	next.BrokenLink, next.Starts = r.BrokenLink, r.Starts
+	next.Revisions, next.Promotion = r.lastRevisions(), r.Promotion
 	if !r.Done {
-		if len(r.Pods)+len(r.Stops) > 0 { // it has replaced a pod, or was stopped
+		if len(r.Pods)+len(r.Stops)+len(r.Unguarded) > 0 { // a pod was replaced, or the rollout was stopped
 			summary := r.Summary()
 			summary.Ended, summary.Superseded = o.Now, true
 			next.addToHistory(summary)
@@ -208,9 +211,9 @@ func (r *Record) endReplacement(o Observed) {
 	r.Step = nil
 }
 
-// healthyForLongEnough says that all members are healthy, and that the cool-down is over.
+// healthyForLongEnough says that all members are healthy, except those that wait for their repair, and that the cool-down is over.
 func (r *Record) healthyForLongEnough(o Observed) bool {
 	o.Baseline = r.baseline()
-	verdict := guard.Judge(o.Snapshot, guard.HealthOnly)
+	verdict := guard.Judge(o.Snapshot, guard.HealthOnly.Despite(o.awaitingRepair(r.Step.Index)...))
 	return verdict.For(guard.ForHealth).Allows() && !verdict.Get(guard.ReadyLongEnough).Blocks()
 }

@@ -119,6 +119,8 @@ func (v *view) refuseWithoutMembers(index int) (Decision, bool) {
 		return v.refuse(ReasonRevisionNotCurrent, index, fmt.Sprintf("Kubernetes would create the pod from revision %s, which no pod runs any more; it can be evicted when the rollout has finished", v.o.Set.CurrentRevision)), true
 	case step != nil && step.Kind == StepMove && v.o.Probed: // before the members are asked, it is not known whether the move is over
 		return v.refuse(ReasonMovingLeader, index, "leadership is moving to "+v.o.Set.PodName(step.ToIndex)), true
+	case step.replaces() && !v.o.Probed && v.o.Pod(step.Index).Usable(): // only the members show whether the step is over
+		return v.readFirst(Members), true
 	case step.replaces() && (step.Index != index || pod.Ready): // a new pod that does not start may leave its node
 		return v.refuse(ReasonReplacing, index, v.o.Set.PodName(step.Index)+" is being replaced"), true
 	}

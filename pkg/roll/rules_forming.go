@@ -27,7 +27,7 @@ func neverBootstrapped(v *view) (Decision, bool) {
 	case !v.o.Probed:
 		return v.readFirst(Members), true
 	}
-	return v.block(ReasonNeverBootstrapped, noPod, nil, "no pod has become Ready and no member answers"), true
+	return v.withoutQuorum(v.report(ReasonNeverBootstrapped, noPod, nil, "no pod has become Ready and no member answers")), true
 }
 
 // nothingOutdated waits until an unhealthy cluster is healthy again. No pod is outdated, so
@@ -40,9 +40,12 @@ func nothingOutdated(v *view) (Decision, bool) {
 	case !v.o.Probed:
 		return v.readFirst(Members), true
 	}
+	if d, inTheWay := alarmInTheWay(v); inTheWay {
+		return d, true
+	}
 	verdict := v.judge(guard.HealthOnly).For(guard.ForHealth)
 	if v.podsAreStuck() {
-		return v.block(ReasonForming, noPod, verdict, explain(verdict)), true
+		return v.withRepairForAPerson(v.report(ReasonForming, noPod, verdict, explain(verdict))), true
 	}
 	return v.wait(ReasonForming, noPod, inASecond, explain(verdict)), true
 }

@@ -27,101 +27,6 @@ func membersNotAsked(v *view) (Decision, bool) {
 	return v.readFirst(Members), true
 }
 
-// broken says that the pod at index i is outdated and will not become Ready by waiting: it
-// has a lasting problem, or has been down for HealthTimeout.
-func (v *view) broken(i int) bool {
-	p := v.o.Pod(i)
-	return v.o.OutdatedAt(i) && p.Owned && !p.Terminating && !p.Ready &&
-		(p.Trouble != guard.NoTrouble || v.since(p.ReadyChanged) >= v.o.Limits.HealthTimeout)
-}
-
-// highestBrokenOutdated is the index of the broken pod to replace first; -1 when there is none. A broken pod on
-// the new revision does not count, because Kubernetes would create it again from the same broken template.
-func (v *view) highestBrokenOutdated() int {
-	for _, i := range slices.Backward(v.o.Outdated()) {
-		if v.broken(i) {
-			return i
-		}
-	}
-	return -1
-}
-
-// brokenPod deletes an outdated pod that does not become Ready, if the other members keep a
-// quorum. It cannot wait for Kubernetes, because under OrderedReady the controller
-// replaces no pod at all while one is down.
-//
-// With RollingUpdate, only the highest outdated pod can get the new revision: lowering the
-// partition further would let Kubernetes replace the pods above too. Kubernetes creates a lower pod on
-// the current revision, which helps only if the pod was on another one.
-func brokenPod(v *view) (Decision, bool) {
-	highest, broken := v.highestOutdated(), v.highestBrokenOutdated()
-	if broken < 0 {
-		return Decision{}, false
-	}
-	kind := StepDelete
-	if v.o.Set.Strategy == guard.RollingUpdate && broken == highest {
-		kind = StepRecover // lowers the partition too
-	}
-	if kind == StepDelete && v.comesBackUnchanged(broken) {
-		return v.block(ReasonOtherPodBroken, broken, v.judge(guard.Plan{Pod: highest}).Objections(),
-			fmt.Sprintf("%s is down, and Kubernetes would create it from the same template again", v.o.Set.PodName(broken))), true
-	}
-	verdict := v.judge(guard.Plan{Pod: broken, PodBroken: true})
-	if !verdict.Allows() {
-		reason := v.gateReason(verdict)
-		return v.block(reason, broken, verdict, explain(verdict)+v.deleteHint(reason, broken)), true
-	}
-	if v.needsLeaderMove(broken) { // a member can lead although its pod is not Ready
-		return v.moveLeader(broken), true
-	}
-	return v.replaceBroken(broken, kind, verdict), true
-}
-
-// comesBackUnchanged says that Kubernetes would create a deleted pod on the same revision again, so that deleting
-// a broken pod would not repair it. With RollingUpdate, a pod of a locked StatefulSet gets the current revision.
-// With OnDelete, it gets the new one.
-func (v *view) comesBackUnchanged(index int) bool {
-	return v.o.Set.Strategy == guard.RollingUpdate && v.o.Pod(index).Revision == v.o.Set.CurrentRevision
-}
-
-// deleteHint is the command with which a person deletes a broken pod; "" when that is not needed or
-// would not help. Without a quorum etcdroll deletes no pod, not even a broken one, and a single
-// replica has no quorum without its only pod.
-func (v *view) deleteHint(reason Reason, index int) string {
-	pod := v.o.Pod(index)
-	mayRun := v.o.Member(index).Reached || !noProcessRuns(pod.Trouble)
-	if reason != ReasonNoQuorum || v.comesBackUnchanged(index) || mayRun {
-		return ""
-	}
-	name := v.o.Set.PodName(index)
-	return fmt.Sprintf("; %s is broken on revision %s; to have Kubernetes create it from another revision, run: kubectl -n %s delete pod %s", name, pod.Revision, v.o.Set.Namespace, name)
-}
-
-// noProcessRuns says that etcd certainly does not run in a pod with this trouble, so that a delete
-// cannot stop a healthy member. A member that only does not answer may run: the fault may be in the
-// network of the function.
-func noProcessRuns(t guard.Trouble) bool {
-	return t == guard.CrashLoop || t == guard.ImageTrouble || t == guard.ConfigTrouble
-}
-
-func (v *view) mayDelete() bool { return v.o.MayDelete == guard.Yes }
-
-// replaceBroken deletes a broken pod, so that Kubernetes creates it again. It halts when
-// this was tried too often, or when etcdroll has no right to delete pods.
-func (v *view) replaceBroken(index int, kind StepKind, verdict guard.Verdict) Decision {
-	if d, tooOften := v.outOfAttempts(index); tooOften {
-		return d
-	}
-	name := v.o.Set.PodName(index)
-	switch {
-	case v.o.MayDelete == guard.Unknown:
-		return v.readFirst(RightToDelete)
-	case !v.mayDelete():
-		return v.halt(ReasonDeleteNeeded, index, fmt.Sprintf("%s is broken and etcdroll may not delete pods; run: kubectl -n %s delete pod %s, and resume the rollout", name, v.o.Set.Namespace, name))
-	}
-	return v.takeDown(kind, ReasonRecovered, index, verdict, name+" is broken; etcdroll deletes it, and Kubernetes creates it again")
-}
-
 // failedGates reports every gate that does not pass. If only the cool-down is not over
 // yet, or clients and peers are still reconnecting, it waits.
 func failedGates(v *view) (Decision, bool) {
@@ -132,7 +37,7 @@ func failedGates(v *view) (Decision, bool) {
 	}
 	needsMoreThanTime := func(f guard.Finding) bool { return !f.Temporary }
 	if slices.ContainsFunc(verdict.Without(guard.ReadyLongEnough).Objections(), needsMoreThanTime) {
-		return v.block(v.gateReason(verdict), next, verdict, explain(verdict)), true
+		return v.withRepairForAPerson(v.report(v.gateReason(verdict), next, verdict, explain(verdict))), true
 	}
 	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
 		return v.wait(ReasonCoolingDown, next, v.cooldownLeft(), cooldown.Measured), true
@@ -180,13 +85,17 @@ func replaceNextPod(v *view) (Decision, bool) {
 	verdict := v.judge(guard.Plan{Pod: next})
 	name := v.o.Set.PodName(next)
 	switch {
-	case v.o.Set.Strategy != guard.OnDelete:
+	case v.o.Set.Strategy != guard.OnDelete && len(v.alarmed) == 0: // Kubernetes replaces no pod while one is not Ready
 		return v.takeDown(StepReplace, ReasonReplacing, next, verdict, "Kubernetes may now replace "+name), true
 	case v.o.MayDelete == guard.Unknown:
-		return v.readFirst(RightToDelete), true
+		return v.readRights(next), true
+	case !v.o.RecreatesWithNewTemplate() && v.mayPromote():
+		return v.promote(next), true
+	case !v.o.RecreatesWithNewTemplate():
+		return v.withCommand(v.report(ReasonDeleteNeeded, next, nil, name+" is next and etcdroll may not patch statefulsets/status"), "run", v.repairCommand(next)), true
 	case !v.mayDelete():
 		// Blocked, not halted: the rollout goes on when a person deletes the pod.
-		return v.block(ReasonDeleteNeeded, next, nil, fmt.Sprintf("%s is next and etcdroll may not delete pods; run: kubectl -n %s delete pod %s", name, v.o.Set.Namespace, name)), true
+		return v.withCommand(v.report(ReasonDeleteNeeded, next, nil, name+" is next and etcdroll may not delete pods"), "run", v.repairCommand(next)), true
 	}
 	return v.takeDown(StepDelete, ReasonReplacing, next, verdict, name+" is deleted"), true
 }
@@ -195,7 +104,7 @@ func replaceNextPod(v *view) (Decision, bool) {
 // that its member does not lead, and that the StatefulSet is locked (or uses OnDelete).
 func (v *view) takeDown(kind StepKind, reason Reason, index int, verdict guard.Verdict, message string) Decision {
 	d := v.step(kind, reason, index, message)
-	d.Verdict = verdict
+	d.Verdict, d.Unready = verdict, slices.Concat(v.alarmed, v.o.awaitingRepair(index))
 	pod := v.o.Pod(index)
 	step := &Step{Kind: kind, Index: index, PodUID: pod.UID, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now}
 	if step.loweredPartition() {
@@ -206,9 +115,7 @@ func (v *view) takeDown(kind StepKind, reason Reason, index int, verdict guard.V
 	}
 	r := &d.Write.Record
 	r.rememberMembers(v.o.Snapshot)
-	r.Step, r.BlockedBy = step, nil
-	r.Attempts[index]++
-	r.Pods[index] = PodRecord{Began: v.o.Now}
+	r.begin(step)
 	for _, f := range verdict.Overridden() {
 		line := string(f.Gate) + ": " + f.Override
 		if !slices.Contains(r.Overrides, line) {

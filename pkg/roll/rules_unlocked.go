@@ -60,12 +60,13 @@ func (v *view) unlockedPods() []int {
 // locks, Kubernetes creates that pod on the old revision. This is acceptable in two
 // cases:
 //
-//   - Scaling up has just added the pod. It never ran the new revision, so no update is
-//     lost.
+//   - Scaling up has just added the pod, and there is only one revision. If the template has
+//     changed too, the new member may start only with the new one.
 //   - Kubernetes could replace a second pod if the StatefulSet stayed unlocked, which is
 //     worse.
 func (v *view) canLock() bool {
-	wouldMissUpdate := func(i int) bool { return v.o.Pod(i).Missing() && !v.addedByScaling(i) }
+	oneRevision := v.o.Set.StatusCurrent() && v.o.RecreatesWithNewTemplate()
+	wouldMissUpdate := func(i int) bool { return v.o.Pod(i).Missing() && (!v.addedByScaling(i) || !oneRevision) }
 	return !slices.ContainsFunc(v.unlockedPods(), wouldMissUpdate) || v.anotherPodAtRisk()
 }
 
@@ -145,10 +146,16 @@ func (v *view) late(step Step) bool { return v.since(step.Started) >= v.o.Limits
 func (v *view) waitForPod(step Step, checkAgainAfter time.Duration) Decision {
 	name, pod := v.o.Set.PodName(step.Index), v.o.Pod(step.Index)
 	switch {
+	case !pod.Exists && !v.o.Probed && v.o.heldBack(step.Index) && slices.ContainsFunc(v.o.Pods, mayBeAlarmed):
+		return v.readFirst(Members)
+	case !pod.Exists && v.heldBackByAlarm(step.Index) && !(v.late(step) && v.o.Set.Unlocked()):
+		return v.withCommand(v.report(ReasonOutOfSpace, step.Index, nil, v.whyHeldBack(step.Index)), disarmPurpose, v.disarmCommand())
+	case !pod.Exists && v.heldBackByAlarm(step.Index):
+		return v.lock(ReasonRelocked, step.Index, name+" is not created while etcd is out of space, so the StatefulSet is locked")
 	case !v.late(step):
 		return v.wait(ReasonPodMissing, step.Index, checkAgainAfter, name+" is being replaced")
 	case pod.Exists:
-		return v.halt(ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q after %s", name, pod.Node, v.o.Limits.ReadyTimeout))
+		return passing(v.halt(ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q after %s", name, pod.Node, v.o.Limits.ReadyTimeout)))
 	}
 	return v.haltNotCreated(step.Index, fmt.Sprintf("%s was not created again within %s", name, v.o.Limits.ReadyTimeout))
 }

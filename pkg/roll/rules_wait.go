@@ -35,7 +35,7 @@ func converging(v *view) (Decision, bool) {
 		return v.readFirst(Members), true
 	}
 	verdict := v.judge(guard.HealthOnly)
-	if !verdict.For(guard.ForHealth).Allows() {
+	if !verdict.For(guard.ForHealth).Allows() || len(v.alarmed) > 0 {
 		return Decision{}, false
 	}
 	// Wait even if the rollout is halted, because no event arrives when the cool-down is
@@ -66,7 +66,7 @@ func (v *view) markConverged() Decision {
 	}
 	last := r.Last()
 	alreadyInHistory := last != nil && !last.Superseded && last.Target == r.Target
-	somethingHappened := len(r.Pods)+len(r.Stops) > 0 // not if only the annotation etcdroll.dev/release has changed
+	somethingHappened := len(r.Pods)+len(r.Stops) > 0 || len(r.Unguarded) > 0 && !r.Done // not if only the annotation etcdroll.dev/release has changed
 	if !alreadyInHistory || somethingHappened {
 		summary := r.Summary()
 		summary.Ended = v.o.Now
@@ -76,6 +76,7 @@ func (v *view) markConverged() Decision {
 	r.Done, r.EverConverged, r.About, r.Hold = true, true, nil, Hold{}
 	r.Step, r.Eviction, r.BlockedBy, r.RecentRevisions, r.UnconfirmedMove = nil, nil, nil, nil, nil
 	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
+	r.Promotion, r.Recovery, r.PassingHalt, r.Revisions = nil, nil, false, nil
 	d.Write.Status = Status{Phase: PhaseConverged, ConvergedRevision: v.target(), ConvergedRelease: v.o.Release}
 	d.Write.GiveUpPartitionOwnership = v.o.OwnsPartitionField // a tool that has waited for the end of the rollout applies next, and must get no conflict
 	return d
@@ -109,12 +110,15 @@ func replacedPod(v *view) (Decision, bool) {
 		return v.wait(ReasonPodMissing, step.Index, soon, "the pod is being deleted"), true
 	case v.o.Set.Outdated(pod):
 		return v.wait(ReasonNotReady, step.Index, inASecond, name+" is starting on another revision"), true
+	case !v.o.Probed && (pod.Ready || mayBeAlarmed(pod)):
+		return v.readFirst(Members), true
 	case !pod.Ready:
 		return v.notReady(*step, pod), true
-	case !v.o.Probed:
-		return v.readFirst(Members), true
 	}
-	verdict := v.judge(guard.HealthOnly)
+	if d, inTheWay := alarmInTheWay(v); inTheWay {
+		return d, true
+	}
+	verdict := v.judge(guard.HealthOnly.Despite(v.o.awaitingRepair(step.Index)...))
 	if health := verdict.For(guard.ForHealth); !health.Allows() {
 		return v.unhealthy(*step, health), true
 	}
@@ -134,7 +138,11 @@ func (v *view) notReady(step Step, pod guard.Pod) Decision {
 	case guard.CrashLoop, guard.ImageTrouble, guard.ConfigTrouble:
 		reason = ReasonPodBroken
 	}
-	return v.halt(reason, step.Index, fmt.Sprintf("%s is not Ready %s after its replacement began: %s", name, v.o.Limits.ReadyTimeout, cmp.Or(pod.Detail, "no reason given")))
+	d := v.halt(reason, step.Index, fmt.Sprintf("%s is not Ready %s after its replacement began: %s", name, v.o.Limits.ReadyTimeout, cmp.Or(pod.Detail, "no reason given")))
+	if pod.Trouble == guard.CrashLoop || pod.Trouble == guard.ConfigTrouble {
+		return d
+	}
+	return passing(d)
 }
 
 // coolingDown waits until the healthy cluster has been up long enough. It resets ProblemAt.
@@ -181,7 +189,7 @@ func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 	case sameProblem && v.since(step.ProblemAt) < mayLast:
 		return wait
 	case sameProblem && !catchingUp:
-		return v.halt(ReasonNotHealthy, step.Index, fmt.Sprintf("still not healthy after %s: %s", mayLast, problem))
+		return passing(v.halt(ReasonNotHealthy, step.Index, fmt.Sprintf("still not healthy after %s: %s", mayLast, problem)))
 	}
 	d := v.step(StepNote, ReasonNotHealthy, step.Index, problem)
 	d.Outcome, d.After = Waiting, inASecond

@@ -26,12 +26,30 @@ func scaled(replicas int) func(*Observed) {
 func TestScalingUpIsLockedBeforeTheNewPodsExist(t *testing.T) {
 	for when, o := range map[string]Observed{
 		"a converged StatefulSet":            with(converged(3), scaled(5)),
-		"with a new template":                with(converged(3), scaled(5), newTemplate("etcd-c")),
-		"during a rollout":                   with(onePodReplaced(), scaled(5)),
 		"when the first new pod has crashed": with(converged(3), scaled(5), func(o *Observed) { o.Pods[3] = pod(3, newRev); down(3)(o) }),
 	} {
 		if d := Next(o); d.Step != StepLock || d.Write.Partition != 5 {
 			t.Errorf("%s: %s", when, d)
+		}
+	}
+}
+
+// A new member may start only with the template that lists it, and a lock would give it the old one.
+// Case SS-33 in test/cases.
+func TestNewOrdinalsGetTheNewTemplate(t *testing.T) {
+	for when, o := range map[string]Observed{
+		"with a new template":        with(converged(3), scaled(5), newTemplate("etcd-c")),
+		"before the status shows it": with(converged(3), scaled(5), func(o *Observed) { o.Set.Generation++ }),
+		"during a rollout":           with(onePodReplaced(), scaled(5)),
+	} {
+		for _, added := range []int{3, 4} {
+			if o = afterStep(o); o.Set.Partition != 3 {
+				t.Fatalf("%s: locked before pod %d exists", when, added)
+			}
+			o.Pods[added] = pod(added, o.Set.UpdateRevision)
+		}
+		if o = afterStep(o); o.Set.Partition != 5 || len(o.Record.Unguarded) > 0 {
+			t.Errorf("%s: partition %d, unguarded restarts %v", when, o.Set.Partition, o.Record.Unguarded)
 		}
 	}
 }

@@ -13,14 +13,17 @@ import (
 type view struct {
 	o   Observed
 	rec Record // o.Record, updated with what the observation shows; not written yet
+
+	alarmed []int // pods that o shows as Ready although they are not; see withAlarmedPodsReady
 }
 
 // newView builds the input of the rules. It updates the record of the rollout with the observation.
 // From the record, the safety checks (gates) learn what has changed, such as an election since the last step.
 func newView(o Observed) *view {
+	o, alarmed := withAlarmedPodsReady(o)
 	rec := o.Record.updated(o)
 	o.Baseline = rec.baseline()
-	return &view{o, rec}
+	return &view{o, rec, alarmed}
 }
 
 // target is the revision that is rolled out.
@@ -39,11 +42,12 @@ func (v *view) highestOutdated() int {
 
 // nextPod is the index of the pod to replace next; -1 when no pod is outdated. It depends
 // only on the pods, so a pod that was created again on the old revision is chosen again.
-// Under OnDelete the leader's pod comes last, so that the leadership moves only once.
+// If etcdroll deletes the pods itself, the leader's pod comes last, so that the leadership moves only once.
 func (v *view) nextPod() int {
-	if v.o.Set.Strategy == guard.OnDelete {
-		for _, i := range slices.Backward(v.o.Outdated()) {
-			if i != v.o.LeaderIndex() {
+	if v.o.Set.Strategy == guard.OnDelete || len(v.alarmed) > 0 {
+		recreated := slices.DeleteFunc(v.o.Outdated(), v.heldBackByAlarm)
+		for _, i := range slices.Backward(recreated) {
+			if i != v.o.LeaderIndex() || len(recreated) == 1 {
 				return i
 			}
 		}
@@ -151,6 +155,7 @@ func (v *view) halt(r Reason, index int, message string) Decision {
 	}
 	d.Outcome, d.After = Halted, 0
 	d.Write.Record.Step, d.Write.Record.BlockedBy, d.Write.Record.About = nil, nil, v.about(r, index, nil)
+	d.Write.Record.Recovery, d.Write.Record.PassingHalt = nil, false
 	d.Write.Status.Phase = PhaseHalted
 	d.Write.Status.HaltedRevision = v.rec.Target
 	return d
@@ -176,22 +181,41 @@ func (v *view) pause(r Reason, message string) Decision {
 // block reports that the next step must wait, and why. It writes only when the report has changed, or when the
 // old message names the wrong pod.
 func (v *view) block(r Reason, index int, verdict guard.Verdict, message string) Decision {
+	return v.unlessReported(v.report(r, index, verdict, message))
+}
+
+// withCommand ends the message of a report with a command for a person, and makes it a block.
+func (v *view) withCommand(d Decision, purpose, command string) Decision {
+	if command != "" {
+		const room = 1000 // the annotation cuts a long message at its end
+		if text := []rune(d.Message); len(text) > room {
+			d.Message = string(text[:room]) + "..."
+		}
+		d.Message += "; " + purpose + ": " + command
+		d.Write.Status.Message, d.Write.Record.Command = d.Message, command
+	}
+	return v.unlessReported(d)
+}
+
+// report is a block that always writes.
+func (v *view) report(r Reason, index int, verdict guard.Verdict, message string) Decision {
 	d := v.step(StepNote, r, index, message)
 	d.Outcome, d.After, d.Verdict = Blocked, 2*time.Second, verdict
-	d.Write.Status.Phase = PhaseBlocked
+	d.Write.Status.Phase, d.Write.Record.Command = PhaseBlocked, ""
 	d.Write.Record.BlockedBy, d.Write.Record.About = failedGateNames(verdict), v.about(r, index, verdict)
 	d.Write.Record.Findings = findingKeys(verdict.Objections().ByCause(v.o.Snapshot, guard.Plan{Pod: index}))
 	if v.lastRolloutStaysFinished() { // tools may still wait for its end
 		d.Write.Status.ConvergedRevision, d.Write.Status.ConvergedRelease = v.o.Status.ConvergedRevision, v.o.Status.ConvergedRelease
 	}
-	return v.unlessReported(d)
+	return d
 }
 
 // unlessReported drops the write of a decision that only reports what the StatefulSet shows already.
 func (v *view) unlessReported(d Decision) Decision {
 	sameReport := d.Write.Status.equalExceptMessage(v.o.Status) && slices.Equal(d.Write.Record.BlockedBy, v.o.Record.BlockedBy)
 	if d.Outcome == Blocked { // the message names the cause, and with a new template also new values
-		sameReport = sameReport && slices.Equal(d.Write.Record.Findings, v.o.Record.Findings) && v.rec.Target == v.o.Record.Target
+		sameReport = sameReport && slices.Equal(d.Write.Record.Findings, v.o.Record.Findings) && v.rec.Target == v.o.Record.Target &&
+			d.Write.Record.Command == v.o.Record.Command
 	}
 	if sameReport && !aboutOtherPods(v.o.Record.About, d.Write.Record.About) {
 		d.Write, d.Step = nil, NoStep

@@ -13,8 +13,9 @@ import (
 // setMetrics has the values of the metrics about one StatefulSet.
 type setMetrics struct {
 	state, phase, reason, gate string
-	outdated                   int // pods
-	moves, elections           int // leader moves by etcdroll, and other elections
+	outdated                   int       // pods
+	moves, elections           int       // leader moves by etcdroll, and other elections
+	lastUnguarded              time.Time // restart of a pod without the gates
 	halted, blocked            bool
 	unauthenticated            bool
 	divergedSince              time.Time // zero if the StatefulSet has converged
@@ -35,6 +36,9 @@ func (s *setMetrics) update(observed roll.Observed) {
 		s.outdated, s.seq, s.lastProgressAt = outdated, observed.Record.Seq, observed.Now
 	}
 	s.moves, s.elections, s.halted = observed.Record.LeaderMoves, observed.Record.UnplannedElections, observed.Halted()
+	if restarts := observed.Record.Unguarded; len(restarts) > 0 {
+		s.lastUnguarded = restarts[len(restarts)-1].At
+	}
 	s.blocked, s.unauthenticated = observed.Blocked(), observed.Status.Unauthenticated
 	s.unlockedSince = trueSince(observed.Set.Unlocked(), s.unlockedSince, observed.Now)
 	s.divergedSince = trueSince(!observed.Converged(), s.divergedSince, observed.Now)
@@ -93,6 +97,7 @@ var (
 	seqGauge             = gauge("seq", "Sequence number of the rollout record.")
 	unauthenticatedGauge = gauge("unauthenticated", "1 if the function accepts events about the StatefulSet from anybody (--authentication=none).")
 	electionsGauge       = gauge("unplanned_elections", "Leader elections during the last rollout that etcdroll did not cause.")
+	unguardedGauge       = gauge("unguarded_restart_timestamp_seconds", "When Kubernetes last replaced a pod without the gates, because the lock was dropped.")
 
 	// These exist only until the StatefulSet has converged. Otherwise the metrics of ten thousand idle StatefulSets
 	// would need more memory than everything else.
@@ -111,7 +116,7 @@ var (
 // Describe implements prometheus.Collector.
 func (t *Trigger) Describe(descriptions chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		phaseGauge, stateGauge, seqGauge, unauthenticatedGauge, electionsGauge, outdatedGauge, openGauge, divergedGauge, haltedGauge, blockedGauge,
+		phaseGauge, stateGauge, seqGauge, unauthenticatedGauge, electionsGauge, unguardedGauge, outdatedGauge, openGauge, divergedGauge, haltedGauge, blockedGauge,
 		waitingGauge, progressGauge, movesGauge, reasonGauge, gateGauge,
 	} {
 		descriptions <- d
@@ -136,6 +141,9 @@ func (t *Trigger) Collect(metrics chan<- prometheus.Metric) {
 		}
 		if state.metrics.elections > 0 {
 			show(electionsGauge, float64(state.metrics.elections))
+		}
+		if at := state.metrics.lastUnguarded; !at.IsZero() {
+			show(unguardedGauge, float64(at.Unix()))
 		}
 		if !state.unfinished { // idle StatefulSets have no other metrics, which saves memory
 			continue

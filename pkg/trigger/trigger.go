@@ -66,8 +66,14 @@ type setState struct {
 
 	lastSent      time.Time    // when the last event was sent
 	changed       bool         // the StatefulSet has changed since then
+	unseen        bool         // roll-fn has got no event since the last change, not even since its own write
 	dueAt         time.Time    // when to send the next event if nothing changes
 	continueEvent *event.Event // this next event, from roll-fn's last response; nil: the trigger makes one
+}
+
+// needsEvent says that roll-fn has something to do, or may have because of a change that only it can read.
+func (s *setState) needsEvent(d roll.Decision) bool {
+	return !d.NothingToDo() || d.WatchesPods && s.unseen
 }
 
 // Changed must be called after each change of a StatefulSet or its pods. If there is something to do, an event follows.
@@ -76,6 +82,11 @@ func (t *Trigger) Changed(key string, byRollFn bool) {
 	if byRollFn {
 		t.outage.End()
 	}
+	t.mu.Lock()
+	if state := t.states[key]; state != nil {
+		state.unseen = true
+	}
+	t.mu.Unlock()
 	_, _, idle := t.refresh(key)
 	t.delay.Forget(key)
 	if idle {
@@ -107,10 +118,10 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 		return observed, decision, true
 	}
 	if state == nil {
-		state = &setState{}
+		state = &setState{unseen: true}
 		t.states[key] = state
 	}
-	observed.Unauthenticated = t.Unauthenticated
+	observed.Unauthenticated, observed.OnlyMetadata = t.Unauthenticated, true
 	observed.Intent.Hold = &roll.Hold{RequireApproval: t.Limits.RequireApproval} // takeDueEvent finds out whether it must wait
 	decision = roll.Next(observed)
 	before := state.rollout
@@ -119,7 +130,7 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 	if before != state.rollout { // the user can limit how many rollouts run at once, so another one may start now
 		t.queueStartable()
 	}
-	idle = decision.NothingToDo()
+	idle = !state.needsEvent(decision)
 	if idle { // no event is needed any more
 		state.changed, state.continueEvent, state.dueAt = false, nil, time.Time{}
 	}
@@ -193,7 +204,7 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 		observed.Intent.Hold = &hold
 		// Blocked rollouts take turns to try again. If each showed the other's turn, their phases would flap.
 		showsItsFault := hold.MaxRolling > 0 && observed.Blocked() && !observed.Set.Unlocked()
-		if decision = roll.Next(observed); decision.NothingToDo() || showsItsFault {
+		if decision = roll.Next(observed); !state.needsEvent(decision) || showsItsFault {
 			return nil, t.delay.When(key)
 		}
 		if !observed.Set.Unlocked() { // the lock must not depend on a type that a broker or a function may not know
@@ -207,7 +218,7 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 			Reason: decision.Rule, Seq: observed.Record.Seq, Hold: events.Hold(hold),
 		}, now))
 	}
-	state.changed, state.lastSent = false, now
+	state.changed, state.unseen, state.lastSent = false, false, now
 	return e, 0
 }
 
@@ -239,6 +250,7 @@ func (t *Trigger) scheduleNext(key string, sent event.Event, response events.Res
 	}
 	now := time.Now()
 	if events.ResultOf(response, err) == events.ResultFailed {
+		state.unseen = true
 		state.dueAt = now.Add(max(t.delay.When(key), min(response.RetryAfter, maxRequestedDelay)))
 		return state.dueAt.Sub(now)
 	}

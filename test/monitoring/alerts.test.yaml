@@ -57,6 +57,21 @@ tests:
         summary: db/c had 2 unplanned leader elections during a rollout
         description: etcdroll did not cause them. Writes stop for about a second during an election.
         runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrollunplannedelection
+- name: an unguarded restart is reported for an hour
+  interval: 1m
+  input_series:
+  - {series: 'etcdroll_set_unguarded_restart_timestamp_seconds{namespace="db",name="a"}', values: '_x5 300x80'}
+  alert_rule_test:
+  - {eval_time: 4m, alertname: EtcdrollUnguardedRestart, exp_alerts: []}
+  - {eval_time: 70m, alertname: EtcdrollUnguardedRestart, exp_alerts: []}
+  - eval_time: 7m
+    alertname: EtcdrollUnguardedRestart
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: db, name: a}
+      exp_annotations:
+        summary: Kubernetes has restarted a member of db/a without the gates
+        description: Another tool has dropped the lock of the StatefulSet. The chart value lockPolicy prevents this.
+        runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrollunguardedrestart
 - name: of five StatefulSets without progress, only the one without a reason causes an alert
   interval: 1m
   input_series:

@@ -6,6 +6,8 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"path"
+	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -161,11 +163,29 @@ func (c *Client) Events(ctx context.Context, namespace, fieldSelector string) ([
 // MayDeletePods reports whether roll-fn has the optional permission to delete pods. It needs this to replace
 // a broken pod, and with the update strategy OnDelete.
 func (c *Client) MayDeletePods(ctx context.Context, namespace string) (bool, error) {
+	return c.may(ctx, &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "delete", Resource: "pods"})
+}
+
+// MayPatchStatus reports whether roll-fn has the optional permission to set the current revision of the StatefulSet.
+func (c *Client) MayPatchStatus(ctx context.Context, namespace, name string) (bool, error) {
+	return c.may(ctx, &authorizationv1.ResourceAttributes{
+		Namespace: namespace, Verb: "patch", Group: appsv1.GroupName, Resource: "statefulsets", Subresource: "status", Name: name,
+	})
+}
+
+// TryDeletePod deletes the pod as a dry run.
+func (c *Client) TryDeletePod(ctx context.Context, namespace, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{
-		ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "delete", Resource: "pods"},
-	}}
+	options := &metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}
+	// The API server reads only the body. The parameter shows the dry run in the audit log.
+	return c.core.Delete().Namespace(namespace).Resource("pods").Name(name).Param("dryRun", metav1.DryRunAll).Body(options).Do(ctx).Error()
+}
+
+func (c *Client) may(ctx context.Context, request *authorizationv1.ResourceAttributes) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: request}}
 	err := c.authorization.Post().Resource("selfsubjectaccessreviews").Body(review).Do(ctx).Into(review)
 	return review.Status.Allowed, err
 }
@@ -173,9 +193,9 @@ func (c *Client) MayDeletePods(ctx context.Context, namespace string) (bool, err
 // PatchSet changes a StatefulSet. It never tries again, because the first request may have
 // been accepted although its answer was lost.
 func (c *Client) PatchSet(ctx context.Context, namespace, name string, patch fn.Patch) error {
-	err := c.apps.Patch(patch.Type).Namespace(namespace).Resource("statefulsets").Name(name).
+	err := c.apps.Patch(patch.Type).Namespace(namespace).Resource("statefulsets").Name(name).SubResource(strings.Fields(patch.Subresource)...).
 		Param("fieldManager", events.FieldManager).MaxRetries(0).Body(patch.Body).Do(ctx).Error()
-	return addMissingPermission(err, "patch", "statefulsets", namespace)
+	return addMissingPermission(err, "patch", path.Join("statefulsets", patch.Subresource), namespace)
 }
 
 // DeletePod deletes a pod if it has not changed. The pod keeps its own grace period.

@@ -1,0 +1,82 @@
+package roll
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// UnguardedRestart is a pod that was replaced without the gates, because another tool had dropped the lock.
+type UnguardedRestart struct {
+	Index int       `json:"index"`
+	At    time.Time `json:"at"` // when etcdroll noticed it
+}
+
+// maxUnguarded limits the size of the record.
+const maxUnguarded = 2 * guard.MaxReplicas
+
+// UnguardedSince lists the unguarded restarts that the earlier record does not have.
+func (r Record) UnguardedSince(earlier Record) []UnguardedRestart {
+	return slices.DeleteFunc(slices.Clone(r.Unguarded), func(u UnguardedRestart) bool { return slices.Contains(earlier.Unguarded, u) })
+}
+
+// lastRevisions says which revision each pod ran. A finished rollout needs no list for that.
+func (r Record) lastRevisions() map[int]string {
+	if !r.Done {
+		return r.Revisions
+	}
+	revisions := map[int]string{}
+	for i := range r.Members {
+		revisions[i] = r.Target
+	}
+	return revisions
+}
+
+// noteUnguardedRestarts finds outdated pods that Kubernetes has replaced, or is replacing, without a step of etcdroll.
+func (r *Record) noteUnguardedRestarts(o Observed) {
+	if r.Done || !o.Set.Managed || o.Set.Deleting || len(o.Pods) == 0 {
+		return
+	}
+	revisions := copied(r.Revisions)
+	if !o.ownsRecord() {
+		revisions = revisionsBeforeTheRecordWasLost(o)
+	}
+	maps.DeleteFunc(revisions, func(i int, _ string) bool { return i >= o.Set.Replicas })
+	for i := range o.Set.PodCount() {
+		pod := o.Pod(i)
+		exposed := o.Set.Unlocked() && i >= o.Set.Partition
+		replaced := pod.Missing() && exposed || !pod.Missing() && pod.Revision == r.Target && o.Set.Strategy == guard.RollingUpdate
+		namedToAPerson := !exposed && (o.Blocked() || o.Status.Phase == PhaseHalted) && slices.Contains(o.Record.About, i)
+		if before := revisions[i]; before != "" && before != r.Target && replaced && !r.replacing(i) && !namedToAPerson {
+			kept := r.Unguarded[max(0, len(r.Unguarded)+1-maxUnguarded):]
+			r.Unguarded, revisions[i] = append(slices.Clone(kept), UnguardedRestart{Index: i, At: o.Now}), ""
+		}
+		if !pod.Missing() {
+			revisions[i] = pod.Revision
+		}
+	}
+	r.Revisions = revisions
+}
+
+// replacing says that etcdroll has taken the pod down or allowed its eviction, and that its successor is not Ready yet.
+func (r Record) replacing(i int) bool {
+	times, begun := r.Pods[i]
+	return r.Step.replaces() && r.Step.Index == i || r.Eviction != nil && r.Eviction.Index == i || begun && times.Ready.IsZero()
+}
+
+// revisionsBeforeTheRecordWasLost is for a StatefulSet that a tool has replaced or created again, which drops the lock
+// and the record together. Its young and its missing pods ran what the outdated ones still run.
+func revisionsBeforeTheRecordWasLost(o Observed) map[int]string {
+	revisions, outdated := map[int]string{}, o.Outdated()
+	if !o.Set.Unlocked() || len(outdated) == 0 || o.Set.UpdateRevision == "" {
+		return revisions
+	}
+	for i := max(0, o.Set.Partition); i < o.Set.PodCount(); i++ {
+		if pod := o.Pod(i); pod.Missing() || o.Now.Sub(pod.Created) < time.Hour {
+			revisions[i] = o.Pod(outdated[0]).Revision
+		}
+	}
+	return revisions
+}

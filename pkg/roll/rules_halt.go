@@ -1,0 +1,138 @@
+package roll
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// Recovery says that all pods have become Ready while the rollout is halted.
+type Recovery struct {
+	HaltMessage string `json:"haltMessage"`          // the status shows it again if a pod fails
+	Healthy     bool   `json:"healthy,omitempty"`    // the members are healthy too
+	CauseGone   bool   `json:"causeGone,omitempty"`  // and the pod is not just back on an older revision
+	AutoResume  bool   `json:"autoResume,omitempty"` // and the rollout waits only for the other gates
+}
+
+// waitsForMembers says that the next change will show in no pod, so that the trigger must go on sending events.
+func (r *Recovery) waitsForMembers() bool { return r != nil && (!r.Healthy || r.AutoResume) }
+
+// CauseGone says that the rollout is halted, and that only the resume is missing.
+func (o Observed) CauseGone() bool {
+	recovery := o.Record.Recovery
+	if !o.Halted() || recovery == nil || !recovery.CauseGone {
+		return false
+	}
+	if o.Probed {
+		return guard.Judge(o.Snapshot, guard.HealthOnly).For(guard.ForHealth).Allows()
+	}
+	return !slices.ContainsFunc(o.Pods, func(p guard.Pod) bool { return !p.Usable() })
+}
+
+// haltedRollout takes no step until a person resumes the halt by its id, or the setting autoResume does.
+func haltedRollout(v *view) (Decision, bool) {
+	if !v.o.Halted() {
+		return Decision{}, false
+	}
+	resumedByEvent := v.o.Intent.Kind == Resume && v.o.Intent.HaltID == v.o.Status.HaltID
+	if !v.o.ResumedByAnnotation() && !resumedByEvent {
+		return v.watchHalt(), true
+	}
+	d := v.resume("; etcdroll checks all gates again")
+	r := &d.Write.Record // all limits count from 0 again
+	r.Attempts, r.MoveTries, r.Contention, r.RecentRevisions = nil, nil, 0, nil
+	r.Cluster, r.Members, r.BrokenLink = 0, nil, nil // a person may have replaced a member, or repaired the network
+	return d, true
+}
+
+func (v *view) resume(why string) Decision {
+	d := v.step(StepResume, ReasonResumed, noPod, "the rollout continues after halt "+v.o.Status.HaltID+why)
+	r := &d.Write.Record
+	r.Step, r.Recovery, r.PassingHalt = nil, nil, false
+	d.Write.ClearResume = v.o.ResumeToken != ""
+	return d
+}
+
+// haltsAboutAPod are the halts of which the pods and the members show whether their cause lasts.
+var haltsAboutAPod = []Reason{
+	ReasonNotReady, ReasonPodBroken, ReasonUnschedulable, ReasonNotHealthy, ReasonPodStuckTerminating, ReasonPodNotRecreated, ReasonDeleteNeeded,
+}
+
+func (v *view) haltedAboutAPod() bool {
+	return v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason)
+}
+
+// watchHalt keeps the message of a halt true. It asks the members only if all pods are Ready.
+func (v *view) watchHalt() Decision {
+	stored := v.rec.Recovery
+	switch {
+	case v.o.OnlyMetadata && stored.waitsForMembers():
+		return v.readFirst(Members)
+	case v.o.OnlyMetadata:
+		return v.reportRecovery(stored)
+	case !v.haltedAboutAPod() || !v.allReady():
+		return v.reportRecovery(nil)
+	case !v.o.Probed:
+		return v.readFirst(Members)
+	}
+	now := Recovery{HaltMessage: v.o.Status.Message}
+	if stored != nil {
+		now.HaltMessage = stored.HaltMessage
+	}
+	verdict := v.judge(guard.Plan{Pod: v.nextPod()})
+	now.Healthy = verdict.For(guard.ForHealth).Allows()
+	now.CauseGone = now.Healthy && v.podOfHaltRecovered()
+	now.AutoResume = now.CauseGone && v.rec.PassingHalt && v.o.Limits.AutoResume && !v.o.Paused && v.o.ConfigProblem == nil
+	if now.AutoResume && verdict.Allows() {
+		return v.resume(", because its cause is gone and all gates pass (autoResume)")
+	}
+	return v.reportRecovery(&now)
+}
+
+// podOfHaltRecovered is asked when all pods are Ready. A pod that is back on an older revision says nothing about the
+// new template.
+func (v *view) podOfHaltRecovered() bool {
+	switch reason := v.o.Status.Reason; {
+	case reason == ReasonPodStuckTerminating, reason == ReasonDeleteNeeded:
+		return true
+	case len(v.rec.About) == 0: // an older version has not recorded the pod
+		return len(v.o.Outdated()) < v.o.Set.PodCount()
+	}
+	return !v.o.OutdatedAt(v.rec.About[0])
+}
+
+// reportRecovery rewrites the message of the halt if it is outdated. With nil, the cause lasts.
+func (v *view) reportRecovery(now *Recovery) Decision {
+	stored := v.rec.Recovery
+	d := v.done(v.o.Status.Reason, "halted as "+v.o.Status.HaltID)
+	if now != nil && now.AutoResume { // the gates may pass at any time, and the trigger's own events become rare
+		d.Outcome, d.After = Waiting, 2*time.Second
+	}
+	resume := fmt.Sprintf("kubectl etcdroll resume %s -n %s", v.o.Set.Name, v.o.Set.Namespace)
+	status := v.o.Status
+	switch {
+	case now == stored, now != nil && stored != nil && *now == *stored:
+		return d
+	case now == nil:
+		status.Message = stored.HaltMessage
+	case !now.Healthy:
+		status.Message = now.HaltMessage
+	case now.AutoResume:
+		status.Message = "the cause is gone, and all members are healthy; the rollout resumes by itself when all gates pass"
+	case now.CauseGone:
+		status.Message = "the cause is gone, and all members are healthy; to resume, run: " + resume
+	default:
+		status.Message = "all members are healthy again, but the new template has not worked (" + now.HaltMessage + "); change it, or to try it again, run: " + resume
+	}
+	d.Step, d.Message, d.Write = StepNote, status.Message, &Write{Record: v.rec.clone(), Status: status}
+	d.Write.Record.Recovery = now
+	return d
+}
+
+// passing marks a halt whose cause can end without any repair, such as a node that is still starting.
+func passing(halt Decision) Decision {
+	halt.Write.Record.PassingHalt = true
+	return halt
+}

@@ -1,0 +1,81 @@
+package roll
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// Under the alarm NOSPACE, etcd's /health fails, so all pods may be unready while their members still form a quorum.
+// The rollout of a higher quota must get through this state without Kubernetes' help: the controller replaces no pod,
+// and under OrderedReady it recreates only a pod whose lower neighbours are Ready.
+
+// mayBeAlarmed says that the pod runs and is not Ready, for no reason that Kubernetes knows.
+func mayBeAlarmed(p guard.Pod) bool {
+	return p.Exists && p.Owned && !p.Terminating && !p.Ready && !p.NodeSilent && p.Trouble == guard.NoTrouble && !p.Started.IsZero()
+}
+
+// withAlarmedPodsReady lets the gates judge members by their own answers while etcd is out of space. It returns the
+// indexes of the pods that are not really Ready. An eviction is no way out of the alarm, so it gets no such help.
+func withAlarmedPodsReady(o Observed) (_ Observed, alarmed []int) {
+	if !o.OutOfSpace() || o.Intent.Kind == Evict {
+		return o, nil
+	}
+	o.Pods = slices.Clone(o.Pods)
+	for i := range o.Pods {
+		if m := o.Member(i); mayBeAlarmed(o.Pods[i]) && m.Reached && m.Read == guard.Yes {
+			o.Pods[i].Ready, alarmed = true, append(alarmed, i)
+		}
+	}
+	return o, alarmed
+}
+
+// ready says that Kubernetes, too, takes the pod for Ready.
+func (v *view) ready(i int) bool { return v.o.Pod(i).Usable() && !slices.Contains(v.alarmed, i) }
+
+func (v *view) allReady() bool {
+	for i := range v.o.Set.PodCount() {
+		if !v.ready(i) {
+			return false
+		}
+	}
+	return true
+}
+
+// heldBackByAlarm says that Kubernetes would not create the pod at index i before the alarm has ended.
+func (v *view) heldBackByAlarm(i int) bool {
+	return v.o.Set.Management != guard.Parallel && len(v.alarmed) > 0 && v.alarmed[0] < i
+}
+
+// alarmInTheWay asks a person to disarm the alarm when etcdroll has done what it can, and the databases have room.
+func alarmInTheWay(v *view) (Decision, bool) {
+	if !v.o.OutOfSpace() {
+		return Decision{}, false
+	}
+	verdict, next := v.judge(guard.HealthOnly), v.nextPod()
+	if !verdict.Get(guard.DatabaseBelowQuota).Passed || !verdict.For(guard.ForHealth).Without(guard.NoAlarms).Allows() {
+		return Decision{}, false
+	}
+	switch alarm := verdict.Get(guard.NoAlarms); {
+	case alarm.Blocks(), next < 0 && len(v.alarmed) > 0:
+		d := v.report(ReasonOutOfSpace, noPod, verdict.Only(guard.NoAlarms), "every database has room, but etcd refuses writes until its alarm NOSPACE is disarmed")
+		d.Write.Record.Step = nil // a person may take longer than its deadline
+		return v.withCommand(d, disarmPurpose, v.disarmCommand()), true
+	case v.heldBackByAlarm(next) && !v.rec.Step.replaces():
+		return v.withCommand(v.report(ReasonOutOfSpace, next, nil, v.whyHeldBack(next)), disarmPurpose, v.disarmCommand()), true
+	}
+	return Decision{}, false
+}
+
+func (v *view) whyHeldBack(index int) string {
+	return fmt.Sprintf("Kubernetes does not create %s while the alarm NOSPACE keeps %s unready. A member with the old quota raises the alarm again "+
+		"at the next write; if you cannot stop the writers, change the path of the readiness probe to /health?exclude=NOSPACE",
+		v.o.Set.PodName(index), v.o.Set.PodName(v.alarmed[0]))
+}
+
+const disarmPurpose = "to disarm the alarm, as etcdctl alarm disarm does, run"
+
+func (v *view) disarmCommand() string {
+	return fmt.Sprintf("kubectl etcdroll disarm %s -n %s", v.o.Set.Name, v.o.Set.Namespace)
+}
