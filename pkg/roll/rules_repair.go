@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -91,12 +92,16 @@ func (v *view) replaceBroken(index int, verdict guard.Verdict) Decision {
 		return v.readRights(index)
 	case v.mayPromote() && !v.o.RecreatesWithNewTemplate() && (unchanged || kind == StepDelete):
 		return v.promote(index)
-	case unchanged && (kind == StepDelete || !v.mayDelete()):
+	case unchanged && kind == StepDelete:
 		d := v.report(ReasonOtherPodBroken, index, v.judge(guard.Plan{Pod: v.highestOutdated()}).Objections(),
 			name+" is down, and Kubernetes would create it from the same template again")
 		return v.withCommand(d, "to give it the new template, run", v.repairCommand(index))
 	case !v.mayDelete():
-		return v.halt(ReasonDeleteNeeded, index, fmt.Sprintf("%s is broken and etcdroll may not delete pods; run: %s, and resume the rollout", name, v.deleteCommand(index)))
+		command := v.deleteCommand(index)
+		if unchanged {
+			command = cmp.Or(v.repairCommand(index), command)
+		}
+		return v.halt(ReasonDeleteNeeded, index, name+" is broken and etcdroll may not delete pods; run: "+command+", and resume the rollout")
 	}
 	return v.takeDown(kind, ReasonRecovered, index, verdict, name+" is broken; etcdroll deletes it, and Kubernetes creates it again")
 }
@@ -164,8 +169,8 @@ func (v *view) withoutQuorum(d Decision) Decision {
 // is missing, or Ready without answering.
 func (v *view) withRepairForAPerson(d Decision) Decision {
 	for i := range v.o.Set.PodCount() {
-		pod := v.o.Pod(i)
-		hangs := pod.Usable() && !v.o.Member(i).Reached && v.comesBackUnchanged(i)
+		pod, problem := v.o.Pod(i), v.o.Member(i).Problem
+		hangs := pod.Usable() && (problem == guard.Unreachable || problem == guard.TimedOut) && !v.o.Member(i).Reached && v.comesBackUnchanged(i)
 		if (hangs || !pod.Exists) && !v.o.RecreatesWithNewTemplate() && v.judge(v.repairPlan(i)).Allows() {
 			return v.withCommand(d, "if "+v.o.Set.PodName(i)+" needs the new template, run", v.repairCommand(i))
 		}

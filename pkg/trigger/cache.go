@@ -96,7 +96,7 @@ func (c *Cache) Sync(ctx context.Context, timeout time.Duration, changed func(ke
 		}
 	}
 	for _, informer := range c.pods {
-		if _, err := informer.AddEventHandler(podHandler(changed)); err != nil {
+		if _, err := informer.AddEventHandler(podHandler(changed, c.standsStill)); err != nil {
 			return err
 		}
 	}
@@ -151,8 +151,9 @@ func setHandler(changed func(key string, byRollFn bool)) cache.ResourceEventHand
 }
 
 // podHandler reports changes of pods as changes of their StatefulSets. It ignores most updates, because the kubelet often
-// writes the status of a pod, which the trigger does not use.
-func podHandler(changed func(key string, byRollFn bool)) cache.ResourceEventHandler {
+// writes the status of a pod, which the trigger does not use. But while a rollout stands still, only such an update
+// tells roll-fn that a pod may have recovered.
+func podHandler(changed func(key string, byRollFn bool), standsStill func(key string) bool) cache.ResourceEventHandler {
 	report := func(object any) {
 		if deleted, isDeleted := object.(cache.DeletedFinalStateUnknown); isDeleted { // the informer has missed the deletion itself
 			object = deleted.Obj
@@ -174,12 +175,21 @@ func podHandler(changed func(key string, byRollFn bool)) cache.ResourceEventHand
 		DeleteFunc: report,
 		UpdateFunc: func(before, after any) {
 			old, current := before.(*metav1.PartialObjectMetadata), after.(*metav1.PartialObjectMetadata)
-			if old.UID != current.UID || old.DeletionTimestamp.IsZero() != current.DeletionTimestamp.IsZero() ||
+			owner := metav1.GetControllerOfNoCopy(current)
+			watched := owner != nil && old.ResourceVersion != current.ResourceVersion && standsStill(current.Namespace+"/"+owner.Name)
+			if watched || old.UID != current.UID || old.DeletionTimestamp.IsZero() != current.DeletionTimestamp.IsZero() ||
 				old.Labels[events.PodRevisionLabel] != current.Labels[events.PodRevisionLabel] {
 				report(after)
 			}
 		},
 	}
+}
+
+// standsStill says that the rollout of the StatefulSet is halted or paused.
+func (c *Cache) standsStill(key string) bool {
+	object, _ := find(c.sets, key)
+	set, found := object.(*appsv1.StatefulSet)
+	return found && (set.Annotations[events.AnnotationHaltID] != "" || events.IsPaused(set.Annotations))
 }
 
 // slimSet returns the StatefulSet without the parts that the trigger does not need. The informers call it before they store

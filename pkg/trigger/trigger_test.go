@@ -43,6 +43,23 @@ func TestNoEventIsSentWhileThereIsNothingToDo(t *testing.T) {
 	}
 }
 
+// Only roll-fn reads whether a pod is Ready, so each change is worth one event. More would keep it from scaling to zero.
+func TestAHaltAboutAPodCostsOneEventForEachChange(t *testing.T) {
+	inSimulation(t, Limits{}, func(t *testing.T, sim *simulation) {
+		sim.addConverged(etcdSet)
+		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
+			changeTemplate(set)
+			setPhaseAndRecord(set, roll.PhaseHalted, `{"uid":"prod/etcd","seq":4,"target":"template2"}`)
+			set.Annotations[events.AnnotationHaltID], set.Annotations[events.AnnotationHaltedRevision] = "template2-4", "template2"
+			set.Annotations[events.AnnotationReason] = string(roll.ReasonUnschedulable)
+		})
+		time.Sleep(time.Hour)
+		sim.changeByUser(etcdSet, func(*appsv1.StatefulSet) {})
+		time.Sleep(time.Hour)
+		sim.wantSendTimes(t, etcdSet, seconds(0, 3600)...)
+	})
+}
+
 // The sink is a broker, which accepts every event. So no response says when to send the next event.
 // Cases KN-01 and KN-06 in test/cases.
 func TestEventsAreRepeatedWithGrowingDelays(t *testing.T) {
