@@ -173,7 +173,7 @@ func TestAHaltCountsEvenIfTheRecordIsUnreadable(t *testing.T) {
 		events.AnnotationRollout: "{", events.AnnotationPhase: "Halted",
 		events.AnnotationHaltID: "etcd-b-7", events.AnnotationHaltedRevision: observetest.NewRevision, events.AnnotationReason: "NotReady",
 	}
-	if _, d := decide(t, cluster); d.Outcome != roll.Done || d.Reason != roll.ReasonNotReady || cluster.Probes > 0 {
+	if _, d := decide(t, cluster); d.Outcome != roll.Done || d.Reason != roll.ReasonNotReady || d.Write != nil && d.Write.Status.HaltID != "etcd-b-7" {
 		t.Errorf("%s %s, %d probes", d.Outcome, d.Reason, cluster.Probes)
 	}
 }

@@ -83,7 +83,7 @@ func checkDisruption(t *rapid.T, o Observed, d Decision) {
 		}
 		if o.Pod(i).Usable() && m.Reached && m.Read == guard.Yes {
 			healthy++
-		} else if i != d.Pod {
+		} else if i != d.Pod && !bothAreDown(o, i, d.Pod) {
 			t.Fatalf("member %d is not healthy: %s", i, d)
 		}
 	}

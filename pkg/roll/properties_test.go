@@ -27,6 +27,7 @@ func anyObservation(t *rapid.T) Observed {
 			updated(i)(&o)
 		}
 	}
+	o.MaySetRevision, o.Limits.AutoResume = rapid.SampledFrom([]guard.Answer{guard.No, guard.Yes}).Draw(t, "maySet"), rapid.Bool().Draw(t, "autoResume")
 	anyRecord(t, &o, n)
 	for range rapid.SampledFrom([]int{0, 0, 1, 1, 2, 3}).Draw(t, "faults") {
 		i := rapid.IntRange(0, n-1).Draw(t, "at")
@@ -85,6 +86,7 @@ func anyRecord(t *rapid.T, o *Observed, n int) {
 		o.Record.Done = true
 	case 1: // halted
 		o.Status = Status{Phase: PhaseHalted, HaltID: "h", HaltedRevision: newRev, Reason: ReasonNotReady}
+		o.Record.PassingHalt = true
 		o.ResumeToken = rapid.SampledFrom([]string{"", "", "h"}).Draw(t, "resume")
 	case 2: // during a step
 		anyStep(t, o, n)
@@ -124,10 +126,10 @@ func anyStep(t *rapid.T, o *Observed, n int) {
 func TestRandomObservationsLeadToEveryKindOfStep(t *testing.T) {
 	seen := map[StepKind]int{}
 	gen := rapid.Custom(anyObservation)
-	for seed := range 4000 {
+	for seed := range 8000 {
 		seen[Next(gen.Example(seed)).Step]++
 	}
-	for _, kind := range []StepKind{StepReplace, StepRecover, StepDelete, StepMove, StepLock, StepNote, StepEvict} {
+	for _, kind := range []StepKind{StepReplace, StepRecover, StepDelete, StepMove, StepLock, StepNote, StepEvict, StepSetCurrentRevision} {
 		if seen[kind] < 10 {
 			t.Errorf("only %d states led to %q: %v", seen[kind], kind, seen)
 		}
@@ -168,7 +170,7 @@ func TestEverythingElseIsUpWhenAPodIsTakenDown(t *testing.T) {
 			return
 		}
 		for i := range o.Set.Replicas {
-			if i == d.Pod {
+			if i == d.Pod || bothAreDown(o, i, d.Pod) {
 				continue
 			}
 			if m := o.Members[i]; !o.Pods[i].Usable() || !m.Reached || m.Read != guard.Yes || m.Last.Applied < o.Commit {
@@ -182,6 +184,46 @@ func TestEverythingElseIsUpWhenAPodIsTakenDown(t *testing.T) {
 			t.Fatalf("a pod is taken down while the StatefulSet is unlocked: %s", d)
 		}
 	})
+}
+
+// bothAreDown says that the deletion of one of the pods costs no voter, so that the other need not be up.
+func bothAreDown(o Observed, i, j int) bool {
+	return !o.Pod(i).Ready && !o.Member(i).Reached && !o.Pod(j).Ready && !o.Member(j).Reached
+}
+
+// The fixtures have the answers of the members from the start, but the function asks only when Next needs them. A rule
+// that decides too early shows only here.
+func TestFollowingNeedsGivesTheSameStepAsAProbedObservation(t *testing.T) {
+	observations := rapid.Custom(func(t *rapid.T) Observed {
+		o := anyObservation(t)
+		if o.MayDelete = guard.Yes; rapid.IntRange(0, 5).Draw(t, "outOfSpace") == 0 {
+			o = with(o, outOfSpace, probeFails(rapid.IntRange(0, o.Set.Replicas-1).Draw(t, "unready")))
+		}
+		return o
+	})
+	for seed := range 10_000 {
+		probed := observations.Example(seed)
+		o := probed
+		o.Probed, o.Members, o.Commit, o.AlarmsRead, o.Alarms, o.MayDelete = false, nil, 0, guard.Unknown, nil, guard.Unknown
+		d := Next(o)
+		for tries := 0; d.Needs != "" && tries < 2; tries++ {
+			if d.Needs == Members {
+				o.Snapshot = probed.Snapshot
+			} else {
+				o.MayDelete = probed.MayDelete
+			}
+			d = Next(o)
+		}
+		step := func(d Decision) StepKind { // a note may record an election, which only the members show
+			if d.Step == StepNote {
+				return NoStep
+			}
+			return d.Step
+		}
+		if want := Next(probed); d.Needs != "" || step(d) != step(want) || d.Outcome != want.Outcome || d.Effect != want.Effect {
+			t.Errorf("seed %d: %s (rule %q)\nprobed: %s (rule %q)", seed, d, d.Rule, want, want.Rule)
+		}
+	}
 }
 
 // When one reading is missing or worse, the next step is never more disruptive.

@@ -31,7 +31,8 @@ func waitForEviction(v *view) (Decision, bool) {
 			return resumed, true
 		}
 	}
-	if v.rec.openMove().From != 0 && !v.o.Probed { // strandedFollower needs the result of the move
+	// strandedFollower needs the result of a move, and under the alarm NOSPACE only its member shows that the pod is back.
+	if (v.rec.openMove().From != 0 || mayBeAlarmed(v.o.Pod(running.Index))) && !v.o.Probed {
 		return v.readFirst(Members), true
 	}
 	return v.wait(ReasonEvicting, running.Index, inASecond, v.o.Set.PodName(running.Index)+" is being evicted"), true

@@ -55,8 +55,8 @@ func settleCurrentRevision(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	wanted := v.o.Set.CurrentRevision
-	switch {
-	case v.runs(p.To):
+	switch step := v.rec.Step; {
+	case v.runs(p.To), step.replaces() && p.To == v.target() && v.o.Pod(step.Index).Missing(): // the controller may have overwritten it
 		wanted = p.To
 	case v.runs(p.From) && !v.rec.Step.replaces() && v.hasFailed(p.To):
 		wanted = p.From
@@ -69,7 +69,7 @@ func settleCurrentRevision(v *view) (Decision, bool) {
 	case v.o.MaySetRevision != guard.Yes || wanted == p.To && p.Writes >= maxPromotionWrites:
 		return Decision{}, false
 	}
-	d := v.setCurrentRevision(*p, wanted, noPod, fmt.Sprintf("Kubernetes now creates missing pods from revision %s, which healthy members run", wanted))
+	d := v.setCurrentRevision(*p, wanted, noPod, fmt.Sprintf("Kubernetes now creates missing pods from revision %s", wanted))
 	d.Write.Status = v.o.Status
 	return d, true
 }

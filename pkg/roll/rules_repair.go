@@ -170,8 +170,8 @@ func (v *view) withoutQuorum(d Decision) Decision {
 func (v *view) withRepairForAPerson(d Decision) Decision {
 	for i := range v.o.Set.PodCount() {
 		pod, problem := v.o.Pod(i), v.o.Member(i).Problem
-		hangs := pod.Usable() && (problem == guard.Unreachable || problem == guard.TimedOut) && !v.o.Member(i).Reached && v.comesBackUnchanged(i)
-		if (hangs || !pod.Exists) && !v.o.RecreatesWithNewTemplate() && v.judge(v.repairPlan(i)).Allows() {
+		hangs := pod.Usable() && (problem == guard.Unreachable || problem == guard.TimedOut) && !v.o.Member(i).Reached && v.o.OutdatedAt(i)
+		if (hangs || !pod.Exists && !v.o.RecreatesWithNewTemplate()) && v.judge(v.repairPlan(i)).Allows() {
 			return v.withCommand(d, "if "+v.o.Set.PodName(i)+" needs the new template, run", v.repairCommand(i))
 		}
 	}

@@ -22,6 +22,9 @@ func (w *world) acceptWrite(f *rollFn, d roll.Decision) bool {
 	if write.GiveUpPartitionOwnership {
 		s.claimsPartition = false
 	}
+	if write.CurrentRevision != "" {
+		w.setCurrentRevision(write.CurrentRevision)
+	}
 	if write.SetPartition {
 		s.claimsPartition = true
 		w.setPartition(write.Partition, byEtcdroll)
@@ -55,5 +58,14 @@ func (w *world) setPartition(p int, who cause) {
 	s.currentUnlock = nil
 	if s.unlocked() {
 		s.currentUnlock = &unlock{byEtcdroll: who == byEtcdroll, partition: p, at: w.tick}
+	}
+}
+
+// setCurrentRevision patches the status. A sync of the controller that began earlier can overwrite it.
+func (w *world) setCurrentRevision(name string) {
+	for revision := range w.behaviors {
+		if revisionName(revision) == name {
+			w.set.currentRevision = revision
+		}
 	}
 }

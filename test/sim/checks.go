@@ -94,12 +94,19 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 	if w.replicas > 1 && w.leader == pod {
 		w.countSituation("I2: the pod to replace became the leader between the read and the write")
 	}
+	healthy, costsNoVoter := 0, !f.observed.Member(pod).Reached && !f.pods[pod].usable()
+	for i := range w.replicas {
+		if i != pod && f.asked[i] && f.wasHealthy[i] && f.pods[i].usable() {
+			healthy++
+		}
+	}
 	for i := range w.replicas {
 		if w.members[i].corrupt {
 			w.countSituation("a corrupt member was not noticed, because the members had applied different entries")
 		}
 		switch {
 		case i == pod:
+		case costsNoVoter && !f.pods[i].usable() && healthy > w.replicas/2: // both are broken, and a quorum is healthy
 		case !f.asked[i] || !f.wasHealthy[i] || !f.pods[i].usable():
 			w.violated(othersWereHealthy, "%s is taken down although %s was not healthy", podName(pod), podName(i))
 		case !w.healthy(i):
@@ -110,7 +117,7 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 
 // checkNamesWereSettled checks that all other pods had been Ready for as long as names are cached.
 func (w *world) checkNamesWereSettled(f *rollFn, pod int) {
-	if w.overridesGates || !f.pods[pod].usable() {
+	if w.overridesGates || !f.pods[pod].usable() || w.ailment.full { // under the alarm, readiness says nothing about names
 		return
 	}
 	const tolerance = 2 * time.Second // for rounded times, and clocks that differ

@@ -13,6 +13,7 @@
 //     can change at any time, and leader moves can fail or succeed late.
 //   - environment.go evicts pods, loses nodes, and starts other problems, such as a full
 //     database.
+//   - ailment.go has faults that only a new template cures. repair_test.go walks through their repair.
 //   - channel.go carries events from etcdroll's trigger to its function. It can lose, repeat,
 //     delay and reorder them.
 //   - drain.go drains nodes. etcdroll's webhook reviews each request to evict a pod.
@@ -41,6 +42,7 @@
 //     necessary moves and no elections.
 //   - I10: etcdroll writes nothing to an idle StatefulSet.
 //   - I11: when a Ready pod is taken down, no DNS cache can have the old address of another pod.
+//   - I13: a repair keeps the quorum, needs at most the printed commands, and is not undone by a deletion.
 //   - The history of rollouts has the reason of each halt.
 //
 // I4 says that events can be lost or repeated. All walks run under this condition.

@@ -129,7 +129,7 @@ func (w *world) decide(f *rollFn) {
 	case roll.Members:
 		f.phase = askMembers
 	case roll.RightToDelete:
-		f.observed.MayDelete = w.mayDeletePods()
+		f.observed.MayDelete, f.observed.MaySetRevision = answer(w.mayDelete), answer(w.maySetRevision)
 	case roll.WhyNotCreated:
 		f.observed.WhyNotCreated = "the simulation has no Events"
 	default:
@@ -137,8 +137,8 @@ func (w *world) decide(f *rollFn) {
 	}
 }
 
-func (w *world) mayDeletePods() guard.Answer {
-	if w.mayDelete {
+func answer(yes bool) guard.Answer {
+	if yes {
 		return guard.Yes
 	}
 	return guard.No

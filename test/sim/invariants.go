@@ -21,6 +21,7 @@ const (
 	fewLeaderMoves      = "I9"                // each leader move is announced, and there are only the necessary ones
 	noIdleWrites        = "I10"               // etcdroll writes nothing to an idle StatefulSet
 	namesWereSettled    = "I11"               // when etcdroll takes a Ready pod down, DNS caches have the addresses of all others
+	repairsAreSafe      = "I13"               // a repair keeps the quorum, and the repaired member keeps the new template
 	haltsInHistory      = "history"           // the history of rollouts has the reason of each halt
 )
 

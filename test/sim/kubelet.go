@@ -5,15 +5,18 @@ import "github.com/etcdroll/etcdroll/pkg/guard"
 // createPod creates the pod. It also decides when the container runs, when the member joins
 // the cluster and when the pod is Ready. The pod can be Ready before its member has joined.
 func (w *world) createPod(i, revision int) {
+	if w.behaviorOf(i, revision) == isRefused {
+		return
+	}
 	w.nextUID++
 	p := pod{
 		exists: true, uid: w.nextUID, resourceVersion: 1, revision: revision, created: w.tick, readyChange: w.tick,
 		stopAt: never, deletedAt: never, runAt: w.tick + w.between(1, 3*w.slowness),
 	}
-	if w.behaviors[revision] == startsLate {
+	if w.behaviorOf(i, revision) == startsLate {
 		p.runAt += w.between(20, 140)
 	}
-	w.planStart(&p, p.runAt)
+	w.planStart(i, &p, p.runAt)
 	w.pods[i] = p
 	w.members[i].running = false
 	if w.logging() {
@@ -23,13 +26,13 @@ func (w *world) createPod(i, revision int) {
 
 // planStart decides when the member joins and when the pod is Ready, if the container
 // starts at this tick.
-func (w *world) planStart(p *pod, at int) {
+func (w *world) planStart(i int, p *pod, at int) {
 	p.joinAt = at + w.between(1, 3*w.slowness)
 	p.readyAt = p.joinAt + w.between(0, 4)
 	if !w.noFaults && w.chance(0.3) {
 		p.readyAt = at + 1 // the pod is Ready before its member has joined
 	}
-	if w.behaviors[p.revision] == neverJoins {
+	if w.behaviorOf(i, p.revision) == neverJoins {
 		p.joinAt = never
 	}
 }
@@ -102,7 +105,7 @@ func (w *world) startContainer(i int, p *pod) {
 		p.trouble = guard.Unschedulable // the new pod needs the volume on the drained node
 		return
 	}
-	switch w.behaviors[p.revision] {
+	switch w.behaviorOf(i, p.revision) {
 	case fitsNoNode:
 		p.trouble = guard.Unschedulable
 		return
@@ -117,13 +120,13 @@ func (w *world) startContainer(i int, p *pod) {
 	}
 	p.running, p.started, p.trouble = true, w.tick, guard.NoTrouble
 	if p.joinAt < w.tick { // the container starts later than createPod has planned
-		w.planStart(p, w.tick)
+		w.planStart(i, p, w.tick)
 	}
 }
 
 // runContainer lets a running container crash, become Ready or restart.
 func (w *world) runContainer(i int, p *pod) {
-	if w.behaviors[p.revision] == crashes {
+	if w.behaviorOf(i, p.revision) == crashes {
 		p.ready = false
 		w.members[i].running = false
 		if w.tick >= p.started+4 {
@@ -137,8 +140,9 @@ func (w *world) runContainer(i int, p *pod) {
 	if w.tick >= p.joinAt && !w.members[i].running {
 		w.joinMember(i)
 	}
-	if w.tick >= p.readyAt && !p.ready {
-		p.ready, p.readyChange = true, w.tick
+	p.alarmed = w.tick >= p.readyAt && w.probeFails(p.revision)
+	if ready := w.tick >= p.readyAt && !p.alarmed; ready && !p.ready || p.alarmed && p.ready {
+		p.ready, p.readyChange = ready, w.tick
 	}
 	if w.happens(containerRestart) {
 		w.restartContainer(i, p)
@@ -152,7 +156,7 @@ func (w *world) restartContainer(i int, p *pod) {
 	}
 	w.stopMember(i)
 	p.ready, p.readyChange, p.started = false, w.tick, w.tick+1
-	w.planStart(p, w.tick+1)
+	w.planStart(i, p, w.tick+1)
 }
 
 // deletePod begins to delete the pod. The invariants allow only one member that is down because of
@@ -171,7 +175,7 @@ func (w *world) deletePod(i int, who cause) {
 		p.deletedAt = p.stopAt + w.between(0, 4*w.slowness)
 	} else {
 		p.stopAt, p.deletedAt = w.tick, w.tick+w.between(0, 2)
-		if w.behaviors[p.revision] == fitsNoNode {
+		if w.behaviorOf(i, p.revision) == fitsNoNode {
 			p.deletedAt = w.tick // no kubelet has to stop a pod without a node
 		}
 	}

@@ -80,6 +80,8 @@ type unlock struct {
 type pod struct {
 	exists, terminating, running, ready, failed bool
 
+	alarmed bool // not Ready only because etcd is out of space
+
 	uid, resourceVersion          int
 	revision                      int
 	created, started, readyChange int // ticks
@@ -89,7 +91,7 @@ type pod struct {
 	stopAt, deletedAt      int // when the member ends, and the object is deleted
 }
 
-func (p *pod) usable() bool { return p.exists && !p.terminating && p.ready }
+func (p *pod) usable() bool { return p.exists && !p.terminating && (p.ready || p.alarmed) }
 
 // cause says why a member is down.
 type cause uint8
@@ -123,6 +125,7 @@ const (
 	fitsNoNode          // no node fits
 	neverJoins          // Ready, but the member never joins
 	startsLate          // may need longer than the timeout
+	isRefused           // the API server does not accept the pod
 )
 
 const clusterID guard.ID = 0xc1

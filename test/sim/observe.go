@@ -155,6 +155,7 @@ func (w *world) askMembers(f *rollFn) {
 	if f.upToDate {
 		w.condition.changeMembers(w, &f.observed)
 	}
+	w.observeSpace(f)
 }
 
 // startProbe prepares the part of the observation that comes from etcd. The commit index is missing

@@ -82,6 +82,7 @@ type profile struct {
 	countsUnavailable bool // feature gate MaxUnavailableStatefulSet
 	admissionPolicy   bool // whether the admission policy is installed
 	mayDelete         bool // whether etcdroll has the right to delete pods
+	maySetRevision    bool // whether it has the right to patch the status of the StatefulSet
 	functions         int  // how many copies of etcdroll's function run
 	start             startState
 	noFaults          bool // and no broken template
@@ -150,6 +151,7 @@ func newProfile(d dice) profile {
 		p.limits.RevisionsPerHour = 3
 	}
 	p.rates = p.drawRates(d)
+	p.maySetRevision, p.limits.AutoResume = d.chance(0.7), d.chance(0.3)
 	return p
 }
 

@@ -19,6 +19,10 @@ func (w *world) followRemedy(try int) {
 	if reason == roll.ReasonDeleteNeeded {
 		w.runShownCommand()
 	}
+	if reason == roll.ReasonOutOfSpace {
+		w.runShownCommand()
+		return
+	}
 	currentIsBroken := w.set.currentRevision != noRevision && w.behaviors[w.set.currentRevision] != works
 	if w.seed%2 == 0 || currentIsBroken {
 		w.fixCauses()
@@ -61,15 +65,30 @@ func (w *world) fixCauses() {
 	}
 }
 
-// runShownCommand runs the command in etcdroll's message, which deletes a pod. etcdroll shows it if it
-// has no right to delete pods itself.
-func (w *world) runShownCommand() {
+// runShownCommand runs the commands in etcdroll's message, and says whether there were any.
+func (w *world) runShownCommand() bool {
+	_, command, found := strings.Cut(w.set.status.Message, "run: ")
+	if !found {
+		return false
+	}
+	w.log("a person runs: " + command)
+	if _, rest, patches := strings.Cut(command, `"currentRevision":"`); patches {
+		revision, _, _ := strings.Cut(rest, `"`)
+		w.setCurrentRevision(revision)
+		w.set.resourceVersion++
+	}
 	for i := range w.replicas {
-		if strings.Contains(w.set.status.Message, "delete pod "+podName(i)) {
-			w.log("a person runs the command: delete " + podName(i))
+		if strings.Contains(command, "delete pod "+podName(i)) {
 			w.deletePod(i, byOthers)
 		}
 	}
+	if strings.Contains(command, "etcdroll disarm") {
+		w.ailment.alarm = false
+	}
+	if strings.Contains(command, "etcdroll resume") {
+		w.resume()
+	}
+	return true
 }
 
 func (w *world) deleteUnhealthyPods() {

@@ -51,6 +51,7 @@ type world struct {
 	drains           [maxMembers]drain
 	evictionRequests int // how many there were until now
 	condition        currentCondition
+	ailment          ailment
 	control          controller
 	functions        [3]rollFn
 	channel          channel
@@ -160,6 +161,7 @@ func (w *world) advance() {
 	w.drainTurn()
 	w.kubeletTurn()
 	w.etcdTurn()
+	w.alarmTurn()
 	first := w.IntN(len(changers))
 	for i := range changers {
 		changers[(first+i)%len(changers)](w)

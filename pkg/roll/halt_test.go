@@ -1,0 +1,66 @@
+package roll
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+const resumeCommand = "kubectl etcdroll resume etcd -n db"
+
+func haltedBy(trouble guard.Trouble) Observed {
+	return afterStep(with(newPodNotReady(), func(o *Observed) { o.Pods[2].Trouble = trouble }))
+}
+
+func autoResume(o *Observed) { o.Limits.AutoResume = true }
+
+// Case SS-35 in test/cases.
+func TestAHaltSaysWhenItsCauseIsGone(t *testing.T) {
+	halted := haltedBy(guard.Unschedulable)
+	o := afterStep(with(halted, recovered(2), later(time.Hour)))
+	if !o.CauseGone() || !strings.HasSuffix(o.Status.Message, resumeCommand) || o.Advice(o.Status.Reason).Command != resumeCommand ||
+		o.Status.HaltID != halted.Status.HaltID {
+		t.Fatalf("status %+v", o.Status)
+	}
+	if !Next(o).NothingToDo() || !Next(seenByTrigger(o)).NothingToDo() {
+		t.Errorf("the rollout does not wait for a person: %s", Next(o))
+	}
+	for name, fault := range map[string]func(*Observed){"a pod fails": down(2), "a member hangs": silent(1)} {
+		if again := afterStep(with(o, fault)); again.CauseGone() || again.Status != halted.Status {
+			t.Errorf("%s: status %+v", name, again.Status)
+		}
+	}
+}
+
+// No pod changes when the member catches up, so the trigger must go on.
+func TestAHaltIsWatchedWhileOnlyAMemberIsUnhealthy(t *testing.T) {
+	o := afterStep(with(haltedBy(guard.Unschedulable), recovered(2), silent(2)))
+	if d := Next(seenByTrigger(o)); d.NothingToDo() || o.CauseGone() {
+		t.Errorf("got %s", d)
+	}
+}
+
+// Case SS-35 in test/cases.
+func TestAutoResumeEndsOnlyHaltsForAPassingCause(t *testing.T) {
+	for trouble, passes := range map[guard.Trouble]bool{
+		guard.Unschedulable: true, guard.ImageTrouble: true, guard.NoTrouble: true, guard.CrashLoop: false, guard.ConfigTrouble: false,
+	} {
+		o := with(haltedBy(trouble), recovered(2), autoResume)
+		if o = afterStep(o); !o.Halted() || passes && Next(seenByTrigger(o)).NothingToDo() {
+			t.Errorf("trouble %d, during the cool-down: %+v", trouble, o.Status)
+		}
+		if o = afterStep(with(o, later(time.Hour))); o.Halted() == passes || o.Record.Attempts[2] != 1 {
+			t.Errorf("trouble %d: %+v, attempts %v", trouble, o.Status, o.Record.Attempts)
+		}
+	}
+}
+
+func TestAPodThatIsBackOnTheOldTemplateDoesNotEndTheCause(t *testing.T) {
+	o := with(haltedBy(guard.ImageTrouble), recovered(2), autoResume, later(time.Hour))
+	o.Pods[2].Revision = oldRev
+	if o = afterStep(o); !o.Halted() || o.CauseGone() || !strings.HasSuffix(o.Status.Message, resumeCommand) {
+		t.Errorf("status %+v", o.Status)
+	}
+}

@@ -1,0 +1,143 @@
+package roll
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+func crashing(indexes ...int) func(*Observed) {
+	return func(o *Observed) {
+		for _, i := range indexes {
+			down(i)(o)
+			o.Pods[i].Trouble = guard.CrashLoop
+		}
+	}
+}
+
+func maySetRevision(o *Observed) { o.MaySetRevision = guard.Yes }
+
+// recovered makes the pod Ready, and lets its member answer like the leader.
+func recovered(i int) func(*Observed) {
+	return func(o *Observed) {
+		leader := o.Member(o.LeaderIndex())
+		o.Pods[i].Ready, o.Pods[i].Trouble, o.Pods[i].ReadyChanged = true, guard.NoTrouble, o.Now
+		o.Members[i] = member(i, len(o.Pods))
+		o.Members[i].Leader, o.Members[i].Term = leader.ID, leader.Term
+	}
+}
+
+// beingRepaired has a new pod 0 that is still starting. Member 2 leads.
+func beingRepaired() Observed {
+	promoted := afterStep(with(outdated(3), ledBy(2), crashing(0), maySetRevision))
+	return afterStep(promoted, updated(0), func(o *Observed) { o.Pods[0].Trouble = guard.NoTrouble })
+}
+
+// Case SS-32 in test/cases.
+func TestABrokenMemberGetsTheNewTemplateFirstWithoutAnUnlock(t *testing.T) {
+	for _, policy := range []guard.Management{guard.OrderedReady, guard.Parallel} {
+		for broken := range 3 {
+			o := with(outdated(3), ledBy((broken+1)%3), crashing(broken), maySetRevision)
+			o.Set.Management = policy
+			first := Next(o)
+			if first.Write == nil || first.Write.CurrentRevision != newRev || first.Write.SetPartition || first.Effect.Kind != NoEffect {
+				t.Fatalf("pod %d: %s", broken, first)
+			}
+			if d := Next(with(o, written(first))); d.Effect.Kind != DeletePod || d.Effect.Index != broken || d.Write.SetPartition {
+				t.Errorf("pod %d, then: %s", broken, d)
+			}
+			if order := Predict(o).Order; order[0] != broken {
+				t.Errorf("pod %d: the forecast is %v", broken, order)
+			}
+		}
+	}
+}
+
+func TestNoRepairBeginsUnlessItIsSafe(t *testing.T) {
+	for name, change := range map[string]func(*Observed){
+		"another member is behind": func(o *Observed) { o.Members[1].Last.Applied -= 5 },
+		"paused":                   func(o *Observed) { o.Paused = true },
+		"the node is silent":       func(o *Observed) { o.Pods[0].NodeSilent = true },
+		"the template moves the data": func(o *Observed) {
+			o.Successors = []guard.Successor{{Conflicts: []guard.Conflict{{Code: guard.CodeDataMoves}}}}
+		},
+		"the pod is missing, and the template would move the data of the others": func(o *Observed) {
+			missing(0)(o)
+			o.Successors = []guard.Successor{{}, {Conflicts: []guard.Conflict{{Code: guard.CodeDataMoves}}}}
+		},
+	} {
+		d := Next(with(outdated(3), ledBy(2), crashing(0), maySetRevision, change))
+		if d.Write.CurrentRevision != "" || d.Disruption() > InterruptsNothing || strings.Contains(d.Message, "run: ") {
+			t.Errorf("%s: %s", name, d)
+		}
+	}
+}
+
+func TestWithoutTheRightARepairIsAPrintedCommand(t *testing.T) {
+	o := with(outdated(3), ledBy(2), crashing(0))
+	if d := Next(o); d.Reason != ReasonOtherPodBroken || !strings.HasSuffix(d.Message, promoteCommand+" && kubectl -n db delete pod etcd-0") {
+		t.Errorf("got %s", d)
+	}
+	if d := Next(with(o, newTemplate(`x"}}'; rm -rf / #`))); d.Outcome != Blocked || strings.Contains(d.Message, "rm -rf") {
+		t.Errorf("with a revision that a shell would interpret: %s", d)
+	}
+}
+
+func TestTwoBrokenMembersOfFiveAreRepairedFromTheLowest(t *testing.T) {
+	o := afterStep(with(outdated(5), crashing(1, 3), maySetRevision))
+	if d := Next(o); d.Effect.Kind != DeletePod || d.Pod != 1 || !slices.Equal(d.Unready, []int{3}) {
+		t.Fatalf("first: %s", d)
+	}
+	if d := Next(afterStep(o, updated(1), recovered(1), later(pastCooldown))); d.Effect.Kind != DeletePod || d.Pod != 3 {
+		t.Errorf("second: %s", d)
+	}
+}
+
+// The manifest has raised the partition together with the replicas, so the first new pod got the old template.
+// Case SS-33 in test/cases.
+func TestANewOrdinalThatCannotStartOnTheOldTemplateIsRepaired(t *testing.T) {
+	o := with(outdated(5), crashing(3), missing(4), maySetRevision)
+	for i := range 3 {
+		o.Members[i].Peers[3].Name, o.Members[i].Peers[4].Name = "", ""
+	}
+	if d := Next(afterStep(o)); d.Effect.Kind != DeletePod || d.Pod != 3 {
+		t.Errorf("got %s", d)
+	}
+}
+
+func TestWithoutAQuorumAPersonDeletesThePod(t *testing.T) {
+	o := with(outdated(3), crashing(0, 1), maySetRevision)
+	o.Members[2].Leader, o.Members[2].Read, o.Commit = 0, guard.No, 0
+	o = afterStep(o)
+	if d := Next(o); o.Set.CurrentRevision != newRev || d.Reason != ReasonNoQuorum || !strings.HasSuffix(d.Message, "run: kubectl -n db delete pod etcd-0") {
+		t.Errorf("current revision %s: %s", o.Set.CurrentRevision, d)
+	}
+}
+
+// Case SS-32 in test/cases.
+func TestANewTemplateThatFailsTooIsNotLeftForTheOtherMembers(t *testing.T) {
+	halted := afterStep(with(beingRepaired(), crashing(0), later(pastReadyTimeout)))
+	restored := afterStep(halted)
+	if !restored.Halted() || restored.Set.CurrentRevision != oldRev || restored.Status.HaltID != halted.Status.HaltID {
+		t.Fatalf("current revision %s, status %+v", restored.Set.CurrentRevision, restored.Status)
+	}
+	if reverted := afterStep(afterStep(with(beingRepaired(), crashing(0), newTemplate(oldRev)))); reverted.Set.CurrentRevision != oldRev {
+		t.Errorf("after a revert, the current revision is %s", reverted.Set.CurrentRevision)
+	}
+	worksAfterAll := afterStep(afterStep(with(restored, recovered(0))), missing(0))
+	if o := afterStep(worksAfterAll); o.Set.CurrentRevision != newRev {
+		t.Errorf("the pod has run the new template, and would be created from %s", o.Set.CurrentRevision)
+	}
+}
+
+func TestAFightOverTheCurrentRevisionEndsWithACommand(t *testing.T) {
+	o := with(outdated(3), ledBy(2), crashing(0), maySetRevision)
+	for range maxPromotionWrites {
+		o = afterStep(o, func(o *Observed) { o.Set.CurrentRevision = oldRev })
+	}
+	if d := Next(o); d.Reason != ReasonOtherPodBroken {
+		t.Errorf("got %s", d)
+	}
+}
