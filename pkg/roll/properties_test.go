@@ -221,7 +221,7 @@ func TestFollowingNeedsGivesTheSameStepAsAProbedObservation(t *testing.T) {
 			return d.Step
 		}
 		if want := Next(probed); d.Needs != "" || step(d) != step(want) || d.Outcome != want.Outcome || d.Effect != want.Effect {
-			t.Errorf("seed %d: %s (rule %q)\nprobed: %s (rule %q)", seed, d, d.Rule, want, want.Rule)
+			t.Fatalf("seed %d: %s (rule %q)\nprobed: %s (rule %q)", seed, d, d.Rule, want, want.Rule)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func (o Observed) heldBack(i int) bool {
 // awaitingRepair lists the pods that are down besides this one, and that the new template may cure.
 func (o Observed) awaitingRepair(besides int) (down []int) {
 	for i := range o.Set.PodCount() {
-		if i != besides && !o.Member(i).Reached && (o.broken(i) || !o.Pod(i).Exists && o.heldBack(i)) {
+		if i != besides && !o.Member(i).Reached && (o.broken(i) || !o.Pod(i).Exists) {
 			down = append(down, i)
 		}
 	}

@@ -108,12 +108,14 @@ func replacedPod(v *view) (Decision, bool) {
 		return v.waitForPod(*step, inASecond), true
 	case step.isOldPod(pod):
 		return v.wait(ReasonPodMissing, step.Index, soon, "the pod is being deleted"), true
+	case !v.o.Probed && mayBeAlarmed(pod):
+		return v.readFirst(Members), true
 	case v.o.Set.Outdated(pod):
 		return v.wait(ReasonNotReady, step.Index, inASecond, name+" is starting on another revision"), true
-	case !v.o.Probed && (pod.Ready || mayBeAlarmed(pod)):
-		return v.readFirst(Members), true
 	case !pod.Ready:
 		return v.notReady(*step, pod), true
+	case !v.o.Probed:
+		return v.readFirst(Members), true
 	}
 	if d, inTheWay := alarmInTheWay(v); inTheWay {
 		return d, true
