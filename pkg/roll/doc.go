@@ -23,7 +23,8 @@
 //     long, a gate fails or the spec changes, etcdroll locks the StatefulSet again.
 //   - Unlocked, and the pod is missing. etcdroll locks the StatefulSet when the new pod exists.
 //     If there is none after a deadline, etcdroll also halts the rollout.
-//   - Halted, and locked. A person resumes the rollout or changes the template.
+//   - Locked, and an outdated pod is broken. etcdroll makes the new revision the current one, and deletes the pod.
+//   - Halted, and locked. A person resumes the rollout or changes the template, or autoResume does (rules_halt.go).
 //   - Paused or held, and locked. A person or the trigger lets the rollout go on (rules_hold.go).
 //   - Converged, and locked. Every pod is updated, healthy, and has been Ready long enough.
 //
@@ -37,7 +38,9 @@
 // reads the other pods again and drops the decision if one was evicted. While the
 // StatefulSet is unlocked, etcdroll only waits, locks, or repeats the delete of the same
 // pod. The same holds for view.allowEviction, which lets another program evict a pod. Until
-// the new pod is Ready, etcdroll takes no other step (evictingPod).
+// the new pod is Ready, etcdroll takes no other step (evictingPod). A pod whose member is down already may be
+// deleted while others are broken too, because this costs no voter (view.repairPlan). Under the alarm NOSPACE, a
+// running pod counts as Ready if its member serves linearizable reads (rules_space.go).
 //
 // I2, etcdroll never takes down a leader that has another member to hand over to.
 // takeDown is reached only when the leader is known and does not run in the pod to replace
@@ -64,7 +67,7 @@
 // that does not pass.
 //
 // I6, missing or worse data can block a step, but never allow one. Package guard names
-// the exceptions.
+// the exceptions. One more is the alarm NOSPACE, which explains why pods are not Ready.
 //
 // I7, the same state always gives the same decision. The order of lists and maps does not
 // matter.
@@ -85,4 +88,9 @@
 //
 // I12, a member stops only for a pod that fits its stored state. The gate ChangeSafe judges the new template, and for
 // an eviction the revision that the pod will get (view.afterEviction).
+//
+// I13, the lock never stands in the way of a repair. If a quorum exists and the new template cures every fault, the
+// rollout converges with at most the commands in its messages. A repair changes status.currentRevision and not the
+// partition (rules_promote.go), so neither a crash nor an apply can expose another pod, and the repaired member keeps
+// the new template if it is deleted again.
 package roll

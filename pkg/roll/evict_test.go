@@ -27,6 +27,15 @@ func recreated(i int, ready time.Duration) func(*Observed) {
 	}
 }
 
+// A paused rollout asks no member, so its last step is still in the record.
+func TestAPauseDuringAStepDoesNotRefuseEvictions(t *testing.T) {
+	o := with(afterStep(with(onePodReplaced(), func(o *Observed) { o.Paused = true })), later(time.Hour), evict(1))
+	unprobed := with(o, func(o *Observed) { o.Probed, o.Members = false, nil })
+	if first, then := Next(unprobed), Next(o); o.Record.Step == nil || first.Needs != Members || then.Step != StepEvict {
+		t.Errorf("first %s, then %s", first, then)
+	}
+}
+
 // Each line has a state of the cluster, and what happens when a node drain asks for the
 // eviction of one pod.
 func TestAnEvictionIsAllowedOnlyIfTheOthersCanDoWithoutTheMember(t *testing.T) {

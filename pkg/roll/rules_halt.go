@@ -8,7 +8,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// Recovery says that all pods have become Ready while the rollout is halted.
+// Recovery says that all pods are up again while the rollout is halted.
 type Recovery struct {
 	HaltMessage string `json:"haltMessage"`          // the status shows it again if a pod fails
 	Healthy     bool   `json:"healthy,omitempty"`    // the members are healthy too
@@ -26,10 +26,14 @@ func (o Observed) CauseGone() bool {
 		return false
 	}
 	if o.Probed {
-		return guard.Judge(o.Snapshot, guard.HealthOnly).For(guard.ForHealth).Allows()
+		v := newView(o)
+		return v.withoutStaleAlarm(v.judge(guard.HealthOnly)).For(guard.ForHealth).Allows()
 	}
-	return !slices.ContainsFunc(o.Pods, func(p guard.Pod) bool { return !p.Usable() })
+	return !slices.ContainsFunc(o.Pods, isDown)
 }
+
+// isDown says that the pod is down whatever its member would answer.
+func isDown(p guard.Pod) bool { return !p.Usable() && !mayBeAlarmed(p) }
 
 // haltedRollout takes no step until a person resumes the halt by its id, or the setting autoResume does.
 func haltedRollout(v *view) (Decision, bool) {
@@ -64,7 +68,7 @@ func (v *view) haltedAboutAPod() bool {
 	return v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason)
 }
 
-// watchHalt keeps the message of a halt true. It asks the members only if all pods are Ready.
+// watchHalt keeps the message of a halt true. It asks the members only if all pods run.
 func (v *view) watchHalt() Decision {
 	stored := v.rec.Recovery
 	switch {
@@ -72,16 +76,18 @@ func (v *view) watchHalt() Decision {
 		return v.readFirst(Members)
 	case v.o.OnlyMetadata:
 		return v.reportRecovery(stored)
-	case !v.haltedAboutAPod() || !v.allReady():
+	case !v.haltedAboutAPod() || slices.ContainsFunc(v.o.Pods, isDown):
 		return v.reportRecovery(nil)
 	case !v.o.Probed:
 		return v.readFirst(Members)
+	case !v.o.OutOfSpace() && slices.ContainsFunc(v.o.Pods, mayBeAlarmed): // the pod itself will show when it is Ready
+		return v.reportRecovery(nil)
 	}
 	now := Recovery{HaltMessage: v.o.Status.Message}
 	if stored != nil {
 		now.HaltMessage = stored.HaltMessage
 	}
-	verdict := v.judge(guard.Plan{Pod: v.nextPod()})
+	verdict := v.withoutStaleAlarm(v.judge(guard.Plan{Pod: v.nextPod()}))
 	now.Healthy = verdict.For(guard.ForHealth).Allows()
 	now.CauseGone = now.Healthy && v.podOfHaltRecovered()
 	now.AutoResume = now.CauseGone && v.rec.PassingHalt && v.o.Limits.AutoResume && !v.o.Paused && v.o.ConfigProblem == nil

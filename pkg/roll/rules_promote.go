@@ -55,8 +55,10 @@ func settleCurrentRevision(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	wanted := v.o.Set.CurrentRevision
-	switch step := v.rec.Step; {
-	case v.runs(p.To), step.replaces() && p.To == v.target() && v.o.Pod(step.Index).Missing(): // the controller may have overwritten it
+	waitsForADelete := v.o.Halted() && v.o.Status.Reason == ReasonDeleteNeeded
+	waitsForThePod := v.rec.Step.replaces() && v.o.Pod(v.rec.Step.Index).Missing()
+	switch {
+	case v.runs(p.To), p.To == v.target() && (waitsForADelete || waitsForThePod): // the controller may have overwritten it
 		wanted = p.To
 	case v.runs(p.From) && !v.rec.Step.replaces() && v.hasFailed(p.To):
 		wanted = p.From
@@ -85,8 +87,7 @@ func (v *view) runs(revision string) bool {
 
 // hasFailed says that the owner has given the revision up, or that a pod has tried it in vain.
 func (v *view) hasFailed(revision string) bool {
-	waitsForADelete := v.o.Status.Reason == ReasonDeleteNeeded
-	return revision != v.target() || v.o.Halted() && !waitsForADelete ||
+	return revision != v.target() || v.o.Halted() ||
 		slices.ContainsFunc(v.o.Pods, func(p guard.Pod) bool { return p.Revision == revision && v.cannotStart(p) })
 }
 

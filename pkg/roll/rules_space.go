@@ -34,18 +34,17 @@ func withAlarmedPodsReady(o Observed) (_ Observed, alarmed []int) {
 // ready says that Kubernetes, too, takes the pod for Ready.
 func (v *view) ready(i int) bool { return v.o.Pod(i).Usable() && !slices.Contains(v.alarmed, i) }
 
-func (v *view) allReady() bool {
-	for i := range v.o.Set.PodCount() {
-		if !v.ready(i) {
-			return false
-		}
-	}
-	return true
-}
-
 // heldBackByAlarm says that Kubernetes would not create the pod at index i before the alarm has ended.
 func (v *view) heldBackByAlarm(i int) bool {
 	return v.o.Set.Management != guard.Parallel && len(v.alarmed) > 0 && v.alarmed[0] < i
+}
+
+// withoutStaleAlarm drops the finding about an alarm NOSPACE that only has to be disarmed. It is no fault of a member.
+func (v *view) withoutStaleAlarm(verdict guard.Verdict) guard.Verdict {
+	if v.o.OutOfSpace() && verdict.Get(guard.DatabaseBelowQuota).Passed {
+		return verdict.Without(guard.NoAlarms)
+	}
+	return verdict
 }
 
 // alarmInTheWay asks a person to disarm the alarm when etcdroll has done what it can, and the databases have room.

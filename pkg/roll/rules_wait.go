@@ -120,7 +120,7 @@ func replacedPod(v *view) (Decision, bool) {
 	if d, inTheWay := alarmInTheWay(v); inTheWay {
 		return d, true
 	}
-	verdict := v.judge(guard.HealthOnly.Despite(v.o.awaitingRepair(step.Index)...))
+	verdict := v.withoutStaleAlarm(v.judge(guard.HealthOnly.Despite(v.o.awaitingRepair(step.Index)...)))
 	if health := verdict.For(guard.ForHealth); !health.Allows() {
 		return v.unhealthy(*step, health), true
 	}
@@ -175,7 +175,7 @@ func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 	if v.since(v.o.Pod(step.Index).UpSince()) < v.o.Limits.HealthTimeout {
 		return wait
 	}
-	alarm := len(v.o.Alarms) > 0 && health.Get(guard.NoAlarms).Blocks()
+	alarm := len(v.o.Alarms) > 0 && len(health.Objections().Only(guard.NoAlarms)) > 0
 	if alarm || !health.Get(guard.RevisionsConsistent).Passed {
 		return v.halt(ReasonNotHealthy, step.Index, problem)
 	}

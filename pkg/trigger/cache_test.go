@@ -74,6 +74,19 @@ func TestTheCacheKeepsWhoOwnsThePartitionField(t *testing.T) {
 	}
 }
 
+func TestEachUpdateOfAPodIsReportedWhileItsRolloutIsHalted(t *testing.T) {
+	api := newAPIServer(t)
+	api.put("statefulsets", newStatefulSet("etcd"))
+	api.put("statefulsets", newStatefulSet("halted", func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationHaltID] = "h" }))
+	putPods := func() { api.put("pods", newPod("etcd", 0, "new")); api.put("pods", newPod("halted", 0, "new")) }
+	putPods()
+	_, changes := startCache(t, api)
+	putPods()
+	if got := <-changes; got != "prod/halted" {
+		t.Errorf("reported %s", got)
+	}
+}
+
 // After a change by roll-fn, the trigger waits for roll-fn's response, which contains the next event. After any other change, it
 // sends an event itself.
 func TestEachChangeIsReportedAndSaysWhetherRollFnMadeIt(t *testing.T) {

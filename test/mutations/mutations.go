@@ -105,6 +105,23 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/fn.Actor.othersUp", First: "return true"},
 		TestPackage: fnPackage, Test: "TestNoPodIsReplacedIfAnotherWasJustEvicted"},
 
+	{Case: "SS-32", Rule: "A broken member gets the new template first, whatever its ordinal.",
+		Edit:        Edit{Func: "pkg/roll.view.mayPromote", First: "return false"},
+		TestPackage: rollPackage, Test: "TestABrokenMemberGetsTheNewTemplateFirstWithoutAnUnlock"},
+	{Case: "SS-32", Rule: "A new template that fails too is not left for evicted members.",
+		Edit:        Edit{Func: "pkg/roll.settleCurrentRevision", First: noMatch},
+		TestPackage: rollPackage, Test: "TestANewTemplateThatFailsTooIsNotLeftForTheOtherMembers"},
+	{Case: "SS-33", Rule: "The StatefulSet is not locked before new ordinals have got the new template.",
+		Edit:        Edit{Func: "pkg/roll.view.canLock", First: "return true"},
+		TestPackage: rollPackage, Test: "TestNewOrdinalsGetTheNewTemplate"},
+	{Case: "SS-35", Rule: "autoResume does not take a pod that is back on the old template for a recovery.",
+		Edit:        Edit{Func: "pkg/roll.view.podOfHaltRecovered", First: "return true"},
+		TestPackage: rollPackage, Test: "TestAPodThatIsBackOnTheOldTemplateDoesNotEndTheCause"},
+
+	{Case: "ET-13", Rule: "Under NOSPACE, etcdroll deletes only a pod that Kubernetes will create again.",
+		Edit:        Edit{Func: "pkg/roll.view.heldBackByAlarm", First: "return false"},
+		TestPackage: rollPackage, Test: "TestUnreadyPodsGetTheQuotaOnlyWhereKubernetesRecreatesThem"},
+
 	{Case: "ET-01", Rule: "The request to move the leader goes to the leader itself.",
 		Edit:        Edit{Func: "pkg/fn.Actor.moveLeader", First: "e.Index = 0"},
 		TestPackage: fnPackage, Test: "TestLeaderMoveIsRecordedBeforeTheLeaderIsAsked"},

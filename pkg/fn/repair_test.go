@@ -1,0 +1,96 @@
+package fn
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// repairingCluster may patch the status, and has a policy that lets etcdroll delete no Ready pod.
+type repairingCluster struct{ *fakeCluster }
+
+func (repairingCluster) MayPatchStatus(context.Context, string, string) (bool, error) {
+	return true, nil
+}
+
+func (repairingCluster) TryDeletePod(context.Context, string, string) error { return forbidden("pods") }
+
+func repairingHandler(cluster *fakeCluster) *Handler {
+	cluster.MayDelete = true
+	h := newHandler(cluster)
+	h.Observer.API = repairingCluster{cluster}
+	return h
+}
+
+// Case SS-32 in test/cases.
+func TestARepairPatchesTheStatusAndThenDeletesThePod(t *testing.T) {
+	cluster := withBrokenPod(newFakeCluster(3).withNewTemplate())
+	h := repairingHandler(cluster)
+	sendEvent(t, h, divergedEvent())
+	if cluster.patches[0].Subresource != "status" || cluster.StatefulSet.Status.CurrentRevision != observetest.NewRevision || len(cluster.deletes) > 0 {
+		t.Fatalf("patches %s, deleted %v", cluster.patches, cluster.deletes)
+	}
+	sendEvent(t, h, divergedEvent())
+	if partition(cluster.StatefulSet) != 3 || len(cluster.deletes) != 1 || eventReasons(cluster) != "CurrentRevisionSet Recovered" {
+		t.Errorf("partition %d, deleted %v, Events %q", partition(cluster.StatefulSet), cluster.deletes, eventReasons(cluster))
+	}
+}
+
+func TestAPolicyThatProtectsReadyPodsCountsAsAMissingRight(t *testing.T) {
+	cluster := withOnDelete(newFakeCluster(3).withNewTemplate())
+	sendEvent(t, repairingHandler(cluster), divergedEvent())
+	if reason := cluster.Annotation(t, events.AnnotationReason); reason != string(roll.ReasonDeleteNeeded) || len(cluster.deletes) > 0 {
+		t.Errorf("reason %s, deleted %v", reason, cluster.deletes)
+	}
+}
+
+// Under the alarm NOSPACE, pods that are not Ready are part of the quorum.
+func TestAnUnreadyPodWhoseMemberHasAnsweredMustStillRun(t *testing.T) {
+	for _, evicted := range []bool{false, true} {
+		cluster := newFakeCluster(3).withNewTemplate()
+		cluster.Pods["etcd-1"].Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionFalse}}
+		observed, _, err := newObserver(cluster).Measure(t.Context(), events.Target{Namespace: "db", Name: "etcd"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if evicted {
+			cluster.Pods["etcd-1"].DeletionTimestamp = new(metav1.NewTime(noon))
+		}
+		if up := (&Actor{API: cluster}).othersUp(t.Context(), observed, roll.Decision{Pod: 0, Unready: []int{1}}); up == evicted {
+			t.Errorf("evicted %t, but up %t", evicted, up)
+		}
+	}
+}
+
+// Case SS-34 in test/cases.
+func TestAnUnguardedRestartGivesAWarning(t *testing.T) {
+	cluster := newFakeCluster(3).withNewTemplate()
+	cluster.StatefulSet.Spec.UpdateStrategy.RollingUpdate = nil
+	cluster.Pods["etcd-2"].DeletionTimestamp = new(metav1.NewTime(noon))
+	h := newHandler(cluster)
+	sendEvent(t, h, divergedEvent())
+	sendEvent(t, h, divergedEvent())
+	if eventReasons(cluster) != "UnguardedRestart" || !strings.Contains(cluster.kubeEvents[0].Note, "etcd-2") {
+		t.Errorf("Events %q", eventReasons(cluster))
+	}
+}
+
+func TestAPodOnASilentNodeIsToldFromOneThatFailsItsProbe(t *testing.T) {
+	for containers, want := range map[corev1.ConditionStatus]bool{corev1.ConditionTrue: true, corev1.ConditionFalse: false} {
+		pod := &corev1.Pod{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{
+			{Type: corev1.PodReady, Status: corev1.ConditionFalse}, {Type: corev1.ContainersReady, Status: containers},
+		}}}
+		if got := observe.Pod(pod, ""); got.NodeSilent != want || got.Trouble != guard.NoTrouble {
+			t.Errorf("ContainersReady is %s: %+v", containers, got)
+		}
+	}
+}
