@@ -54,7 +54,7 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 		}
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, roll.PhaseHalted, `{"uid":"prod/etcd","seq":7,"target":"template2","unplannedElections":1,"moves":2}`)
+			setPhaseAndRecord(set, roll.PhaseHalted, `{"uid":"prod/etcd","seq":7,"target":"template2","unplannedElections":1,"unguarded":[{"index":2,"at":"1970-01-01T00:01:00Z"}],"moves":2}`)
 			set.Annotations[events.AnnotationHaltID], set.Annotations[events.AnnotationHaltedRevision] = "template2-7", "template2"
 			set.Annotations[events.AnnotationReason] = "PodBroken"
 			*set.Spec.UpdateStrategy.RollingUpdate.Partition = 2
@@ -82,6 +82,8 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 			{"etcdroll_set_blocked", []string{"blocked"}, 1},
 			{"etcdroll_set_waiting", []string{"blocked"}, 0},
 			{"etcdroll_set_unplanned_elections", []string{"etcd"}, 1},
+			{"etcdroll_set_unguarded_restart_timestamp_seconds", []string{"etcd"}, 60},
+			{"etcdroll_set_unguarded_restart_timestamp_seconds", []string{"idle"}, noSuchMetric},
 			{"etcdroll_set_leader_moves", []string{"etcd"}, 2},
 			{"etcdroll_set_reason", []string{"etcd", "PodBroken"}, 1},
 			{"etcdroll_set_blocked_gate", []string{"blocked", "CaughtUp"}, 1},
