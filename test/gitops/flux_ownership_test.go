@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
 
@@ -53,9 +54,15 @@ func (s *documentTestbed) wantKeys(after, want string) {
 func TestFluxDoesNotUndoPauseAndAdopt(t *testing.T) {
 	t.Parallel()
 	s := newDocumentTestbed(t)
+	built, err := programs()
+	must(t, err)
+	_, err = product.Install(s.ctx, shared, built, s.namespace, false)
+	must(t, err)
 	must(t, product.CreatePlaceholders(s.ctx, shared, s.namespace))
 	git := toMap(t, s.manifestInGit(func(set *appsv1.StatefulSet) { set.Spec.UpdateStrategy.RollingUpdate = nil }))
 	s.reconcile(git)
+	// The creator gives up its fields, because a second owner would keep what Flux removes.
+	must(t, s.forceApply(s.ctx, etcdset.Owner, map[string]any{"apiVersion": "apps/v1", "kind": "StatefulSet"}))
 
 	s.run("kubectl etcdroll adopt etcd && kubectl etcdroll pause etcd")
 	s.run("kubectl annotate statefulset etcd etcdroll.dev/release=v42 --overwrite --field-manager=etcdroll-plugin")
