@@ -35,7 +35,8 @@ func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.F
 			continue
 		}
 		found := Finding{Gate: f.Gate, Code: f.Code, Key: cmp.Or(f.Key, string(f.Gate)), What: f.Measured, Remedy: flags.AddTo(f.Advice.String()), Setting: f.Setting}
-		if f.Kind == guard.Soft && f.Key != "" && f.Setting.Key == "" {
+		needsDisarm := f.Gate == guard.NoAlarms && observed.Blocked() && observed.Status.Reason == roll.ReasonOutOfSpace // an override would not help
+		if f.Kind == guard.Soft && f.Key != "" && f.Setting.Key == "" && !needsDisarm {
 			found.Override = overrideCommand(flags, observed, f)
 		}
 		list = append(list, found)
@@ -49,8 +50,8 @@ func overrideCommand(flags plugin.ClusterFlags, observed roll.Observed, f guard.
 	overrides = append(overrides, guard.Override{
 		Gate: f.Gate, Finding: f.Key, Revision: observed.Set.UpdateRevision, Until: observed.Now.Add(overrideLasts).Truncate(time.Hour), Reason: "checked by hand",
 	})
-	return flags.Kubectl(observed.Set.Namespace, "annotate statefulset %s --overwrite %s=%s",
-		observed.Set.Name, events.AnnotationOverride, plugin.ShellQuoted(stored.FormatOverrides(overrides)))
+	return flags.Kubectl(observed.Set.Namespace, "annotate statefulset %s %s --overwrite %s=%s",
+		observed.Set.Name, plugin.FieldManagerFlag, events.AnnotationOverride, plugin.ShellQuoted(stored.FormatOverrides(overrides)))
 }
 
 // OverrideLines shows the commands that waive the findings.

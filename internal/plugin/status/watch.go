@@ -148,20 +148,14 @@ func (p *changePrinter) print(sets []Status, lines []string) {
 		}
 		return
 	}
-	if style.Height > 1 && len(lines) >= style.Height { // lines that have scrolled out cannot be redrawn
-		lines = append(lines[:style.Height-2], "...") // the last line stays free for the cursor
-	}
-	for i, line := range lines {
-		lines[i] = style.Fit(line)
-	}
-	p.Draw(lines)
+	p.Draw(style, lines)
 }
 
 // printChanges prints what is different from the last call, except for durations.
 func (p *changePrinter) printChanges(set Status) {
 	var lines []string
 	name := set.Namespace + "/" + set.Name
-	if p.storeIfNew(name, fmt.Sprint(set.Phase, set.Reason, set.Updated, set.Lock, set.Partition, set.HaltID, set.Converged)) {
+	if p.storeIfNew(name, fmt.Sprint(set.Phase, set.Reason, set.Updated, set.Lock, set.Partition, set.HaltID, set.Converged, set.IsDegraded())) {
 		lines = append(lines, set.Line())
 	}
 	for _, m := range set.Members {
