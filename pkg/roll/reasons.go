@@ -83,7 +83,7 @@ const (
 
 // Reasons explains each reason. The table in docs/runbooks.md is generated from this list.
 var Reasons = []Explanation{
-	because(ReasonConverged, "All pods run the latest template, all members are healthy, and the StatefulSet is locked.",
+	because(ReasonConverged, "All pods run the latest template, and the StatefulSet is locked. All members were healthy when the rollout ended.",
 		guard.Say(nothing)),
 	because(ReasonPartitionHandedBack, "etcdroll no longer owns the field partition. So your deployment tool can apply the manifest without a conflict.",
 		guard.Say(nothing)),

@@ -196,6 +196,8 @@ type Record struct {
 	Revisions   map[int]string     `json:"revisions,omitempty"` // that the pods ran last, by index; "" if a restart is counted already
 	Unguarded   []UnguardedRestart `json:"unguarded,omitempty"`
 
+	FoundUnlockedAt time.Time `json:"foundUnlockedAt,omitzero"` // when etcdroll last saw a partition that another tool had lowered
+
 	// History has the summaries of earlier rollouts, the oldest first. It is stored in an
 	// annotation of its own, because the trigger does not need it.
 	History []Summary `json:"-"`

@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -44,12 +45,22 @@ func (r *Record) noteUnguardedRestarts(o Observed) {
 		revisions = revisionsBeforeTheRecordWasLost(o)
 	}
 	maps.DeleteFunc(revisions, func(i int, _ string) bool { return i >= o.Set.Replicas })
+	if o.Set.Unlocked() && !r.Step.loweredPartition() {
+		r.FoundUnlockedAt = o.Now
+	}
 	for i := range o.Set.PodCount() {
-		pod := o.Pod(i)
-		exposed := o.Set.Unlocked() && i >= o.Set.Partition
+		pod, before := o.Pod(i), revisions[i]
+		// The controller may still delete a pod after the lock, because of what it has read before.
+		exposed := o.Set.Unlocked() && i >= o.Set.Partition || !o.Set.Unlocked() && o.Now.Sub(r.FoundUnlockedAt) < o.Limits.ReplaceWindow
 		replaced := pod.Missing() && exposed || !pod.Missing() && pod.Revision == r.Target && o.Set.Strategy == guard.RollingUpdate
-		namedToAPerson := !exposed && (o.Blocked() || o.Status.Phase == PhaseHalted) && slices.Contains(o.Record.About, i)
-		if before := revisions[i]; before != "" && before != r.Target && replaced && !r.replacing(i) && !namedToAPerson {
+		namedToAPerson := (o.Record.Command != "" || o.Status.Phase == PhaseHalted) && slices.Contains(o.Record.About, i)
+		switch {
+		case r.Target == "": // the StatefulSet is new, and has no status yet
+			revisions[i] = cmp.Or(before, pod.Revision)
+			continue
+		case r.replacing(i) || namedToAPerson && !exposed:
+			revisions[i] = ""
+		case before != "" && before != r.Target && replaced:
 			kept := r.Unguarded[max(0, len(r.Unguarded)+1-maxUnguarded):]
 			r.Unguarded, revisions[i] = append(slices.Clone(kept), UnguardedRestart{Index: i, At: o.Now}), ""
 		}
@@ -70,7 +81,7 @@ func (r Record) replacing(i int) bool {
 // and the record together. Its young and its missing pods ran what the outdated ones still run.
 func revisionsBeforeTheRecordWasLost(o Observed) map[int]string {
 	revisions, outdated := map[int]string{}, o.Outdated()
-	if !o.Set.Unlocked() || len(outdated) == 0 || o.Set.UpdateRevision == "" {
+	if !o.Set.Unlocked() || len(outdated) == 0 {
 		return revisions
 	}
 	for i := max(0, o.Set.Partition); i < o.Set.PodCount(); i++ {

@@ -62,7 +62,7 @@ func (r Record) newRollout(o Observed) Record {
 	target := o.Set.UpdateRevision
 	next := Record{UID: o.Set.UID, Seq: r.Seq, FirstSeq: r.Seq, Target: target, Started: o.Now, EverConverged: r.EverConverged, History: r.History, Eviction: r.Eviction}.clone()
 	next.BrokenLink, next.Starts = r.BrokenLink, r.Starts
-	next.Revisions, next.Promotion = r.lastRevisions(), r.Promotion
+	next.Revisions, next.FoundUnlockedAt, next.Promotion = r.lastRevisions(), r.FoundUnlockedAt, r.Promotion
 	if !r.Done {
 		if len(r.Pods)+len(r.Stops)+len(r.Unguarded) > 0 { // a pod was replaced, or the rollout was stopped
 			summary := r.Summary()

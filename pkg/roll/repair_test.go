@@ -80,6 +80,9 @@ func TestWithoutTheRightARepairIsAPrintedCommand(t *testing.T) {
 	if d := Next(o); d.Reason != ReasonOtherPodBroken || !strings.HasSuffix(d.Message, promoteCommand+" && kubectl -n db delete pod etcd-0") {
 		t.Errorf("got %s", d)
 	}
+	if d := Next(with(o, newRevisionIsCurrent, func(o *Observed) { o.MayDelete = guard.No })); d.Outcome != Blocked {
+		t.Errorf("between the two halves of the command: %s", d)
+	}
 	if d := Next(with(o, newTemplate(`x"}}'; rm -rf / #`))); d.Outcome != Blocked || strings.Contains(d.Message, "rm -rf") {
 		t.Errorf("with a revision that a shell would interpret: %s", d)
 	}

@@ -55,10 +55,9 @@ func settleCurrentRevision(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	wanted := v.o.Set.CurrentRevision
-	waitsForADelete := v.o.Halted() && v.o.Status.Reason == ReasonDeleteNeeded
 	waitsForThePod := v.rec.Step.replaces() && v.o.Pod(v.rec.Step.Index).Missing()
 	switch {
-	case v.runs(p.To), p.To == v.target() && (waitsForADelete || waitsForThePod): // the controller may have overwritten it
+	case v.runs(p.To), p.To == v.target() && waitsForThePod: // the controller may have overwritten it
 		wanted = p.To
 	case v.runs(p.From) && !v.rec.Step.replaces() && v.hasFailed(p.To):
 		wanted = p.From

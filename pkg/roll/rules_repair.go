@@ -96,12 +96,14 @@ func (v *view) replaceBroken(index int, verdict guard.Verdict) Decision {
 		d := v.report(ReasonOtherPodBroken, index, v.judge(guard.Plan{Pod: v.highestOutdated()}).Objections(),
 			name+" is down, and Kubernetes would create it from the same template again")
 		return v.withCommand(d, "to give it the new template, run", v.repairCommand(index))
+	case !v.mayDelete() && kind == StepDelete && v.o.Set.Strategy == guard.RollingUpdate: // the rollout goes on when a person deletes the pod
+		return v.withCommand(v.report(ReasonDeleteNeeded, index, nil, name+" is broken and etcdroll may not delete pods"), "run", v.deleteCommand(index))
 	case !v.mayDelete():
 		command := v.deleteCommand(index)
 		if unchanged {
 			command = cmp.Or(v.repairCommand(index), command)
 		}
-		return v.halt(ReasonDeleteNeeded, index, name+" is broken and etcdroll may not delete pods; run: "+command+", and resume the rollout")
+		return v.halt(ReasonDeleteNeeded, index, name+" is broken and etcdroll may not delete pods; to repair it before you resume the rollout, run: "+command)
 	}
 	return v.takeDown(kind, ReasonRecovered, index, verdict, name+" is broken; etcdroll deletes it, and Kubernetes creates it again")
 }

@@ -61,7 +61,10 @@ func alarmInTheWay(v *view) (Decision, bool) {
 		d := v.report(ReasonOutOfSpace, noPod, verdict.Only(guard.NoAlarms), "every database has room, but etcd refuses writes until its alarm NOSPACE is disarmed")
 		d.Write.Record.Step = nil // a person may take longer than its deadline
 		return v.withCommand(d, disarmPurpose, v.disarmCommand()), true
-	case v.heldBackByAlarm(next) && !v.rec.Step.replaces():
+	case !v.heldBackByAlarm(next) || v.rec.Step.replaces():
+	case !v.o.OutdatedAt(v.alarmed[0]) && v.since(v.o.Pod(v.alarmed[0]).Started) < firstProbeWithin: // its probe may ignore the alarm
+		return v.wait(ReasonNotReady, v.alarmed[0], inASecond, v.o.Set.PodName(v.alarmed[0])+" is starting"), true
+	default:
 		return v.withCommand(v.report(ReasonOutOfSpace, next, nil, v.whyHeldBack(next)), disarmPurpose, v.disarmCommand()), true
 	}
 	return Decision{}, false

@@ -76,7 +76,7 @@ func (v *view) markConverged() Decision {
 	r.Done, r.EverConverged, r.About, r.Hold = true, true, nil, Hold{}
 	r.Step, r.Eviction, r.BlockedBy, r.RecentRevisions, r.UnconfirmedMove = nil, nil, nil, nil, nil
 	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
-	r.Promotion, r.Recovery, r.PassingHalt, r.Revisions = nil, nil, false, nil
+	r.Promotion, r.Recovery, r.PassingHalt, r.Revisions, r.FoundUnlockedAt = nil, nil, false, nil, time.Time{}
 	d.Write.Status = Status{Phase: PhaseConverged, ConvergedRevision: v.target(), ConvergedRelease: v.o.Release}
 	d.Write.GiveUpPartitionOwnership = v.o.OwnsPartitionField // a tool that has waited for the end of the rollout applies next, and must get no conflict
 	return d

@@ -51,7 +51,11 @@ func TestUnreadyPodsGetTheQuotaOnlyWhereKubernetesRecreatesThem(t *testing.T) {
 	if d := Next(o); o.Set.CurrentRevision != newRev || d.Effect.Kind != DeletePod || d.Pod != 0 {
 		t.Fatalf("first: %s", d)
 	}
-	o = afterStep(o, updated(0), later(time.Minute))
+	o = afterStep(o, updated(0), func(o *Observed) { o.Pods[0].Started, o.Limits.Cooldown = o.Now, 0 })
+	if d := Next(o); d.Outcome != Waiting {
+		t.Errorf("the new pod has not been probed yet: %s", d)
+	}
+	o = with(o, later(time.Minute))
 	if d := Next(o); d.Reason != ReasonOutOfSpace || !strings.HasSuffix(d.Message, disarmCommand) {
 		t.Errorf("the new pod is unready too: %s", d)
 	}

@@ -16,6 +16,9 @@ const (
 // findsNewLeaderWithin is how long a connected follower may need. It needs milliseconds, but Now has whole seconds.
 const findsNewLeaderWithin = 2 * time.Second
 
+// firstProbeWithin is how long after its start a pod usually passes its readiness probe, which runs every ten seconds by default.
+const firstProbeWithin = 20 * time.Second
+
 // since is the time from t to now; never negative.
 func (v *view) since(t time.Time) time.Duration { return max(0, v.o.Now.Sub(t)) }
 

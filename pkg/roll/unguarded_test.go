@@ -12,7 +12,12 @@ func TestEachUnguardedRestartIsRecordedOnce(t *testing.T) {
 	const third = "etcd-c"
 	changed := with(converged(3), newTemplate(third), partitionSet(0))
 	replaced := func(o *Observed) { o.Pods[2] = pod(2, third); o.Pods[2].UID, o.Pods[2].Created = "third-2", o.Now }
+	noStatus := func(o *Observed) { o.Set.ObservedGeneration, o.Set.CurrentRevision, o.Set.UpdateRevision = 0, "", "" }
+	status := func(o *Observed) {
+		o.Set.ObservedGeneration, o.Set.CurrentRevision, o.Set.UpdateRevision = o.Set.Generation, third, third
+	}
 	for name, o := range map[string]Observed{
+		"locked before it has a status":    afterStep(with(changed, recordLost, noStatus), status, terminating(2)),
 		"seen while it terminates":         with(changed, terminating(2)),
 		"seen while it is missing":         with(changed, missing(2)),
 		"seen afterwards":                  with(changed, replaced),
