@@ -34,10 +34,10 @@ func (o Observed) awaitingRepair(besides int) (down []int) {
 }
 
 // firstBroken is the index of the broken pod to replace first; -1 when there is none. It is the lowest, because the
-// others may be held back by it.
+// others may be held back by it. Under the alarm NOSPACE, one lost answer must not cost a pod that would not come back.
 func (v *view) firstBroken() int {
 	for i := range v.o.Set.PodCount() {
-		if v.o.broken(i) {
+		if v.o.broken(i) && (!mayBeAlarmed(v.o.Pod(i)) || !v.heldBackByAlarm(i)) {
 			return i
 		}
 	}

@@ -26,6 +26,7 @@ func withAlarmedPodsReady(o Observed) (_ Observed, alarmed []int) {
 	for i := range o.Pods {
 		if m := o.Member(i); mayBeAlarmed(o.Pods[i]) && m.Reached && m.Read == guard.Yes {
 			o.Pods[i].Ready, alarmed = true, append(alarmed, i)
+			o.Budget.Allowed = max(1, o.Budget.Allowed) // the alarm has used it up, and only the rollout gives it back
 		}
 	}
 	return o, alarmed

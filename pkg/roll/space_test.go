@@ -20,6 +20,7 @@ func raisingTheQuota() Observed {
 // probeFails makes pods unready whose members go on answering.
 func probeFails(indexes ...int) func(*Observed) {
 	return func(o *Observed) {
+		o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "etcd"} // unready pods use it up
 		for _, i := range indexes {
 			o.Pods[i].Ready = false
 		}
@@ -35,7 +36,7 @@ func TestOnlyAHigherQuotaRollsOutUnderNoSpace(t *testing.T) {
 		"the quota stays":            func(o *Observed) { o.Successors = nil },
 		"the quota is still too low": func(o *Observed) { o.Successors = []guard.Successor{{HigherQuota: 2<<30 + 1}} },
 		"another alarm":              func(o *Observed) { o.Alarms = append(o.Alarms, guard.Alarm{Kind: guard.AlarmCorrupt}) },
-		"a member does not answer":   down(1),
+		"a member does not answer":   silent(1),
 	} {
 		d := Next(with(raisingTheQuota(), probeFails(0, 1, 2), change))
 		if d.Outcome != Blocked || strings.Contains(d.Message, disarmCommand) {

@@ -44,6 +44,9 @@ func (w *world) observeSpace(f *rollFn) {
 	o := &f.observed
 	o.Successors = make([]guard.Successor, len(o.Members))
 	for i := range o.Members {
+		if f.pods[i].alarmed {
+			o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "etcd"} // allows no disruption
+		}
 		if !o.Members[i].Reached {
 			continue
 		}
