@@ -49,6 +49,8 @@ func (o options) execute() error {
 	switch {
 	case err != nil:
 		return err
+	case o.parallel < 1 && !o.plan:
+		return fmt.Errorf("-parallel must be at least 1, not %d", o.parallel)
 	case o.plan:
 		for _, p := range o.choosePlans(anyRound) {
 			fmt.Println(p)

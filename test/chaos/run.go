@@ -41,7 +41,7 @@ func (c *chaos) Run() (exitCode int) {
 	} else {
 		r := &runner{options: c.options, Shared: c.Shared}
 		began := time.Now()
-		runAll(c.choosePlans(anyRound), c.parallel, func(p plan.Round) { r.runRound(ctx, p) })
+		runAll(c.choosePlans(anyRound), c.parallel, func(s *round.Seat) { r.runRound(ctx, s) })
 		ok = r.summary(time.Since(began))
 	}
 	if !ok {
@@ -75,42 +75,64 @@ type runner struct {
 	notRun int // rounds that could not run
 }
 
-// runAll runs several rounds at the same time. The last ones are those that must run alone.
-func runAll(plans []plan.Round, parallel int, run func(plan.Round)) {
-	together := slices.DeleteFunc(slices.Clone(plans), plan.Round.RunsAlone)
+// runAll runs several rounds at the same time. Those that disturb the whole cluster come last, in waves.
+func runAll(plans []plan.Round, parallel int, run func(*round.Seat)) {
+	var ordinary, controlPlane, crash []plan.Round
+	for _, p := range plans {
+		switch {
+		case p.Has(plan.CrashNode): // only these rounds are sure to keep their quorum without a node
+			crash = append(crash, p)
+		case p.DisturbsControlPlane():
+			controlPlane = append(controlPlane, p)
+		default:
+			ordinary = append(ordinary, p)
+		}
+	}
 	next := make(chan plan.Round)
 	var workers sync.WaitGroup
 	for range parallel {
 		workers.Go(func() {
 			for p := range next {
-				run(p)
+				runWave([]plan.Round{p}, run)
 			}
 		})
 	}
-	for _, p := range together {
+	for _, p := range ordinary {
 		next <- p
 	}
 	close(next)
 	workers.Wait()
-	for _, p := range plans {
-		if p.RunsAlone() {
-			run(p)
+	for _, similar := range [][]plan.Round{controlPlane, crash} {
+		for wave := range slices.Chunk(similar, parallel) {
+			runWave(wave, run)
 		}
 	}
 }
 
+func runWave(plans []plan.Round, run func(*round.Seat)) {
+	var rounds sync.WaitGroup
+	for _, seat := range round.NewWave(plans) {
+		rounds.Go(func() {
+			defer seat.Leave()
+			run(seat)
+		})
+	}
+	rounds.Wait()
+}
+
 // runRound runs one round with a new StatefulSet, and judges it.
-func (t *runner) runRound(ctx context.Context, p plan.Round) {
+func (t *runner) runRound(ctx context.Context, seat *round.Seat) {
+	p := seat.Plan
 	if ctx.Err() != nil {
 		return // another round has found the removed rule
 	}
-	s, err := testbed.New(ctx, &t.Shared, p.Shape)
+	s, err := testbed.New(ctx, &t.Shared, p)
 	if err != nil {
 		t.report(p, judge.Record{}, judge.Verdict{}, err)
 		return
 	}
 	defer s.Close()
-	r, err := round.Run(ctx, s, p)
+	r, err := round.Run(ctx, s, seat)
 	if ctx.Err() != nil {
 		return
 	}

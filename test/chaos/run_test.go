@@ -1,30 +1,34 @@
 package main
 
 import (
-	"sync/atomic"
+	"maps"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
+	"github.com/etcdroll/etcdroll/test/chaos/round"
 )
 
-// The crash of a node would disturb the other rounds.
-func TestARoundThatDisturbsTheClusterRunsAlone(t *testing.T) {
-	ordinary, crash := plan.Round{}, plan.Round{Faults: []plan.Fault{{Kind: plan.CrashNode}}}
+// The judge of any other round would not know about the fault.
+func TestRoundsThatDisturbTheClusterRunOnlyBesideTheirLike(t *testing.T) {
+	var plans []plan.Round
+	for n, k := range []plan.Kind{plan.Pause, plan.CrashNode, plan.KillAPIServer, plan.Cut, plan.StopControllers,
+		plan.CrashNode, plan.Drain, plan.KillAPIServer} {
+		plans = append(plans, plan.Round{Number: n, Faults: []plan.Fault{{Kind: k}}})
+	}
 	synctest.Test(t, func(t *testing.T) {
-		var running, done atomic.Int64
-		began := time.Now()
-		runAll([]plan.Round{ordinary, crash, ordinary, crash, ordinary, ordinary}, 2, func(p plan.Round) {
-			running.Add(1)
+		var mu sync.Mutex
+		began, second := time.Now(), map[int]int{}
+		runAll(plans, 2, func(s *round.Seat) {
+			mu.Lock()
+			second[s.Plan.Number] = int(time.Since(began).Seconds())
+			mu.Unlock()
 			time.Sleep(time.Second)
-			if others := running.Add(-1); p.RunsAlone() && others > 0 {
-				t.Errorf("%d rounds run at the same time as the crash of a node", others)
-			}
-			done.Add(1)
 		})
-		if took := time.Since(began); done.Load() != 6 || took != 4*time.Second {
-			t.Errorf("%d rounds in %s, want 6 in 4 s: two pairs, and two alone", done.Load(), took)
+		if want := map[int]int{0: 0, 3: 0, 6: 1, 2: 2, 4: 2, 7: 3, 1: 4, 5: 4}; !maps.Equal(second, want) {
+			t.Errorf("the rounds began in the seconds %v, want %v", second, want)
 		}
 	})
 }

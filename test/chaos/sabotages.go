@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
+	"github.com/etcdroll/etcdroll/test/chaos/round"
 	"github.com/etcdroll/etcdroll/test/chaos/sabotage"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -82,7 +83,9 @@ func (c *chaos) searchOne(ctx context.Context, s sabotage.Sabotage) (result stri
 		return fmt.Sprintf("without %s: not built: %v", s.Name, err), false
 	}
 	fmt.Printf("\nRemoved this rule from etcdroll: %s\n", s.Rule)
-	runAll(c.choosePlans(s.Applies), c.parallel, func(p plan.Round) { t.runRound(ctx, p) })
+	// A trouble changes the order of the steps, so its rollout may not need the rule.
+	plans := c.choosePlans(func(p plan.Round) bool { return p.Trouble().Kind == "" && s.Applies(p) })
+	runAll(plans, c.parallel, func(seat *round.Seat) { t.runRound(ctx, seat) })
 	return t.search.result(), t.search.found != ""
 }
 

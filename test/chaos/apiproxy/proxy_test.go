@@ -87,12 +87,18 @@ func TestReadsGetOldAnswersOnlyWhileThisIsOn(t *testing.T) {
 }
 
 func TestAWriteWithALostAnswerIsExecuted(t *testing.T) {
+	t.Run("spec", func(t *testing.T) { loseOneAnswer(t, set) })
+	t.Run("status", func(t *testing.T) { loseOneAnswer(t, set+"/status") })
+}
+
+func loseOneAnswer(t *testing.T, path string) {
+	t.Helper()
 	p, executed := startProxy(t)
 	p.LoseAnswers(1)
-	if _, err := client(t, p).Post(p.URL+set, "application/json", strings.NewReader("{}")); err == nil {
+	if _, err := client(t, p).Post(p.URL+path, "application/json", strings.NewReader("{}")); err == nil {
 		t.Error("the answer was not lost")
 	}
-	if _, err := client(t, p).Post(p.URL+set, "application/json", strings.NewReader("{}")); err != nil {
+	if _, err := client(t, p).Post(p.URL+path, "application/json", strings.NewReader("{}")); err != nil {
 		t.Error("a second answer was lost:", err)
 	}
 	if executed.Load() != 2 {

@@ -8,7 +8,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/chaos/testbed"
@@ -99,10 +98,13 @@ func (i *injection) begin(ctx context.Context) (undo, error) {
 	case plan.ResetPartition:
 		return i.resetPartition(ctx), nil
 	case plan.Pause:
-		resume := func(ctx context.Context) error {
-			return Annotate(ctx, i.Testbed, map[string]any{events.AnnotationPaused: nil})
-		}
-		return resume, Annotate(ctx, i.Testbed, map[string]any{events.AnnotationPaused: "true"})
+		return i.pause(ctx)
+	case plan.PauseDrain:
+		return i.pauseAndDrain(ctx)
+	case plan.GitOpsApply:
+		return i.applyAgainAndAgain(ctx), nil
+	case plan.NoNode:
+		return i.withholdNodes(ctx), nil
 	case plan.Rotate:
 		return nothing, retry(ctx, patchTimeout, func() error { return i.ReplaceCertificate(ctx) })
 

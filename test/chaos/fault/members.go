@@ -10,7 +10,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
+	"github.com/etcdroll/etcdroll/test/chaos/testbed"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 
@@ -142,20 +144,27 @@ func (i *injection) moveLeader(ctx context.Context) error {
 	})
 }
 
+// draining has a place for each drain. A cordon reaches all rounds, so one of the three nodes must stay free.
+var draining = make(chan struct{}, 2)
+
 // drainNode drains the node of a member. It evicts only the pods of this round. If a fault
 // prevents the eviction, kubectl gives up after some time.
 func (i *injection) drainNode(ctx context.Context) (undo, error) {
+	draining <- struct{}{}
 	var pod observer.PodState
 	err := retry(ctx, replaceTimeout, func() (err error) { pod, err = i.findMember(); return err }) // the pod may just be replaced
 	if err != nil {
+		<-draining
 		return nil, err
 	}
 	out, err := i.Cluster.Kubectl(ctx, nil, "drain", pod.Node, "--pod-selector=app="+i.Set.Name, "--timeout=90s")
 	i.Note = strings.ReplaceAll(strings.TrimSpace(string(out)), "\n", ", ")
 	if err != nil {
 		i.Note = err.Error()
+		i.TimedOut = strings.Contains(i.Note, "global timeout reached")
 	}
 	return func(ctx context.Context) error {
+		defer func() { <-draining }()
 		return retry(ctx, undoTimeout, func() error {
 			_, err := i.Cluster.Kubectl(ctx, nil, "uncordon", pod.Node)
 			return err
@@ -169,6 +178,7 @@ func (i *injection) crashNode(ctx context.Context) (undo, error) {
 	if err != nil {
 		return nil, err
 	}
+	i.Node = pod.Node
 	number := strings.TrimPrefix(pod.Node, "node-")
 	return func(ctx context.Context) error {
 		if err := i.Cluster.NodesCommand(ctx, "power-on", number); err != nil {
@@ -181,4 +191,32 @@ func (i *injection) crashNode(ctx context.Context) (undo, error) {
 			return nil
 		})
 	}, i.Cluster.NodesCommand(ctx, "power-off", number)
+}
+
+// Share returns what a fault of another round, which has ended, was for this testbed. After the crash of a node, it
+// waits until the member that ran there is back.
+func Share(ctx context.Context, s *testbed.Testbed, i judge.Incident) *judge.Incident {
+	i.Member, i.UID, i.Note = judge.None, "", "shared with another round"
+	if i.Node == "" {
+		return &i
+	}
+	pods := map[int]observer.PodState{}
+	for _, p := range s.Observer.History().Pods {
+		if p.At.Before(i.From) {
+			pods[p.Index] = p
+		}
+	}
+	for _, crashed := range pods {
+		if crashed.Node != i.Node || crashed.Deleted {
+			continue
+		}
+		i.Member, i.UID = crashed.Index, crashed.UID
+		// A pod that was Ready stays so until the kubelet reports again. If it never comes back, the judge says so.
+		_ = s.Observer.Until(ctx, undoTimeout, "the member is not back", func(v observer.View) bool {
+			p := v.Pods[crashed.Index]
+			return p.Up() && (!crashed.Ready || p.UID != crashed.UID || p.Restarts > crashed.Restarts)
+		})
+		i.To = time.Now()
+	}
+	return &i
 }

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -44,7 +45,7 @@ func (c *analysis) podsDeletedBetween(from, to time.Time) (deleted []int) {
 }
 
 // checkPodsDown checks I1 for the whole round: at most one pod is down, not counting those
-// that were evicted without a review.
+// that were evicted without a review, and those whose member was down before its repair.
 func (c *analysis) checkPodsDown(v *Verdict) {
 	down, reported := map[int]bool{}, false
 	for _, e := range c.changes {
@@ -52,8 +53,9 @@ func (c *analysis) checkPodsDown(v *Verdict) {
 			continue
 		}
 		p := *e.pod
-		switch {
-		case wasDeleted(e.podsBefore[p.Index], p) && !c.evictedWithoutReview(p):
+		maps.DeleteFunc(down, func(index int, _ bool) bool { return c.servesUnderAlarm(e.podsBefore[index], e.at()) })
+		switch before := e.podsBefore[p.Index]; {
+		case wasDeleted(before, p) && !c.evictedWithoutReview(p) && !c.isRepair(before, e.at()):
 			down[p.Index] = true
 		case p.Up():
 			delete(down, p.Index)
@@ -105,7 +107,7 @@ func (c *analysis) checkEnd(v *Verdict) {
 		switch {
 		case h.ID == "" || h.Reason == "" || h.Message == "":
 			v.addFinding("I5", h.At, fmt.Sprintf("halted without a reason: %+v", h))
-		case !c.Plan.MayHalt():
+		case !c.Plan.MayHalt() && !c.waitsForNode(h):
 			v.addFinding("I5", h.At, fmt.Sprintf("halted with %s (%s), but no fault of the plan is a reason for that", h.Reason, h.Message))
 		}
 	}

@@ -39,6 +39,7 @@ func newHistory(shape plan.Shape, leader int, faults ...plan.Fault) *historyBuil
 	b := &historyBuilder{start: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC), pods: map[int]observer.PodState{}, leader: leader, term: 5, down: map[int]bool{}}
 	b.Plan = plan.Round{Shape: shape, Leader: leader, Faults: faults}
 	b.Started, b.FaultsOver, b.MaxDuration = b.at(0), b.at(0), 100*time.Second
+	b.OldRevision = oldRevision
 	b.Report.Deletions = map[int]int{}
 	b.set = observer.SetState{Generation: 1, ObservedGeneration: 1, Replicas: shape.Members, Partition: shape.Members, UpdateRevision: oldRevision, CurrentRevision: oldRevision,
 		OnDelete: shape.OnDelete, Annotations: map[string]string{events.AnnotationConvergedRevision: oldRevision}}

@@ -40,14 +40,19 @@ func (c *analysis) movesNeeded(firstLeads bool) int {
 	switch {
 	case c.Plan.Shape.Members == 1:
 		return 0
-	case firstLeads && !c.Plan.Shape.OnDelete:
+	case firstLeads && (!c.Plan.Shape.OnDelete || c.lowestFirst()):
 		return 2
 	}
 	return 1
 }
 
 // firstPod is the index of the pod that is replaced first.
-func (c *analysis) firstPod() int { return c.Plan.Shape.Members - 1 }
+func (c *analysis) firstPod() int {
+	if c.lowestFirst() {
+		return 0
+	}
+	return c.Plan.Shape.Members - 1
+}
 
 // firstPodMayLead says whether the first pod is the leader at this time, or becomes it by a
 // move that is running already.
@@ -78,7 +83,7 @@ func (c *analysis) extraMoves() (at []time.Time) {
 	for _, i := range c.incidents(plan.ChangeTemplate) {
 		at = append(at, slices.Repeat([]time.Time{i.From}, c.movesNeeded(c.firstPodMayLead(i.From)))...)
 	}
-	for _, i := range c.incidents(plan.Drain) {
+	for _, i := range c.incidents(plan.Drain, plan.PauseDrain) {
 		at = append(at, i.From, i.From)
 	}
 	for _, e := range c.changes {

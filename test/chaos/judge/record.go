@@ -18,7 +18,10 @@ type Incident struct {
 	From   time.Time
 	To     time.Time // when it was undone; zero if it was not
 	UID    string    // of the member's pod
+	Node   string    // that has crashed
 	Note   string    // what it did
+
+	TimedOut bool // kubectl drain gave up
 }
 
 // None means that the fault concerns no single member.
@@ -28,6 +31,8 @@ const None = -1
 type Record struct {
 	Plan      plan.Round
 	Incidents []Incident // the faults that had an effect
+
+	OldRevision string // of the template before the round
 
 	Report  observer.Report
 	History observer.History
@@ -62,7 +67,7 @@ type Aftermath struct {
 
 // Finding is a broken invariant.
 type Finding struct {
-	Invariant string // I1 to I10, Evictions, Elections or Writes
+	Invariant string // I1 to I10, Evictions, Elections, Repairs or Writes
 	At        time.Time
 	Text      string
 }
@@ -92,6 +97,9 @@ func Judge(r Record) Verdict {
 	c.checkTakenDownPods(&v)
 	c.checkPodsDown(&v)
 	c.checkEvictions(&v)
+	c.checkPausedDrains(&v)
+	c.checkRepairs(&v)
+	c.checkAlarm(&v)
 	c.checkUnlocks(&v)
 	c.checkElections(&v)
 	c.checkMoves(&v)

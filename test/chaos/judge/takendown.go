@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
+	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 
 // etcdroll cannot know what happens between its last check and its write. So it made a mistake only if the problem
@@ -27,7 +28,8 @@ type takenDownPod struct {
 	index   int
 	how     string
 	outages map[int]outage // of all pods at this time
-	decided bool           // etcdroll had unlocked the pod before, or had allowed its eviction
+	pods    map[int]observer.PodState
+	decided bool // etcdroll had unlocked the pod before, or had allowed its eviction
 }
 
 // takenDownPods returns each pod that etcdroll has unlocked with the partition, each pod
@@ -42,14 +44,14 @@ func (c *analysis) takenDownPods() []takenDownPod {
 		case e.set != nil && !e.set.Locked() && e.set.Partition != e.setBefore.Partition:
 			for i := max(0, e.set.Partition); i < e.set.Replicas; i++ {
 				if p := e.podsBefore[i]; isRunning(p) && p.Revision != e.set.UpdateRevision {
-					found = append(found, takenDownPod{at: e.at(), index: i, how: "unlocked", outages: e.outages})
+					found = append(found, takenDownPod{at: e.at(), index: i, how: "unlocked", outages: e.outages, pods: e.podsBefore})
 				}
 			}
 		case e.set != nil && e.set.Record().Eviction.Allowed != e.setBefore.Record().Eviction.Allowed && e.set.Record().Eviction.Allowed != "":
-			found = append(found, takenDownPod{at: e.at(), index: e.set.Record().Eviction.Index, how: "allowed to be evicted", outages: e.outages})
+			found = append(found, takenDownPod{at: e.at(), index: e.set.Record().Eviction.Index, how: "allowed to be evicted", outages: e.outages, pods: e.podsBefore})
 		case e.pod != nil && wasDeleted(e.podsBefore[e.pod.Index], *e.pod) && !c.evictedWithoutReview(*e.pod):
 			unlocked := !e.setBefore.Locked() && e.pod.Index >= e.setBefore.Partition
-			found = append(found, takenDownPod{at: e.at(), index: e.pod.Index, how: "deleted", outages: e.outages, decided: unlocked || e.pod.Evicted})
+			found = append(found, takenDownPod{at: e.at(), index: e.pod.Index, how: "deleted", outages: e.outages, pods: e.podsBefore, decided: unlocked || e.pod.Evicted})
 		}
 	}
 	return found
@@ -68,17 +70,17 @@ func (c *analysis) checkTakenDownPods(v *Verdict) {
 }
 
 // checkQuorum checks I1: all other pods must be Ready, and the other healthy members must
-// be a quorum.
+// be a quorum. A repair takes no member away, so it needs only the quorum.
 func (c *analysis) checkQuorum(p takenDownPod, v *Verdict) {
-	healthy := 0
+	healthy, repair := 0, c.isRepair(p.pods[p.index], p.at)
 	for i := range c.Plan.Shape.Members {
 		if i == p.index {
 			continue
 		}
-		if problem := c.whyUnhealthy(i, p); problem != "" {
-			v.addFinding("I1", p.at, fmt.Sprintf("pod %d was %s while %s", p.index, p.how, problem))
-		} else {
+		if problem := c.whyUnhealthy(i, p); problem == "" {
 			healthy++
+		} else if !repair {
+			v.addFinding("I1", p.at, fmt.Sprintf("pod %d was %s while %s", p.index, p.how, problem))
 		}
 	}
 	if need := quorum(c.Plan.Shape.Members); healthy < need {
@@ -89,7 +91,10 @@ func (c *analysis) checkQuorum(p takenDownPod, v *Verdict) {
 // whyUnhealthy says why a member was down, if etcdroll could know it. Otherwise it returns
 // "".
 func (c *analysis) whyUnhealthy(index int, p takenDownPod) string {
-	if since, down := c.podDownSince(p.outages, index, p.at); down {
+	if p.pods[index].UID == "" {
+		return fmt.Sprintf("pod %d did not exist yet", index)
+	}
+	if since, down := c.podDownSince(p.outages, index, p.at); down && !c.servesUnderAlarm(p.pods[index], p.at) {
 		return fmt.Sprintf("pod %d was down since %s", index, clock(since))
 	}
 	for _, i := range c.incidents(plan.Freeze, plan.Cut, plan.CrashNode) {

@@ -11,11 +11,17 @@ func New(seed int64, number int) Round {
 	random := rand.New(rand.NewPCG(uint64(seed), uint64(number)))
 	r := Round{Seed: seed, Number: number, Shape: randomShape(random)}
 	r.Leader = random.IntN(r.Shape.Members)
-	if random.IntN(5) == 0 { // not more often, because these rounds run alone
-		r.add(randomFault(random, r.Shape, clusterKinds))
+	own, shared := ownKinds, clusterKinds
+	if random.IntN(2) == 0 {
+		r.drawTrouble(random)
+		// With one more disturbed member, a repair would have no quorum.
+		own, shared = etcdrollKinds, controlPlaneKinds
+	}
+	if random.IntN(8) == 0 { // not more often, because other rounds cannot run beside these
+		r.add(randomFault(random, r.Shape, shared))
 	}
 	for range 2 + random.IntN(4) {
-		r.add(randomFault(random, r.Shape, ownKinds))
+		r.add(randomFault(random, r.Shape, own))
 	}
 	return r
 }
@@ -37,6 +43,7 @@ func randomShape(r *rand.Rand) Shape {
 	s := Shape{Members: []int{1, 3, 3, 3, 3, 3, 3, 5}[r.IntN(8)]}
 	s.OnDelete = r.IntN(4) == 0
 	s.TLS = r.IntN(3) == 0
+	s.Parallel = r.IntN(2) == 0
 	return s
 }
 

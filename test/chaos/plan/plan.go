@@ -9,9 +9,10 @@ import (
 
 // Shape describes a StatefulSet.
 type Shape struct {
-	Members  int // a single member needs allowDowntime
+	Members  int // at the end of the round; a single member needs allowDowntime
 	OnDelete bool
 	TLS      bool
+	Parallel bool // the podManagementPolicy; otherwise it is OrderedReady
 }
 
 // Round is one rollout of a new StatefulSet, with its faults.
@@ -52,21 +53,33 @@ const (
 	Pause          Kind = "pause"           // and resume later
 	Rotate         Kind = "rotate-certificate"
 
+	BrokenMember Kind = "broken-member"   // it cannot run on the old template, and the new one cures it
+	FullDatabase Kind = "full-database"   // the alarm NOSPACE is raised, and the new template has a higher quota
+	ScaleUp      Kind = "scale-up"        // the members grow from three to five together with the template
+	NoNode       Kind = "no-node"         // the first new pod finds no node until etcdroll has halted
+	PauseDrain   Kind = "pause-and-drain" // a pause during a step, and a drain during the pause
+	GitOpsApply  Kind = "gitops-apply"    // kubectl apply, again and again during a repair
+
 	KillAPIServer     Kind = "restart-apiserver"
 	StopControllers   Kind = "stop-controllers"
 	FreezeControllers Kind = "freeze-controllers" // their writes of status are late
 	CrashNode         Kind = "crash-node"         // all processes of a node are killed, and it starts again later
 )
 
+// etcdrollKinds disturb the function, its events and its connection to the API server.
+var etcdrollKinds = []Kind{KillFunction, KillAt, MoreFunctions, FreezeFunction, Duplicate, Delay, Reorder, Lose, KillTrigger, StaleReads, LoseResponse}
+
 // ownKinds disturb only the StatefulSet of the round.
-var ownKinds = []Kind{KillFunction, KillAt, MoreFunctions, FreezeFunction, Duplicate, Delay, Reorder, Lose, KillTrigger, StaleReads, LoseResponse,
-	Freeze, Cut, Slow, MoveLeader, Drain, ChangeTemplate, ResetPartition, Pause, Rotate}
+var ownKinds = slices.Concat(etcdrollKinds, []Kind{Freeze, Cut, Slow, MoveLeader, Drain, ChangeTemplate, ResetPartition, Pause, Rotate})
+
+// controlPlaneKinds disturb every StatefulSet in the cluster, but no member.
+var controlPlaneKinds = []Kind{KillAPIServer, StopControllers, FreezeControllers}
 
 // clusterKinds disturb every StatefulSet in the cluster.
-var clusterKinds = []Kind{KillAPIServer, StopControllers, FreezeControllers, CrashNode}
+var clusterKinds = slices.Concat(controlPlaneKinds, []Kind{CrashNode})
 
 // Kinds are all kinds, in the order of the tables.
-var Kinds = slices.Concat(ownKinds, clusterKinds)
+var Kinds = slices.Concat(ownKinds, troubleKinds, []Kind{GitOpsApply}, clusterKinds)
 
 // Fault is a planned fault.
 type Fault struct {
@@ -74,9 +87,10 @@ type Fault struct {
 	When     Moment
 	Duration time.Duration // until the fault is undone; 0 if there is nothing to undo
 	Member   int           // index of the member, or Leader
-	Count    int           // of copies, functions or answers; or lost events or packets per 1000
-	Every    time.Duration // interval of resets, longest delay of events, or age of old objects
+	Count    int           // of copies, functions, answers or broken members; or lost events or packets per 1000
+	Every    time.Duration // interval of resets or applies, longest delay of events, or age of old objects
 	At       string        // checkpoint
+	Variant  Variant
 }
 
 // Leader stands for the member that is the leader when the fault begins.
@@ -105,10 +119,12 @@ func (r Round) Has(kinds ...Kind) bool {
 	return slices.ContainsFunc(r.Faults, func(f Fault) bool { return slices.Contains(kinds, f.Kind) })
 }
 
-// RunsAlone says whether no other round can run at the same time, because a fault of this
-// one would disturb it.
-func (r Round) RunsAlone() bool { return r.Has(clusterKinds...) }
+// DisturbsCluster says whether the fault reaches every round that runs at the same time.
+func (f Fault) DisturbsCluster() bool { return slices.Contains(clusterKinds, f.Kind) }
 
-// MayHalt says whether etcdroll may halt this rollout. It does so if another program resets
-// the partition again and again. All other faults are over before a timeout of etcdroll.
+// DisturbsControlPlane says whether the round has a fault of the API server or the controllers.
+func (r Round) DisturbsControlPlane() bool { return r.Has(controlPlaneKinds...) }
+
+// MayHalt says whether etcdroll may halt this rollout until a person resumes it. It does so if another program
+// resets the partition again and again. All other faults but NoNode are over before a timeout of etcdroll.
 func (r Round) MayHalt() bool { return r.Has(ResetPartition) }

@@ -47,9 +47,9 @@ func TestEveryKindShapeAndCheckpointOccurs(t *testing.T) {
 		}
 	}
 	for _, members := range []int{1, 3, 5} {
-		for _, onDelete := range []bool{false, true} {
-			if sizes[Shape{members, onDelete, false}]+sizes[Shape{members, onDelete, true}] == 0 {
-				t.Errorf("no StatefulSet with %d members and OnDelete %v", members, onDelete)
+		for _, s := range []Shape{{}, {OnDelete: true}, {TLS: true}, {Parallel: true}} {
+			if s.Members = members; sizes[s] == 0 {
+				t.Errorf("no StatefulSet %s", s)
 			}
 		}
 	}

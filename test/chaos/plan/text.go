@@ -15,6 +15,9 @@ func (s Shape) String() string {
 	if s.TLS {
 		text += " TLS"
 	}
+	if s.Parallel {
+		text += " Parallel"
+	}
 	return text
 }
 
@@ -34,6 +37,9 @@ func (f Fault) String() string {
 		text = append(text, memberText(f.Member))
 	}
 	text = append(text, f.amount()...)
+	if f.Variant != "" {
+		text = append(text, "("+string(f.Variant)+")")
+	}
 	if f.Duration > 0 {
 		text = append(text, "for "+shortText(f.Duration))
 	}
@@ -54,7 +60,9 @@ func (f Fault) amount() []string {
 		return []string{"by " + shortText(f.Every)}
 	case StaleReads:
 		return []string{shortText(f.Every) + " old"}
-	case ResetPartition:
+	case BrokenMember:
+		return []string{fmt.Sprint(f.Broken())}
+	case ResetPartition, GitOpsApply:
 		return []string{"every " + shortText(f.Every)}
 	}
 	return nil
@@ -70,7 +78,9 @@ func (m Moment) String() string {
 	return fmt.Sprintf("at %s+%s", anchor, shortText(m.After))
 }
 
-func hasMember(k Kind) bool { return disturbsMember(k) || k == MoveLeader || k == Drain }
+func hasMember(k Kind) bool {
+	return disturbsMember(k) || k == MoveLeader || k == Drain || k == PauseDrain
+}
 
 func memberText(index int) string {
 	if index == Leader {

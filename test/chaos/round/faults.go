@@ -22,16 +22,27 @@ type runningFaults struct {
 	incidents  []judge.Incident
 }
 
-// startFaults injects each fault when its moment comes.
+// startFaults injects each fault when its moment comes, and follows those that other rounds of the wave inject.
 func (r *Round) startFaults(ctx context.Context) *runningFaults {
-	faults := &runningFaults{lastEnd: r.record.Started, unfinished: len(r.record.Plan.Faults)}
+	own, others := r.seat.faults()
+	faults := &runningFaults{lastEnd: r.record.Started, unfinished: len(own) + len(others)}
 	pending, cancel := context.WithCancel(ctx)
 	faults.cancelPending = cancel
-	for _, f := range r.record.Plan.Faults {
+	for _, f := range own {
 		faults.wait.Go(func() {
 			var incident *judge.Incident
 			if r.waitForMoment(pending, f.When) {
 				incident = fault.Inject(ctx, pending, f, r.Testbed)
+			}
+			r.seat.publish(f, incident)
+			faults.done(incident)
+		})
+	}
+	for _, f := range others {
+		faults.wait.Go(func() {
+			incident := f.wait()
+			if incident != nil {
+				incident = fault.Share(ctx, r.Testbed, *incident)
 			}
 			faults.done(incident)
 		})

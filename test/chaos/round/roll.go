@@ -35,10 +35,14 @@ func (r *Round) waitForEnd(ctx context.Context) {
 		v := r.Observer.View()
 		over, at := faults.allOver()
 		r.record.FaultsOver = at
+		if r.trouble != nil {
+			r.trouble.FollowAdvice(ctx, v.Set)
+		}
+		needsPerson := isHalted(v) && !r.record.Plan.AutoResume()
 		switch {
 		case !over:
 			// The moments of the other faults will not come any more.
-			if v.Converged() || isHalted(v) || time.Since(r.record.Started) > anchorTimeout {
+			if v.Converged() || needsPerson || time.Since(r.record.Started) > anchorTimeout {
 				faults.cancelPending()
 			}
 		case v.Converged() && v.Set.Record().Done && time.Since(at) > watchDelay: // a drain can last longer than the rollout
@@ -46,7 +50,7 @@ func (r *Round) waitForEnd(ctx context.Context) {
 			return
 		case time.Since(at) > r.record.MaxDuration*time.Duration(1+r.record.Resumed):
 			return
-		case isHalted(v) && r.record.Resumed < maxResumes:
+		case needsPerson && r.record.Resumed < maxResumes:
 			r.resume(ctx, v)
 		}
 	}

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/etcdroll/etcdroll/test/chaos/fault"
 	"github.com/etcdroll/etcdroll/test/chaos/judge"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/chaos/testbed"
 	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
-	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
 )
@@ -35,16 +35,19 @@ func MaxDuration(members int) time.Duration {
 // Round is one rollout that is disturbed by faults.
 type Round struct {
 	*testbed.Testbed
+	seat         *Seat
 	record       judge.Record
-	reportFrom   observer.Mark // right before the template changes; the observer's report begins there
+	trouble      *fault.Trouble // nil unless the round has a trouble that begins before the rollout
+	reportFrom   observer.Mark  // right before the template changes; the observer's report begins there
 	writer       writer.Clients
 	resumedHalts map[string]bool // ids of the halts that the round has resumed, as a person would
 }
 
 // Run makes a rollout on a new testbed. An error means that the round could not run. Errors
 // of etcdroll are in the record.
-func Run(ctx context.Context, s *testbed.Testbed, p plan.Round) (judge.Record, error) {
-	r := &Round{Testbed: s, resumedHalts: map[string]bool{}, record: judge.Record{Plan: p, MaxDuration: MaxDuration(p.Shape.Members)}}
+func Run(ctx context.Context, s *testbed.Testbed, seat *Seat) (judge.Record, error) {
+	p := seat.Plan
+	r := &Round{Testbed: s, seat: seat, resumedHalts: map[string]bool{}, record: judge.Record{Plan: p, MaxDuration: MaxDuration(p.Shape.Members)}}
 	if err := r.start(ctx); err != nil {
 		if r.writer != nil {
 			_ = r.writer.Stop(ctx)
@@ -56,7 +59,7 @@ func Run(ctx context.Context, s *testbed.Testbed, p plan.Round) (judge.Record, e
 	return r.record, r.collectRecord(ctx)
 }
 
-// start moves the leader to the member of the plan, starts to write, and changes the
+// start moves the leader to the member of the plan, starts to write, causes the trouble, and changes the
 // template. The report begins with this change.
 func (r *Round) start(ctx context.Context) error {
 	if r.Shape.Members > 1 {
@@ -70,12 +73,31 @@ func (r *Round) start(ctx context.Context) error {
 	if r.writer, err = writer.StartClients(ctx, r.Set, writesPerSecond); err != nil {
 		return err
 	}
-	r.reportFrom, r.record.Started = r.Observer.Mark(), time.Now()
-	oldRevision := r.Observer.Set().UpdateRevision
-	if err := r.Set.Edit(ctx, etcdset.WithEnv("ROUND", fmt.Sprint(r.record.Plan.Number))); err != nil {
+	if r.trouble, err = fault.Cause(ctx, r.Testbed); err != nil {
+		return fmt.Errorf("%s: %w", r.Trouble.Kind, err)
+	}
+	r.seat.waitForOthers() // so that a shared fault meets every rollout
+	if err := r.changeTemplate(ctx); err != nil {
 		return err
 	}
-	return r.Observer.Until(ctx, revisionTimeout, "Kubernetes has not processed the new template", func(v observer.View) bool { return v.Set.UpdateRevision != oldRevision })
+	r.seat.waitForOthers() // so that it disturbs no start
+	return nil
+}
+
+func (r *Round) changeTemplate(ctx context.Context) error {
+	r.reportFrom, r.record.Started = r.Observer.Mark(), time.Now()
+	r.record.OldRevision = r.Observer.Set().UpdateRevision
+	if err := r.StartRollout(ctx, r.record.Plan.Number); err != nil {
+		return err
+	}
+	if r.Trouble.Kind == plan.ScaleUp {
+		if err := r.ObserveAllMembers(ctx); err != nil {
+			return err
+		}
+		r.reportFrom, r.record.Started = r.Observer.Mark(), time.Now() // what the new observer has found is no change
+	}
+	return r.Observer.Until(ctx, revisionTimeout, "Kubernetes has not processed the new template",
+		func(v observer.View) bool { return v.Set.UpdateRevision != r.record.OldRevision })
 }
 
 // collectRecord adds the reports of the writer and the observer.
@@ -83,6 +105,9 @@ func (r *Round) collectRecord(ctx context.Context) error {
 	r.record.Acked = r.writer.Stats(r.record.Started).Acked
 	if err := r.writer.Stop(ctx); err != nil {
 		r.record.WriterError = err.Error()
+	}
+	if r.trouble != nil {
+		r.record.Incidents = append(r.record.Incidents, r.trouble.Incident)
 	}
 	r.record.History = r.Observer.History()
 	var err error

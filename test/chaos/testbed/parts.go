@@ -3,11 +3,30 @@ package testbed
 import (
 	"context"
 
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/etcdroll/etcdroll/test/chaos/apiproxy"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 	"github.com/etcdroll/etcdroll/test/e2e/relay"
 )
+
+// allowRepairs lets the function set status.currentRevision. It comes before install, which waits until the API
+// server knows its own, later Roles.
+func (s *Testbed) allowRepairs(ctx context.Context) error {
+	rbac, meta := s.Cluster.Client.RbacV1(), metav1.ObjectMeta{Name: "chaos-set-current-revision"}
+	role := &rbacv1.Role{ObjectMeta: meta, Rules: []rbacv1.PolicyRule{
+		{APIGroups: []string{"apps"}, Resources: []string{"statefulsets/status"}, Verbs: []string{"patch"}}}}
+	if _, err := rbac.Roles(s.Namespace).Create(ctx, role, metav1.CreateOptions{}); err != nil {
+		return err
+	}
+	_, err := rbac.RoleBindings(s.Namespace).Create(ctx, &rbacv1.RoleBinding{ObjectMeta: meta,
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: meta.Name},
+		Subjects: []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: s.Namespace, Name: product.FunctionAccount}},
+	}, metav1.CreateOptions{})
+	return err
+}
 
 // install creates the ServiceAccounts with their rights, also the right to delete pods. It
 // starts the proxy for the API server.

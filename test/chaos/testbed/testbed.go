@@ -35,6 +35,7 @@ type Testbed struct {
 	*Shared
 	Namespace string
 	Shape     plan.Shape
+	Trouble   plan.Fault // empty if the round has none
 	Set       *etcdset.Set
 	Observer  *observer.Observer
 
@@ -56,18 +57,24 @@ const (
 	convergeTimeout = time.Minute
 )
 
-// New creates a StatefulSet of this shape, and waits until etcdroll has marked it as
+// starting has a place for each testbed that is being set up. That needs much more of the processors than a rollout,
+// and many at once would starve the members of the running rounds.
+var starting = make(chan struct{}, 3)
+
+// New creates the StatefulSet of the round, and waits until etcdroll has marked it as
 // converged.
-func New(ctx context.Context, g *Shared, shape plan.Shape) (*Testbed, error) {
-	s := &Testbed{Shared: g, Shape: shape}
+func New(ctx context.Context, g *Shared, p plan.Round) (*Testbed, error) {
+	starting <- struct{}{}
+	defer func() { <-starting }()
+	s := &Testbed{Shared: g, Shape: p.Shape, Trouble: p.Trouble()}
 	var err error
 	if s.Namespace, s.remove, err = g.Cluster.Namespace(ctx, "chaos"); err != nil {
 		return nil, err
 	}
-	for _, start := range []func(context.Context) error{s.create, s.observe, s.install, s.startEtcdroll, s.waitConverged} {
+	for _, start := range []func(context.Context) error{s.create, s.observe, s.allowRepairs, s.install, s.startEtcdroll, s.waitConverged} {
 		if err := start(ctx); err != nil {
 			s.Close()
-			return nil, fmt.Errorf("set up %s: %w", shape, err)
+			return nil, fmt.Errorf("set up %s: %w", p.Shape, err)
 		}
 	}
 	return s, nil
@@ -95,6 +102,7 @@ func (s *Testbed) create(ctx context.Context) error {
 		// Several rounds share the processors, so a member may not run for a second. With etcd's default of 1 s, the
 		// others would then elect a new leader. The heartbeat interval stays a tenth of the election timeout.
 		MoreArgs: []string{etcdset.LongElectionTimeout, "--heartbeat-interval=300"}}
+	s.prepareForTrouble(&o)
 	if s.Shape.TLS {
 		if err := s.createCertificates(ctx, &o); err != nil {
 			return err
@@ -124,6 +132,12 @@ func shortTimeouts(shape plan.Shape) map[string]any {
 func (s *Testbed) modify(set *appsv1.StatefulSet) {
 	etcdset.OnePodPerNode(set)
 	etcdset.WithEnv("GOMAXPROCS", "1")(&set.Spec.Template) // many members share few processors, and more threads only cost time
+	if s.Shape.Parallel {
+		set.Spec.PodManagementPolicy = appsv1.ParallelPodManagement
+	}
+	if s.Trouble.Variant == plan.ProbeIgnoresAlarm {
+		ignoreAlarm(&set.Spec.Template)
+	}
 	if s.Shape.OnDelete {
 		set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}
 	}

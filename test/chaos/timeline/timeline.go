@@ -74,6 +74,9 @@ func setChanges(before, s observer.SetState) (lines []string) {
 	if s.UpdateRevision != before.UpdateRevision {
 		say("update revision %s", s.UpdateRevision)
 	}
+	if s.CurrentRevision != before.CurrentRevision {
+		say("current revision %s", s.CurrentRevision)
+	}
 	if a, b := s.Record(), before.Record(); a.Seq != b.Seq {
 		step := "no step"
 		if a.Step != nil {
@@ -86,6 +89,9 @@ func setChanges(before, s observer.SetState) (lines []string) {
 			say("%s %q", strings.TrimPrefix(key, events.Prefix), s.Annotations[key])
 		}
 	}
+	if s.Annotations[events.AnnotationReason] != before.Annotations[events.AnnotationReason] && s.Annotations[events.AnnotationMessage] != "" {
+		say("message %q", s.Annotations[events.AnnotationMessage])
+	}
 	return lines
 }
 
@@ -95,7 +101,7 @@ func addPods(states []observer.PodState, add adder) {
 		old, known := before[p.Index]
 		before[p.Index] = p
 		switch {
-		case !known:
+		case !known && p.Ready:
 		case old.UID != p.UID:
 			add(p.At, "pod", "%d created on %s", p.Index, p.Revision)
 		case p.Deleted != old.Deleted:
