@@ -144,9 +144,6 @@ func (i *injection) moveLeader(ctx context.Context) error {
 	})
 }
 
-// draining has a place for each drain. A cordon reaches all rounds, so one of the three nodes must stay free.
-var draining = make(chan struct{}, 2)
-
 // drainNode drains the node of a member. It evicts only the pods of this round. If a fault
 // prevents the eviction, kubectl gives up after some time.
 func (i *injection) drainNode(ctx context.Context) (undo, error) {
@@ -157,6 +154,7 @@ func (i *injection) drainNode(ctx context.Context) (undo, error) {
 		<-draining
 		return nil, err
 	}
+	uncordoned := recordCordon(pod.Node)
 	out, err := i.Cluster.Kubectl(ctx, nil, "drain", pod.Node, "--pod-selector=app="+i.Set.Name, "--timeout=90s")
 	i.Note = strings.ReplaceAll(strings.TrimSpace(string(out)), "\n", ", ")
 	if err != nil {
@@ -164,7 +162,7 @@ func (i *injection) drainNode(ctx context.Context) (undo, error) {
 		i.TimedOut = strings.Contains(i.Note, "global timeout reached")
 	}
 	return func(ctx context.Context) error {
-		defer func() { <-draining }()
+		defer func() { uncordoned(); <-draining }()
 		return retry(ctx, undoTimeout, func() error {
 			_, err := i.Cluster.Kubectl(ctx, nil, "uncordon", pod.Node)
 			return err

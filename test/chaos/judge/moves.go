@@ -79,7 +79,7 @@ func (c *analysis) extraMoves() (at []time.Time) {
 			at = append(at, e.At)
 		}
 	}
-	at = append(at, c.skippedMembers()...)
+	at = slices.Concat(at, c.skippedMembers(), c.movesAroundCordons())
 	for _, i := range c.incidents(plan.ChangeTemplate) {
 		at = append(at, slices.Repeat([]time.Time{i.From}, c.movesNeeded(c.firstPodMayLead(i.From)))...)
 	}
@@ -117,4 +117,37 @@ func (c *analysis) skippedMembers() (at []time.Time) {
 		last = a
 	}
 	return at
+}
+
+// movesAroundCordons returns the times at which etcdroll moved the leader to an outdated pod, while the nodes of all
+// updated ones were being drained. The drain can be that of another round.
+func (c *analysis) movesAroundCordons() (at []time.Time) {
+	for _, e := range c.Report.Elections {
+		var pods map[int]observer.PodState
+		target := ""
+		for _, change := range c.changes {
+			if change.at().After(e.At) {
+				break
+			}
+			pods, target = change.podsBefore, change.setBefore.UpdateRevision
+		}
+		avoided, usable := false, false
+		for index, p := range pods {
+			if isRunning(p) && p.Revision == target && !c.isMember(e.OldLeader, index) {
+				avoided = true
+				usable = usable || c.isMember(e.NewLeader, index) || !c.wasCordoned(p.Node, e.At)
+			}
+		}
+		if e.Planned && avoided && !usable {
+			at = append(at, e.At)
+		}
+	}
+	return at
+}
+
+// wasCordoned says whether the node was being drained when etcdroll decided a move that ended at this time.
+func (c *analysis) wasCordoned(node string, at time.Time) bool {
+	return slices.ContainsFunc(c.Cordons, func(n Cordon) bool {
+		return n.Node == node && c.isDuring(at, Incident{From: n.From, To: n.To}, moveTime+c.frozenFor(at))
+	})
 }

@@ -122,3 +122,21 @@ func TestTwoFailedMovesToAMemberAllowAMoveToAnotherOne(t *testing.T) {
 		}
 	}
 }
+
+func TestADrainOfAnotherRoundAllowsAMoveOnlyAroundItsNode(t *testing.T) {
+	detour := func(node string, from, to float64) Record {
+		b := newHistory(three, 1)
+		b.replace(1, 2)
+		b.pod(3, 2, func(p *observer.PodState) { p.Node = "node-2" })
+		b.write(4, func(*observer.SetState) {})
+		b.Cordons = []Cordon{{node, b.at(from), b.at(to)}}
+		b.moveLeader(5, 0)
+		b.replace(6, 1)
+		b.moveLeader(9.5, 2)
+		b.replace(10, 0)
+		return b.converge(15)
+	}
+	checkFindings(t, detour("node-2", 4, 6), "")
+	checkFindings(t, detour("node-1", 4, 6), "2 leader moves", "I9")
+	checkFindings(t, detour("node-2", 0, 2), "2 leader moves", "I9")
+}

@@ -24,6 +24,12 @@ type Incident struct {
 	TimedOut bool // kubectl drain gave up
 }
 
+// Cordon is a time in which a node was being drained.
+type Cordon struct {
+	Node     string
+	From, To time.Time // To is zero while it lasts
+}
+
 // None means that the fault concerns no single member.
 const None = -1
 
@@ -31,6 +37,7 @@ const None = -1
 type Record struct {
 	Plan      plan.Round
 	Incidents []Incident // the faults that had an effect
+	Cordons   []Cordon   // of all rounds
 
 	OldRevision string // of the template before the round
 

@@ -109,6 +109,7 @@ func (r *Round) collectRecord(ctx context.Context) error {
 	if r.trouble != nil {
 		r.record.Incidents = append(r.record.Incidents, r.trouble.Incident)
 	}
+	r.record.Cordons = fault.Cordons()
 	r.record.History = r.Observer.History()
 	var err error
 	r.record.Report, err = r.Observer.Report(r.reportFrom)
