@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	writesPerSecond = 4 // of each client
+	writesPerSecond = 2 // of each client
 	// revisionTimeout is how long Kubernetes may take to process a new template.
 	revisionTimeout = 30 * time.Second
 	// anchorTimeout is how long a fault waits for its moment. Then it is left out.
