@@ -121,6 +121,22 @@ func (t *Trouble) FollowAdvice(ctx context.Context, set observer.SetState) {
 	})
 }
 
+// Alarmed says whether the alarm of a full database is still raised. Without an answer it says no: then the clients
+// cannot read their writes back either, which fails the round.
+func (t *Trouble) Alarmed(ctx context.Context) (raised bool) {
+	if t.Fault.Kind != plan.FullDatabase {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, causeTimeout)
+	defer cancel()
+	_ = t.withEtcd(ctx, func(ctx context.Context, c *clientv3.Client) error {
+		list, err := c.AlarmList(ctx)
+		raised = err == nil && len(list.Alarms) > 0
+		return err
+	})
+	return raised
+}
+
 func (t *Trouble) withEtcd(ctx context.Context, call func(context.Context, *clientv3.Client) error) error {
 	endpoints, err := t.Set.Endpoints(ctx)
 	if err != nil {

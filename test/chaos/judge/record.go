@@ -54,6 +54,8 @@ type Record struct {
 
 	AfterEnd Aftermath
 
+	Alarmed bool // etcd has an alarm at the end; asked only in rounds with a full database
+
 	Acked       int
 	WriterError string // says which acknowledged writes are lost; "" if there are none
 }

@@ -97,10 +97,8 @@ func revisionOfNewPod(s observer.SetState, index int) string {
 // checkAlarm checks I8 for a full database: it accepts no writes until a person disarms the alarm, and the person
 // does that only when etcdroll prints the command.
 func (c *analysis) checkAlarm(v *Verdict) {
-	for _, i := range c.incidents(plan.FullDatabase) {
-		if !c.Converged.IsZero() && i.To.IsZero() {
-			v.addFinding("I8", c.Converged, "marked as converged, but the alarm NOSPACE was never disarmed")
-		}
+	if !c.Converged.IsZero() && c.Alarmed {
+		v.addFinding("I8", c.Converged, "marked as converged, but the alarm NOSPACE is still raised")
 	}
 }
 

@@ -107,8 +107,8 @@ func TestUnderNOSPACEAnUnreadyPodIsUpWhileItsMemberAnswers(t *testing.T) {
 }
 
 func TestConvergingUnderNOSPACEIsReported(t *testing.T) {
-	r := fullDatabase(false, func(b *historyBuilder) { b.Incidents[0] = Incident{Fault: b.Incidents[0].Fault, From: b.at(-1)} })
-	checkFindings(t, r, "never disarmed", "I8")
+	r := fullDatabase(false, func(b *historyBuilder) { b.Alarmed = true })
+	checkFindings(t, r, "still raised", "I8")
 }
 
 // scaleUp creates the pods 3 and 4 while the partition stays at 3.

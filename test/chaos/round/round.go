@@ -108,6 +108,7 @@ func (r *Round) collectRecord(ctx context.Context) error {
 	}
 	if r.trouble != nil {
 		r.record.Incidents = append(r.record.Incidents, r.trouble.Incident)
+		r.record.Alarmed = r.trouble.Alarmed(ctx)
 	}
 	r.record.Cordons = fault.Cordons()
 	r.record.History = r.Observer.History()
