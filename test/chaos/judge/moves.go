@@ -40,14 +40,19 @@ func (c *analysis) movesNeeded(firstLeads bool) int {
 	switch {
 	case c.Plan.Shape.Members == 1:
 		return 0
-	case firstLeads && !c.Plan.Shape.OnDelete:
+	case firstLeads && (!c.Plan.Shape.OnDelete || c.lowestFirst()):
 		return 2
 	}
 	return 1
 }
 
 // firstPod is the index of the pod that is replaced first.
-func (c *analysis) firstPod() int { return c.Plan.Shape.Members - 1 }
+func (c *analysis) firstPod() int {
+	if c.lowestFirst() {
+		return 0
+	}
+	return c.Plan.Shape.Members - 1
+}
 
 // firstPodMayLead says whether the first pod is the leader at this time, or becomes it by a
 // move that is running already.
@@ -74,11 +79,11 @@ func (c *analysis) extraMoves() (at []time.Time) {
 			at = append(at, e.At)
 		}
 	}
-	at = append(at, c.skippedMembers()...)
+	at = slices.Concat(at, c.skippedMembers(), c.movesAroundCordons())
 	for _, i := range c.incidents(plan.ChangeTemplate) {
 		at = append(at, slices.Repeat([]time.Time{i.From}, c.movesNeeded(c.firstPodMayLead(i.From)))...)
 	}
-	for _, i := range c.incidents(plan.Drain) {
+	for _, i := range c.incidents(plan.Drain, plan.PauseDrain) {
 		at = append(at, i.From, i.From)
 	}
 	for _, e := range c.changes {
@@ -112,4 +117,37 @@ func (c *analysis) skippedMembers() (at []time.Time) {
 		last = a
 	}
 	return at
+}
+
+// movesAroundCordons returns the times at which etcdroll moved the leader to an outdated pod, while the nodes of all
+// updated ones were being drained. The drain can be that of another round.
+func (c *analysis) movesAroundCordons() (at []time.Time) {
+	for _, e := range c.Report.Elections {
+		var pods map[int]observer.PodState
+		target := ""
+		for _, change := range c.changes {
+			if change.at().After(e.At) {
+				break
+			}
+			pods, target = change.podsBefore, change.setBefore.UpdateRevision
+		}
+		avoided, usable := false, false
+		for index, p := range pods {
+			if isRunning(p) && p.Revision == target && !c.isMember(e.OldLeader, index) {
+				avoided = true
+				usable = usable || c.isMember(e.NewLeader, index) || !c.wasCordoned(p.Node, e.At)
+			}
+		}
+		if e.Planned && avoided && !usable {
+			at = append(at, e.At)
+		}
+	}
+	return at
+}
+
+// wasCordoned says whether the node was being drained when etcdroll decided a move that ended at this time.
+func (c *analysis) wasCordoned(node string, at time.Time) bool {
+	return slices.ContainsFunc(c.Cordons, func(n Cordon) bool {
+		return n.Node == node && c.isDuring(at, Incident{From: n.From, To: n.To}, moveTime+c.frozenFor(at))
+	})
 }

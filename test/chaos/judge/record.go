@@ -18,7 +18,16 @@ type Incident struct {
 	From   time.Time
 	To     time.Time // when it was undone; zero if it was not
 	UID    string    // of the member's pod
+	Node   string    // that has crashed
 	Note   string    // what it did
+
+	TimedOut bool // kubectl drain gave up
+}
+
+// Cordon is a time in which a node was being drained.
+type Cordon struct {
+	Node     string
+	From, To time.Time // To is zero while it lasts
 }
 
 // None means that the fault concerns no single member.
@@ -28,6 +37,9 @@ const None = -1
 type Record struct {
 	Plan      plan.Round
 	Incidents []Incident // the faults that had an effect
+	Cordons   []Cordon   // of all rounds
+
+	OldRevision string // of the template before the round
 
 	Report  observer.Report
 	History observer.History
@@ -41,6 +53,8 @@ type Record struct {
 	Resumed int // how often the rollout was resumed
 
 	AfterEnd Aftermath
+
+	Alarmed bool // etcd has an alarm at the end; asked only in rounds with a full database
 
 	Acked       int
 	WriterError string // says which acknowledged writes are lost; "" if there are none
@@ -62,7 +76,7 @@ type Aftermath struct {
 
 // Finding is a broken invariant.
 type Finding struct {
-	Invariant string // I1 to I10, Evictions, Elections or Writes
+	Invariant string // I1 to I10, Evictions, Elections, Repairs or Writes
 	At        time.Time
 	Text      string
 }
@@ -92,6 +106,9 @@ func Judge(r Record) Verdict {
 	c.checkTakenDownPods(&v)
 	c.checkPodsDown(&v)
 	c.checkEvictions(&v)
+	c.checkPausedDrains(&v)
+	c.checkRepairs(&v)
+	c.checkAlarm(&v)
 	c.checkUnlocks(&v)
 	c.checkElections(&v)
 	c.checkMoves(&v)
