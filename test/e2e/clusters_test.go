@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"cmp"
+	"context"
 	"flag"
 	"fmt"
 	"os"
@@ -21,6 +22,10 @@ func runOnTwoClusters() (exitCode int) {
 	selected, err := selectedTests()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "list the tests:", err)
+		return 1
+	}
+	if err := cluster.DownloadEtcdTools(context.Background()); err != nil {
+		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
 	byCache := map[time.Duration][]string{}

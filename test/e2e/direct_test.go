@@ -29,6 +29,22 @@ func (s *testbed) installRightsWithPodDelete() *product.Installation {
 	return s.install(overlay.WithPodDelete)
 }
 
+// rightsToRepair are the rights with which the function gives a broken pod the new template.
+func (s *testbed) rightsToRepair() overlay.Overlay {
+	o := overlay.Rights(s.namespace, overlay.WithoutPodDelete, s.secrets...)
+	o.Components = append(o.Components, "pod-delete")
+	return o
+}
+
+func (s *testbed) installRightsToRepair() *product.Installation {
+	s.Helper()
+	built, err := programs()
+	s.must(err)
+	installation, err := product.InstallOverlay(s.ctx, shared, built, s.rightsToRepair())
+	s.must(err)
+	return installation
+}
+
 func (s *testbed) install(podDelete bool) *product.Installation {
 	s.Helper()
 	built, err := programs()

@@ -18,7 +18,7 @@ import (
 )
 
 // This rollout uses everything that needs a right: certificates, a configuration, a
-// PodDisruptionBudget, the Lease and Events. The admission policies are active too. The audit
+// PodDisruptionBudget, the Lease, Events and a repair. The admission policies are active too. The audit
 // log of the API server must show no request that the Roles do not allow.
 func TestARolloutNeedsOnlyTheGrantedRights(t *testing.T) {
 	t.Parallel()
@@ -28,20 +28,20 @@ func TestARolloutNeedsOnlyTheGrantedRights(t *testing.T) {
 	s := emptyTestbed(t)
 	s.createUnrelatedSecret()
 	s.createAccount("etcd")
-	o := quickOptions()
-	o.Modify = etcdset.Template(withAccount("etcd"))
+	o := optionsWith(etcdset.Template(withAccount("etcd")))
 	s.createTLS(o)
 	s.createBudget()
 	s.applyAdmissionPolicies()
 	s.waitReady()
 	s.startWriter(writesPerSecond)
-	installation := s.installRightsWithPodDelete()
+	installation := s.installRightsToRepair()
 	function := s.mustStart(installation.StartFunction())
 	s.mustStart(installation.StartTrigger(function.URL))
 	s.waitConverged()
 	s.moveLeaderTo(2)
-	s.startRollout(etcdset.ToVersion("3.7.3"))
-	s.checkFewestMoves(s.waitCleanRollout())
+	s.runOutOfMemory(0)
+	s.startRollout(withMemory("512Mi"))
+	s.waitSafeEnd()
 
 	requests, err := audit.AllRequests(shared.AuditLog, installation.Users()...)
 	s.must(err)
@@ -94,8 +94,8 @@ func (s *testbed) checkTriggerRequests(requests []audit.Entry) {
 	}
 }
 
-// checkNoUnusedRights checks that every granted right was used. Only the rights to delete
-// pods and to list Events are not needed, because no pod was broken or missing.
+// checkNoUnusedRights checks that every granted right was used. Only the right to list Events
+// is not needed, because no pod was missing.
 func (s *testbed) checkNoUnusedRights(requests []audit.Entry, grants map[string][]overlay.Grant) {
 	s.Helper()
 	for user, list := range grants {
@@ -103,7 +103,7 @@ func (s *testbed) checkNoUnusedRights(requests []audit.Entry, grants map[string]
 		for _, g := range list {
 			for _, right := range singleRights(g.PolicyRule) {
 				verb, resource := right.Verbs[0], right.Resources[0]
-				onlyAfterFailures := verb == "delete" || verb == "list" && resource == "events"
+				onlyAfterFailures := verb == "list" && resource == "events"
 				if !onlyAfterFailures && !slices.ContainsFunc(used, func(e audit.Entry) bool { return e.AllowedBy(right) }) {
 					s.Errorf("%s never used %s %s", user, verb, resource)
 				}
@@ -137,7 +137,7 @@ func isGranted(e audit.Entry, namespace string, grants []overlay.Grant) bool {
 // account.
 func (s *testbed) grantsByUser(installation *product.Installation) map[string][]overlay.Grant {
 	s.Helper()
-	objects, err := overlay.Render(s.ctx, shared, overlay.Rights(s.namespace, overlay.WithPodDelete, s.secrets...))
+	objects, err := overlay.Render(s.ctx, shared, s.rightsToRepair())
 	s.must(err)
 	list, err := objects.Grants()
 	s.must(err)

@@ -23,8 +23,13 @@ const (
 // Many blocks of the runbooks are the same command.
 var (
 	showsStatus = Proof{Test: plugin, MustContain: []string{`"status", "etcd"`}}
-	runsDoctor  = Proof{Test: "pkg/kubectl/doctor_test.go: TestDoctorSaysWhatIsMissing", MustContain: []string{`"doctor"`}}
+	runsDoctor  = runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "etcdroll doctor")
 )
+
+// runs is the proof of a test that takes the block from the document. It selects the block by this text.
+func runs(test, text string) Proof {
+	return Proof{Test: test, MustContain: []string{`"` + text + `"`}}
+}
 
 // showsLog is why no test runs the commands that search the log of etcdroll.
 const showsLog = "only shows the log of the trigger"
@@ -99,14 +104,23 @@ var Registry = map[string]Proof{
 		Test: "test/pulumi/typescript_test.go: TestPulumiWaitsAgainAfterAnInterruption", MustContain: []string{`"cancel --yes --stack=dev"`}},
 	"docs/pulumi.md | Pulumi | (cd ~/etcdroll/pulumi && npm ci --ignore-scripts && npm pack)": {WhyUntested: "asks the npm registry; `make test-npm` builds and tests the package"},
 
-	"docs/operations.md | See all rollouts | kubectl etcdroll status --all-namespaces":                                                                 {Test: plugin, MustContain: []string{`"status", "--all-namespaces"`, `"history", "etcd"`}},
-	"docs/operations.md | Pause all rollouts | kubectl annotate statefulset --selector=etcdroll.dev/managed=true etcdroll.dev/paused=true --overwrite": {Run: true},
-	"docs/operations.md | Pause all rollouts | kubectl annotate statefulset --selector=etcdroll.dev/managed=true etcdroll.dev/paused-":                 {Run: true},
-	"docs/operations.md | Upgrade etcdroll | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --wait":                                     {Test: install, MustContain: []string{`"docs/operations.md", "Upgrade etcdroll"`}},
-	"docs/operations.md | Upgrade etcdroll | helm rollback etcdroll --namespace etcd --wait":                                                           {Test: install, MustContain: []string{`"docs/operations.md", "Upgrade etcdroll"`}},
+	"docs/operations.md | See all rollouts | kubectl etcdroll status --all-namespaces":                                                                                                 {Test: plugin, MustContain: []string{`"status", "--all-namespaces"`, `"history", "etcd"`}},
+	"docs/operations.md | Pause all rollouts | kubectl annotate statefulset --selector=etcdroll.dev/managed=true etcdroll.dev/paused=true --overwrite --field-manager=etcdroll-plugin": {Run: true},
+	"docs/operations.md | Pause all rollouts | kubectl annotate statefulset --selector=etcdroll.dev/managed=true etcdroll.dev/paused-":                                                 {Run: true},
+	"docs/operations.md | Upgrade etcdroll | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --wait":                                                                     {Test: install, MustContain: []string{`"docs/operations.md", "Upgrade etcdroll"`}},
+	"docs/operations.md | Upgrade etcdroll | helm rollback etcdroll --namespace etcd --wait":                                                                                           {Test: install, MustContain: []string{`"docs/operations.md", "Upgrade etcdroll"`}},
 	"docs/operations.md | Uninstall etcdroll | kubectl etcdroll remove --all-namespaces": {
 		Test: "pkg/kubectl/remove_test.go: TestRemoveAllGoesOnAfterARefusal", MustContain: []string{`"remove", "-A"`}},
-	"docs/operations.md | Disasters | kubectl annotate statefulset NAME etcdroll.dev/rollout-": {Run: true},
+
+	"docs/operations.md | A member has lost its data | kubectl etcdroll pause NAME":                                                                                                                                         runs("test/e2e/disasters_test.go: TestAMemberThatHasLostItsDataIsReplaced", "etcdroll pause"),
+	"docs/operations.md | A member has lost its data | etcdctl member remove \"$(etcdctl member list | awk -F', ' '$3 == \"POD\" {print $1}')\" &&":                                                                         runs("test/e2e/disasters_test.go: TestAMemberThatHasLostItsDataIsReplaced", "member remove"),
+	"docs/operations.md | A member has lost its data | kubectl delete persistentvolumeclaim data-POD --wait=false":                                                                                                          runs("test/e2e/disasters_test.go: TestAMemberThatHasLostItsDataIsReplaced", "delete persistentvolumeclaim"),
+	"docs/operations.md | A member has lost its data | kubectl wait pod POD --for=create --timeout=5m && kubectl wait pod POD --for=condition=Ready --timeout=5m &&":                                                        runs("test/e2e/disasters_test.go: TestAMemberThatHasLostItsDataIsReplaced", "etcdroll.dev/rollout-"),
+	"docs/operations.md | etcd has lost its quorum | kubectl etcdroll status NAME":                                                                                                                                          runs("test/e2e/disasters_test.go: TestThePrintedCommandsBringBackALostQuorum", "etcdroll status NAME"),
+	"docs/operations.md | etcd has lost its quorum | ETCDCTL_ENDPOINTS=http://POD.NAME.NAMESPACE.svc.cluster.local:2379 etcdctl snapshot save snapshot.db":                                                                  runs("test/e2e/disasters_test.go: TestASnapshotOfTheLastMemberIsRestored", "snapshot save"),
+	"docs/operations.md | Restore a snapshot | kubectl delete statefulset NAME --cascade=foreground":                                                                                                                        runs("test/e2e/disasters_test.go: TestASnapshotOfTheLastMemberIsRestored", "--cascade=foreground"),
+	"docs/operations.md | Restore a snapshot | peer() { echo \"http://NAME-$1.NAME.NAMESPACE.svc:2380\"; }":                                                                                                                 runs("test/e2e/disasters_test.go: TestASnapshotOfTheLastMemberIsRestored", "etcdutl, snapshot, restore"),
+	"docs/operations.md | The StatefulSet was deleted | kubectl patch --local -f statefulset.yaml --type=merge -p '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":3}}}}' -o yaml | kubectl create -f - &&": runs("test/e2e/disasters_test.go: TestADeletedStatefulSetIsCreatedAgain", "patch --local"),
 
 	"docs/drains.md | Prepare your cluster | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set evictions=true --wait": {
 		Test: "test/config/evictions_test.go: TestNodesAreDrainedUnderWrites", MustContain: []string{"deploy/charts/etcdroll --namespace etcd --set evictions=true --wait"}},
@@ -120,25 +134,28 @@ var Registry = map[string]Proof{
 	"docs/runbooks.md | EtcdrollSetOpen | kubectl etcdroll doctor": runsDoctor,
 	"docs/runbooks.md | EtcdrollSetOpen | kubectl patch statefulset NAME --type=merge -p '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":3}}}}'": {Run: true},
 	"docs/runbooks.md | EtcdrollRollHalted | kubectl etcdroll status NAME":                                                                                        showsStatus,
-	"docs/runbooks.md | EtcdrollRollHalted | kubectl etcdroll resume NAME":                                                                                        {Test: plugin, MustContain: []string{`"resume", "etcd"`}},
+	"docs/runbooks.md | EtcdrollRollHalted | kubectl etcdroll resume NAME":                                                                                        runs("test/e2e/runbooks_test.go: TestTheRunbooksLockAStatefulSetAndResumeAHalt", "etcdroll resume NAME"),
 	"docs/runbooks.md | EtcdrollRollBlocked | kubectl etcdroll status NAME":                                                                                       showsStatus,
 	"docs/runbooks.md | EtcdrollUnplannedElection | kubectl logs NAME-2 --since=24h | grep raft.node":                                                             {Run: true},
-	"docs/runbooks.md | EtcdrollNoProgress | kubectl etcdroll plan NAME":                                                                                          {Test: plugin, MustContain: []string{`"plan", "etcd"`}},
-	"docs/runbooks.md | EtcdrollNoProgress | kubectl rollout restart deployment/etcdroll-trigger deployment/etcdroll-roll-fn": {
-		WhyUntested: "kubectl etcdroll doctor prints the same command for one Deployment, and test/config runs it"},
-	"docs/runbooks.md | EtcdrollNotRunning | kubectl etcdroll doctor":                                                                    runsDoctor,
-	"docs/runbooks.md | EtcdrollSinkFails | kubectl etcdroll doctor":                                                                     runsDoctor,
-	"docs/runbooks.md | EtcdrollSinkFails | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=20":                   {WhyUntested: showsLog},
-	"docs/runbooks.md | EtcdrollEvictionNotReviewed | kubectl etcdroll doctor":                                                           runsDoctor,
-	"docs/runbooks.md | EtcdrollEventRefused | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep refused": {WhyUntested: showsLog},
-	"docs/runbooks.md | EtcdrollEventRefused | kubectl set env deployment/etcdroll-trigger deployment/etcdroll-roll-fn ETCDROLL_NAMESPACES=team-a,team-b": {
-		WhyUntested: "only changes an environment variable; test/config installs etcdroll with it"},
-	"docs/runbooks.md | EtcdrollDeadLetter | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'not delivered'":                                                                   {WhyUntested: showsLog},
-	"docs/runbooks.md | EtcdrollDeadLetter | kubectl describe services.serving.knative.dev etcdroll-roll-fn":                                                                                                     {WhyUntested: "only shows an object of Knative"},
-	"docs/runbooks.md | Without the plugin | kubectl describe statefulset NAME":                                                                                                                                  {Run: true},
-	"docs/runbooks.md | Without the plugin | kubectl annotate statefulset NAME --overwrite etcdroll.dev/resume=\"$(kubectl get statefulset NAME -o jsonpath='{.metadata.annotations.etcdroll\\.dev/halt-id}')\"": {Run: true},
-	"docs/runbooks.md | Pods that need the new template | kubectl label statefulset NAME etcdroll.dev/managed- &&":                                                                                               {Run: true},
-	"docs/runbooks.md | Pods that need the new template | kubectl label statefulset NAME etcdroll.dev/managed=true":                                                                                              {Run: true},
+	"docs/runbooks.md | EtcdrollNoProgress | kubectl etcdroll plan NAME":                                                                                          runs("test/e2e/runbooks_test.go: TestTheRunbooksLockAStatefulSetAndResumeAHalt", "etcdroll plan NAME"),
+	"docs/runbooks.md | EtcdrollNoProgress | kubectl rollout restart deployment/etcdroll-trigger deployment/etcdroll-roll-fn":                                     runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "rollout restart deployment"),
+	"docs/runbooks.md | EtcdrollNotRunning | kubectl etcdroll doctor":                                                                                             runsDoctor,
+	"docs/runbooks.md | EtcdrollSinkFails | kubectl etcdroll doctor":                                                                                              runsDoctor,
+	"docs/runbooks.md | EtcdrollSinkFails | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=20":                                            runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "--tail=20"),
+	"docs/runbooks.md | EtcdrollEvictionNotReviewed | kubectl etcdroll doctor":                                                                                    runsDoctor,
+	"docs/runbooks.md | EtcdrollEventRefused | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep refused":                          {WhyUntested: showsLog},
+	"docs/runbooks.md | EtcdrollEventRefused | kubectl set env deployment/etcdroll-trigger deployment/etcdroll-roll-fn ETCDROLL_NAMESPACES=team-a,team-b":         runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "set env"),
+	"docs/runbooks.md | EtcdrollDeadLetter | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'not delivered'":                    {WhyUntested: showsLog},
+	"docs/runbooks.md | EtcdrollDeadLetter | kubectl describe services.serving.knative.dev etcdroll-roll-fn":                                                      {WhyUntested: "only shows an object of Knative"},
+	"docs/runbooks.md | Without the plugin | kubectl describe statefulset NAME":                                                                                   {Run: true},
+	"docs/runbooks.md | Without the plugin | kubectl annotate statefulset NAME --field-manager=etcdroll-plugin --overwrite etcdroll.dev/resume=\"$(kubectl get statefulset NAME -o jsonpath='{.metadata.annotations.etcdroll\\.dev/halt-id}')\"": {Run: true},
+
+	"docs/runbooks.md | Pods that need the new template | kubectl patch statefulset NAME --subresource=status --type=merge \\":                                                                runs("test/e2e/runbooks_test.go: TestAPersonGivesABrokenPodTheNewTemplate", "--subresource=status"),
+	"docs/runbooks.md | If you may not patch the status | kubectl patch statefulset NAME --type=merge -p '{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}' &&": runs("test/e2e/runbooks_test.go: TestAPersonGivesABrokenPodTheNewTemplate", "OnDelete"),
+	"docs/runbooks.md | etcd is out of space | kubectl etcdroll status NAME":                                                                                                                  runs("test/e2e/incidents_test.go: TestAHigherQuotaRollsOutUnderTheAlarm", "etcdroll status NAME"),
+	"docs/runbooks.md | etcd is out of space | kubectl etcdroll disarm NAME":                                                                                                                  runs("test/e2e/incidents_test.go: TestAHigherQuotaRollsOutUnderTheAlarm", "etcdroll disarm NAME"),
+	"docs/runbooks.md | EtcdrollUnguardedRestart | kubectl etcdroll history NAME":                                                                                                             runs("test/e2e/incidents_test.go: TestARestartWithoutTheGatesIsReported", "etcdroll history NAME"),
+	"docs/runbooks.md | EtcdrollUnguardedRestart | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set lockPolicy=true --wait":                                 runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "lockPolicy=true"),
 
 	"docs/migration.md | Step by step | cat > config.yaml <<'EOF'":                                                                                                     {Run: true},
 	"docs/migration.md | Step by step | kubectl etcdroll adopt NAME --config-file=config.yaml --dry-run=server":                                                        {Run: true},

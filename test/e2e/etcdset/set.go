@@ -80,6 +80,12 @@ func (s *Set) Apply(ctx context.Context, change func(*appsv1.StatefulSet)) error
 	return nil
 }
 
+// Manifest changes the owner's manifest and returns it, for kubectl. It applies nothing.
+func (s *Set) Manifest(change func(*appsv1.StatefulSet)) ([]byte, error) {
+	change(s.desired)
+	return json.Marshal(s.desired)
+}
+
 // Edit changes only the template, as `kubectl edit` does. Unlike Apply, it also works while
 // etcdroll replaces a pod. Apply would fail then, because the manifest contains the partition,
 // and etcdroll has changed that field.

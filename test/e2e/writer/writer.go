@@ -179,6 +179,12 @@ func (w *Writer) Writes(from time.Time) []Write {
 	return slices.DeleteFunc(slices.Clone(w.writes), func(write Write) bool { return write.At.Before(from) })
 }
 
+// StopWriting sends no more writes. Stop still reads the keys back.
+func (w *Writer) StopWriting() {
+	w.cancel()
+	w.wait.Wait()
+}
+
 // Stop ends the writer and reads all its keys. It returns an error if an acknowledged write
 // is lost.
 func (w *Writer) Stop(ctx context.Context) error {

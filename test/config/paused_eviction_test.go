@@ -1,0 +1,86 @@
+package config
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/test/docs/blocks"
+	"github.com/etcdroll/etcdroll/test/e2e/observer"
+	"github.com/etcdroll/etcdroll/test/e2e/writer"
+)
+
+// A rollout is paused while it replaces a pod. Once all members are healthy, an eviction passes. Then a person
+// runs the commands of the runbooks that need the Deployments of etcdroll. They restart no member.
+func TestAPauseDuringAStepAllowsEvictions(t *testing.T) {
+	if !shared.OnNodes() {
+		t.Skip("a test cannot load images into the nodes of this cluster")
+	}
+	u := newUser(t)
+	defer func() { // other tests use the same namespace
+		if t.Failed() {
+			shared.SavePodLogs(t.Context(), readmeNamespace)
+		}
+		u.tries("helm uninstall etcdroll --namespace etcd; kubectl delete -k config/components/function-changes; kubectl delete namespace etcd --timeout=1m")
+	}()
+	installWithEvictions(u)
+	watch, err := observer.Start(u.ctx, shared.Client, readmeNamespace, "etcd")
+	must(t, err)
+	defer watch.Stop()
+	must(t, readmeEtcd().MoveLeader(u.ctx, 0))
+	w, err := writer.Start(readmeEndpoints(t), 50)
+	must(t, err)
+	begin := watch.Mark()
+	until := func(failure string, condition func(observer.View) bool) {
+		t.Helper()
+		must(t, watch.Until(u.ctx, 3*time.Minute, failure, condition))
+	}
+
+	u.types("kubectl -n etcd rollout restart statefulset etcd")
+	until("the rollout does not begin", func(v observer.View) bool { return !v.Pods[2].Up() })
+	u.types("kubectl etcdroll pause etcd -n etcd")
+	until("the step does not end", observer.View.AllUp)
+	evicted := watch.Pod(1).UID
+	evictLikeADrain(u, "etcd-1")
+	until("etcd-1 does not come back", func(v observer.View) bool { return v.Pods[1].UID != evicted && v.AllUp() })
+
+	followRunbooksOfEtcdroll(u)
+	must(t, w.Stop(u.ctx))
+	report, err := watch.Report(begin)
+	must(t, err)
+	for _, problem := range report.Problems() {
+		t.Error(problem)
+	}
+	if d := report.Deletions; d[0] != 0 || d[1] != 1 || d[2] != 1 {
+		t.Errorf("deletions by index: %v", d)
+	}
+}
+
+// evictLikeADrain asks again every five seconds, as kubectl drain does.
+func evictLikeADrain(u *user, pod string) {
+	u.Helper()
+	eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: pod}}
+	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(5 * time.Second) {
+		err := shared.Client.CoreV1().Pods(readmeNamespace).EvictV1(u.ctx, eviction)
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			u.Fatalf("all members are healthy, but %s cannot be evicted: %v", pod, err)
+		}
+	}
+}
+
+func followRunbooksOfEtcdroll(u *user) {
+	u.Helper()
+	const inNamespace = "kubectl() { command kubectl \"$@\" --namespace=etcd; }\n"
+	for _, text := range []string{"--tail=20", "rollout restart deployment", "set env", "lockPolicy=true", "etcdroll doctor"} {
+		block, err := blocks.Find("../..", "docs/runbooks.md", text)
+		must(u.T, err)
+		u.types(inNamespace + strings.ReplaceAll(block, "team-a,team-b", readmeNamespace))
+		u.types(inNamespace + "kubectl rollout status deployment/etcdroll-trigger deployment/etcdroll-roll-fn --timeout=3m")
+	}
+}

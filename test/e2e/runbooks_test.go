@@ -1,0 +1,62 @@
+package e2e
+
+import (
+	"testing"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+	"github.com/etcdroll/etcdroll/test/e2e/observer"
+)
+
+// etcd-0 needs the new template, and etcdroll may neither patch the status nor delete pods.
+func TestAPersonGivesABrokenPodTheNewTemplate(t *testing.T) {
+	t.Parallel()
+	for name, repair := range map[string]func(p *person, printed string){
+		"printed command": func(p *person, printed string) { p.types(printed) },
+		"runbook":         func(p *person, _ string) { p.follows(runbooks, "--subresource=status", "POD", "etcd-0") },
+		"namespace admin": func(p *person, _ string) {
+			p.types("kubectl create rolebinding owner --clusterrole=admin --user=owner")
+			p.follows(runbooks, "OnDelete", "POD", "etcd-0", "kubectl ", "kubectl --as=owner ")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newTestbed(t, optionsWith(withoutPartition))
+			s.startEtcdroll()
+			s.waitConverged()
+			s.moveLeaderTo(2)
+			s.runOutOfMemory(0)
+			s.startRollout(withMemory("512Mi"))
+			repair(s.newPerson(), s.waitPrinted(roll.ReasonOtherPodBroken))
+			checkDeletions(t, s.waitSafeEnd(), map[int]int{0: 1, 1: 1, 2: 1})
+		})
+	}
+}
+
+// While etcdroll is down, a person locks an open StatefulSet. Its next rollout halts, and the person resumes it.
+func TestTheRunbooksLockAStatefulSetAndResumeAHalt(t *testing.T) {
+	t.Parallel()
+	for name, resume := range map[string]string{"with the plugin": "etcdroll resume NAME", "without": "etcdroll.dev/resume="} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newTestbed(t, optionsWith(withoutPartition))
+			p := s.newPerson()
+			p.follows(runbooks, `{"rollingUpdate":{"partition":3}}`)
+			s.waitFor("the StatefulSet is not locked", func(v observer.View) bool { return v.Set.Locked() })
+			s.moveLeaderTo(0)
+			s.must(s.set.Edit(s.ctx, needsRoom))
+			s.waitNewRevision()
+			s.checkContains(p.follows(runbooks, "etcdroll plan NAME"), "etcd-2")
+			checkDeletions(t, s.report(), map[int]int{})
+
+			s.startEtcdroll()
+			s.waitFor("the rollout is not halted", isHalted)
+			s.checkContains(p.follows(runbooks, "etcdroll status NAME"), string(roll.ReasonUnschedulable))
+			s.checkContains(p.follows(runbooks, "describe statefulset NAME"), string(roll.ReasonUnschedulable))
+			p.types("kubectl label pods --all room=yes")
+			s.waitReady()
+			p.follows(runbooks, resume)
+			s.waitSafeEnd()
+			s.checkContains(p.follows(runbooks, "grep raft.node"), "elected leader")
+		})
+	}
+}
