@@ -32,7 +32,7 @@ func (s *testbed) installRightsWithPodDelete() *product.Installation {
 // rightsToRepair are the rights with which the function gives a broken pod the new template.
 func (s *testbed) rightsToRepair() overlay.Overlay {
 	o := overlay.Rights(s.namespace, overlay.WithoutPodDelete, s.secrets...)
-	o.Components = append(o.Components, "pod-delete")
+	o.Components = append(o.Components, "repair-pods")
 	return o
 }
 
@@ -40,6 +40,13 @@ func (s *testbed) installRightsToRepair() *product.Installation {
 	s.Helper()
 	built, err := programs()
 	s.must(err)
+	s.Cleanup(func() { // the policy of the component does not end with the namespace
+		_, err := shared.Kubectl(s.ctx, nil, "delete", "--ignore-not-found",
+			"validatingadmissionpolicies,validatingadmissionpolicybindings", "etcdroll-repair-pods-"+s.namespace)
+		if err != nil {
+			s.Error(err)
+		}
+	})
 	installation, err := product.InstallOverlay(s.ctx, shared, built, s.rightsToRepair())
 	s.must(err)
 	return installation
