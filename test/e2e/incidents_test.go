@@ -145,7 +145,7 @@ func TestAHigherQuotaRollsOutUnderTheAlarm(t *testing.T) {
 				} else {
 					p.types(command)
 				}
-			}, roll.Reason("OutOfSpace"))
+			}, roll.ReasonOutOfSpace)
 			if times != 1 {
 				t.Errorf("the alarm had to be disarmed %d times, want once", times)
 			}
