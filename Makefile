@@ -261,6 +261,9 @@ generate: ## Write the generated documents (gates, reasons, configuration, kubec
 	go test -p 1 ./test/bench/ ./test/chaos/ledger/ ./test/e2e/cmd/footprint/ ./test/mutations/ ./test/scale/cmd/scale/ -run TestTheDocument -count=1 -args -update
 	cp config/network-policy/policies.yaml deploy/charts/etcdroll/files/network-policy.yaml
 	cp config/components/function-changes/policy.yaml deploy/charts/etcdroll/files/function-changes.yaml
+	cp config/components/admission/policy.yaml deploy/charts/etcdroll/files/admission.yaml
+	cp config/components/lock-policy/policy.yaml deploy/charts/etcdroll/files/lock-policy.yaml
+	cp config/components/repair-pods/policy.yaml deploy/charts/etcdroll/files/repair-pods.yaml
 	cp config/components/evictions/webhook.yaml deploy/charts/etcdroll/files/evictions.yaml
 
 .PHONY: lint

@@ -1,17 +1,17 @@
 # One trigger and one function for the StatefulSets of all namespaces. Their Roles become ClusterRoles, so
 # the function can read every ConfigMap of the cluster. An admission policy limits what it can change. List
-# this component after pod-delete and secrets.
+# this component after those that add rights, such as repair-pods and secrets.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
 - ../function-changes # kustomize adds a namespace to it, which Kubernetes ignores
 patches:
-- target: {kind: Role, name: etcdroll-(trigger|roll-fn|pod-delete|secrets)} # the Lease stays in one namespace
+- target: {kind: Role, name: etcdroll-(trigger|roll-fn|pod-delete|repair-pods|set-current-revision|secrets)} # the Lease stays in one namespace
   patch: |-
     - {op: replace, path: /kind, value: ClusterRole}
     - {op: add, path: /metadata/namespace, value: any} # only a field that exists can be removed
     - {op: remove, path: /metadata/namespace}
-- target: {kind: RoleBinding, name: etcdroll-(trigger|roll-fn|pod-delete|secrets)}
+- target: {kind: RoleBinding, name: etcdroll-(trigger|roll-fn|pod-delete|repair-pods|set-current-revision|secrets)}
   patch: |-
     - {op: replace, path: /kind, value: ClusterRoleBinding}
     - {op: replace, path: /roleRef/kind, value: ClusterRole}

@@ -1,8 +1,20 @@
 # For config/rbac/sets in a namespace in which etcdroll itself does not run: the ServiceAccounts are in the
-# namespace "etcdroll". List this component after pod-delete and secrets.
+# namespace "etcdroll". List this component last.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
 - target: {kind: RoleBinding}
   patch: |-
     - {op: add, path: /subjects/0/namespace, value: etcdroll}
+# With repair-pods, each namespace has a policy of its own, which comes and goes with its Role.
+- target: {kind: ValidatingAdmissionPolicy, name: etcdroll-repair-pods-.*}
+  patch: |-
+    - {op: replace, path: /metadata/name, value: "etcdroll-repair-pods-etcdroll.$(REPAIR_NAMESPACE)"}
+    - {op: replace, path: /spec/matchConditions/0/expression, value: "request.userInfo.username == 'system:serviceaccount:etcdroll:etcdroll-roll-fn'"}
+- target: {kind: ValidatingAdmissionPolicyBinding, name: etcdroll-repair-pods-.*}
+  patch: |-
+    - {op: replace, path: /metadata/name, value: "etcdroll-repair-pods-etcdroll.$(REPAIR_NAMESPACE)"}
+    - {op: replace, path: /spec/policyName, value: "etcdroll-repair-pods-etcdroll.$(REPAIR_NAMESPACE)"}
+    - op: add
+      path: /spec/matchResources
+      value: {namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: ["$(REPAIR_NAMESPACE)"]}]}}

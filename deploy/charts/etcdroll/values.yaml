@@ -3,10 +3,26 @@
 # ["*"]  all namespaces; etcdroll then gets ClusterRoles instead of Roles
 namespaces: []
 
-# Allow etcdroll to delete pods. It needs this right for StatefulSets with the update
-# strategy OnDelete, and to replace a pod that a bad template has broken. Without the
-# right, the rollout stops and shows the command that you have to run.
+# Let etcdroll give the new template to a broken pod, for example after you have reverted a bad
+# image. It may then delete pods, and set the current revision of StatefulSets. An admission policy
+# allows only pods of StatefulSets that are not Ready, so installing this needs an administrator
+# of the cluster. Without it, the rollout stops and shows the command that you have to run.
+repairPods: false
+
+# Allow etcdroll to delete any pod, without that admission policy. It needs this right for
+# StatefulSets with the update strategy OnDelete.
 deletePods: false
+
+# Allow etcdroll to patch statefulsets/status. It needs this right to repair a pod whose turn has
+# not come yet. The owner of a namespace cannot grant it, and must set false.
+# null   granted with repairPods. With deletePods, a first installation grants it, and an upgrade
+#        only keeps it. For helm template and Argo CD, each run is a first installation.
+setCurrentRevision: null
+
+# Keep other tools from unlocking a managed StatefulSet, for example by kubectl replace. An admission
+# policy puts the partition back. If the cluster has no MutatingAdmissionPolicy, a policy refuses
+# the request instead. Installing this needs an administrator of the cluster.
+lockPolicy: false
 
 # Let node drains wait until etcd can lose the member. If the member is the leader, etcdroll first
 # moves the leadership. This needs a webhook and some rights in the whole cluster. Two triggers

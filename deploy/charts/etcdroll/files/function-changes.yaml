@@ -11,32 +11,32 @@ spec:
     - apiGroups: [apps]
       apiVersions: [v1]
       operations: [UPDATE]
-      resources: [statefulsets]
+      resources: [statefulsets, statefulsets/status] # a request for the status can also change the metadata
   matchConditions:
   - name: function # in any namespace
     expression: request.userInfo.username.startsWith('system:serviceaccount:') && request.userInfo.username.endsWith(':etcdroll-roll-fn')
   variables:
-  # The StatefulSet before and after the change, in five parts. In each part, only the fields in
+  # The StatefulSet before and after the change, in six parts. In each part, only the fields in
   # mayChange may differ. The other parts have their own list.
   - name: parts
     expression: >-
       [dyn(oldObject), dyn(object)].map(o, [o.metadata, o.metadata.?annotations.orValue(dyn({})), o.spec, o.spec.updateStrategy,
-      o.spec.updateStrategy.?rollingUpdate.orValue(dyn({}))])
+      o.spec.updateStrategy.?rollingUpdate.orValue(dyn({})), o.?status.orValue(dyn({}))])
   - name: mayChange
     expression: >-
       [['annotations', 'managedFields', 'generation'],
       ['etcdroll.dev/authentication', 'etcdroll.dev/converged', 'etcdroll.dev/converged-revision', 'etcdroll.dev/eviction-refused',
       'etcdroll.dev/halt-id', 'etcdroll.dev/halted-revision', 'etcdroll.dev/history', 'etcdroll.dev/message', 'etcdroll.dev/phase',
       'etcdroll.dev/reason', 'etcdroll.dev/resume', 'etcdroll.dev/rollout'],
-      ['updateStrategy'], ['rollingUpdate'], ['partition']]
+      ['updateStrategy'], ['rollingUpdate'], ['partition'], ['currentRevision']]
   validations:
   - expression: oldObject.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true'
     message: etcdroll changes only StatefulSets with the label etcdroll.dev/managed=true
     reason: Forbidden
   - expression: >-
-      [0, 1, 2, 3, 4].all(i, (variables.parts[0][i].map(k, k) + variables.parts[1][i].map(k, k)).all(k,
+      [0, 1, 2, 3, 4, 5].all(i, (variables.parts[0][i].map(k, k) + variables.parts[1][i].map(k, k)).all(k,
       k in variables.mayChange[i] || variables.parts[0][i][?k] == variables.parts[1][i][?k]))
-    message: etcdroll changes only the partition and its own annotations
+    message: etcdroll changes only the partition, status.currentRevision and its own annotations
     reason: Forbidden
   # When a tool such as Flux applies its manifest, Kubernetes removes the fields that the tool owned
   # and that the manifest lacks. So a tool that is made the owner of spec.replicas would scale etcd to

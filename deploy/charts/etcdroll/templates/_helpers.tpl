@@ -41,3 +41,19 @@ securityContext:
   value: {{ $value | quote }}
 {{- end }}
 {{- end }}
+
+{{/* "true" if the function may patch statefulsets/status, else empty. Earlier charts had deletePods without this right.
+So an upgrade only keeps it: it must gain nothing silently, and the owner of a namespace could not grant it. */}}
+{{- define "etcdroll.setCurrentRevision" }}
+{{- $granted := get .Values "setCurrentRevision" }}
+{{- if not (kindIs "bool" $granted) }}
+  {{- $granted = or (get .Values "repairPods") (and .Values.deletePods .Release.IsInstall) }}
+  {{- if and .Values.deletePods (not $granted) }}
+    {{- $all := has "*" .Values.namespaces }}
+    {{- range ternary (list "") (.Values.namespaces | default (list .Release.Namespace)) $all }}
+      {{- $granted = or $granted (lookup "rbac.authorization.k8s.io/v1" (ternary "ClusterRole" "Role" $all) . "etcdroll-set-current-revision") }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if $granted }}true{{ end }}
+{{- end }}

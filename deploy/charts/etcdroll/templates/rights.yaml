@@ -1,6 +1,13 @@
 {{- /* The rights in each namespace with StatefulSets. Rights in all namespaces need ClusterRoles, which have no namespace. */}}
 {{- $all := has "*" .Values.namespaces }}
 {{- $cluster := ternary "Cluster" "" $all }}
+{{- $optional := dict }}
+{{- if or .Values.deletePods (get .Values "repairPods") }}
+{{- $_ := set $optional (ternary "etcdroll-pod-delete" "etcdroll-repair-pods" (.Values.deletePods | default false)) `{apiGroups: [""], resources: [pods], verbs: [delete]}` }}
+{{- end }}
+{{- if include "etcdroll.setCurrentRevision" . }}
+{{- $_ := set $optional "etcdroll-set-current-revision" `{apiGroups: [apps], resources: [statefulsets/status], verbs: [patch]}` }}
+{{- end }}
 {{- range $namespace := ternary (list "") (.Values.namespaces | default (list .Release.Namespace)) $all }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -33,18 +40,18 @@ kind: {{ $cluster }}RoleBinding
 metadata: {name: etcdroll-roll-fn, namespace: "{{ $namespace }}", labels: {app.kubernetes.io/part-of: etcdroll}}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $cluster }}Role, name: etcdroll-roll-fn}
 subjects: [{kind: ServiceAccount, name: etcdroll-roll-fn, namespace: "{{ $.Release.Namespace }}"}]
-{{- if $.Values.deletePods }}
+{{- range $name, $rule := $optional }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $cluster }}Role
-metadata: {name: etcdroll-pod-delete, namespace: "{{ $namespace }}"}
+metadata: {name: {{ $name }}, namespace: "{{ $namespace }}"}
 rules:
-- {apiGroups: [""], resources: [pods], verbs: [delete]}
+- {{ $rule }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $cluster }}RoleBinding
-metadata: {name: etcdroll-pod-delete, namespace: "{{ $namespace }}"}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $cluster }}Role, name: etcdroll-pod-delete}
+metadata: {name: {{ $name }}, namespace: "{{ $namespace }}"}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $cluster }}Role, name: {{ $name }}}
 subjects: [{kind: ServiceAccount, name: etcdroll-roll-fn, namespace: "{{ $.Release.Namespace }}"}]
 {{- end }}
 {{- with $.Values.secrets }}

@@ -1,0 +1,6 @@
+# Not installed. It only receives the namespace of your kustomization, which the Roles lose in all-namespaces.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: etcdroll-repair-pods
+  annotations: {config.kubernetes.io/local-config: "true"}

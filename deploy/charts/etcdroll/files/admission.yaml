@@ -1,0 +1,77 @@
+# Only etcdroll may unlock a StatefulSet that it manages, and the template may change only while the
+# StatefulSet is locked. Otherwise, Kubernetes would replace pods without the checks of etcdroll.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcdroll-lock
+  labels: {app.kubernetes.io/part-of: etcdroll}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    objectSelector: # before or after the change
+      matchLabels: {etcdroll.dev/managed: "true"}
+    resourceRules:
+    - apiGroups: [apps]
+      apiVersions: [v1]
+      operations: [CREATE, UPDATE]
+      resources: [statefulsets]
+  matchConditions:
+  - name: rolling # with OnDelete, Kubernetes replaces no pod by itself
+    expression: object.spec.updateStrategy.type == 'RollingUpdate'
+  variables:
+  - name: created
+    expression: request.operation == 'CREATE'
+  - name: newP
+    expression: object.spec.updateStrategy.?rollingUpdate.?partition.orValue(0)
+  - name: oldP
+    expression: >-
+      oldObject.spec.updateStrategy.type == 'OnDelete' ? object.spec.replicas :
+      oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0)
+  # The pods that may exist already. Those that a scale-up adds need the new template, and so no lock. A new
+  # StatefulSet may find orphaned pods. One that was scaled to zero still has its members, in their volumes.
+  - name: existing
+    expression: >-
+      variables.created || oldObject.spec.replicas == 0 ? object.spec.replicas :
+      [[oldObject.spec.replicas, oldObject.?status.?replicas.orValue(0)].max(), object.spec.replicas].min()
+  - name: locked
+    expression: variables.newP >= variables.existing
+  - name: staysManaged # the owner may also change the partition in the request that adds or removes the label
+    expression: >-
+      !variables.created && object.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true' &&
+      oldObject.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true'
+  # If the partition is removed from a manifest, it becomes 0 until etcdroll raises it. That replaces no pod if all
+  # pods have the template, because the last validation refuses another template meanwhile.
+  - name: harmless
+    expression: >-
+      variables.newP == 0 && oldObject.?status.?observedGeneration.orValue(0) == oldObject.metadata.generation &&
+      oldObject.status.?currentRevision == oldObject.status.?updateRevision &&
+      oldObject.status.?updatedReplicas.orValue(0) == oldObject.spec.replicas && oldObject.status.replicas == oldObject.spec.replicas
+  - name: ours # in any namespace
+    expression: request.userInfo.username.startsWith('system:serviceaccount:') && request.userInfo.username.endsWith(':etcdroll-roll-fn')
+  validations:
+  - expression: "!variables.created || variables.locked"
+    message: >-
+      a StatefulSet with the label etcdroll.dev/managed=true must be created locked, because it may find the pods of an earlier one:
+      set spec.updateStrategy.rollingUpdate.partition to the number of replicas
+    reason: Forbidden
+  - expression: "!variables.staysManaged || variables.locked || variables.newP >= variables.oldP || variables.ours || variables.harmless"
+    message: >-
+      only etcdroll may set the partition of this StatefulSet to less than the number of replicas:
+      set spec.updateStrategy.rollingUpdate.partition to the number of replicas. To remove the partition from your manifest,
+      run "kubectl etcdroll wait NAME" first, and change nothing else
+    reason: Forbidden
+  - expression: variables.created || variables.locked || object.spec.template == oldObject.spec.template
+    message: >-
+      the template may change only while the StatefulSet is locked (partition >= replicas): try again in a few seconds.
+      If your request replaces the StatefulSet, or adds or removes the label etcdroll.dev/managed, also set
+      spec.updateStrategy.rollingUpdate.partition to the number of replicas
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcdroll-lock
+  labels: {app.kubernetes.io/part-of: etcdroll}
+spec: # the chart appends its namespaces
+  policyName: etcdroll-lock
+  validationActions: [Deny]
