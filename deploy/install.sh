@@ -121,6 +121,8 @@ bindir=$(cd -- "$bindir" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
+rights=$(deploy/first-rights.sh "$context" "$namespace" "${SET:-}" "$values")
+user_values+=(${rights:+"--set=$rights"})
 echo "Building etcdroll for the namespace $namespace of the cluster $context. The first build takes some minutes."
 tag=$VERSION-$(code_id)
 user_values+=("--set-string=image.tag=$tag")

@@ -19,23 +19,25 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
 
-// The two validations of the admission policy, each by a part of its expression.
+// The validations of the admission policy, each by a part of its expression.
 const (
+	refusesCreate    = "!variables.created || variables.locked"
 	refusesUnlocking = "variables.ours"
 	refusesTemplate  = "object.spec.template == oldObject.spec.template"
 )
 
 // Changes of a StatefulSet, as merge patches.
 const (
-	template        = `"template":{"metadata":{"annotations":{"changed":"true"}}}`
-	newTemplate     = `{"spec":{` + template + `}}`
-	scaleUp         = `{"spec":{"replicas":5}}`
-	removeLabel     = `{"metadata":{"labels":{"` + events.LabelManaged + `":null}},"spec":{"updateStrategy":{"rollingUpdate":{"partition":0}}}}`
-	annotate        = `{"metadata":{"annotations":{"some":"thing"}}}`
-	toOnDelete      = `{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}`
-	toUnlocked      = `{"spec":{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":0}}}}`
-	toLocked        = `{"spec":{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":3}}}}`
-	noRollingUpdate = `{"spec":{"updateStrategy":{"rollingUpdate":null}}}`
+	template           = `"template":{"metadata":{"annotations":{"changed":"true"}}}`
+	newTemplate        = `{"spec":{` + template + `}}`
+	scaleUp            = `{"spec":{"replicas":5}}`
+	removeLabel        = `{"metadata":{"labels":{"` + events.LabelManaged + `":null}},"spec":{"updateStrategy":{"rollingUpdate":{"partition":0}}}}`
+	annotate           = `{"metadata":{"annotations":{"some":"thing"}}}`
+	toOnDelete         = `{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}`
+	toUnlocked         = `{"spec":{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":0}}}}`
+	toLocked           = `{"spec":{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":3}}}}`
+	setCurrentRevision = `{"metadata":{"annotations":{"etcdroll.dev/phase":"Rolling"}},"status":{"currentRevision":"other"}}`
+	noRollingUpdate    = `{"spec":{"updateStrategy":{"rollingUpdate":null}}}`
 )
 
 // partitionTo changes only the partition.
@@ -46,6 +48,11 @@ func partitionTo(p string) string {
 // templateWith changes the template and the partition in the same request.
 func templateWith(p string) string {
 	return `{"spec":{` + template + `,"updateStrategy":{"rollingUpdate":{"partition":` + p + `}}}}`
+}
+
+// scaleWith changes the replicas, the template and the partition in the same request.
+func scaleWith(replicas, p string) string {
+	return `{"spec":{"replicas":` + replicas + `,` + template + `,"updateStrategy":{"rollingUpdate":{"partition":` + p + `}}}}`
 }
 
 // admissionCase is a request to change a StatefulSet, and the expected answer.
@@ -85,6 +92,10 @@ var admissionCases = []admissionCase{
 	{"the template of an unlocked StatefulSet changes", anotherUser, "unlocked", newTemplate, refusesTemplate},
 	{"the template changes and the StatefulSet is locked", anotherUser, "unlocked", templateWith("3"), ""},
 	{"the template changes and the StatefulSet is unlocked", anotherUser, "locked", templateWith("2"), refusesUnlocking},
+	{"the template changes with a scale-up", anotherUser, "locked", scaleWith("5", "3"), ""},
+	{"the template changes with a scale-up of an unlocked StatefulSet", anotherUser, "unlocked", scaleWith("5", "2"), refusesTemplate},
+	{"the template changes with a scale-up from zero", anotherUser, "stopped", scaleWith("3", "0"), refusesUnlocking},
+	{"the template changes and the label is added", anotherUser, "unmanaged-unlocked", labelWithTemplate, refusesTemplate},
 
 	{"a StatefulSet without the label is unlocked", anotherUser, "unmanaged", partitionTo("0"), ""},
 	{"the template of an unlocked StatefulSet without the label changes", anotherUser, "unmanaged-unlocked", newTemplate, ""},
@@ -103,10 +114,7 @@ func TestAdmissionPolicy(t *testing.T) {
 	_, err := product.Install(t.Context(), shared, builtPrograms(t), ns, overlay.WithPodDelete)
 	must(t, err)
 	clients := map[string]kubernetes.Interface{anotherUser: shared.Client, etcdroll: functionClient(t, ns)}
-	for _, set := range setsForAdmission() {
-		_, err := shared.Client.AppsV1().StatefulSets(ns).Create(t.Context(), set, metav1.CreateOptions{})
-		must(t, err)
-	}
+	createSetsForAdmission(t, ns)
 	usePolicy(t, "admission", "etcdroll-lock", func() error { return dryRun(t, shared.Client, ns, "locked", partitionTo("2")) })
 	for _, c := range admissionCases {
 		t.Run(c.name, func(t *testing.T) {
@@ -119,16 +127,27 @@ func TestAdmissionPolicy(t *testing.T) {
 // the policy refuses this request.
 func usePolicy(t *testing.T, component, name string, request func() error) {
 	t.Helper()
+	applyComponent(t, component)
+	eventually(t, "the admission policy has no effect", func() bool { return request() != nil })
+	checkExpressions(t, name)
+}
+
+// applyComponent applies a folder of config/components until the end of the test.
+func applyComponent(t *testing.T, component string) {
+	t.Helper()
 	folder := "config/components/" + component
 	_, err := shared.Kubectl(t.Context(), nil, "apply", "--server-side", "-k", folder)
 	must(t, err)
-	t.Cleanup(func() { // the policy would also apply to other tests
-		if _, err := shared.Kubectl(context.WithoutCancel(t.Context()), nil, "delete", "-k", folder); err != nil {
+	deleteAtTheEnd(t, "-k", folder)
+}
+
+// deleteAtTheEnd runs kubectl delete after the test, because a policy would also apply to other tests.
+func deleteAtTheEnd(t *testing.T, args ...string) {
+	t.Cleanup(func() {
+		if _, err := shared.Kubectl(context.WithoutCancel(t.Context()), nil, append([]string{"delete"}, args...)...); err != nil {
 			t.Error(err)
 		}
 	})
-	eventually(t, "the admission policy has no effect", func() bool { return request() != nil })
-	checkExpressions(t, name)
 }
 
 // checkAnswer checks that the API server has refused a request with the message of this validation, or
@@ -151,7 +170,7 @@ func checkAnswer(t *testing.T, err error, refusal string) {
 func validationMessage(t *testing.T, part string) string {
 	t.Helper()
 	var messages []string
-	for _, component := range []string{"admission", "function-changes"} {
+	for _, component := range []string{"admission", "function-changes", "repair-pods"} {
 		objects, err := overlay.Parse([]byte(read(t, "../../config/components/"+component+"/policy.yaml")))
 		must(t, err)
 		policies, err := overlay.OfKind[admissionv1.ValidatingAdmissionPolicy](objects, "ValidatingAdmissionPolicy")
@@ -196,11 +215,12 @@ func checkExpressions(t *testing.T, name string) {
 func setsForAdmission() map[string]*appsv1.StatefulSet {
 	const replicas = 3
 	sets := map[string]*appsv1.StatefulSet{}
-	for name, partition := range map[string]int32{"locked": 3, "unlocked": 2, "high": 7, "unmanaged": 3, "unmanaged-unlocked": 2, "on-delete": 0} {
+	for name, partition := range map[string]int32{"locked": 3, "unlocked": 2, "high": 7, "unmanaged": 3, "unmanaged-unlocked": 2, "on-delete": 0, "stopped": 3} {
 		sets[name] = plainSet(name, replicas, partition)
 		sets[name].Spec.Template.Spec.NodeSelector = map[string]string{"no": "node"}
 	}
 	sets["on-delete"].Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}
+	*sets["stopped"].Spec.Replicas = 0
 	delete(sets["unmanaged"].Labels, events.LabelManaged)
 	sets["unmanaged-unlocked"].Labels[events.LabelManaged] = "false" // means the same as no label
 	return sets
@@ -219,7 +239,7 @@ func functionClient(t *testing.T, ns string) kubernetes.Interface {
 }
 
 // dryRun sends a merge patch, or a JSON patch if it is a list.
-func dryRun(t *testing.T, client kubernetes.Interface, ns, set, patch string) error {
+func dryRun(t *testing.T, client kubernetes.Interface, ns, set, patch string, subresource ...string) error {
 	t.Helper()
 	if !json.Valid([]byte(patch)) {
 		t.Fatalf("not valid JSON: %s", patch)
@@ -229,6 +249,6 @@ func dryRun(t *testing.T, client kubernetes.Interface, ns, set, patch string) er
 		patchType = types.JSONPatchType
 	}
 	_, err := client.AppsV1().StatefulSets(ns).Patch(t.Context(), set, patchType, []byte(patch),
-		metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}, FieldManager: events.FieldManager})
+		metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}, FieldManager: events.FieldManager}, subresource...)
 	return err
 }

@@ -57,4 +57,13 @@ func TestTheFunctionsTokenChangesNothingElse(t *testing.T) {
 			checkAnswer(t, dryRun(t, thief, ns, c.set, c.patch), c.refusal)
 		})
 	}
+	for _, c := range []struct{ name, set, patch, refusal string }{
+		{"set the current revision", "locked", setCurrentRevision, ""},
+		{"change another field of the status", "locked", `{"status":{"updateRevision":"other"}}`, refusesField},
+		{"continue a paused rollout through the status", "locked", `{"metadata":{"annotations":{"etcdroll.dev/paused":null}}}`, refusesField},
+		{"remove the label through the status", "locked", removeLabel, refusesField},
+		{"set the current revision without the label", "unmanaged", setCurrentRevision, refusesUnmanaged},
+	} {
+		t.Run(c.name, func(t *testing.T) { checkAnswer(t, dryRun(t, thief, ns, c.set, c.patch, "status"), c.refusal) })
+	}
 }

@@ -381,7 +381,7 @@ func (s *session) restartNatively() {
 func (s *session) installPresentChart() {
 	s.types("rm ~/bin/kubectl-etcdroll")
 	out := s.types(s.installs[0] + " SET=logLevel=debug")
-	s.reads(out, "kubectl etcdroll adopt NAME --namespace=etcd", "/bin/kubectl-etcdroll")
+	s.reads(out, "kubectl etcdroll adopt NAME --namespace=etcd", "/bin/kubectl-etcdroll", "SET=repairPods=false")
 	if strings.Contains(out, "export PATH=") {
 		s.Errorf("the plugin is not in the PATH:\n%s", out)
 	}
@@ -389,6 +389,7 @@ func (s *session) installPresentChart() {
 	s.types(s.follows[0])
 	s.types(s.installs[0] + " VERSION=next")
 	s.checkLogLevel("debug")
+	s.types("kubectl -n etcd get role/etcdroll-repair-pods role/etcdroll-set-current-revision validatingadmissionpolicy/etcdroll-repair-pods-etcd")
 	s.reads(s.types("kubectl -n etcd get pods -o jsonpath='{..containerStatuses[?(@.ready==true)].image}'"), "/trigger:next-", "/roll-fn:next-")
 	s.waitNoProblem()
 	s.remove()
@@ -436,7 +437,8 @@ func TestTheDocumentedExampleForAnotherNamespace(t *testing.T) {
 	objects, err := overlay.Parse(rendered)
 	must(t, err)
 	for _, o := range objects {
-		if o.GetNamespace() != "prod" {
+		isPolicy := strings.HasPrefix(o.GetKind(), "ValidatingAdmissionPolicy") // has the namespace in its name
+		if isPolicy && !strings.HasSuffix(o.GetName(), "-prod") || !isPolicy && o.GetNamespace() != "prod" {
 			t.Errorf("%s %s is in namespace %q", o.GetKind(), o.GetName(), o.GetNamespace())
 		}
 	}

@@ -156,6 +156,20 @@ func checkDeleteCommandIsShown(t *testing.T, p *product.Installation, _ right) {
 	waitForMessage(t, p, "DeleteNeeded", "kubectl -n "+p.Namespace+" delete pod etcd-0")
 }
 
+// checkRepairCommandIsShown checks that the message has the command that gives the new template to a broken pod, if
+// etcdroll may not do it.
+func checkRepairCommandIsShown(t *testing.T, p *product.Installation, _ right) {
+	set := manage(t, p, etcdset.Options{Replicas: 3, Config: etcdset.ShortTimeouts()})
+	_, err := shared.Kubectl(t.Context(), nil, "set", "image", "pod/etcd-0", "etcd=registry.local/missing:dev", "--namespace", p.Namespace)
+	must(t, err)
+	eventually(t, "etcd-0 is still Ready", func() bool {
+		s, err := shared.Client.AppsV1().StatefulSets(p.Namespace).Get(t.Context(), "etcd", metav1.GetOptions{})
+		return err == nil && s.Status.ReadyReplicas == 2
+	})
+	must(t, set.Edit(t.Context(), etcdset.WithEnv("ROLLOUT", "1")))
+	waitForMessage(t, p, "OtherPodBroken", "kubectl -n "+p.Namespace+" patch statefulset etcd --subresource=status")
+}
+
 // checkHaltNamesTheRight checks that a rollout still halts if Kubernetes cannot create the new pod.
 // The message names the missing right instead of Kubernetes' reason.
 func checkHaltNamesTheRight(t *testing.T, p *product.Installation, r right) {
@@ -181,7 +195,12 @@ func checkAccountIsNotChecked(t *testing.T, p *product.Installation, _ right) {
 // a pod only if the cluster is healthy.
 func manageOneMember(t *testing.T, p *product.Installation, config map[string]any, modify func(*appsv1.StatefulSet)) *etcdset.Set {
 	config["allowDowntime"] = true
-	set, err := etcdset.Create(t.Context(), shared.Client, etcdset.Options{Namespace: p.Namespace, Replicas: 1, Config: config, Modify: modify})
+	return manage(t, p, etcdset.Options{Replicas: 1, Config: config, Modify: modify})
+}
+
+func manage(t *testing.T, p *product.Installation, o etcdset.Options) *etcdset.Set {
+	o.Namespace = p.Namespace
+	set, err := etcdset.Create(t.Context(), shared.Client, o)
 	must(t, err)
 	function := startFunction(t, p)
 	trigger, err := p.StartTrigger(function.URL, "--leader-elect=false")

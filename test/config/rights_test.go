@@ -40,6 +40,8 @@ var checksWithoutRight = map[right]func(*testing.T, *product.Installation, right
 	{"etcdroll-roll-fn", "events", "list"}:               checkHaltNamesTheRight,
 	{"etcdroll-roll-fn", "serviceaccounts", "get"}:       checkAccountIsNotChecked,
 	{"etcdroll-pod-delete", "pods", "delete"}:            checkDeleteCommandIsShown,
+
+	{"etcdroll-set-current-revision", "statefulsets/status", "patch"}: checkRepairCommandIsShown,
 }
 
 // For each right in turn, this installs etcdroll without it. The program that needs the

@@ -73,7 +73,7 @@ spec:
   mutations:
   - patchType: JSONPatch
     jsonPatch:
-      expression: >-
+      expression: |-
         (!variables.managed || object.spec.updateStrategy.type != 'RollingUpdate' || variables.partition == variables.asked ? [] :
           (has(object.spec.updateStrategy.rollingUpdate) ? [] : [JSONPatch{op: 'add', path: '/spec/updateStrategy/rollingUpdate', value: {}}]) +
           [JSONPatch{op: 'add', path: '/spec/updateStrategy/rollingUpdate/partition', value: variables.partition}]) +

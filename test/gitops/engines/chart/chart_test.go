@@ -13,6 +13,7 @@ import (
 	"helm.sh/helm/v3/pkg/chart"
 	"helm.sh/helm/v3/pkg/chart/loader"
 	"helm.sh/helm/v3/pkg/chartutil"
+	"helm.sh/helm/v3/pkg/engine"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -28,7 +29,7 @@ const (
 	chartDir = root + "deploy/charts/etcdroll"
 )
 
-// Each case has values of the chart, and the kustomizations that install the same.
+// Each case has values of the chart, and the kustomizations that install the same. The chart is rendered as for an upgrade.
 var cases = []struct {
 	name, values   string
 	kustomizations []string
@@ -41,6 +42,26 @@ resources: [config/direct]`}},
 namespace: etcdroll
 resources: [config/direct]
 components: [config/components/pod-delete]`}},
+
+	{"pods may be deleted and repaired", `{deletePods: true, repairPods: true}`, []string{`
+namespace: etcdroll
+resources: [config/direct]
+components: [config/components/pod-delete, config/components/set-current-revision]`}},
+
+	{"only the current revision may be set", `setCurrentRevision: true`, []string{`
+namespace: etcdroll
+resources: [config/direct]
+components: [config/components/set-current-revision]`}},
+
+	{"pods may be repaired", `{repairPods: true, evictions: true}`, []string{`
+namespace: etcdroll
+resources: [config/direct]
+components: [config/components/repair-pods, config/components/evictions]`}},
+
+	{"pods may be repaired in all namespaces", `{repairPods: true, namespaces: ["*"]}`, []string{`
+namespace: etcdroll
+resources: [config/direct]
+components: [config/components/repair-pods, config/components/all-namespaces]`}},
 
 	{"Secrets", `secrets: [etcd-certs, etcd-auth]`, []string{`
 namespace: etcdroll
@@ -155,6 +176,22 @@ func TestTheChartInstallsTheSameAsConfig(t *testing.T) {
 	}
 }
 
+// The chart has the lock policy that the cluster supports, under a name of its release.
+func TestTheChartHasTheLockPoliciesOfConfig(t *testing.T) {
+	for component, apis := range map[string][]string{"admission": nil, "lock-policy": {"admissionregistration.k8s.io/v1/MutatingAdmissionPolicy"}} {
+		c := load(t, chartDir)
+		values, err := chartutil.ToRenderValues(c, map[string]any{"lockPolicy": true, "namespaces": []any{"*"}},
+			chartutil.ReleaseOptions{Namespace: "prod"}, &chartutil.Capabilities{APIVersions: apis})
+		must(t, err)
+		files, err := engine.Render(c, values)
+		must(t, err)
+		want := strings.ReplaceAll(kustomize(t, "resources: [config/components/"+component+"]"), "etcdroll-lock", "etcdroll-lock-prod")
+		if diff := cmp.Diff(normalized(t, parse(t, want)), normalized(t, parse(t, files["etcdroll/templates/policies.yaml"]))); diff != "" {
+			t.Errorf("%s (-) and the chart (+) differ:\n%s", component, diff)
+		}
+	}
+}
+
 // A NetworkPolicy that selects no pod has no effect, and nothing reports that.
 func TestNetworkPoliciesSelectThePodsOfEachTopology(t *testing.T) {
 	type object struct {
@@ -223,6 +260,8 @@ func TestTheNotesNameTheNextCommand(t *testing.T) {
 	for values, command := range map[string]string{
 		``:                   "\n  kubectl etcdroll adopt NAME --namespace=etcdroll\n",
 		`namespaces: [a, b]`: "\n  kubectl etcdroll adopt NAME --namespace=a\n",
+		`deletePods: false`:  "repairPods=true",
+		`deletePods: true`:   "setCurrentRevision=true",
 		`namespaces: ["*"]`:  "\n  kubectl etcdroll adopt NAME --namespace=NAMESPACE\n",
 	} {
 		_, notes, err := render(load(t, chartDir), values)
