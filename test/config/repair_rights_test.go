@@ -126,6 +126,9 @@ func TestMakeInstallOptsInOnlyAtFirst(t *testing.T) {
 	u, ns := newUser(t), newNamespace(t)
 	u.types("kubectl create serviceaccount owner --namespace " + ns)
 	u.types("kubectl create rolebinding owner --clusterrole=admin --serviceaccount=" + ns + ":owner --namespace " + ns)
+	// In Kubernetes 1.34, the ClusterRole admin lacks this right of the function.
+	u.types("kubectl create role events --verb=create --resource=events.events.k8s.io --namespace " + ns)
+	u.types("kubectl create rolebinding events --role=events --serviceaccount=" + ns + ":owner --namespace " + ns)
 	eventually(t, "the owner has no rights", func() bool { return isAllowed(t, cluster.ServiceAccountUser(ns, "owner"), "list", "", "secrets", ns) })
 	kubeconfig, err := shared.ServiceAccountKubeconfig(t.Context(), ns, "owner")
 	must(t, err)
