@@ -75,6 +75,7 @@ show each rollout and control it.
 		return fmt.Errorf("%s: for help, run: %s --help", strings.TrimSuffix(err.Error(), "\n"), command.CommandPath())
 	})
 	root.AddCommand(status.Command(c), plan.Command(c), waitCommand(c), pauseCommand(c), resumeCommand(c),
-		historyCommand(c), restartCommand(c), explainCommand(c), adopt.Command(c), remove.Command(c), doctor.Command(c))
+		historyCommand(c), restartCommand(c), disarmCommand(c), explainCommand(c),
+		adopt.Command(c), remove.Command(c), doctor.Command(c))
 	return root
 }

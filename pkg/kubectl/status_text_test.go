@@ -2,6 +2,7 @@ package kubectl
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -192,5 +194,21 @@ func TestStatusWarnsIfEventsAreNotAuthenticated(t *testing.T) {
 		if text := strings.Join(lines, "\n"); !golden.Matches(t, name, text) {
 			t.Errorf("%s:\n%s", name, text)
 		}
+	}
+}
+
+func TestTheCommandOfABlockedRolloutCanBePasted(t *testing.T) {
+	const command = `kubectl -n db patch statefulset etcd --subresource=status --type=merge ` +
+		`-p '{"status":{"currentRevision":"` + newRevision + `"}}' && kubectl -n db delete pod etcd-0`
+	set := newStatefulSet(changeTemplate, func(s *appsv1.StatefulSet) {
+		s.Annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
+		s.Annotations[events.AnnotationReason] = string(roll.ReasonOtherPodBroken)
+		s.Annotations[events.AnnotationMessage] = "etcd-0 is broken, and needs the new template; run: " + command
+	})
+	flags := plugin.ClusterFlags(" --context='prod'")
+	narrow := terminal.Style{Width: 60, Height: 40}
+	lines := narrow.Screen(status.New(flags, set, observe.Read(set, nil, noon)).Lines(narrow, notWide))
+	if want := "    " + strings.ReplaceAll(command, "kubectl", "kubectl --context='prod'"); !slices.Contains(lines, want) {
+		t.Errorf("no line is %q:\n%s", want, strings.Join(lines, "\n"))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -36,6 +37,7 @@ var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 type testCluster struct {
 	client  *fake.Clientset
 	members []guard.Member // by index
+	alarms  []guard.Alarm
 	askedAs []etcd.Credentials
 	in      bytes.Buffer
 	out     bytes.Buffer
@@ -127,7 +129,11 @@ type testMembers struct{ *testCluster }
 // Probe returns the state of the members, and records with which user they were asked.
 func (m testMembers) Probe(_ context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) etcd.Reading {
 	m.askedAs = append(m.askedAs, who)
-	return etcd.Reading{Members: m.members[:min(len(endpoints), len(m.members))], Commit: 100, AlarmsRead: guard.Yes, Auth: guard.No}
+	r := etcd.Reading{Members: m.members[:min(len(endpoints), len(m.members))], Commit: 100, Auth: guard.No}
+	if slices.ContainsFunc(r.Members, func(m guard.Member) bool { return m.Reached }) {
+		r.AlarmsRead, r.Alarms = guard.Yes, slices.Clone(m.alarms)
+	}
+	return r
 }
 
 func (testMembers) MoveLeader(context.Context, etcd.Endpoint, etcd.Credentials, guard.ID) error {

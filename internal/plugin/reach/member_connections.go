@@ -63,7 +63,12 @@ func (m memberClient) Probe(ctx context.Context, endpoints []etcd.Endpoint, who 
 	return m.Prober.Probe(ctx, endpoints, who)
 }
 
-// MoveLeader refuses, because the plugin only reads from etcd.
+// DisarmNoSpace disarms one NOSPACE alarm, through a port-forward if this is necessary.
+func (m memberClient) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, who etcd.Credentials, raisedBy guard.ID) error {
+	return m.Prober.DisarmNoSpace(ctx, m.withDial(e), who, raisedBy)
+}
+
+// MoveLeader refuses, because only the function may take a step of a rollout.
 func (memberClient) MoveLeader(context.Context, etcd.Endpoint, etcd.Credentials, guard.ID) error {
 	return errors.New("the plugin moves no leader")
 }

@@ -148,13 +148,7 @@ func (p *changePrinter) print(sets []Status, lines []string) {
 		}
 		return
 	}
-	if style.Height > 1 && len(lines) >= style.Height { // lines that have scrolled out cannot be redrawn
-		lines = append(lines[:style.Height-2], "...") // the last line stays free for the cursor
-	}
-	for i, line := range lines {
-		lines[i] = style.Fit(line)
-	}
-	p.Draw(lines)
+	p.Draw(style, lines)
 }
 
 // printChanges prints what is different from the last call, except for durations.

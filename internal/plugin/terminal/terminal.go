@@ -83,8 +83,32 @@ func columnsOf(text string) int {
 	return utf8.RuneCountInString(colourCode.ReplaceAllString(text, ""))
 }
 
-// Fit cuts a line at the width. The terminal would break a longer line into two,
-// and redrawing would then leave old text.
+// Screen returns what fits on the terminal, because lines that have scrolled out cannot be redrawn. It cuts long
+// lines, except those with a command: the terminal breaks them without a newline, so they can be pasted.
+func (s Style) Screen(lines []string) (screen []string) {
+	room := s.Height - 1 // the last row stays free for the cursor
+	for i, line := range lines {
+		if !slices.Contains(strings.Fields(line), "kubectl") {
+			line = s.Fit(line)
+		}
+		room -= s.rows(line)
+		if isLast := i == len(lines)-1; s.Height > 1 && (room < 0 || room == 0 && !isLast) {
+			return append(screen, "...")
+		}
+		screen = append(screen, line)
+	}
+	return screen
+}
+
+// rows is how many rows of the terminal the line takes.
+func (s Style) rows(line string) int {
+	if s.Width <= 0 {
+		return 1
+	}
+	return max(1, (columnsOf(line)+s.Width-1)/s.Width)
+}
+
+// Fit cuts a line at the width.
 func (s Style) Fit(line string) string {
 	if s.Width <= 0 || columnsOf(line) <= s.Width {
 		return line
@@ -142,23 +166,29 @@ func (s Style) Wrap(first, rest, text string) []string {
 // Redrawer replaces the lines that it has drawn before.
 type Redrawer struct {
 	Out   io.Writer
-	drawn int // lines on the terminal
+	drawn int // rows on the terminal
 }
 
 // Draw writes everything at once, so that nothing flickers, and clears the rest of the old
 // lines.
-func (r *Redrawer) Draw(lines []string) {
+func (r *Redrawer) Draw(style Style, lines []string) {
 	const clearRestOfLine, clearLinesBelow = "\x1b[K", "\x1b[J"
 	var text strings.Builder
 	if r.drawn > 0 {
 		fmt.Fprintf(&text, "\x1b[%dA", r.drawn) // moves the cursor up
 	}
 	text.WriteString("\r")
-	for _, line := range lines {
-		text.WriteString(line + clearRestOfLine + "\n")
+	r.drawn = 0
+	for _, line := range style.Screen(lines) {
+		text.WriteString(line)
+		// After a full row, the cursor is still on its last character, which clearing would erase.
+		if line == "" || columnsOf(line) != style.rows(line)*style.Width {
+			text.WriteString(clearRestOfLine)
+		}
+		text.WriteString("\n")
+		r.drawn += style.rows(line)
 	}
 	text.WriteString(clearLinesBelow)
-	r.drawn = len(lines)
 	_, _ = io.WriteString(r.Out, text.String())
 }
 

@@ -104,10 +104,25 @@ func TestFitKeepsColours(t *testing.T) {
 func TestRedrawingReplacesTheOldLines(t *testing.T) {
 	var out bytes.Buffer
 	r := Redrawer{Out: &out}
-	r.Draw([]string{"one", "two"})
+	r.Draw(Style{}, []string{"one", "two"})
 	out.Reset()
-	r.Draw([]string{"three"})
+	r.Draw(Style{}, []string{"three"})
 	if got := out.String(); got != "\x1b[2A\rthree\x1b[K\n\x1b[J" {
 		t.Errorf("%q", got)
+	}
+}
+
+func TestRedrawingNeverCutsACommand(t *testing.T) {
+	const command = "kubectl delete pod etcd-0" // takes three rows
+	var out bytes.Buffer
+	r, narrow := Redrawer{Out: &out}, Style{Width: 10, Height: 6}
+	r.Draw(narrow, []string{"a line that is cut", command})
+	if got := out.String(); got != "\ra line ...\n"+command+"\x1b[K\n\x1b[J" {
+		t.Errorf("%q", got)
+	}
+	out.Reset()
+	r.Draw(narrow, []string{"one", "two", "three", command})
+	if got := out.String(); got != "\x1b[4A\rone\x1b[K\ntwo\x1b[K\nthree\x1b[K\n...\x1b[K\n\x1b[J" {
+		t.Errorf("a command that does not fit on the screen: %q", got)
 	}
 }

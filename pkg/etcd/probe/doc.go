@@ -1,5 +1,5 @@
-// Package probe asks the members of an etcd cluster for their state, and moves the
-// leader. No other package connects to etcd.
+// Package probe asks the members of an etcd cluster for their state, moves the leader,
+// and disarms NOSPACE alarms. No other package connects to etcd.
 //
 // Each probe makes a new connection to each member, at the address of its pod. It has no load
 // balancer and repeats no call. So an answer always comes from the member that was asked, and

@@ -1,0 +1,168 @@
+package kubectl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/etcd"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+)
+
+func disarmCommand(c *plugin.CLI) *cobra.Command {
+	command := &cobra.Command{
+		Use: "disarm NAME", Short: "Disarm etcd's NOSPACE alarms, so that it accepts writes again",
+		Long: `Disarms the NOSPACE alarms of etcd, and no other alarm. It also works if no pod is Ready, but it
+needs a quorum. A member that is still at its quota raises the alarm again at the next write.
+
+Exit codes: 0 disarmed, or there is no such alarm; 1 error.`,
+		Example: "  kubectl etcdroll disarm etcd -n prod",
+		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		RunE: func(command *cobra.Command, args []string) error { return disarm(command.Context(), c, args[0]) },
+	}
+	c.AddViaFlag(command)
+	return command
+}
+
+func disarm(ctx context.Context, c *plugin.CLI, name string) error {
+	cluster, _, err := c.ConnectTo(ctx, name)
+	if err != nil {
+		return err
+	}
+	members := &disarmer{}
+	observer := cluster.Observer(cluster.API)
+	observer.NewEtcdAPI = func(limits guard.Limits) observe.EtcdAPI {
+		members.EtcdAPI = cluster.Members(limits)
+		return members
+	}
+	observed, _, err := observer.Measure(ctx, events.Target{Namespace: cluster.Namespace, Name: name})
+	if err != nil {
+		return plugin.WithRemedy("observe", err)
+	}
+	set := cluster.Namespace + "/" + name
+	if observed.AlarmsRead != guard.Yes {
+		return fmt.Errorf("cannot read the alarms of %s: %s. For more, run: %s", set,
+			cluster.Flags.AddTo(whyNoAlarms(observed)), cluster.Flags.PluginCommand("status", cluster.Namespace, name))
+	}
+	if !slices.ContainsFunc(observed.Alarms, func(a guard.Alarm) bool { return a.Kind == guard.AlarmNoSpace }) {
+		c.Printf("%s has no NOSPACE alarm, so nothing was changed", set)
+	}
+	for _, alarm := range observed.Alarms {
+		raisedBy := nameOfMember(observed.Snapshot, alarm.Member)
+		if alarm.Kind != guard.AlarmNoSpace {
+			c.Printf("warning: the alarm %s of %s stays, because this command disarms only NOSPACE", alarm.Text, raisedBy)
+			continue
+		}
+		if err := members.disarm(ctx, observed.Snapshot, alarm.Member); err != nil {
+			return fmt.Errorf("disarm the NOSPACE alarm of %s: %w. This needs a quorum and, if etcd has users, the role root", raisedBy, err)
+		}
+		c.Printf("%s: disarmed the NOSPACE alarm of %s", set, raisedBy)
+	}
+	if warnings := quotaWarnings(ctx, cluster, observed); len(warnings) > 0 {
+		c.PrintLines(append(warnings, "To make room, raise --quota-backend-bytes in the template, or compact and defragment etcd."))
+	}
+	return nil
+}
+
+// disarmer keeps the addresses and the credentials with which an observation has asked the members.
+type disarmer struct {
+	observe.EtcdAPI
+	endpoints []etcd.Endpoint
+	login     etcd.Credentials
+}
+
+// noSpaceAPI is the call that the plugin's client for etcd has in addition to those of the function.
+type noSpaceAPI interface {
+	DisarmNoSpace(ctx context.Context, e etcd.Endpoint, login etcd.Credentials, raisedBy guard.ID) error
+}
+
+func (d *disarmer) Probe(ctx context.Context, endpoints []etcd.Endpoint, login etcd.Credentials) etcd.Reading {
+	d.endpoints, d.login = endpoints, login
+	return d.EtcdAPI.Probe(ctx, endpoints, login)
+}
+
+// disarm asks one member after the other, until one succeeds. Alarms belong to the whole cluster, so
+// any member will do, and a repeated request does no harm.
+func (d *disarmer) disarm(ctx context.Context, s guard.Snapshot, raisedBy guard.ID) error {
+	api, ok := d.EtcdAPI.(noSpaceAPI)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	err := errors.New("no member answers")
+	for _, e := range d.endpoints {
+		if !s.Member(e.Index).Reached {
+			continue
+		}
+		if err = api.DisarmNoSpace(ctx, e, d.login, raisedBy); err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+func whyNoAlarms(observed *observe.Observation) string {
+	if p := observed.ConfigProblem; p != nil {
+		return p.Message
+	}
+	for i, m := range observed.Members {
+		if m.Detail != "" {
+			return observed.Set.PodName(i) + ": " + m.Detail
+		}
+	}
+	return "no member answers"
+}
+
+// nameOfMember returns the name of the member's pod. The alarm of a member that is down, or was removed, has only an ID.
+func nameOfMember(s guard.Snapshot, id guard.ID) string {
+	if i := slices.IndexFunc(s.Members, func(m guard.Member) bool { return m.ID == id }); i >= 0 && id != 0 {
+		return s.Set.PodName(i)
+	}
+	return "member " + id.String()
+}
+
+// quotaWarnings names the members that will raise the alarm again. etcd raises it if a write would not fit, so a
+// member can do so a little below its quota.
+func quotaWarnings(ctx context.Context, cluster *plugin.Cluster, observed *observe.Observation) (warnings []string) {
+	for i, m := range observed.Members {
+		if !m.Reached {
+			continue
+		}
+		quota := m.Quota
+		if quota == 0 {
+			quota = quotaOfPod(ctx, cluster, observed, i)
+		}
+		share, when := float64(m.DBSize)/float64(quota), "soon"
+		if share >= 1 {
+			when = "at the next write"
+		}
+		if share >= min(1, observed.Limits.QuotaStop) {
+			warnings = append(warnings, fmt.Sprintf("warning: %s uses %.0f %% of its quota, and will raise the alarm again %s",
+				observed.Set.PodName(i), 100*share, when))
+		}
+	}
+	return warnings
+}
+
+// quotaOfPod is for members before 3.6, which do not report their quota. The StatefulSet's template does not
+// tell, because it may have a higher quota that this pod does not run yet.
+func quotaOfPod(ctx context.Context, cluster *plugin.Cluster, observed *observe.Observation, i int) int64 {
+	set := observed.Object.DeepCopy()
+	if pod := observed.PodObjects[i]; pod != nil {
+		set.Spec.Template.Spec = pod.Spec
+	}
+	maps := podspec.ConfigMaps{}
+	for _, name := range podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec) {
+		if m, err := cluster.API.ConfigMap(ctx, set.Namespace, name); err == nil {
+			maps[name] = m.Data
+		}
+	}
+	return cmp.Or(podspec.Template(set, maps).QuotaBytes, guard.DefaultQuota)
+}
