@@ -14,6 +14,10 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
+// FieldManager is the field manager for what a person sets for etcdroll. Flux would undo a change under
+// kubectl's own name.
+const FieldManager = "etcdroll-plugin"
+
 // belongsTo reports whether etcdroll may use the Secret for this StatefulSet. Either the
 // pod template uses the Secret, or an annotation of the Secret names the StatefulSet. A
 // person who may only edit the ConfigMap can change neither.
@@ -39,7 +43,8 @@ func ForeignSecret(secret *corev1.Secret, set *appsv1.StatefulSet) *roll.ConfigP
 		return nil
 	}
 	names := strings.Join(append(allowedSets(secret), set.Name), ",") // other StatefulSets may still use the Secret
-	command := fmt.Sprintf("kubectl -n %s annotate secret %s --overwrite %s=%s", set.Namespace, secret.Name, events.AnnotationStatefulSet, names)
+	command := fmt.Sprintf("kubectl -n %s annotate secret %s --overwrite %s=%s --field-manager=%s",
+		set.Namespace, secret.Name, events.AnnotationStatefulSet, names, FieldManager)
 	return &roll.ConfigProblem{Reason: roll.ReasonForeignSecret, Command: command, Message: fmt.Sprintf(
 		"Secret %s does not belong to StatefulSet %s: the pod template does not use the Secret, and the Secret does not name the StatefulSet; to allow it, run: %s",
 		secret.Name, set.Name, command)}

@@ -53,6 +53,10 @@ func PatchStatefulSet(ctx context.Context, cluster *Cluster, set *appsv1.Statefu
 // GiveUpPartitionField removes the plugin from the field managers of the partition. Otherwise the
 // tool that applies the manifest would get a conflict. The value of the partition stays.
 func GiveUpPartitionField(ctx context.Context, cluster *Cluster, set *appsv1.StatefulSet) error {
+	set, err := cluster.ClaimFields(ctx, set) // the plugin may own the partition under its old name
+	if err != nil {
+		return err
+	}
 	for {
 		disown, owned, err := patch.DisownPartition(set, FieldManager)
 		if err != nil || !owned {

@@ -39,15 +39,11 @@ type Cluster struct {
 	membersIn func(namespace string) func(guard.Limits) observe.EtcdAPI
 }
 
-// FieldManager is the field manager of the plugin. roll-fn uses another name, because
-// it removes the fields of its own name after each rollout.
-const FieldManager = "kubectl-etcdroll"
-
 // newCluster prepares the connections to the API server and to etcd. via is the flag --via, one of ViaChoices.
 func newCluster(config *rest.Config, flags ClusterFlags, namespace, via string) (*Cluster, error) {
 	config = rest.CopyConfig(config)
 	config.QPS = -1 // no limit, because a command makes few requests
-	config.UserAgent = FieldManager
+	config.UserAgent = "kubectl-etcdroll"
 	config.WarningHandler = rest.NoWarnings{} // evict returns the only warning that matters
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
@@ -120,8 +116,14 @@ func (c *Cluster) Annotate(ctx context.Context, set *appsv1.StatefulSet, annotat
 	if err != nil {
 		return err
 	}
-	_, err = c.Client.AppsV1().StatefulSets(set.Namespace).Patch(ctx, set.Name, types.MergePatchType, body, metav1.PatchOptions{FieldManager: FieldManager})
-	return WithRemedy(fmt.Sprintf("patch statefulset %s/%s", set.Namespace, set.Name), err)
+	written, err := c.Client.AppsV1().StatefulSets(set.Namespace).Patch(ctx, set.Name, types.MergePatchType, body, metav1.PatchOptions{FieldManager: FieldManager})
+	if err != nil {
+		return WithRemedy(fmt.Sprintf("patch statefulset %s/%s", set.Namespace, set.Name), err)
+	}
+	if _, err := c.ClaimFields(ctx, written); err != nil {
+		return fmt.Errorf("the change was made, but Flux could undo earlier ones: %w", err)
+	}
+	return nil
 }
 
 // ReadSet converts the StatefulSet to the type that the checks of etcdroll use. Defaults are filled in.

@@ -26,7 +26,9 @@ import (
 
 // clusterWithEtcdroll returns a cluster with etcdroll, the StatefulSet and its pods.
 func clusterWithEtcdroll(set *appsv1.StatefulSet, more ...runtime.Object) *testCluster {
-	return newTestCluster(slices.Concat(withPods(set, oldRevision), installationIn("db"), more)...)
+	cluster := newTestCluster(slices.Concat(withPods(set, oldRevision), installationIn("db"), more)...)
+	setRollFnRights(cluster, granted)
+	return cluster
 }
 
 // testInstallation returns the objects of config/direct that adopt reads. etcdroll runs in

@@ -30,6 +30,9 @@ func pause(ctx context.Context, c *plugin.CLI, name string) error {
 	}
 	s := status.Of(cluster, set)
 	if s.Paused {
+		if _, err := cluster.ClaimFields(ctx, set); err != nil {
+			return err
+		}
 		c.Printf("%s/%s is paused already. To continue, run: %s", s.Namespace, name, s.Command("resume"))
 		return nil
 	}

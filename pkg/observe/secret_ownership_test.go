@@ -198,7 +198,7 @@ func TestASecretIsUsedOnlyForTheStatefulSetItBelongsTo(t *testing.T) {
 		change  func(*fakeCluster)
 		command string
 	}{
-		"not named at all":              {onlyTemplate(func(*corev1.PodSpec) {}), "kubectl -n db annotate secret etcd-auth --overwrite etcdroll.dev/statefulset=etcd"},
+		"not named at all":              {onlyTemplate(func(*corev1.PodSpec) {}), "kubectl -n db annotate secret etcd-auth --overwrite etcdroll.dev/statefulset=etcd --field-manager=etcdroll-plugin"},
 		"another StatefulSet's":         {annotated("etcd-b"), "etcdroll.dev/statefulset=etcd-b,etcd"}, // etcd-b may still use the Secret
 		"a similar name":                {annotated("etcd-"), "etcdroll.dev/statefulset=etcd"},
 		"a password for pulling images": {onlyTemplate(func(s *corev1.PodSpec) { s.ImagePullSecrets = []corev1.LocalObjectReference{reference} }), "etcdroll.dev/statefulset=etcd"},

@@ -42,7 +42,16 @@ func judge(facts adoptFacts) []check.Finding {
 	for _, check := range checks {
 		findings = append(findings, check(facts)...)
 	}
-	return facts.adviseValues(findings)
+	return append(facts.adviseValues(append(findings, checkFlux(facts, findings)...)), facts.notes...)
+}
+
+// checkFlux warns that no field manager protects a field that is in Git.
+func checkFlux(facts adoptFacts, findings []check.Finding) []check.Finding {
+	if !plugin.IsAppliedByFlux(facts.set) || !slices.ContainsFunc(findings, func(f check.Finding) bool { return len(f.Commands) > 0 }) {
+		return nil
+	}
+	return []check.Finding{{Severity: check.Note, Code: "AppliedByFlux", What: "Flux applies this StatefulSet, and restores each field that is in Git",
+		Remedy: "if a command changes such a field, make the change in Git too"}}
 }
 
 // configIsUnreadable reports whether the StatefulSet names a config.yaml that is missing or invalid.
@@ -62,7 +71,7 @@ func (f adoptFacts) statusCommand() string {
 }
 
 func (f adoptFacts) kubectlPatch(kind, name, patch string) string {
-	return f.kubectl("patch %s %s --type=merge -p %s", kind, name, plugin.ShellQuoted(patch))
+	return f.kubectl("patch %s %s --type=merge -p %s %s", kind, name, plugin.ShellQuoted(patch), plugin.FieldManagerFlag)
 }
 
 // askAdministrator returns the remedy if the user lacks a right.

@@ -4,15 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // adoptOptions are the flags of kubectl etcdroll adopt.
@@ -89,6 +92,10 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	set, claimed, err := o.claimFields(ctx, cluster, set)
+	if err != nil {
+		return err
+	}
 	change, err := o.newChange(set)
 	if err != nil {
 		return err
@@ -101,6 +108,7 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	facts.notes = append(claimed, optionalParts(ctx, cluster, facts)...)
 	report := newReport(facts, change)
 	notAdopted := notReadyError(report)
 	if notAdopted == nil {
@@ -118,6 +126,33 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 		o.PrintLines(report.lines(o.Style()))
 	}
 	return errors.Join(notAdopted, err)
+}
+
+// claimFields protects a StatefulSet that is adopted already from Flux. This changes no value, so it does not
+// depend on the checks: Flux would also remove the label of a StatefulSet that is not healthy.
+func (o *adoptOptions) claimFields(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (*appsv1.StatefulSet, []check.Finding, error) {
+	keys := strings.Join(plugin.KeysThatFluxRemoves(set), ", ")
+	if keys == "" || !events.IsManaged(set.Labels) {
+		return set, nil, nil
+	}
+	moves := fmt.Sprintf("%s to the field manager %s, so that Flux does not remove them. No value changes", keys, plugin.FieldManager)
+	if o.dryRun != "none" {
+		return set, []check.Finding{{Severity: check.Note, Code: "OldFieldManager", What: "without --dry-run, this command moves " + moves}}, nil
+	}
+	set, err := c.ClaimFields(ctx, set)
+	return set, []check.Finding{{Severity: check.Note, Code: "FieldManagerChanged", What: "this command has moved " + moves}}, err
+}
+
+// optionalParts says what the installation lacks for a bad day.
+func optionalParts(ctx context.Context, c *plugin.Cluster, facts adoptFacts) []check.Finding {
+	switch in := facts.installation; {
+	case in.Found == guard.No:
+		return nil
+	case facts.observed.Set.Strategy == guard.OnDelete: // has no lock, and checkRights demands the right to delete pods
+		return in.OnDeleteNotes(ctx, c)
+	default:
+		return append(in.RepairNotes(ctx, c), install.LockNotes(ctx, c)...)
+	}
 }
 
 // adopted is the result if the StatefulSet was changed.

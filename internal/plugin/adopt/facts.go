@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -31,6 +32,7 @@ type adoptFacts struct {
 	adoptPaused    bool   // no rollout starts after adopting
 	fromManifest   bool   // the StatefulSet comes from a file, so pods, members and the installation are unknown
 	installation   *install.Installation
+	notes          []check.Finding // about the cluster; they never change the answer
 	chart          chart
 	usedObjects
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
@@ -29,6 +30,8 @@ func judgeInstallation(facts doctorFacts) []check.Finding {
 	}
 	const always = true
 	installed := facts.installation.Found == guard.Yes
+	mayBeInstalled := facts.installation.Found != guard.No
+	usesFlux := slices.ContainsFunc(facts.sets, func(set appsv1.StatefulSet) bool { return isManagedUnderFlux(&set) })
 	needsLease := facts.settings.first("--leader-elect", "ETCDROLL_LEADER_ELECT") != "false" // a single trigger needs none
 	var list []check.Finding
 	for _, c := range []row{
@@ -41,6 +44,9 @@ func judgeInstallation(facts doctorFacts) []check.Finding {
 		{"Served", "each StatefulSet with the label " + events.LabelManaged + " has an installation of etcdroll", always, checkServed},
 		{"Forgotten", "no StatefulSet is locked without reason", always, checkForgotten},
 		{"Evictions", "the API server asks the trigger before it evicts a pod", installed && facts.settings.reviewsEvictions(), checkEvictions},
+		{"Flux", "Flux leaves the labels and annotations of etcdroll alone", usesFlux, checkFlux},
+		{"Repair", "etcdroll may give a new template to a broken member", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.repairNotes }},
+		{"Lock", "an admission policy protects the lock", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.lockNotes }},
 	} {
 		if !c.when {
 			continue
@@ -269,6 +275,32 @@ func checkForgotten(facts doctorFacts) []check.Finding {
 			list = append(list, check.Finding{Severity: check.Stop, Code: "LockedButUnmanaged", What: fmt.Sprintf("changes of the template of %s/%s do not reach its pods, because it is still locked, and etcdroll does not manage it", s.Namespace, s.Name),
 				Remedy: "let Kubernetes update the StatefulSet by itself, with the command", Commands: []string{facts.flags.PluginCommand("remove", s.Namespace, s.Name)}})
 		}
+	}
+	return list
+}
+
+func isManagedUnderFlux(set *appsv1.StatefulSet) bool {
+	return events.IsManaged(set.Labels) && plugin.IsAppliedByFlux(set)
+}
+
+// checkFlux reports labels and annotations of etcdroll that Flux removes with its next apply.
+func checkFlux(facts doctorFacts) []check.Finding {
+	var list []check.Finding
+	for i := range facts.sets {
+		set := &facts.sets[i]
+		keys := plugin.KeysThatFluxRemoves(set)
+		if len(keys) == 0 || !isManagedUnderFlux(set) {
+			continue
+		}
+		verb := "adopt"
+		if events.IsPaused(set.Annotations) { // adopt would advise to end the pause
+			verb = "pause"
+		}
+		list = append(list, check.Finding{Severity: check.Stop, Code: "OldFieldManager",
+			What: fmt.Sprintf("Flux removes %s from %s/%s unless Git has them, because the name of their field manager begins with \"kubectl\"",
+				strings.Join(keys, ", "), set.Namespace, set.Name),
+			Remedy:   "move them to the field manager " + plugin.FieldManager + " with the command",
+			Commands: []string{facts.flags.PluginCommand(verb, set.Namespace, set.Name)}})
 	}
 	return list
 }

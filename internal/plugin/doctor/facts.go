@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -31,6 +32,8 @@ type doctorFacts struct {
 	lease         *coordinationv1.Lease
 	webhookExists guard.Answer
 	webhook       *admissionv1.ValidatingWebhookConfiguration
+	repairNotes   []check.Finding
+	lockNotes     []check.Finding
 
 	allNamespaces bool // the user may list the StatefulSets of all namespaces
 	sets          []appsv1.StatefulSet
@@ -97,6 +100,9 @@ func gatherDoctorFacts(ctx context.Context, c *plugin.Cluster) (f doctorFacts, e
 		if err != nil {
 			return f, err
 		}
+	}
+	if f.installation.Found != guard.No {
+		f.repairNotes, f.lockNotes = f.installation.RepairNotes(ctx, c), install.LockNotes(ctx, c)
 	}
 	err = f.readStatefulSets(ctx, c)
 	return f, err

@@ -41,6 +41,7 @@ type Right struct {
 	Account              string // the ServiceAccount that needs the right; empty: that of the function
 	Group                string // API group of the resource
 	Verb, Resource, Name string // an empty name means all objects
+	Subresource          string
 	Allowed              guard.Answer
 }
 
@@ -166,7 +167,9 @@ func (in *Installation) checkRight(ctx context.Context, c *plugin.Cluster, r *Ri
 		ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace},
 		Spec: authorizationv1.SubjectAccessReviewSpec{
 			User: account, Groups: groups,
-			ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: c.Namespace, Verb: r.Verb, Group: r.Group, Resource: r.Resource, Name: r.Name},
+			ResourceAttributes: &authorizationv1.ResourceAttributes{
+				Namespace: c.Namespace, Verb: r.Verb, Group: r.Group, Resource: r.Resource, Subresource: r.Subresource, Name: r.Name,
+			},
 		},
 	}, metav1.CreateOptions{})
 	switch {

@@ -2,7 +2,6 @@ package remove
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -154,12 +153,11 @@ func (f removeFacts) next() []string {
 // toolsThatLock returns the tools, such as argocd-controller, that applied the label of etcdroll or the
 // partition from a manifest. They would do so again.
 func (f removeFacts) toolsThatLock() []string {
-	byHand := []string{plugin.FieldManager, events.FieldManager, "kubectl-label", "kubectl-patch", "kubectl-edit"}
 	var tools []string
 	for _, entry := range f.set.ManagedFields {
 		fields := ownership.OwnedFields(entry)
 		locks := fields.Has(managedLabel) || fields.Has(ownership.Partition)
-		if locks && !slices.Contains(byHand, entry.Manager) {
+		if locks && !plugin.IsByHand(entry.Manager) && entry.Manager != events.FieldManager {
 			tools = append(tools, terminal.OneLine(entry.Manager))
 		}
 	}

@@ -49,8 +49,8 @@ func overrideCommand(flags plugin.ClusterFlags, observed roll.Observed, f guard.
 	overrides = append(overrides, guard.Override{
 		Gate: f.Gate, Finding: f.Key, Revision: observed.Set.UpdateRevision, Until: observed.Now.Add(overrideLasts).Truncate(time.Hour), Reason: "checked by hand",
 	})
-	return flags.Kubectl(observed.Set.Namespace, "annotate statefulset %s --overwrite %s=%s",
-		observed.Set.Name, events.AnnotationOverride, plugin.ShellQuoted(stored.FormatOverrides(overrides)))
+	return flags.Kubectl(observed.Set.Namespace, "annotate statefulset %s %s --overwrite %s=%s",
+		observed.Set.Name, plugin.FieldManagerFlag, events.AnnotationOverride, plugin.ShellQuoted(stored.FormatOverrides(overrides)))
 }
 
 // OverrideLines shows the commands that waive the findings.

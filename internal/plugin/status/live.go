@@ -40,6 +40,20 @@ func NewLiveSet(ctx context.Context, c *plugin.Cluster, name string) (*LiveSet, 
 	return v, v.readPods(ctx)
 }
 
+// WithPods returns what the StatefulSet and its pods show. If it has converged, it also asks the members. It leaves
+// out what it cannot read, because a pipeline often has only the right to read the StatefulSet.
+func WithPods(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) Status {
+	v := &LiveSet{Cluster: c, Set: set}
+	if v.readPods(ctx) != nil || len(v.Pods) == 0 {
+		return Of(c, set)
+	}
+	if s := v.Status(); !s.Converged || s.IsDegraded() {
+		return s
+	}
+	v.Answer = AskMembers(ctx, c, set.Name)
+	return v.Status()
+}
+
 func (v *LiveSet) readPods(ctx context.Context) error {
 	selector, err := metav1.LabelSelectorAsSelector(v.Set.Spec.Selector)
 	if err != nil {

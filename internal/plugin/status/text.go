@@ -26,6 +26,9 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	if s.Message != "" && s.Phase != roll.PhaseConverged && !s.isInStep() {
 		add(s.question(), s.why(style))
 	}
+	if s.IsDegraded() {
+		add("down", strings.Join(s.Down, "; "))
+	}
 	if s.Step != nil && s.Phase != roll.PhaseHalted {
 		add("now", s.Step.String())
 	}
@@ -52,7 +55,8 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 func (s Status) isInStep() bool { return s.Step != nil && s.Phase == roll.PhaseRolling }
 
 func (s Status) title(style terminal.Style) string {
-	title := fmt.Sprintf("%s  %s  %s  %s", style.Paint(terminal.Bold, s.Namespace+"/"+s.Name), style.Paint(PhaseColours[s.Phase], string(s.Phase)),
+	phase := s.phaseText()
+	title := fmt.Sprintf("%s  %s  %s  %s", style.Paint(terminal.Bold, s.Namespace+"/"+s.Name), style.Paint(phase.Colour, phase.Text),
 		style.Bar(s.Updated, s.Replicas, 12), s.progress())
 	if s.Started != nil {
 		title += " after " + ShortDuration(s.Seconds)
@@ -178,7 +182,10 @@ func Table(sets []Status, style terminal.Style, withNamespace, wide bool) []stri
 // row returns the cells for Table.
 func (s Status) row(style terminal.Style) []terminal.Cell {
 	reason, message := string(s.Reason), s.Message
+	phase := terminal.Cell{Text: string(s.Phase), Colour: s.phaseText().Colour} // one word, for scripts
 	switch {
+	case s.IsDegraded():
+		reason, message = "MemberDown", strings.Join(s.Down, "; ")
 	case s.Converged && s.Paused:
 		reason, message = "Paused", "to allow the next rollout, run: "+s.Command("resume")
 	case s.Converged:
@@ -187,7 +194,7 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 		message = s.Step.String()
 	}
 	updated := fmt.Sprintf("%s %d/%d", style.Bar(s.Updated, s.Replicas, 6), s.Updated, s.Replicas)
-	row := []terminal.Cell{{Text: s.Namespace, Colour: terminal.Plain}, {Text: s.Name, Colour: terminal.Plain}, {Text: string(s.Phase), Colour: PhaseColours[s.Phase]}, {Text: updated, Colour: terminal.Plain}, {Text: fmt.Sprintf("%d/%d", s.Ready, s.Replicas), Colour: terminal.Plain}}
+	row := []terminal.Cell{{Text: s.Namespace, Colour: terminal.Plain}, {Text: s.Name, Colour: terminal.Plain}, phase, {Text: updated, Colour: terminal.Plain}, {Text: fmt.Sprintf("%d/%d", s.Ready, s.Replicas), Colour: terminal.Plain}}
 	lock := s.Lock
 	if lock == "open" {
 		lock = "unlocked"
@@ -200,7 +207,10 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 
 // Line shows the StatefulSet in one line of a log.
 func (s Status) Line() string {
-	line := fmt.Sprintf("%s/%s: %s, %s", s.Namespace, s.Name, s.Phase, s.progress())
+	line := fmt.Sprintf("%s/%s: %s, %s", s.Namespace, s.Name, s.phaseText().Text, s.progress())
+	if len(s.Down) > 0 { // before the message, which can end with a command
+		line += " (" + strings.Join(s.Down, "; ") + ")"
+	}
 	switch {
 	case s.Converged:
 		return line

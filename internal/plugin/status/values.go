@@ -35,6 +35,9 @@ type Status struct {
 	HaltID          string      `json:"haltID,omitempty"`
 	WaitsFor        string      `json:"waitsFor,omitempty"` // NAMESPACE/NAME of the StatefulSet that comes first
 
+	Healthy bool     `json:"healthy,omitempty"` // all pods are Ready, all members have answered with a leader, and etcd has no alarm
+	Down    []string `json:"down,omitempty"`    // each member that is down now, and why
+
 	Replicas  int    `json:"replicas"`
 	Updated   int    `json:"updated"`
 	Ready     int    `json:"ready"`
@@ -111,6 +114,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		s.countPods(observed)
 		s.Members = newMemberStatuses(observed)
 	}
+	s.addHealth(observed)
 	s.addPrediction(observed)
 	return s
 }

@@ -88,7 +88,7 @@ func columnsOf(text string) int {
 func (s Style) Screen(lines []string) (screen []string) {
 	room := s.Height - 1 // the last row stays free for the cursor
 	for i, line := range lines {
-		if !slices.Contains(strings.Fields(line), "kubectl") {
+		if !HasCommand(line) {
 			line = s.Fit(line)
 		}
 		room -= s.rows(line)
@@ -99,6 +99,9 @@ func (s Style) Screen(lines []string) (screen []string) {
 	}
 	return screen
 }
+
+// HasCommand reports whether the text has a kubectl command.
+func HasCommand(text string) bool { return slices.Contains(strings.Fields(text), "kubectl") }
 
 // rows is how many rows of the terminal the line takes.
 func (s Style) rows(line string) int {

@@ -1,0 +1,128 @@
+package install
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// This file has the optional parts of an installation. Rollouts work without them, so each finding is a note,
+// and an error only makes the answer unknown.
+
+// RepairNotes says which repairs need a command of a person, because the function lacks a right.
+func (in *Installation) RepairNotes(ctx context.Context, c *plugin.Cluster) (notes []check.Finding) {
+	const remedy = "install the Helm chart with repairPods=true, or add the component repair-pods"
+	deletePods := Right{Verb: "delete", Resource: "pods"}
+	setRevision := Right{Verb: "patch", Group: "apps", Resource: "statefulsets", Subresource: "status"}
+	if in.Found == guard.Yes { // otherwise the function's ServiceAccount is not known
+		_ = in.checkRight(ctx, c, &deletePods)
+		_ = in.checkRight(ctx, c, &setRevision)
+	}
+	if deletePods.Allowed == guard.No {
+		notes = append(notes, check.Finding{Severity: check.Note, Code: "MayNotDeletePods",
+			What:   "etcdroll may not delete pods. So after you have reverted a bad image, the rollout halts until you run the command that status prints",
+			Remedy: remedy + ". The update strategy OnDelete needs deletePods=true instead"})
+	}
+	if setRevision.Allowed == guard.No {
+		notes = append(notes, check.Finding{Severity: check.Note, Code: "MayNotSetRevision",
+			What:   "etcdroll may not patch statefulsets/status. So a broken member gets a new template only when you run the command that status prints",
+			Remedy: remedy + ". If you have deletePods=true, add setCurrentRevision=true instead"})
+	}
+	if deletePods.Allowed == guard.Unknown || setRevision.Allowed == guard.Unknown {
+		notes = append(notes, check.Finding{Severity: check.Note, Code: "RepairNotChecked",
+			What: "not checked whether etcdroll may repair a broken member (repairPods=true), because you cannot see its rights"})
+	}
+	return notes
+}
+
+// OnDeleteNotes warns if the right to delete pods is only that of repairPods. An access review does not show its
+// admission policy, which refuses pods that are Ready.
+func (in *Installation) OnDeleteNotes(ctx context.Context, c *plugin.Cluster) []check.Finding {
+	name := "etcdroll-repair-pods-" + in.Namespace
+	if _, err := c.Client.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, name, metav1.GetOptions{}); err != nil {
+		return nil
+	}
+	return []check.Finding{{Severity: check.Note, Code: "MayDeleteOnlyBrokenPods",
+		What:   "etcdroll may delete only pods that are not Ready. With the update strategy OnDelete, each rollout halts until you delete the next pod",
+		Remedy: "install the Helm chart with deletePods=true, or replace the component repair-pods by pod-delete"}}
+}
+
+// LockNotes says what can restart pods without etcdroll, unless a lock policy covers the namespace.
+func LockNotes(ctx context.Context, c *plugin.Cluster) []check.Finding {
+	mutating, mutatingErr := hasMutatingLock(ctx, c)
+	validating, validatingErr := hasValidatingLock(ctx, c)
+	// NotFound: the binding has no policy, or this version of Kubernetes has no such policies.
+	isUnknown := func(err error) bool { return err != nil && !apierrors.IsNotFound(err) }
+	switch {
+	case mutating || validating:
+		return nil
+	case isUnknown(mutatingErr) || isUnknown(validatingErr):
+		return []check.Finding{{Severity: check.Note, Code: "LockPolicyNotChecked",
+			What: "not checked whether an admission policy protects the lock (lockPolicy=true), because you cannot read the policies"}}
+	}
+	return []check.Finding{{Severity: check.Note, Code: "NoLockPolicy",
+		What: "no admission policy protects the lock in namespace " + c.Namespace + ". So Kubernetes restarts pods without the checks of etcdroll if a new " +
+			"template comes with partition: 0, with a StatefulSet that is deleted with --cascade=orphan and created again, or with kubectl replace",
+		Remedy: "install the Helm chart with lockPolicy=true, or apply the component lock-policy"}}
+}
+
+// ofEtcdroll leaves out the lock policy of earlier versions, which has no label, and lets an unlocked create pass.
+var ofEtcdroll = metav1.ListOptions{LabelSelector: "app.kubernetes.io/part-of=etcdroll"}
+
+func hasMutatingLock(ctx context.Context, c *plugin.Cluster) (bool, error) {
+	api := c.Client.AdmissionregistrationV1()
+	bindings, err := api.MutatingAdmissionPolicyBindings().List(ctx, ofEtcdroll)
+	if err != nil {
+		return false, err
+	}
+	for _, b := range bindings.Items {
+		if isLockFor(ctx, c, b.Name, b.Spec.MatchResources) {
+			if _, err = api.MutatingAdmissionPolicies().Get(ctx, b.Spec.PolicyName, metav1.GetOptions{}); err == nil {
+				return true, nil
+			}
+		}
+	}
+	return false, err
+}
+
+func hasValidatingLock(ctx context.Context, c *plugin.Cluster) (bool, error) {
+	api := c.Client.AdmissionregistrationV1()
+	bindings, err := api.ValidatingAdmissionPolicyBindings().List(ctx, ofEtcdroll)
+	if err != nil {
+		return false, err
+	}
+	for _, b := range bindings.Items {
+		if slices.Contains(b.Spec.ValidationActions, admissionv1.Deny) && isLockFor(ctx, c, b.Name, b.Spec.MatchResources) {
+			if _, err = api.ValidatingAdmissionPolicies().Get(ctx, b.Spec.PolicyName, metav1.GetOptions{}); err == nil {
+				return true, nil
+			}
+		}
+	}
+	return false, err
+}
+
+// isLockFor reports whether the binding is that of a lock policy, and selects the namespace.
+func isLockFor(ctx context.Context, c *plugin.Cluster, binding string, match *admissionv1.MatchResources) bool {
+	if !strings.HasPrefix(binding, "etcdroll-lock") {
+		return false
+	}
+	if match == nil || match.NamespaceSelector == nil {
+		return true
+	}
+	known := labels.Set{corev1.LabelMetadataName: c.Namespace} // the chart selects by this label, which each namespace has
+	if namespace, err := c.Client.CoreV1().Namespaces().Get(ctx, c.Namespace, metav1.GetOptions{}); err == nil {
+		known = labels.Merge(namespace.Labels, known)
+	}
+	selector, err := metav1.LabelSelectorAsSelector(match.NamespaceSelector)
+	return err == nil && selector.Matches(known)
+}

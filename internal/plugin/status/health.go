@@ -1,0 +1,79 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// addHealth adds the members that are down now. The annotations do not show them, because Converged only says
+// that all members were healthy when the rollout ended.
+func (s *Status) addHealth(observed roll.Observed) {
+	if !observed.Set.Managed || observed.Set.Deleting {
+		return
+	}
+	if len(observed.Pods) == 0 { // only the counter of the StatefulSet is known
+		if s.Ready < s.Replicas {
+			s.Down = []string{fmt.Sprintf("only %d of %d pods are Ready", s.Ready, s.Replicas)}
+		}
+		return
+	}
+	// If no member answers, it is more likely that this machine cannot reach them.
+	isReachable := slices.ContainsFunc(observed.Members, func(m guard.Member) bool { return m.Reached })
+	for i := range observed.Set.Replicas {
+		why := whyPodIsDown(observed.Pod(i))
+		if why == "" && isReachable {
+			why = whyMemberIsDown(observed.Member(i))
+		}
+		if why != "" {
+			s.Down = append(s.Down, terminal.OneLine(observed.Set.PodName(i)+" "+why))
+		}
+	}
+	if s.Converged && len(s.Down) == 0 && len(observed.Members) > 0 && !isReachable {
+		s.Notes = append(s.Notes, "all pods are Ready, but no member answers this command, so their health is not known")
+	}
+	s.Healthy = isReachable && len(s.Down) == 0 && len(observed.Alarms) == 0
+}
+
+func whyPodIsDown(pod guard.Pod) string {
+	switch {
+	case !pod.Exists:
+		return "does not exist"
+	case pod.Terminating:
+		return "is terminating"
+	case pod.Ready:
+		return ""
+	}
+	return withDetail("is not Ready", pod.Detail)
+}
+
+func whyMemberIsDown(m guard.Member) string {
+	switch {
+	case !m.Reached:
+		return withDetail("does not answer", m.Detail)
+	case m.Leader == 0:
+		return "has no leader"
+	}
+	return ""
+}
+
+func withDetail(text, detail string) string {
+	if detail == "" {
+		return text
+	}
+	return text + ": " + detail
+}
+
+// IsDegraded reports whether the rollout has finished, and a member is down all the same.
+func (s Status) IsDegraded() bool { return s.Converged && len(s.Down) > 0 }
+
+// phaseText is the phase, with its colour. Converged alone would look healthy.
+func (s Status) phaseText() terminal.Cell {
+	if s.IsDegraded() {
+		return terminal.Cell{Text: string(s.Phase) + ", but not healthy", Colour: terminal.Warning}
+	}
+	return terminal.Cell{Text: string(s.Phase), Colour: PhaseColours[s.Phase]}
+}

@@ -1,0 +1,120 @@
+package kubectl
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	clienttesting "k8s.io/client-go/testing"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+)
+
+var lockPolicy = metav1.ObjectMeta{Name: "etcdroll-lock-db", Labels: map[string]string{"app.kubernetes.io/part-of": "etcdroll"}}
+
+// mutatingLock returns the policy and its binding, as the chart makes them for a namespace.
+func mutatingLock(namespace string) []runtime.Object {
+	match := &admissionv1.MatchResources{NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"kubernetes.io/metadata.name": namespace}}}
+	return []runtime.Object{
+		&admissionv1.MutatingAdmissionPolicy{ObjectMeta: lockPolicy},
+		&admissionv1.MutatingAdmissionPolicyBinding{ObjectMeta: lockPolicy, Spec: admissionv1.MutatingAdmissionPolicyBindingSpec{PolicyName: lockPolicy.Name, MatchResources: match}},
+	}
+}
+
+func validatingLock(name string, action admissionv1.ValidationAction) []runtime.Object {
+	meta := metav1.ObjectMeta{Name: name, Labels: lockPolicy.Labels}
+	spec := admissionv1.ValidatingAdmissionPolicyBindingSpec{PolicyName: name, ValidationActions: []admissionv1.ValidationAction{action}}
+	return []runtime.Object{&admissionv1.ValidatingAdmissionPolicy{ObjectMeta: meta}, &admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: meta, Spec: spec}}
+}
+
+func (c *testCluster) add(t *testing.T, objects ...runtime.Object) {
+	t.Helper()
+	for _, object := range objects {
+		if err := c.client.Tracker().Add(object); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// denyRollFn takes one right away from the function, such as "delete pods/".
+func denyRollFn(c *testCluster, right string) {
+	c.client.PrependReactor("create", "localsubjectaccessreviews", func(a clienttesting.Action) (bool, runtime.Object, error) {
+		asked := a.(clienttesting.CreateAction).GetObject().(*authorizationv1.LocalSubjectAccessReview).Spec.ResourceAttributes
+		return asked.Verb+" "+asked.Resource+"/"+asked.Subresource == right, &authorizationv1.LocalSubjectAccessReview{}, nil
+	})
+}
+
+// notesAboutOptionalParts runs the command, which must succeed, and returns the notes that name a value of the chart.
+func notesAboutOptionalParts(t *testing.T, c *testCluster, args ...string) (codes string, notes []check.Finding) {
+	t.Helper()
+	if code, says := c.run(t, append(args, "-o", "json")...); code != plugin.ExitDone {
+		t.Fatalf("exit code %d: %s", code, says)
+	}
+	var report struct{ Findings, Checks []check.Finding }
+	if err := json.Unmarshal(c.out.Bytes(), &report); err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range slices.Concat(report.Findings, report.Checks) {
+		if f.Severity == check.Note && strings.Contains(f.What+f.Remedy, "=true") {
+			codes, notes = strings.TrimSpace(codes+" "+string(f.Code)), append(notes, f)
+		}
+	}
+	return codes, notes
+}
+
+func TestAdoptAndDoctorNameTheOptionalPartsThatAreMissing(t *testing.T) {
+	for name, c := range map[string]struct {
+		policies       []runtime.Object
+		denied, hidden string
+		want           string
+	}{
+		"all parts":                    {policies: mutatingLock("db")},
+		"the validating policy":        {policies: validatingLock("etcdroll-lock", admissionv1.Deny)},
+		"no policy":                    {want: "NoLockPolicy"},
+		"a policy for another place":   {policies: mutatingLock("other"), want: "NoLockPolicy"},
+		"a binding without its policy": {policies: mutatingLock("db")[1:], want: "NoLockPolicy"},
+		"a policy that only warns":     {policies: validatingLock("etcdroll-lock", admissionv1.Warn), want: "NoLockPolicy"},
+		"another policy of etcdroll":   {policies: validatingLock("etcdroll-function-changes", admissionv1.Deny), want: "NoLockPolicy"},
+		"no right to see policies":     {hidden: "mutatingadmissionpolicybindings", want: "LockPolicyNotChecked"},
+		"may not delete pods":          {policies: mutatingLock("db"), denied: "delete pods/", want: "MayNotDeletePods"},
+		"may not patch the status":     {policies: mutatingLock("db"), denied: "patch statefulsets/status", want: "MayNotSetRevision"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for command, cluster := range map[string]*testCluster{"adopt etcd": clusterWithEtcdroll(unmanagedStatefulSet()), "doctor": doctorCluster(nil)} {
+				cluster.add(t, c.policies...)
+				cluster.forbid("list", c.hidden)
+				denyRollFn(cluster, c.denied)
+				codes, notes := notesAboutOptionalParts(t, cluster, strings.Fields(command)...)
+				if codes != c.want || len(notes) == 1 && !golden.Matches(t, "", notes[0].What+"\n"+notes[0].Remedy) {
+					t.Errorf("%s: want %q: %v", command, c.want, notes)
+				}
+			}
+		})
+	}
+}
+
+func TestAdoptSaysThatItCannotSeeTheRightsForARepair(t *testing.T) {
+	cluster := clusterWithEtcdroll(unmanagedStatefulSet(), mutatingLock("db")...)
+	cluster.forbid("create", "localsubjectaccessreviews")
+	if codes, _ := notesAboutOptionalParts(t, cluster, "adopt", "etcd"); codes != "RepairNotChecked" {
+		t.Error(codes)
+	}
+}
+
+func TestAdoptSaysThatRepairPodsIsNotEnoughForOnDelete(t *testing.T) {
+	set := unmanagedStatefulSet(func(s *appsv1.StatefulSet) {
+		s.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}
+	})
+	cluster := clusterWithEtcdroll(set, validatingLock("etcdroll-repair-pods-db", admissionv1.Deny)...)
+	if codes, _ := notesAboutOptionalParts(t, cluster, "adopt", "etcd"); codes != "MayDeleteOnlyBrokenPods" {
+		t.Error(codes)
+	}
+}
