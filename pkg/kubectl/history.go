@@ -62,8 +62,8 @@ func historyCommand(c *plugin.CLI) *cobra.Command {
 	command := &cobra.Command{
 		Use: "history NAME", Short: "Show the last ten rollouts and the latest Events",
 		Long: `Shows the last ten rollouts, the latest at the end: how long each one took, when and why it
-stopped, and how often the leader changed. Below them are the latest Events. Kubernetes
-deletes Events after about an hour.
+stopped, how often the leader changed, and which pods restarted without the checks of etcdroll.
+Below them are the latest Events. Kubernetes deletes Events after about an hour.
 
 Exit codes: 0 shown, 1 error.`,
 		Example: "  kubectl etcdroll history etcd -n prod",
@@ -195,6 +195,10 @@ func (h history) rolloutLines(r roll.Summary, style terminal.Style) []string {
 	inOrder := func(a, b int) int { return r.Pods[a].Began.Compare(r.Pods[b].Began) }
 	for _, i := range slices.SortedFunc(maps.Keys(r.Pods), inOrder) {
 		lines = append(lines, "    "+h.set.PodName(i)+": "+replacementText(r.Pods[i], r.Attempts[i]))
+	}
+	for _, u := range r.Unguarded {
+		text := fmt.Sprintf("%s: restarted without the checks of etcdroll, noticed at %s", h.set.PodName(u.Index), timestamp(u.At))
+		lines = append(lines, style.Wrap("    "+style.Paint(terminal.Warning, "unguarded")+": ", "      ", text)...)
 	}
 	for _, o := range r.Overrides {
 		lines = append(lines, style.Wrap("    gate overridden by a person: ", "      ", o)...)

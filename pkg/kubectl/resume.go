@@ -64,7 +64,7 @@ func resumeChanges(s status.Status, haltID string) (changes map[string]any, line
 	if s.HaltID != "" {
 		changes[events.AnnotationResume] = s.HaltID
 		lines = append(lines, fmt.Sprintf("%s is no longer halted (%s)", name, s.Reason))
-		if s.Reason.NeedsNewTemplate() {
+		if s.Reason.NeedsNewTemplate() && !s.CauseGone {
 			lines = append(lines, "The template has not changed since the pod did not start. If the template is the cause, correct it.")
 		}
 	}

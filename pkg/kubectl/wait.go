@@ -95,7 +95,7 @@ func (w *waiter) run(ctx context.Context, name string) error {
 }
 
 // check reports whether the wait is over, and returns its result. A halt does not end the wait
-// if the user has already resumed the rollout, and etcdroll has not reacted yet.
+// if the user has already resumed the rollout, and etcdroll has not reacted yet, or if etcdroll is about to resume it.
 func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool, result error) {
 	s := status.WithPods(ctx, w.cluster, set)
 	if ctx.Err() != nil { // s may lack the member that is down
@@ -112,7 +112,10 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 		}
 		w.Printf("%s/%s has converged: all pods run revision %s, and %s", s.Namespace, s.Name, s.UpdateRevision, health)
 		return true, nil
-	case s.Phase == roll.PhaseHalted && !isResumed:
+	case s.Phase != roll.PhaseHalted, isResumed, s.AutoResumes:
+	case s.CauseGone:
+		return true, plugin.Fail(plugin.ExitStop, "the rollout of %s/%s has halted: %s. %s", s.Namespace, s.Name, s.Reason, s.Remedy)
+	default:
 		return true, plugin.Fail(plugin.ExitStop, "the rollout of %s/%s has halted: %s: %s What to do: %s %s",
 			s.Namespace, s.Name, s.Reason, sentence(s.Message), sentence(s.Remedy), s.ResumeAdvice())
 	}

@@ -19,26 +19,32 @@ import (
 // This file has the optional parts of an installation. Rollouts work without them, so each finding is a note,
 // and an error only makes the answer unknown.
 
-// RepairNotes says which repairs need a command of a person, because the function lacks a right.
-func (in *Installation) RepairNotes(ctx context.Context, c *plugin.Cluster) (notes []check.Finding) {
-	const remedy = "install the Helm chart with repairPods=true, or add the component repair-pods"
+// RepairRights says whether the function may delete pods, and whether it may patch statefulsets/status.
+func (in *Installation) RepairRights(ctx context.Context, c *plugin.Cluster) (mayDelete, maySetRevision guard.Answer) {
 	deletePods := Right{Verb: "delete", Resource: "pods"}
 	setRevision := Right{Verb: "patch", Group: "apps", Resource: "statefulsets", Subresource: "status"}
 	if in.Found == guard.Yes { // otherwise the function's ServiceAccount is not known
 		_ = in.checkRight(ctx, c, &deletePods)
 		_ = in.checkRight(ctx, c, &setRevision)
 	}
-	if deletePods.Allowed == guard.No {
+	return deletePods.Allowed, setRevision.Allowed
+}
+
+// RepairNotes says which repairs need a command of a person, because the function lacks a right.
+func (in *Installation) RepairNotes(ctx context.Context, c *plugin.Cluster) (notes []check.Finding) {
+	const remedy = "install the Helm chart with repairPods=true, or add the component repair-pods"
+	mayDelete, maySetRevision := in.RepairRights(ctx, c)
+	if mayDelete == guard.No {
 		notes = append(notes, check.Finding{Severity: check.Note, Code: "MayNotDeletePods",
 			What:   "etcdroll may not delete pods. So after you have reverted a bad image, the rollout halts until you run the command that status prints",
 			Remedy: remedy + ". The update strategy OnDelete needs deletePods=true instead"})
 	}
-	if setRevision.Allowed == guard.No {
+	if maySetRevision == guard.No {
 		notes = append(notes, check.Finding{Severity: check.Note, Code: "MayNotSetRevision",
 			What:   "etcdroll may not patch statefulsets/status. So a broken member gets a new template only when you run the command that status prints",
 			Remedy: remedy + ". If you have deletePods=true, add setCurrentRevision=true instead"})
 	}
-	if deletePods.Allowed == guard.Unknown || setRevision.Allowed == guard.Unknown {
+	if mayDelete == guard.Unknown || maySetRevision == guard.Unknown {
 		notes = append(notes, check.Finding{Severity: check.Note, Code: "RepairNotChecked",
 			What: "not checked whether etcdroll may repair a broken member (repairPods=true), because you cannot see its rights"})
 	}

@@ -58,6 +58,8 @@ type nextStep struct {
 	Pod       string `json:"pod,omitempty"`
 	Partition *int   `json:"partition,omitempty"`
 	Call      string `json:"call,omitempty"` // the leader move or the deletion of a pod, if the step needs one
+
+	CurrentRevision string `json:"currentRevision,omitempty"` // that the step set-current-revision writes into the status
 }
 
 type configProblem struct {
@@ -135,7 +137,9 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 	if err != nil {
 		return plugin.WithRemedy("observe "+cluster.Namespace+"/"+name, err)
 	}
+	decision, aboutRights := withRightsOfFunction(ctx, cluster, observed.Observed, decision)
 	p := newPlan(observed, decision, status.New(cluster.Flags, set, observed.Observed))
+	p.Notes = append(p.Notes, aboutRights...)
 	if c.Structured() {
 		err = c.Encode(p)
 	} else {
@@ -183,13 +187,13 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status.Sta
 		p.Findings = status.Findings(s.Flags, observed.Observed, prediction)
 	}
 	p.Configuration = observed.Settings.Explain()
-	p.Notes = planNotes(observed, decision, s)
+	p.Notes = planNotes(observed, s)
 	return p
 }
 
 // planNotes says where the function's rights can lead to another plan than the user's rights,
 // and how to continue a halted or paused rollout.
-func planNotes(observed *observe.Observation, decision roll.Decision, s status.Status) []string {
+func planNotes(observed *observe.Observation, s status.Status) []string {
 	notes := slices.Clone(observed.Notes)
 	for _, f := range check.Metadata(observed.Object) {
 		notes = append(notes, f.What+": "+f.Remedy)
@@ -197,10 +201,7 @@ func planNotes(observed *observe.Observation, decision roll.Decision, s status.S
 	if observed.ConfigProblem != nil {
 		notes = append(notes, "this command reads Secrets with your own rights. To use those of etcdroll, add --as=system:serviceaccount:NAMESPACE:"+install.FunctionName)
 	}
-	if decision.Step == roll.StepRecover || decision.Step == roll.StepDelete || decision.Reason == roll.ReasonDeleteNeeded {
-		notes = append(notes, "this command checks whether you may delete pods, and not whether etcdroll may")
-	}
-	if s.HaltID != "" {
+	if s.HaltID != "" && !s.CauseGone { // then the remedy has the command
 		notes = append(notes, s.ResumeAdvice())
 	}
 	if observed.Paused {
@@ -224,6 +225,9 @@ func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep
 	}
 	if decision.Write != nil && decision.Write.SetPartition {
 		n.Partition = &decision.Write.Partition
+	}
+	if decision.Write != nil {
+		n.CurrentRevision = decision.Write.CurrentRevision
 	}
 	switch decision.Effect.Kind {
 	case roll.MoveLeader:

@@ -35,7 +35,8 @@ func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.F
 			continue
 		}
 		found := Finding{Gate: f.Gate, Code: f.Code, Key: cmp.Or(f.Key, string(f.Gate)), What: f.Measured, Remedy: flags.AddTo(f.Advice.String()), Setting: f.Setting}
-		if f.Kind == guard.Soft && f.Key != "" && f.Setting.Key == "" {
+		needsDisarm := f.Gate == guard.NoAlarms && observed.Blocked() && observed.Status.Reason == roll.ReasonOutOfSpace // an override would not help
+		if f.Kind == guard.Soft && f.Key != "" && f.Setting.Key == "" && !needsDisarm {
 			found.Override = overrideCommand(flags, observed, f)
 		}
 		list = append(list, found)

@@ -21,8 +21,7 @@ func (s *Status) addHealth(observed roll.Observed) {
 		}
 		return
 	}
-	// If no member answers, it is more likely that this machine cannot reach them.
-	isReachable := slices.ContainsFunc(observed.Members, func(m guard.Member) bool { return m.Reached })
+	isReachable := anyAnswers(observed)
 	for i := range observed.Set.Replicas {
 		why := whyPodIsDown(observed.Pod(i))
 		if why == "" && isReachable {
@@ -36,6 +35,12 @@ func (s *Status) addHealth(observed roll.Observed) {
 		s.Notes = append(s.Notes, "all pods are Ready, but no member answers this command, so their health is not known")
 	}
 	s.Healthy = isReachable && len(s.Down) == 0 && len(observed.Alarms) == 0
+}
+
+// anyAnswers reports whether the silence of a member means something. If no member answers, it is more likely that
+// this machine cannot reach them.
+func anyAnswers(observed roll.Observed) bool {
+	return slices.ContainsFunc(observed.Members, func(m guard.Member) bool { return m.Reached })
 }
 
 func whyPodIsDown(pod guard.Pod) string {

@@ -158,7 +158,7 @@ func (a membersAnswer) copyTo(o *roll.Observed) {
 		return
 	}
 	o.Limits, o.Budget, o.MayDelete, o.ConfigProblem = asked.Limits, asked.Budget, asked.MayDelete, asked.ConfigProblem
-	o.WhyNotCreated = asked.WhyNotCreated
+	o.MaySetRevision, o.WhyNotCreated = asked.MaySetRevision, asked.WhyNotCreated
 	o.Template = asked.Template // only asked.Template includes the ConfigMaps, and the hooks of old pods
 	if asked.Set.UpdateRevision == o.Set.UpdateRevision {
 		o.Successors = asked.Successors

@@ -36,7 +36,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 		add("what to do", s.Remedy)
 	}
 	lines = append(lines, OverrideLines(style, s.Findings)...)
-	if s.HaltID != "" {
+	if s.HaltID != "" && !s.CauseGone { // then the remedy has the command
 		lines = append(lines, style.Wrap("  ", "    ", s.ResumeAdvice())...)
 	}
 	if s.Lock == "open" && s.Step == nil { // otherwise the step says why

@@ -33,7 +33,9 @@ type Status struct {
 	Message         string      `json:"message,omitempty"`
 	Remedy          string      `json:"remedy,omitempty"`
 	HaltID          string      `json:"haltID,omitempty"`
-	WaitsFor        string      `json:"waitsFor,omitempty"` // NAMESPACE/NAME of the StatefulSet that comes first
+	CauseGone       bool        `json:"causeGone,omitempty"`   // of the halt, so only the resume is missing
+	AutoResumes     bool        `json:"autoResumes,omitempty"` // the halt ends by itself when all gates pass
+	WaitsFor        string      `json:"waitsFor,omitempty"`    // NAMESPACE/NAME of the StatefulSet that comes first
 
 	Healthy bool     `json:"healthy,omitempty"` // all pods are Ready, all members have answered with a leader, and etcd has no alarm
 	Down    []string `json:"down,omitempty"`    // each member that is down now, and why
@@ -172,7 +174,9 @@ func phaseOf(observed roll.Observed) roll.Phase {
 // new template yet, the reason in the annotations is about the old one, so it is not shown.
 func (s *Status) addReason(observed roll.Observed) {
 	if s.Phase == roll.PhaseHalted {
-		s.HaltID = observed.Status.HaltID
+		observed.Probed = anyAnswers(observed) // otherwise rely on what the function has found
+		s.HaltID, s.CauseGone = observed.Status.HaltID, observed.CauseGone()
+		s.AutoResumes = s.CauseGone && observed.Record.Recovery.AutoResume
 	}
 	switch s.Phase {
 	case phaseUnmanaged, phaseDeleting: // etcdroll does nothing, so there is no reason
@@ -189,7 +193,7 @@ func (s *Status) addReason(observed roll.Observed) {
 		s.Message, s.Remedy = "etcdroll waits until all members are healthy and the cool-down is over", s.installationAdvice()
 	default:
 		s.Reason, s.Message = observed.Status.Reason, s.Flags.AddTo(observed.Status.Message)
-		if observed.Blocked() || s.HaltID != "" || s.Reason == roll.ReasonNotApproved {
+		if observed.Blocked() || s.HaltID != "" && !s.AutoResumes || s.Reason == roll.ReasonNotApproved {
 			s.Remedy = s.Flags.AddTo(observed.Advice(s.Reason).String())
 		}
 	}

@@ -1,0 +1,119 @@
+package kubectl
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// addToRecord adds JSON fields to the record of the rollout.
+func addToRecord(set *appsv1.StatefulSet, fields string) {
+	set.Annotations[events.AnnotationRollout] = strings.TrimSuffix(set.Annotations[events.AnnotationRollout], "}") + "," + fields + "}"
+}
+
+// recoveredCluster is halted because of etcd-2, which has started since.
+func recoveredCluster(autoResume bool) *testCluster {
+	set := newStatefulSet(markHalted, func(s *appsv1.StatefulSet) {
+		s.Annotations[events.AnnotationMessage] = "the cause is gone, and all members are healthy"
+		addToRecord(s, fmt.Sprintf(`"recovery":{"haltMessage":"etcd-2 is not Ready","healthy":true,"causeGone":true,"autoResume":%t}`, autoResume))
+	})
+	return newTestCluster(set, newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, newRevision))
+}
+
+func TestAHaltWhoseCauseIsGoneAdvisesOnlyToResume(t *testing.T) {
+	for _, reachable := range []bool{true, false} {
+		cluster := recoveredCluster(false)
+		if !reachable {
+			cluster.members = slices.Repeat([]guard.Member{{}}, 3)
+		}
+		code, says := runWait(t, cluster)
+		if code != plugin.ExitStop || !golden.Matches(t, "wait", says) {
+			t.Errorf("exit code %d: %s", code, says)
+		}
+		cluster.run(t, "status", "etcd")
+		if advice, _, _ := strings.Cut(cluster.out.String(), "  leader moves"); !golden.Matches(t, "status", advice) || !strings.Contains(advice, "cause is gone. To") {
+			t.Errorf("reachable %t: %s", reachable, advice)
+		}
+	}
+	cluster := recoveredCluster(false)
+	if code, says := cluster.run(t, "resume", "etcd"); code != plugin.ExitDone || !golden.Matches(t, "resume", cluster.out.String()) {
+		t.Errorf("exit code %d: %s%s", code, says, cluster.out.String())
+	}
+}
+
+func TestWaitGoesOnIfEtcdrollIsAboutToResume(t *testing.T) {
+	if code, says := runWait(t, recoveredCluster(true), "--timeout=0"); code != plugin.ExitError {
+		t.Errorf("exit code %d: %s", code, says)
+	}
+}
+
+func TestHistoryShowsUnguardedRestarts(t *testing.T) {
+	const unguarded = `"unguarded":[{"index":2,"at":"2026-11-30T11:01:00Z"}]`
+	set := newStatefulSet(rolling(replaceStep), func(s *appsv1.StatefulSet) {
+		addToRecord(s, unguarded)
+		s.Annotations[events.AnnotationHistory] = `[{"target":"etcd-a","started":"2026-11-30T11:00:00Z","finished":"2026-11-30T11:03:10Z",` + unguarded + `}]`
+	})
+	if out := showHistory(t, set); strings.Count(out, "unguarded") != 2 || !golden.Matches(t, "", out) {
+		t.Error(out)
+	}
+	for _, rollout := range jsonOf(t, set, "history", "etcd")["rollouts"].([]any) {
+		if rollout.(map[string]any)["unguarded"] == nil {
+			t.Errorf("%v", rollout)
+		}
+	}
+}
+
+// In the test cluster, the user has neither of the two rights.
+func TestPlanUsesTheRightsOfTheFunctionForARepair(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*testCluster)
+		reason roll.Reason
+		notes  int
+	}{
+		"the function has them": {func(*testCluster) {}, roll.ReasonCurrentRevisionSet, 0},
+		"it lacks one":          {func(c *testCluster) { denyRollFn(c, "patch statefulsets/status") }, roll.ReasonOtherPodBroken, 0},
+		"the user may not ask":  {func(c *testCluster) { c.forbid("create", "localsubjectaccessreviews") }, roll.ReasonOtherPodBroken, 1},
+	} {
+		cluster := clusterWithEtcdroll(newStatefulSet(markConverged, changeTemplate))
+		cluster.updatePod(t, newPod(0, oldRevision, imageMissing))
+		cluster.members[0] = guard.Member{}
+		c.change(cluster)
+		cluster.run(t, "plan", "etcd", "-o", "json")
+		var plan struct {
+			Next  struct{ Reason, CurrentRevision string }
+			Notes []string
+		}
+		err := json.Unmarshal(cluster.out.Bytes(), &plan)
+		promotes := plan.Next.CurrentRevision == newRevision
+		if err != nil || plan.Next.Reason != string(c.reason) || len(plan.Notes) != c.notes || promotes != (c.reason == roll.ReasonCurrentRevisionSet) {
+			t.Errorf("%s: %+v, %v", name, plan, err)
+		}
+	}
+}
+
+func TestOutOfSpaceAdvisesOnlyToDisarm(t *testing.T) {
+	set := newStatefulSet(markConverged, changeTemplate, func(s *appsv1.StatefulSet) {
+		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = string(roll.PhaseBlocked), string(roll.ReasonOutOfSpace)
+		s.Annotations[events.AnnotationMessage] = "every database has room"
+		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":3,"target":"` + newRevision + `","started":"2026-11-30T10:40:00Z","blockedBy":["NoAlarms"]}`
+	})
+	for _, command := range []string{"status", "plan"} {
+		cluster := newTestCluster(withPods(set, oldRevision)...)
+		cluster.alarms = []guard.Alarm{noSpace(memberID(0))}
+		cluster.run(t, command, "etcd")
+		out := cluster.out.String()
+		if !strings.Contains(out, "kubectl etcdroll disarm etcd -n db\n") || strings.Contains(out, events.AnnotationOverride) || !golden.Matches(t, command, out) {
+			t.Error(out)
+		}
+	}
+}
