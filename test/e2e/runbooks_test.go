@@ -32,7 +32,8 @@ func TestAPersonGivesABrokenPodTheNewTemplate(t *testing.T) {
 	}
 }
 
-// While etcdroll is down, a person locks an open StatefulSet. Its next rollout halts, and the person resumes it.
+// While etcdroll is down, a person locks an open StatefulSet. Its next rollout halts. The person brings the
+// member back, and resumes the rollout.
 func TestTheRunbooksLockAStatefulSetAndResumeAHalt(t *testing.T) {
 	t.Parallel()
 	for name, resume := range map[string]string{"with the plugin": "etcdroll resume NAME", "without": "etcdroll.dev/resume="} {
@@ -52,9 +53,12 @@ func TestTheRunbooksLockAStatefulSetAndResumeAHalt(t *testing.T) {
 			s.waitFor("the rollout is not halted", isHalted)
 			s.checkContains(p.follows(runbooks, "etcdroll status NAME"), string(roll.ReasonUnschedulable))
 			s.checkContains(p.follows(runbooks, "describe statefulset NAME"), string(roll.ReasonUnschedulable))
+			p.types("kubectl delete pod etcd-2")
+			s.waitFor("etcd-2 does not run the old template again", func(v observer.View) bool { return v.AllUp() && !isUpdated(v, 2) })
 			p.types("kubectl label pods --all room=yes")
-			s.waitReady()
 			p.follows(runbooks, resume)
+			s.waitFor("etcd-2 is not replaced again", func(v observer.View) bool { return isUpdated(v, 2) })
+			p.types("kubectl label pod etcd-2 room=yes") // for the last pod
 			s.waitSafeEnd()
 			s.checkContains(p.follows(runbooks, "grep raft.node"), "elected leader")
 		})
