@@ -53,6 +53,8 @@ var Registry = map[string]Proof{
 	"config/README.md | Install | kubectl etcdroll adopt NAME --namespace prod": {Test: install, MustContain: []string{"s.adopts[0]"}},
 	"config/README.md | Let only etcdroll unlock the StatefulSet | kubectl apply -k config/components/admission": {
 		Test: "test/config/admission_test.go: TestAdmissionPolicy", MustContain: []string{`"admission"`}},
+	"config/README.md | Let only etcdroll unlock the StatefulSet | kubectl apply -k config/components/lock-policy": {
+		Test: "test/config/lock_policy_test.go: TestTheMutatingLockPolicy", MustContain: []string{`"lock-policy"`}},
 
 	"docs/charts.md | Your chart and etcdroll | kubectl etcdroll adopt NAME": {
 		Test: "test/charts/charts_test.go: TestChartsAreRolledOrRefused", MustContain: []string{"s.adopt(exitCommands)"}},
@@ -72,7 +74,7 @@ var Registry = map[string]Proof{
 	"docs/events.md | Resume a halted rollout by an event | HALT=$(kubectl -n \"$NS\" get statefulset \"$SET\" -o jsonpath='{.metadata.annotations.etcdroll\\.dev/halt-id}')": {
 		Test: "test/e2e/senders_test.go: TestEventsNeedTheRightServiceAccount", MustContain: []string{`"docs/events.md", "create token"`}},
 
-	"docs/gitops.md | kubectl | kubectl annotate statefulset NAME etcdroll.dev/release=v42 --overwrite":                                    {Run: true},
+	"docs/gitops.md | kubectl | kubectl annotate statefulset NAME etcdroll.dev/release=v42 --overwrite --field-manager=etcdroll-plugin":    {Run: true},
 	"docs/gitops.md | kubectl | kubectl etcdroll wait NAME --timeout=30m":                                                                  {Run: true},
 	"docs/gitops.md | Argo CD | kubectl -n argocd patch configmap argocd-cm --type=merge --patch-file=config/gitops/argocd/argocd-cm.yaml": {Run: true},
 	"docs/configuration.md | Credentials belong to the StatefulSet | kubectl annotate secret etcd-auth etcdroll.dev/statefulset=etcd": {
