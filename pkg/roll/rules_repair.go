@@ -26,7 +26,7 @@ func (o Observed) heldBack(i int) bool {
 // awaitingRepair lists the pods that are down besides this one, and that the new template may cure.
 func (o Observed) awaitingRepair(besides int) (down []int) {
 	for i := range o.Set.PodCount() {
-		if i != besides && !o.Member(i).Reached && (o.broken(i) || !o.Pod(i).Exists && o.heldBack(i)) {
+		if i != besides && !o.Member(i).Reached && (o.broken(i) || !o.Pod(i).Exists) {
 			down = append(down, i)
 		}
 	}
@@ -170,8 +170,8 @@ func (v *view) withoutQuorum(d Decision) Decision {
 func (v *view) withRepairForAPerson(d Decision) Decision {
 	for i := range v.o.Set.PodCount() {
 		pod, problem := v.o.Pod(i), v.o.Member(i).Problem
-		hangs := pod.Usable() && (problem == guard.Unreachable || problem == guard.TimedOut) && !v.o.Member(i).Reached && v.comesBackUnchanged(i)
-		if (hangs || !pod.Exists) && !v.o.RecreatesWithNewTemplate() && v.judge(v.repairPlan(i)).Allows() {
+		hangs := pod.Usable() && (problem == guard.Unreachable || problem == guard.TimedOut) && !v.o.Member(i).Reached && v.o.OutdatedAt(i)
+		if (hangs || !pod.Exists && !v.o.RecreatesWithNewTemplate()) && v.judge(v.repairPlan(i)).Allows() {
 			return v.withCommand(d, "if "+v.o.Set.PodName(i)+" needs the new template, run", v.repairCommand(i))
 		}
 	}
