@@ -77,7 +77,7 @@ var Registry = map[string]Proof{
 	"docs/gitops.md | kubectl | kubectl annotate statefulset NAME etcdroll.dev/release=v42 --overwrite --field-manager=etcdroll-plugin":    {Run: true},
 	"docs/gitops.md | kubectl | kubectl etcdroll wait NAME --timeout=30m":                                                                  {Run: true},
 	"docs/gitops.md | Argo CD | kubectl -n argocd patch configmap argocd-cm --type=merge --patch-file=config/gitops/argocd/argocd-cm.yaml": {Run: true},
-	"docs/configuration.md | Credentials belong to the StatefulSet | kubectl annotate secret etcd-auth etcdroll.dev/statefulset=etcd": {
+	"docs/configuration.md | Credentials belong to the StatefulSet | kubectl annotate secret etcd-auth --field-manager=etcdroll-plugin etcdroll.dev/statefulset=etcd": {
 		Test: "test/e2e/credentials_test.go: TestAnEditorOfTheConfigMapGetsNoPassword", MustContain: []string{`"annotate secret payroll"`, `strings.Cut(message, "kubectl ")`}},
 
 	"docs/knative.md | Install without a broker | kubectl apply -k config/knative": {
@@ -130,7 +130,7 @@ var Registry = map[string]Proof{
 	"docs/drains.md | If a drain does not continue | kubectl label statefulset NAME etcdroll.dev/managed-":                                                 {Run: true},
 	"docs/drains.md | If a drain does not continue | kubectl label statefulset NAME etcdroll.dev/managed=true":                                             {Run: true},
 
-	"docs/gates.md | Override a gate | kubectl annotate statefulset NAME --overwrite etcdroll.dev/override=\"gate=DisruptionAllowed,revision=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}'),until=$(date -u +%FT23:59:59Z),reason=TEXT\"": {Run: true},
+	"docs/gates.md | Override a gate | kubectl annotate statefulset NAME --field-manager=etcdroll-plugin --overwrite etcdroll.dev/override=\"gate=DisruptionAllowed,revision=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}'),until=$(date -u +%FT23:59:59Z),reason=TEXT\"": {Run: true},
 
 	"docs/runbooks.md | Runbooks | kubectl etcdroll status NAME":   showsStatus,
 	"docs/runbooks.md | EtcdrollSetOpen | kubectl etcdroll doctor": runsDoctor,
