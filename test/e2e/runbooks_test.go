@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -27,13 +26,7 @@ func TestAPersonGivesABrokenPodTheNewTemplate(t *testing.T) {
 			s.moveLeaderTo(2)
 			s.runOutOfMemory(0)
 			s.startRollout(withMemory("512Mi"))
-			p := s.newPerson()
-			repair(p, s.waitPrinted(roll.ReasonOtherPodBroken))
-			s.onPrinted(func(command string) { // etcdroll halts if it looks between the patch and the delete
-				if strings.HasPrefix(command, "kubectl etcdroll resume") {
-					p.types(command)
-				}
-			}, roll.ReasonDeleteNeeded)
+			repair(s.newPerson(), s.waitPrinted(roll.ReasonOtherPodBroken))
 			checkDeletions(t, s.waitSafeEnd(), map[int]int{0: 1, 1: 1, 2: 1})
 		})
 	}
