@@ -77,7 +77,7 @@ func evictLikeADrain(u *user, pod string) {
 func followRunbooksOfEtcdroll(u *user) {
 	u.Helper()
 	const inNamespace = "kubectl() { command kubectl \"$@\" --namespace=etcd; }\n"
-	for _, text := range []string{"--tail=20", "rollout restart deployment", "set env", "lockPolicy=true", "etcdroll doctor"} {
+	for _, text := range []string{"--tail=20", "rollout restart deployment", "namespaces={", "lockPolicy=true", "etcdroll doctor"} {
 		block, err := blocks.Find("../..", "docs/runbooks.md", text)
 		must(u.T, err)
 		u.types(inNamespace + strings.ReplaceAll(block, "team-a,team-b", readmeNamespace))
