@@ -127,8 +127,6 @@ var Registry = map[string]Proof{
 	"docs/drains.md | Prepare your cluster | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set evictions=true --wait": {
 		Test: "test/config/evictions_test.go: TestNodesAreDrainedUnderWrites", MustContain: []string{"deploy/charts/etcdroll --namespace etcd --set evictions=true --wait"}},
 	"docs/drains.md | If a drain does not continue | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'eviction reviewed'": {WhyUntested: showsLog},
-	"docs/drains.md | If a drain does not continue | kubectl label statefulset NAME etcdroll.dev/managed-":                                                 {Run: true},
-	"docs/drains.md | If a drain does not continue | kubectl label statefulset NAME etcdroll.dev/managed=true":                                             {Run: true},
 
 	"docs/gates.md | Override a gate | kubectl annotate statefulset NAME --field-manager=etcdroll-plugin --overwrite etcdroll.dev/override=\"gate=DisruptionAllowed,revision=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}'),until=$(date -u +%FT23:59:59Z),reason=TEXT\"": {Run: true},
 

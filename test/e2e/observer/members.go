@@ -31,6 +31,7 @@ func (s Sample) Answered() bool { return !s.Down && !s.Slow }
 
 const (
 	pollOften     = 40 * time.Millisecond
+	pollAmongMany = 125 * time.Millisecond // the polls of many observers would overload etcd
 	pollSeldom    = 250 * time.Millisecond
 	answerTimeout = 2 * time.Second
 )

@@ -40,7 +40,7 @@ func (r *ControlPlaneEtcd) Close() { _ = r.client.Close() }
 // server.
 func (r *ControlPlaneEtcd) StartObserver(ctx context.Context, namespace, name string, members access.Access) (*Observer, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	o := &Observer{namespace: namespace, name: name, members: members, pollEvery: pollOften, changed: make(chan struct{}), cancel: cancel}
+	o := &Observer{namespace: namespace, name: name, members: members, pollEvery: pollAmongMany, changed: make(chan struct{}), cancel: cancel}
 	sets, pods := "/registry/statefulsets/"+namespace+"/"+name, "/registry/pods/"+namespace+"/"+name+"-"
 	for _, prefix := range []string{sets, pods} {
 		if err := r.watchPrefix(ctx, o, prefix); err != nil {
