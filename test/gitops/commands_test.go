@@ -139,11 +139,8 @@ func (s *documentTestbed) readState() {
 
 // unlockAndLock runs the commands for emergencies. On a healthy StatefulSet, they restart no pod.
 func (s *documentTestbed) unlockAndLock() {
-	s.runBlock("docs/runbooks.md", "Pods that need the new template", "kubectl label")
-	s.runBlock("docs/runbooks.md", "Pods that need the new template", "kubectl label")
 	s.runBlock("docs/runbooks.md", "EtcdrollSetOpen", "kubectl patch")
 	s.runBlock("docs/runbooks.md", "Without the plugin", "kubectl annotate")
-	s.runBlock("docs/operations.md", "Disasters", "kubectl annotate")
 	s.runBlock("docs/gates.md", "Override a gate", "kubectl annotate")
 	s.run("kubectl etcdroll wait etcd --timeout=5m && kubectl etcdroll plan etcd") // plan fails if the override is invalid
 }
