@@ -204,7 +204,7 @@ func pausedRollout(v *view) (Decision, bool) {
 	if !v.o.Paused {
 		return Decision{}, false
 	}
-	return v.pause(ReasonPaused, "paused; to continue, remove the annotation etcdroll.dev/paused"), true
+	return v.pause(ReasonPaused, "paused by the annotation etcdroll.dev/paused; to continue, run: "+v.resumeCommand()), true
 }
 
 // unapprovedRollout does nothing until a person approves the present template. Without this rule,

@@ -193,7 +193,7 @@ type Record struct {
 	Command     string             `json:"command,omitempty"`     // with which the message of a block ends
 	PassingHalt bool               `json:"passingHalt,omitempty"` // the setting autoResume may end the present halt
 	Recovery    *Recovery          `json:"recovery,omitempty"`
-	Revisions   map[int]string     `json:"revisions,omitempty"` // that the pods ran last, by index; "" if a restart is counted already
+	Revisions   map[int]string     `json:"revisions,omitempty"` // that the pods ran last, by index; "" if the next pod is no unguarded restart
 	Unguarded   []UnguardedRestart `json:"unguarded,omitempty"`
 
 	FoundUnlockedAt time.Time `json:"foundUnlockedAt,omitzero"` // when etcdroll last saw a partition that another tool had lowered

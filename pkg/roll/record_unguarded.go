@@ -67,6 +67,9 @@ func (r *Record) noteUnguardedRestarts(o Observed) {
 		if !pod.Missing() {
 			revisions[i] = pod.Revision
 		}
+		if o.broken(i) { // whoever replaces it restarts no member
+			revisions[i] = ""
+		}
 	}
 	r.Revisions = revisions
 }

@@ -83,6 +83,9 @@ func TestWithoutTheRightARepairIsAPrintedCommand(t *testing.T) {
 	if d := Next(with(o, newRevisionIsCurrent, func(o *Observed) { o.MayDelete = guard.No })); d.Outcome != Blocked {
 		t.Errorf("between the two halves of the command: %s", d)
 	}
+	if d := Next(afterStep(o, func(o *Observed) { o.Set.Strategy, o.MayDelete = guard.OnDelete, guard.No })); d.Outcome != Blocked {
+		t.Errorf("while a person uses OnDelete instead: %s", d)
+	}
 	if d := Next(with(o, newTemplate(`x"}}'; rm -rf / #`))); d.Outcome != Blocked || strings.Contains(d.Message, "rm -rf") {
 		t.Errorf("with a revision that a shell would interpret: %s", d)
 	}

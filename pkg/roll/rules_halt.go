@@ -59,6 +59,10 @@ func (v *view) resume(why string) Decision {
 	return d
 }
 
+func (v *view) resumeCommand() string {
+	return fmt.Sprintf("kubectl etcdroll resume %s -n %s", v.o.Set.Name, v.o.Set.Namespace)
+}
+
 // haltsAboutAPod are the halts of which the pods and the members show whether their cause lasts.
 var haltsAboutAPod = []Reason{
 	ReasonNotReady, ReasonPodBroken, ReasonUnschedulable, ReasonNotHealthy, ReasonPodStuckTerminating, ReasonPodNotRecreated, ReasonDeleteNeeded,
@@ -116,8 +120,7 @@ func (v *view) reportRecovery(now *Recovery) Decision {
 	if now != nil && now.AutoResume { // the gates may pass at any time, and the trigger's own events become rare
 		d.Outcome, d.After = Waiting, 2*time.Second
 	}
-	resume := fmt.Sprintf("kubectl etcdroll resume %s -n %s", v.o.Set.Name, v.o.Set.Namespace)
-	status := v.o.Status
+	resume, status := v.resumeCommand(), v.o.Status
 	switch {
 	case now == stored, now != nil && stored != nil && *now == *stored:
 		return d

@@ -96,7 +96,8 @@ func (v *view) replaceBroken(index int, verdict guard.Verdict) Decision {
 		d := v.report(ReasonOtherPodBroken, index, v.judge(guard.Plan{Pod: v.highestOutdated()}).Objections(),
 			name+" is down, and Kubernetes would create it from the same template again")
 		return v.withCommand(d, "to give it the new template, run", v.repairCommand(index))
-	case !v.mayDelete() && kind == StepDelete && v.o.Set.Strategy == guard.RollingUpdate: // the rollout goes on when a person deletes the pod
+	case !v.mayDelete() && kind == StepDelete && (v.o.Set.Strategy == guard.RollingUpdate || v.o.Record.Command != ""):
+		// A person may be in the middle of a repair that began with another command. It must not end in a halt.
 		return v.withCommand(v.report(ReasonDeleteNeeded, index, nil, name+" is broken and etcdroll may not delete pods"), "run", v.deleteCommand(index))
 	case !v.mayDelete():
 		command := v.deleteCommand(index)

@@ -72,8 +72,8 @@ func alarmInTheWay(v *view) (Decision, bool) {
 }
 
 func (v *view) whyHeldBack(index int) string {
-	return fmt.Sprintf("Kubernetes does not create %s while the alarm NOSPACE keeps %s unready. A member with the old quota raises the alarm again "+
-		"at the next write; if you cannot stop the writers, change the path of the readiness probe to /health?exclude=NOSPACE",
+	return fmt.Sprintf("Kubernetes would not create a new %s while the alarm NOSPACE keeps %s unready. A member with the old quota raises the alarm again "+
+		"at the next write; if you cannot stop the writers, add the parameter exclude=NOSPACE to the path of the readiness probe",
 		v.o.Set.PodName(index), v.o.Set.PodName(v.alarmed[0]))
 }
 

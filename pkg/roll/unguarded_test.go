@@ -41,6 +41,7 @@ func TestRestartsThatEtcdrollKnowsOfAreNotUnguarded(t *testing.T) {
 		"its own step":                 onePodReplaced(),
 		"its repair":                   beingRepaired(),
 		"its printed command":          with(printed, newRevisionIsCurrent, updated(0)),
+		"its command without a quorum": afterStep(afterStep(with(outdated(3), crashing(0, 1), maySetRevision)), updated(0)),
 		"an eviction of a current pod": with(converged(3), partitionSet(0), terminating(2)),
 		"a canary before the adoption": with(outdated(3), updated(2), partitionSet(2)),
 	} {

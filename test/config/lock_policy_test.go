@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/util/retry"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
@@ -72,8 +73,12 @@ func (m manifest) withoutLabel() manifest {
 func (m manifest) try(command string) error {
 	text, err := json.Marshal(m.StatefulSet)
 	must(m.t, err)
-	_, err = shared.Kubectl(m.t.Context(), text, append(strings.Fields(command), "--validate=false", "-f", "-")...)
-	return err
+	// kubectl replace sends the resourceVersion that it has read, and the controller may write the status meanwhile.
+	isConflict := func(err error) bool { return strings.Contains(err.Error(), "the object has been modified") }
+	return retry.OnError(retry.DefaultRetry, isConflict, func() error {
+		_, err := shared.Kubectl(m.t.Context(), text, append(strings.Fields(command), "--validate=false", "-f", "-")...)
+		return err
+	})
 }
 
 // send runs kubectl with the manifest, and checks the partition that results.

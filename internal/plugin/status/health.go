@@ -22,7 +22,7 @@ func (s *Status) addHealth(observed roll.Observed) {
 		return
 	}
 	isReachable := anyAnswers(observed)
-	for i := range observed.Set.Replicas {
+	for i := range observed.Set.PodCount() {
 		why := whyPodIsDown(observed.Pod(i))
 		if why == "" && isReachable {
 			why = whyMemberIsDown(observed.Member(i))
@@ -31,10 +31,21 @@ func (s *Status) addHealth(observed roll.Observed) {
 			s.Down = append(s.Down, terminal.OneLine(observed.Set.PodName(i)+" "+why))
 		}
 	}
+	if s.Converged && observed.OutOfSpace() { // the function does not look at a converged StatefulSet
+		s.Down = slices.Insert(s.Down, 0, "etcd has the alarm NOSPACE, and refuses writes")
+		s.Remedy = s.Flags.AddTo(spaceAdvice(observed).String())
+	}
 	if s.Converged && len(s.Down) == 0 && len(observed.Members) > 0 && !isReachable {
 		s.Notes = append(s.Notes, "all pods are Ready, but no member answers this command, so their health is not known")
 	}
 	s.Healthy = isReachable && len(s.Down) == 0 && len(observed.Alarms) == 0
+}
+
+func spaceAdvice(observed roll.Observed) guard.Advice {
+	if room := guard.JudgeGate(guard.DatabaseBelowQuota, observed.Snapshot, guard.HealthOnly); !room.Passed {
+		return room.Advice
+	}
+	return observed.Advice(roll.ReasonOutOfSpace)
 }
 
 // anyAnswers reports whether the silence of a member means something. If no member answers, it is more likely that
