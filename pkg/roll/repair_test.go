@@ -69,7 +69,7 @@ func TestNoRepairBeginsUnlessItIsSafe(t *testing.T) {
 		},
 	} {
 		d := Next(with(outdated(3), ledBy(2), crashing(0), maySetRevision, change))
-		if d.Write.CurrentRevision != "" || d.Disruption() > InterruptsNothing || strings.Contains(d.Message, "run: ") {
+		if d.Write.CurrentRevision != "" || d.Disruption() > InterruptsNothing || strings.Contains(d.Message, "kubectl -n db") {
 			t.Errorf("%s: %s", name, d)
 		}
 	}
