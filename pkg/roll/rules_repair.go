@@ -104,7 +104,7 @@ func (v *view) replaceBroken(index int, verdict guard.Verdict) Decision {
 		if unchanged {
 			command = cmp.Or(v.repairCommand(index), command)
 		}
-		return v.halt(ReasonDeleteNeeded, index, name+" is broken and etcdroll may not delete pods; to repair it before you resume the rollout, run: "+command)
+		return v.halt(ReasonDeleteNeeded, index, name+" is broken and etcdroll may not delete pods; run: "+command)
 	}
 	return v.takeDown(kind, ReasonRecovered, index, verdict, name+" is broken; etcdroll deletes it, and Kubernetes creates it again")
 }
