@@ -67,7 +67,7 @@ func disarm(ctx context.Context, c *plugin.CLI, name string) error {
 		c.Printf("%s: disarmed the NOSPACE alarm of %s", set, raisedBy)
 	}
 	if warnings := quotaWarnings(ctx, cluster, observed); len(warnings) > 0 {
-		c.PrintLines(append(warnings, "To make room, raise --quota-backend-bytes in the template, or compact and defragment etcd."))
+		c.PrintLines(append(warnings, "They need a pod with a higher --quota-backend-bytes, or a compaction and a defragmentation. Until then, stop the clients that write."))
 	}
 	return nil
 }
