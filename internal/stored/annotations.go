@@ -97,6 +97,12 @@ func EncodeRecord(r roll.Record) (string, error) {
 		func() {}, // the whole record
 		func() { r.Stops, r.Overrides = nil, nil },
 		func() {
+			if r.Recovery != nil {
+				r.Recovery = new(*r.Recovery)
+				r.Recovery.HaltMessage = safetext.OneLine(r.Recovery.HaltMessage, 300)
+			}
+		},
+		func() {
 			r.RecentRevisions = r.RecentRevisions[max(0, len(r.RecentRevisions)-settings.MaxRevisionsPerHour-1):]
 		}, // one more than allowed halts the rollout
 		func() { r.Starts, r.Revisions = nil, nil },

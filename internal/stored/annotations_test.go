@@ -168,3 +168,11 @@ func TestTheGateForAlarmsCanBeOverriddenAlthoughItIsHard(t *testing.T) {
 		t.Errorf("got %v, %v", got, problem)
 	}
 }
+
+func TestTheMessageOfAHaltCannotMakeTheRecordTooLong(t *testing.T) {
+	recovery := &roll.Recovery{HaltMessage: strings.Repeat("<", messageLength), CauseGone: true}
+	text, err := EncodeRecord(roll.Record{Recovery: recovery})
+	if r, _ := ParseRecord(text); err != nil || !r.Recovery.CauseGone || len(recovery.HaltMessage) != messageLength {
+		t.Errorf("error %v, record %.100s", err, text)
+	}
+}
