@@ -48,7 +48,7 @@ func newRepair(seed uint64, p product, change func(*profile)) *repair {
 // run ends when the set has converged. It calls each after every tick.
 func (r *repair) run(each func(ticksSinceCure int)) {
 	const personNeeds = 60 // ticks, during which the message stays the same
-	began, shown, shownAt := r.tick, "", 0
+	began, shown, shownAt, resumed := r.tick, "", 0, false
 	done := r.runUntil(3*r.maxTicks(), func() bool {
 		r.check()
 		each(r.tick - began)
@@ -57,6 +57,12 @@ func (r *repair) run(each func(ticksSinceCure int)) {
 			shown, shownAt = message, r.tick
 		} else if r.tick-shownAt >= personNeeds && r.runShownCommand() {
 			r.commands, shownAt = r.commands+1, r.tick
+		}
+		// A function that dies three times between its write and its delete has used up the attempts. For each halt,
+		// status prints the command to resume. Once the faults are over, one must be enough.
+		if r.halted() && r.set.status.Reason == roll.ReasonAttemptsExhausted && !r.faultsOn && !resumed {
+			r.resume()
+			r.commands, resumed = r.commands+1, true
 		}
 		return r.converged() && !r.ailment.alarm
 	})
