@@ -188,7 +188,8 @@ func TestWaitingForATurnEndsWith503(t *testing.T) {
 func TestASlowReconciliationEndsWithinTenSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(3).withNewTemplate()
-		cluster.Before["get statefulset"] = func() { time.Sleep(stepTime - minActTime) }
+		// Just past the deadline: at the deadline itself, either of the two timers can fire first.
+		cluster.Before["get statefulset"] = func() { time.Sleep(stepTime - minActTime + time.Millisecond) }
 		h := newHandler(cluster)
 		h.MaxWait = time.Minute
 		began := time.Now()

@@ -158,7 +158,7 @@ var Reasons = []Explanation{
 	because(ReasonOtherPodBroken, "A pod is down, and etcdroll lacks a permission to give it the new template.",
 		guard.Say("Run the command in the message. To let etcdroll do this, set repairPods: true in the values of the Helm chart.")),
 	because(ReasonOutOfSpace, "The quota is high enough, but the alarm NOSPACE still stops writes or keeps pods unready.",
-		guard.Say("If it comes back because clients write, stop them, or let the readiness probe ignore it.").Run("To disarm the alarm", "kubectl etcdroll disarm NAME")),
+		guard.Say("A member with the old quota raises the alarm again at the next write: stop the clients, or let the readiness probe ignore the alarm.").Run("To disarm the alarm", "kubectl etcdroll disarm NAME")),
 	because(ReasonLeaderUnknown, "etcdroll does not know which member is the leader.",
 		guard.Say(waitForLeader)),
 	because(ReasonNoCandidate, "The next pod runs the leader, and no other member can take over.",

@@ -118,7 +118,7 @@ func (w *world) startContainer(i int, p *pod) {
 	if w.tick < p.runAt {
 		return
 	}
-	p.running, p.started, p.trouble = true, w.tick, guard.NoTrouble
+	p.running, p.started, p.trouble, p.alarmed = true, w.tick, guard.NoTrouble, w.probeFails(p.revision)
 	if p.joinAt < w.tick { // the container starts later than createPod has planned
 		w.planStart(i, p, w.tick)
 	}
@@ -140,7 +140,7 @@ func (w *world) runContainer(i int, p *pod) {
 	if w.tick >= p.joinAt && !w.members[i].running {
 		w.joinMember(i)
 	}
-	p.alarmed = w.tick >= p.readyAt && w.probeFails(p.revision)
+	p.alarmed = w.probeFails(p.revision)
 	if ready := w.tick >= p.readyAt && !p.alarmed; ready && !p.ready || p.alarmed && p.ready {
 		p.ready, p.readyChange = ready, w.tick
 	}

@@ -80,7 +80,7 @@ type unlock struct {
 type pod struct {
 	exists, terminating, running, ready, failed bool
 
-	alarmed bool // not Ready only because etcd is out of space
+	alarmed bool // runs, and its probe fails because etcd is out of space; only its member shows whether it is up
 
 	uid, resourceVersion          int
 	revision                      int

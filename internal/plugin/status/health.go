@@ -32,8 +32,7 @@ func (s *Status) addHealth(observed roll.Observed) {
 		}
 	}
 	if s.Converged && observed.OutOfSpace() { // the function does not look at a converged StatefulSet
-		s.Down = slices.Insert(s.Down, 0, "etcd has the alarm NOSPACE, and refuses writes")
-		s.Remedy = s.Flags.AddTo(spaceAdvice(observed).String())
+		s.Remedy = "etcd has the alarm NOSPACE, and refuses writes. " + s.Flags.AddTo(spaceAdvice(observed).String())
 	}
 	if s.Converged && len(s.Down) == 0 && len(observed.Members) > 0 && !isReachable {
 		s.Notes = append(s.Notes, "all pods are Ready, but no member answers this command, so their health is not known")
@@ -45,7 +44,9 @@ func spaceAdvice(observed roll.Observed) guard.Advice {
 	if room := guard.JudgeGate(guard.DatabaseBelowQuota, observed.Snapshot, guard.HealthOnly); !room.Passed {
 		return room.Advice
 	}
-	return observed.Advice(roll.ReasonOutOfSpace)
+	advice := observed.Advice(roll.ReasonOutOfSpace)
+	advice.Text = "Every database has room again."
+	return advice
 }
 
 // anyAnswers reports whether the silence of a member means something. If no member answers, it is more likely that

@@ -16,7 +16,7 @@ func TestAConvergedSetThatIsOutOfSpaceGetsTheDisarmCommandOnlyWhenItHasRoom(t *t
 			Probed: true, Members: []guard.Member{{Reached: true, Leader: 1, DBSize: size, Quota: 100}},
 			AlarmsRead: guard.Yes, Alarms: []guard.Alarm{{Kind: guard.AlarmNoSpace}}, Limits: guard.DefaultLimits(),
 		}})
-		if !s.IsDegraded() || s.Remedy == "" || strings.HasSuffix(s.Remedy, "kubectl etcdroll disarm etcd -n db") != hasRoom {
+		if s.Healthy || s.Remedy == "" || strings.HasSuffix(s.Remedy, "kubectl etcdroll disarm etcd -n db") != hasRoom {
 			t.Errorf("%d of 100 bytes: down %q, remedy %q", size, s.Down, s.Remedy)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // Summary returns the most important results in one line.
 func Summary(rows []Row) string {
 	sum, faults, failed := total(rows)
-	return fmt.Sprintf("Until now, we have made %d rollouts with %d faults. Rollouts with a broken guarantee: %d. Lost writes: %d of %d.\n",
+	return fmt.Sprintf("The latest run had %d rollouts with %d faults. Rollouts with a broken guarantee: %d. Lost writes: %d of %d.\n",
 		len(rows), faults, failed, sum.Lost, sum.Acked)
 }
 
