@@ -57,6 +57,7 @@ func TestAutoResumeEndsOnlyHaltsForAPassingCause(t *testing.T) {
 	}
 }
 
+// Case SS-35 in test/cases.
 func TestAPodThatIsBackOnTheOldTemplateDoesNotEndTheCause(t *testing.T) {
 	o := with(haltedBy(guard.ImageTrouble), recovered(2), autoResume, later(time.Hour))
 	o.Pods[2].Revision = oldRev

@@ -91,7 +91,9 @@ func (f rollFn) resume(t *testing.T, id string) int {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := http.Post("http://"+f.address, "application/cloudevents+json", bytes.NewReader(body))
+	// An idle connection would be the oldest, which the function closes first when there are too many.
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	answer, err := client.Post("http://"+f.address, "application/cloudevents+json", bytes.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -102,7 +102,7 @@ var objects = map[string]any{
 	},
 }
 
-// set returns a StatefulSet whose rollout is halted.
+// set returns a StatefulSet whose rollout is halted, for a reason that only a resume ends. So no event leads to its members.
 func set(name string, managed bool) *appsv1.StatefulSet {
 	three := int32(3)
 	s := &appsv1.StatefulSet{
@@ -111,7 +111,7 @@ func set(name string, managed bool) *appsv1.StatefulSet {
 			Namespace: "db", Name: name, UID: "uid", ResourceVersion: "10", Generation: 3,
 			Annotations: map[string]string{
 				events.AnnotationAuthentication: events.AuthenticationNone,
-				events.AnnotationConfig:         "etcd-settings", events.AnnotationPhase: string(roll.PhaseHalted), events.AnnotationReason: "NotReady",
+				events.AnnotationConfig:         "etcd-settings", events.AnnotationPhase: string(roll.PhaseHalted), events.AnnotationReason: "AttemptsExhausted",
 				events.AnnotationHaltID: haltID, events.AnnotationHaltedRevision: "etcd-b",
 				events.AnnotationRollout: `{"uid":"uid","seq":9,"target":"etcd-b","generation":3}`,
 			},

@@ -14,6 +14,7 @@ func TestEveryGapIsReported(t *testing.T) {
 	if gaps := coverageOf(exists, "").gaps(); len(gaps) > 0 {
 		t.Fatalf("nothing is missing, but gaps reports: %v", gaps)
 	}
+	delete(exists, tooRare)
 	for name := range exists {
 		want := name + " was never used"
 		if why := unreachableBecause[name]; why != "" {
