@@ -219,12 +219,12 @@ func TestSlowSendersAreCutOff(t *testing.T) {
 	var wait sync.WaitGroup
 	begin := time.Now()
 	for i := range 200 {
+		// All are open before the valid request. One that a hundred newer ones overtake is closed as the oldest.
+		c, err := net.Dial("tcp", f.address)
+		if err != nil {
+			t.Fatalf("connection %d: %v", i, err)
+		}
 		wait.Go(func() {
-			c, err := net.Dial("tcp", f.address)
-			if err != nil {
-				t.Errorf("connection %d: %v", i, err)
-				return
-			}
 			defer func() { _ = c.Close() }()
 			fmt.Fprint(c, "POST / HTTP/1.1\r\nHost: x\r\nX: ")
 			for time.Since(begin) < 20*time.Second {
