@@ -37,7 +37,7 @@ func (r Record) lastRevisions() map[int]string {
 
 // noteUnguardedRestarts finds outdated pods that Kubernetes has replaced, or is replacing, without a step of etcdroll.
 func (r *Record) noteUnguardedRestarts(o Observed) {
-	if r.Done || !o.Set.Managed || o.Set.Deleting || len(o.Pods) < o.Set.PodCount() {
+	if r.Done || o.Set.UID == "" || !o.Set.Managed || o.Set.Deleting || len(o.Pods) < o.Set.PodCount() {
 		return
 	}
 	revisions := copied(r.Revisions)

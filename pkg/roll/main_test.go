@@ -1,0 +1,15 @@
+package roll
+
+import (
+	"flag"
+	"testing"
+)
+
+// TestMain seeds the property tests, so that each run checks the same observations. To search further, pass
+// -rapid.seed=0 and a higher -rapid.checks, or run make fuzz.
+func TestMain(m *testing.M) {
+	if err := flag.Set("rapid.seed", "1"); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
