@@ -48,6 +48,7 @@ if [[ -n $npm_registry ]]; then
   (cd "$root/pulumi" && rm -rf dist && npm ci --ignore-scripts --no-audit --no-fund && npm run build) >&2
   mkdir "$parts/npm"
   cp -R "$root"/pulumi/{package.json,README.md,dist} "$root/LICENSE" "$parts/npm"
+  cp -R "$parts/etcdroll/." "$parts/npm/dist/chart" # with the images of this release
   (cd "$parts/npm" && npm pkg set "version=${version#v}" && npm pack --ignore-scripts --pack-destination "$out") >&2
   package=$out/etcdroll-pulumi-${version#v}.tgz
   published=$(npm view "@etcdroll/pulumi@${version#v}" dist.shasum --registry="$npm_registry" 2>/dev/null) || true

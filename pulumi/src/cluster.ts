@@ -1,13 +1,27 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { KubeConfig } from "@kubernetes/client-node" with { "resolution-mode": "import" };
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
+import { proxyFor } from "./proxy";
 import { StatefulSet } from "./state";
 
 /** The settings of a Kubernetes provider that say which cluster it uses, and as which user. */
 export interface Connection {
-  /** A kubeconfig file, or its content. */
-  kubeconfig?: string;
+  /** A kubeconfig file, or its content: as text, or as an object like that of `eks.Cluster`. */
+  kubeconfig?: string | object;
   context?: string;
+  /** Replaces the cluster of the context. */
+  cluster?: string;
+}
+
+/** Returns the provider that applies the resource, or nothing for the default provider. */
+export function providerOf(resource: pulumi.Resource): pulumi.ProviderResource | undefined {
+  return resource.getProvider("kubernetes:apps/v1:StatefulSet");
+}
+
+function setting(resource: pulumi.Resource, name: string): pulumi.Output<string> | undefined {
+  const provider = providerOf(resource) as unknown as Record<string, pulumi.Output<string>> | undefined;
+  return provider ? provider[name] : new pulumi.Config("kubernetes").getSecret(name);
 }
 
 /**
@@ -15,19 +29,20 @@ export interface Connection {
  * gets them from this package.
  */
 export function connectionOf(resource: pulumi.Resource): pulumi.Output<Connection> {
-  const provider = resource.getProvider("kubernetes:apps/v1:StatefulSet") as unknown as Record<keyof Connection, pulumi.Output<string>> | undefined;
-  const config = new pulumi.Config("kubernetes"); // the settings of the default provider
-  return provider
-    ? pulumi.output({ kubeconfig: provider.kubeconfig, context: provider.context })
-    : pulumi.output({ kubeconfig: config.getSecret("kubeconfig"), context: config.getSecret("context") });
+  return pulumi.output({ kubeconfig: setting(resource, "kubeconfig"), context: setting(resource, "context"), cluster: setting(resource, "cluster") });
 }
 
-/** Returns a function that reads StatefulSets. */
-export async function reader({ kubeconfig, context }: Connection): Promise<(set: { namespace: string; name: string }) => Promise<StatefulSet>> {
-  const { AppsV1Api, KubeConfig } = await import("@kubernetes/client-node");
-  const config = new KubeConfig();
-  const file = kubeconfig?.replace(/^~(?=\/)/, homedir());
-  if (!file) {
+/** Says whether the provider of the resource uses server-side apply. */
+export function appliesServerSide(resource: pulumi.Resource): pulumi.Output<boolean> {
+  return pulumi.output(setting(resource, "enableServerSideApply"))
+    .apply((enabled) => String(enabled ?? process.env.PULUMI_K8S_ENABLE_SERVER_SIDE_APPLY ?? true) === "true");
+}
+
+/** Returns the kubeconfig as the provider uses it. */
+export async function kubeConfig({ kubeconfig, context, cluster }: Connection): Promise<KubeConfig> {
+  const config = new (await import("@kubernetes/client-node")).KubeConfig();
+  const file = typeof kubeconfig === "object" ? JSON.stringify(kubeconfig) : kubeconfig?.replace(/^~(?=\/)/, homedir());
+  if (!file || file === process.env.KUBECONFIG) { // the variable can be a list of files
     config.loadFromDefault();
   } else if (existsSync(file)) {
     config.loadFromFile(file);
@@ -37,6 +52,20 @@ export async function reader({ kubeconfig, context }: Connection): Promise<(set:
   if (context) {
     config.setCurrentContext(context);
   }
-  const api = config.makeApiClient(AppsV1Api);
+  if (cluster) {
+    config.contexts = config.contexts.map((each) => ({ ...each, cluster }));
+  }
+  const current = config.getCurrentCluster();
+  if (!current) {
+    throw new Error(`the kubeconfig of the provider has no ${cluster ? `cluster "${cluster}" or no ` : ""}context "${config.getCurrentContext()}"`);
+  }
+  config.clusters = [{ ...current, proxyUrl: current.proxyUrl ?? proxyFor(current.server) }];
+  return config;
+}
+
+/** Returns a function that reads StatefulSets. */
+export async function reader(connection: Connection): Promise<(set: { namespace: string; name: string }) => Promise<StatefulSet>> {
+  const { AppsV1Api } = await import("@kubernetes/client-node");
+  const api = (await kubeConfig(connection)).makeApiClient(AppsV1Api);
   return ({ namespace, name }) => api.readNamespacedStatefulSet({ namespace, name });
 }

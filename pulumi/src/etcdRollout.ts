@@ -1,14 +1,25 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { Connection, connectionOf, reader } from "./cluster";
-import { waitUntilConverged } from "./wait";
+import { connectionOf, providerOf, reader } from "./cluster";
+import { DependsOn, resourcesIn, waitUntilApplied } from "./dependencies";
+import { managedLabel, skipAwaitAnnotation } from "./keys";
+import { Applied, waitUntilConverged } from "./wait";
+import { fail, messageOf, settled, Waiter } from "./waiter";
+import { defaultTimeoutSeconds } from "./waiting";
 
-/** A StatefulSet, or a chart, YAML file or directory that contains it. */
-export type StatefulSetSource = k8s.apps.v1.StatefulSet | (pulumi.Resource & { resources: pulumi.Output<any> });
+/** A StatefulSet; a chart, Helm release, YAML file or directory that contains it; or its name. */
+export type StatefulSetSource =
+  | k8s.apps.v1.StatefulSet
+  | k8s.helm.v3.Release
+  | (pulumi.Resource & { resources: pulumi.Output<any> })
+  | { namespace: pulumi.Input<string>; name: pulumi.Input<string> };
 
 /** Arguments of {@link EtcdRollout}. */
 export interface EtcdRolloutArgs {
-  /** The StatefulSet, or the chart, YAML file or directory that contains it. */
+  /**
+   * The StatefulSet, or the chart, Helm release, YAML file or directory that contains it. If you give only its name
+   * and namespace, set the option `dependsOn` to the resource that changes it.
+   */
   statefulSet: StatefulSetSource;
   /** How many seconds the rollout may take. Default: 1800. */
   timeoutSeconds?: number;
@@ -18,7 +29,7 @@ export interface EtcdRolloutArgs {
  * Waits until etcdroll has rolled out a StatefulSet. If the rollout is halted, `pulumi up` fails with the reason.
  *
  * Each `pulumi up` looks at the StatefulSet, even if nothing has changed. So it waits again for a rollout that has
- * not converged. Resources that depend on this one are updated after the rollout.
+ * not converged. Resources that depend on this one are created or updated only after the rollout has converged.
  *
  * @example
  * ```ts
@@ -26,66 +37,72 @@ export interface EtcdRolloutArgs {
  * new EtcdRollout("etcd", { statefulSet: manifests });
  * ```
  */
-export class EtcdRollout extends pulumi.ComponentResource {
+export class EtcdRollout extends Waiter<pulumi.CustomResource | undefined> {
+  /** @internal Known after the rollout has converged, and in a preview. */
+  readonly finished: pulumi.Output<unknown>;
+
   constructor(name: string, args: EtcdRolloutArgs, opts?: pulumi.ComponentResourceOptions) {
-    // Pulumi does not store functions. So the stored inputs never change, and a preview shows no difference.
-    super("etcdroll:index:EtcdRollout", name, { args: () => args }, opts);
-  }
-
-  /** Pulumi calls this from the constructor. It updates dependent resources after this has returned. */
-  protected override async initialize(inputs: pulumi.Inputs, _opts: unknown, name: string): Promise<void> {
-    const finished = this.waitOrFail(inputs.args(), name);
-    this.registerOutputs({ finished }); // Pulumi does not end the program before this promise is settled
-    await finished;
-  }
-
-  private async waitOrFail({ statefulSet, timeoutSeconds = 1800 }: EtcdRolloutArgs, name: string): Promise<void> {
-    const report = (text: string) => void pulumi.log.info(text, this, undefined, true);
-    const problem = await settled(pulumi.all([setsIn(statefulSet), connectionOf(statefulSet)])
-      .apply(([sets, connection]) => wait(sets, connection, timeoutSeconds, report).then(() => undefined, (error: Error) => error.message)));
-    if (problem !== undefined) {
-      this.fail(name, problem);
-    }
-  }
-
-  /**
-   * Registers a resource that cannot be created, so that Pulumi treats a failed rollout like any other failed resource.
-   * If the program threw an error instead, and other resources depended on the rollout, the Automation API would hang.
-   */
-  private fail(name: string, problem: string): void {
-    const hook = new pulumi.ResourceHook(`rollout of ${name}`, () => { throw new Error(problem); }, { onDryRun: true });
-    new pulumi.ComponentResource("etcdroll:index:Converged", name, {}, { parent: this, hooks: { beforeCreate: [hook] } });
+    super("etcdroll:index:EtcdRollout", name, (self) => {
+      const owner = pulumi.Resource.isInstance(args.statefulSet) ? args.statefulSet : self; // whose provider has the cluster
+      return wait(self, owner, args, opts?.dependsOn).then(() => undefined, (error) => fail(self, name, messageOf(error), providerOf(owner)));
+    }, opts);
+    this.finished = pulumi.output(this.getData()).apply((failure) => failure?.id);
   }
 }
 
-type Metadata = k8s.types.output.meta.v1.ObjectMeta;
-
-/** Returns the metadata of the StatefulSets after Pulumi has applied them. */
-function setsIn(source: StatefulSetSource): pulumi.Output<Metadata[]> {
-  const resources: pulumi.Output<object> = "resources" in source ? source.resources : pulumi.output([source]);
-  return resources.apply((all) => pulumi.all(Object.values(all).filter(k8s.apps.v1.StatefulSet.isInstance).map((set) => set.metadata)));
+async function wait(self: pulumi.Resource, owner: pulumi.Resource, args: EtcdRolloutArgs, dependsOn: DependsOn): Promise<void> {
+  await waitUntilApplied(await resourcesIn([owner, dependsOn], self));
+  const [sets, connection] = await Promise.all([setsOf(args.statefulSet), settled(connectionOf(owner))]);
+  if (pulumi.runtime.isDryRun()) {
+    return;
+  }
+  if (!sets || !connection) {
+    throw new Error("Pulumi does not know the StatefulSet or its cluster");
+  }
+  const read = await reader(connection);
+  const times = { timeoutSeconds: args.timeoutSeconds ?? defaultTimeoutSeconds, silenceSeconds: 300, pollSeconds: 2 };
+  const managed = await Promise.all(sets.map((set) =>
+    waitUntilConverged(set, () => read(set), times, (text) => void pulumi.log.info(`${set.name}: ${text}`, self, undefined, true))
+      .catch((error: Error) => { throw new Error(`StatefulSet ${set.namespace}/${set.name}: ${error.message}`); })));
+  if (!managed.includes(true)) {
+    throw new Error(noLabel);
+  }
 }
 
-async function wait(sets: Metadata[], connection: Connection, timeoutSeconds: number, report: (text: string) => void): Promise<void> {
-  const managed = sets.filter((set) => set.labels?.["etcdroll.dev/managed"] === "true");
+const noLabel = `no StatefulSet has the label ${managedLabel}: "true". Add it to the metadata of the StatefulSet, not to its pod template`;
+
+/** Returns the StatefulSets to wait for, or nothing if Pulumi does not know them yet. */
+async function setsOf(source: StatefulSetSource): Promise<Applied[] | undefined> {
+  if (!pulumi.Resource.isInstance(source)) {
+    return settled([{ namespace: source.namespace, name: source.name }]);
+  }
+  if (k8s.helm.v3.Release.isInstance(source)) {
+    return settled(pulumi.all([source.resourceNames, source.namespace]).apply(([names, namespace]) => setsOfRelease(names, namespace)));
+  }
+  const all: pulumi.Output<object> = "resources" in source ? source.resources : pulumi.output([source]);
+  const sets = await settled(all.apply((each) => Object.values(each).filter(k8s.apps.v1.StatefulSet.isInstance).map((set) => set.metadata)));
+  if (!sets) {
+    return undefined;
+  }
+  const managed = sets.filter((set) => set.labels?.[managedLabel] === "true");
   if (managed.length === 0) {
-    throw new Error('no StatefulSet has the label etcdroll.dev/managed: "true". Add it to the metadata of the StatefulSet, not to its pod template');
+    throw new Error(noLabel);
   }
-  for (const { name, annotations } of managed) {
-    if (annotations?.["pulumi.com/skipAwait"] !== "true") {
-      throw new Error(`StatefulSet ${name} needs the annotation pulumi.com/skipAwait: "true". Without it, Pulumi does not notice the end of a rollout`);
-    }
+  const awaited = managed.find((set) => set.annotations?.[skipAwaitAnnotation] !== "true");
+  if (awaited) {
+    throw new Error(needsSkipAwait(awaited.name));
   }
-  if (!pulumi.runtime.isDryRun()) {
-    const read = await reader(connection);
-    const times = { timeoutSeconds, silenceSeconds: 300, pollSeconds: 2 };
-    await Promise.all(managed.map((set) =>
-      waitUntilConverged(set, () => read(set), times, (text) => report(`${set.name}: ${text}`))
-        .catch((error: Error) => { throw new Error(`StatefulSet ${set.namespace}/${set.name}: ${error.message}`); })));
-  }
+  return managed;
 }
 
-/** Waits for an output, also if a preview does not know its value. The SDK has this method, but does not declare it. */
-function settled<T>(output: pulumi.Output<T>): Promise<T | undefined> {
-  return (output as unknown as { promise(): Promise<T | undefined> }).promise();
+/** Helm lists a resource as NAMESPACE/NAME, or as NAME if it is in the namespace of the release. */
+function setsOfRelease(names: Record<string, string[]> | undefined, namespace: string): Applied[] {
+  return (names?.["StatefulSet.apps/apps/v1"] ?? []).map((entry) => {
+    const [first = "", second] = entry.split("/");
+    return second === undefined ? { namespace: namespace || "default", name: first } : { namespace: first, name: second };
+  });
+}
+
+export function needsSkipAwait(name: string): string {
+  return `StatefulSet ${name} needs the annotation ${skipAwaitAnnotation}: "true". Without it, Pulumi does not notice the end of a rollout`;
 }

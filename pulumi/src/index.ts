@@ -1,2 +1,11 @@
+export type { ConfigurationArgs, TlsArgs } from "./configuration";
+export { Etcdroll } from "./etcdroll";
+export type { EtcdrollArgs } from "./etcdroll";
+export { EtcdRollingUpgrade } from "./etcdRollingUpgrade";
+export type { EtcdRollingUpgradeArgs } from "./etcdRollingUpgrade";
 export { EtcdRollout } from "./etcdRollout";
 export type { EtcdRolloutArgs, StatefulSetSource } from "./etcdRollout";
+export { managedEtcd, managedEtcdManifest } from "./managedEtcd";
+export type { ManagedEtcdArgs, SetTransform } from "./managedEtcd";
+export { Refusal } from "./refusal";
+export { defaultTimeoutSeconds, untilRevisionConverged, untilTokenConverged, waitFor } from "./waiting";

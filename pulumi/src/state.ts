@@ -1,6 +1,6 @@
 /** The fields of a StatefulSet that say how far its rollout is. */
 export interface StatefulSet {
-  metadata?: { name?: string; namespace?: string; uid?: string; generation?: number; annotations?: Record<string, string> };
+  metadata?: { name?: string; namespace?: string; uid?: string; generation?: number; labels?: Record<string, string>; annotations?: Record<string, string> };
   spec?: { replicas?: number };
   status?: { observedGeneration?: number; updateRevision?: string; readyReplicas?: number };
 }

@@ -1,11 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { managedLabel } from "./keys";
 import { State, StatefulSet, stateOf } from "./state";
 
 /** A StatefulSet that Pulumi has applied. */
 export interface Applied {
   namespace: string;
   name: string;
-  uid: string;
+  /** Without it, Pulumi knows only the name, and not whether etcdroll manages the StatefulSet. */
+  uid?: string;
 }
 
 /** These times are shorter in tests. */
@@ -23,18 +25,23 @@ export interface Times {
  *
  * @param read reads the StatefulSet from the API server.
  * @param report gets the state each time it changes.
+ * @returns false if the StatefulSet is known only by name, and etcdroll does not manage it.
  * @throws if waiting longer would not help, or the time is over.
  */
-export async function waitUntilConverged(set: Applied, read: () => Promise<StatefulSet>, times: Times, report: (text: string) => void): Promise<void> {
+export async function waitUntilConverged(set: Applied, read: () => Promise<StatefulSet>, times: Times, report: (text: string) => void): Promise<boolean> {
   const began = Date.now();
   const passed = (seconds: number, since: number) => Date.now() - since >= seconds * 1000;
   let lastSign = began;
   let lastReport = "";
   for (; ; await sleep(times.pollSeconds * 1000)) {
-    const { phase, text, remedy } = await look(set, read);
+    const state = await look(set, read);
+    if (!state) {
+      return false;
+    }
+    const { phase, text, remedy } = state;
     const advice = remedy ? `\n${remedy}` : "";
     if (phase === "converged") {
-      return;
+      return true;
     }
     if (phase !== "silent") {
       lastSign = Date.now();
@@ -52,17 +59,20 @@ export async function waitUntilConverged(set: Applied, read: () => Promise<State
   }
 }
 
-/** Reads the StatefulSet once. */
-async function look(set: Applied, read: () => Promise<StatefulSet>): Promise<State> {
+/** Reads the StatefulSet once. An unmanaged one has no state. */
+async function look(set: Applied, read: () => Promise<StatefulSet>): Promise<State | undefined> {
   const gone: State = { phase: "stopped", text: "Pulumi has applied it, but it does not exist any more", remedy: "To update Pulumi's state, run: pulumi refresh" };
   try {
     const live = await Promise.race([read(), noAnswer()]);
+    if (set.uid === undefined) {
+      return live.metadata?.labels?.[managedLabel] === "true" ? stateOf(live) : undefined;
+    }
     return live.metadata?.uid === set.uid ? stateOf(live) : gone;
   } catch (error) {
     const { code, message } = error as { code?: unknown; message?: string };
     switch (code) {
       case 404:
-        return gone;
+        return set.uid === undefined ? { phase: "stopped", text: "it does not exist" } : gone;
       case 401:
       case 403:
         return { phase: "stopped", text: `the user of the Kubernetes provider has no right to get this StatefulSet (HTTP ${code})` };

@@ -1,73 +1,20 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import assert from "node:assert/strict";
-import { createServer, Server } from "node:http";
-import { AddressInfo } from "node:net";
-import { after, before, test } from "node:test";
+import { before, test } from "node:test";
 import { EtcdRollout } from "../src";
 import { StatefulSet } from "../src/state";
+import { api, kubeconfig, provider, run, setPath } from "./program";
 import { recordedSets } from "./sets";
 
-/** The answers of the API server, one for each request. The last one is repeated. */
-let answers: StatefulSet[];
-let requests: string[];
-let server: Server;
 let recorded: Record<string, StatefulSet>;
+before(async () => { recorded = await recordedSets(); });
 
-before(async () => {
-  recorded = await recordedSets();
-  server = createServer((request, response) => {
-    requests.push(`${request.headers.authorization} ${request.url}`);
-    response.setHeader("Content-Type", "application/json");
-    response.end(JSON.stringify(answers.length > 1 ? answers.shift() : answers[0]));
-  });
-  await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
-});
-after(() => server.close());
+const request = `Bearer secret ${setPath}`;
 
-/** What a program did: the types of the resources that it registered, and the reasons why some of them cannot be created. */
-interface Result {
-  types: string[];
-  problems: string[];
-}
-
-/** Runs a program without Pulumi's engine. */
-async function run(program: () => void, o: { preview?: boolean; config?: Record<string, string> } = {}): Promise<Result> {
-  const result: Result = { types: [], problems: [] };
-  requests = [];
-  // Without the engine, nothing calls the hooks.
-  require("@pulumi/pulumi/runtime/resource").registerResourceHook = async (hook: pulumi.ResourceHook) => {
-    await Promise.resolve().then(() => hook.callback({} as pulumi.ResourceHookArgs)).catch((error: Error) => result.problems.push(error.message));
-  };
-  await pulumi.runtime.setMocks({
-    newResource: ({ type, name, inputs }) => {
-      result.types.push(type);
-      return { id: name, state: inputs };
-    },
-    call: () => ({}),
-  }, "project", "stack", o.preview);
-  pulumi.runtime.setAllConfig(o.config ?? {});
-  program();
-  await pulumi.runtime.disconnect();
-  return result;
-}
-
-/** The server above is in the second context. */
-function kubeconfig(): string {
-  const cluster = (name: string, port: number) => ({ name, cluster: { server: `http://127.0.0.1:${port}`, "insecure-skip-tls-verify": true } });
-  const context = (name: string) => ({ name, context: { cluster: name, user: "me" } });
-  return JSON.stringify({
-    clusters: [cluster("first", 1), cluster("second", (server.address() as AddressInfo).port)],
-    users: [{ name: "me", user: { token: "secret" } }],
-    contexts: [context("first"), context("second")],
-    "current-context": "first",
-  });
-}
-
-const request = "Bearer secret /apis/apps/v1/namespaces/prod/statefulsets/etcd";
-
-function provider(): k8s.Provider {
-  return new k8s.Provider("cluster", { kubeconfig: kubeconfig(), context: "second" });
+/** A recorded state of the StatefulSet that the tests apply. */
+function inState(name: string): StatefulSet {
+  return { ...recorded[name], metadata: { ...recorded[name]!.metadata, uid: recorded.converged!.metadata!.uid! } };
 }
 
 /** A StatefulSet that Pulumi has applied. */
@@ -88,23 +35,23 @@ class Container extends pulumi.ComponentResource {
 }
 
 test("it waits, and resources that depend on it are updated later", async () => {
-  answers = [recorded.rolling!, recorded.converged!];
+  api.answers[setPath] = [recorded.rolling!, recorded.converged!];
   let requestsBefore = 0;
-  const { types, problems } = await run(() => {
+  const { applied, problems } = await run(() => {
     const rollout = new EtcdRollout("etcd", { statefulSet: statefulSet({ provider: provider() }) });
     const name = pulumi.output("later").apply((text) => text);
-    new k8s.core.v1.ConfigMap("later", { metadata: { name } }, { dependsOn: rollout }).id.apply(() => { requestsBefore = requests.length; });
+    new k8s.core.v1.ConfigMap("later", { metadata: { name } }, { dependsOn: rollout }).id.apply(() => { requestsBefore = api.requests.length; });
   });
-  assert.deepEqual(requests, [request, request]);
+  assert.deepEqual(api.requests, [request, request]);
   assert.equal(requestsBefore, 2);
-  assert.ok(types.includes("kubernetes:core/v1:ConfigMap"));
+  assert.ok(applied["ConfigMap later"]);
   assert.deepEqual(problems, []);
 });
 
 test("it uses the settings of the default provider", async () => {
-  answers = [recorded.converged!];
+  api.answers[setPath] = [recorded.converged!];
   await run(() => new EtcdRollout("etcd", { statefulSet: statefulSet() }), { config: { "kubernetes:kubeconfig": kubeconfig(), "kubernetes:context": "second" } });
-  assert.deepEqual(requests, [request]);
+  assert.deepEqual(api.requests, [request]);
 });
 
 for (const [kind, resources] of [
@@ -112,23 +59,23 @@ for (const [kind, resources] of [
   ["an object", (...all: pulumi.Resource[]) => ({ "v1/ConfigMap::prod/other": all[0], "apps/v1/StatefulSet::prod/etcd": all[1] })],
 ] as const) {
   test(`it finds the StatefulSet in a chart whose resources are ${kind}`, async () => {
-    answers = [recorded.converged!];
+    api.answers[setPath] = [recorded.converged!];
     await run(() => {
       const opts = { provider: provider() };
       const other = new k8s.core.v1.ConfigMap("other", {}, opts);
       new EtcdRollout("etcd", { statefulSet: new Container(pulumi.output(resources(other, statefulSet(opts))), opts) });
     });
-    assert.deepEqual(requests, [request]);
+    assert.deepEqual(api.requests, [request]);
   });
 }
 
 test("a preview does not wait", async () => {
   await run(() => new EtcdRollout("etcd", { statefulSet: statefulSet({ provider: provider() }) }), { preview: true });
-  assert.deepEqual(requests, []);
+  assert.deepEqual(api.requests, []);
 });
 
 test("a halted rollout is a resource that cannot be created", async () => {
-  answers = [{ ...recorded.halted, metadata: { ...recorded.halted!.metadata, uid: recorded.converged!.metadata!.uid! } }];
+  api.answers[setPath] = [inState("halted")];
   const { problems } = await run(() => new EtcdRollout("etcd", { statefulSet: statefulSet({ provider: provider() }) }));
   assert.equal(problems.length, 1);
   assert.match(problems[0]!, /^StatefulSet prod\/etcd: Halted: PodBroken/);
@@ -140,6 +87,75 @@ for (const [change, problem] of [
 ] as const) {
   test(`already the preview fails if the metadata has ${JSON.stringify(change)}`, async () => {
     const { problems } = await run(() => new EtcdRollout("etcd", { statefulSet: statefulSet({}, change) }), { preview: true });
+    assert.match(problems.join(), problem);
+  });
+}
+
+for (const [state, timeoutSeconds, problem] of [["halted", 60, /Halted/], ["paused", 60, /is paused/], ["rolling", 0, /not converged within/]] as const) {
+  test(`nothing that depends on a rollout is applied if it stays ${state}`, async () => {
+    api.answers[setPath] = [inState(state)];
+    const { applied, skipped, problems } = await run(() => {
+      const rollout = new EtcdRollout("etcd", { statefulSet: statefulSet({ provider: provider() }), timeoutSeconds });
+      new k8s.core.v1.ConfigMap("app", {}, { dependsOn: [rollout] });
+      new k8s.core.v1.ConfigMap("in-a-component", {}, { parent: new Container(pulumi.output([]), { dependsOn: [rollout] }) });
+      new k8s.core.v1.ConfigMap("independent", {});
+    });
+    assert.match(problems.join(), problem);
+    assert.deepEqual(skipped.filter((name) => name.startsWith("ConfigMap")).sort(), ["ConfigMap app", "ConfigMap in-a-component"]);
+    assert.ok(applied["ConfigMap independent"]);
+  });
+}
+
+test("a halt also holds back what depends on the next rollout, although its cluster shows Converged", async () => {
+  api.answers = { [setPath]: [inState("halted")], [setPath.replace(/etcd$/, "next")]: [inState("converged")] };
+  const { skipped } = await run(() => {
+    const opts = { provider: provider() };
+    const first = new EtcdRollout("etcd", { statefulSet: statefulSet(opts) });
+    const next = new EtcdRollout("next", { statefulSet: { namespace: "prod", name: "next" } }, { ...opts, dependsOn: first });
+    new k8s.core.v1.ConfigMap("app", {}, { dependsOn: next });
+  });
+  assert.ok(skipped.includes("ConfigMap app"), skipped.join());
+});
+
+test("a StatefulSet that Pulumi could not update has not converged", async () => {
+  api.answers[setPath] = [inState("converged")];
+  const { skipped, problems } = await run(() => {
+    new k8s.core.v1.ConfigMap("app", {}, { dependsOn: new EtcdRollout("rollout", { statefulSet: statefulSet({ provider: provider() }) }) });
+  }, { failing: "etcd" });
+  assert.deepEqual(skipped, ["ConfigMap app"]);
+  assert.match(problems.join(), /depends on .*StatefulSet::etcd, which Pulumi has not applied/);
+});
+
+test("the kubeconfig can be an object, and the setting cluster replaces that of the context", async () => {
+  api.answers[setPath] = [inState("converged")];
+  const { problems } = await run(() => {
+    const object = pulumi.output(JSON.parse(kubeconfig()) as string); // eks.Cluster has the type any
+    new EtcdRollout("etcd", { statefulSet: statefulSet({ provider: provider({ kubeconfig: object, context: "first", cluster: "second" }) }) });
+  });
+  assert.deepEqual([problems, api.requests], [[], [request]]);
+});
+
+test("a context that does not exist is named", async () => {
+  const { problems } = await run(() => new EtcdRollout("etcd", { statefulSet: statefulSet({ provider: provider({ context: "third" }) }) }));
+  assert.match(problems.join(), /has no context "third"/);
+});
+
+test("it waits for the managed StatefulSets of a Helm release, after Helm has applied them", async () => {
+  api.answers = { [setPath]: [inState("rolling"), inState("converged")], "/apis/apps/v1/namespaces/other/statefulsets/minio": [{ metadata: {} }] };
+  const { problems } = await run(() => {
+    const values = new Promise<pulumi.Inputs>((resolve) => setTimeout(() => resolve({ requestsBefore: api.requests.length }), 50));
+    const release = new k8s.helm.v3.Release("etcd", { chart: "etcd", namespace: "prod", values }, { provider: provider() });
+    release.values.apply((applied) => assert.deepEqual(applied, { requestsBefore: 0 }));
+    new EtcdRollout("etcd", { statefulSet: release });
+  }, { outputs: { "kubernetes:helm.sh/v3:Release": { resourceNames: { "StatefulSet.apps/apps/v1": ["etcd", "other/minio"] } } } });
+  assert.deepEqual(problems, []);
+  assert.equal(api.requests.filter((each) => each === request).length, 2);
+});
+
+for (const [answer, problem] of [[404, /StatefulSet prod\/etcd: it does not exist/], [{ metadata: {} }, /no StatefulSet has the label/]] as const) {
+  test(`a StatefulSet that is given by name fails if the cluster answers ${JSON.stringify(answer)}`, async () => {
+    api.answers[setPath] = [answer];
+    const { problems } = await run(() => new EtcdRollout("etcd", { statefulSet: { namespace: "prod", name: "etcd" } }, { provider: provider() }));
     assert.match(problems.join(), problem);
   });
 }

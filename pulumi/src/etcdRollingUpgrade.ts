@@ -1,0 +1,147 @@
+import * as k8s from "@pulumi/kubernetes";
+import * as pulumi from "@pulumi/pulumi";
+import { checked, checkedIfGiven, objectName, releaseToken, wholeNumber } from "./checks";
+import { appliesServerSide, connectionOf, reader } from "./cluster";
+import { configuration, ConfigurationArgs } from "./configuration";
+import { resourcesIn, waitUntilApplied } from "./dependencies";
+import { Etcdroll } from "./etcdroll";
+import { EtcdRollout, needsSkipAwait } from "./etcdRollout";
+import { Access, findAccess, grant } from "./grant";
+import { configAnnotation, configKey, managedLabel, releaseAnnotation, skipAwaitAnnotation, waitForAnnotation } from "./keys";
+import { StatefulSet } from "./state";
+import { fail, messageOf, settled, Waiter } from "./waiter";
+
+/** Arguments of {@link EtcdRollingUpgrade}. */
+export interface EtcdRollingUpgradeArgs extends ConfigurationArgs {
+  /**
+   * A name for this version of the StatefulSet, without `=` and with at most 256 characters. With server-side apply, it
+   * becomes the annotation `etcdroll.dev/release`. The rollout does not depend on it: any new template is rolled out.
+   */
+  versionHash: pulumi.Input<string>;
+  /** The StatefulSet, or the chart, Helm release or file that contains it. The wait begins after Pulumi has applied it. */
+  dependsOnSts?: pulumi.Input<pulumi.Input<pulumi.Resource>[]> | pulumi.Input<pulumi.Resource>;
+  /** How many seconds the rollout may take: 1 to 86400. Default: 1800. */
+  timeoutSeconds?: number;
+  /** The ConfigMap that this resource creates for the settings. Default: `<stsName>-etcdroll`. */
+  configMapName?: pulumi.Input<string>;
+  /** The installation, if this program makes it. Otherwise, it is looked up in the cluster. */
+  etcdroll?: Etcdroll;
+  /** Secrets that etcdroll may read besides those with the files of `tls`, for example one with a password. */
+  secrets?: pulumi.Input<string>[];
+  /** False creates no Role and no RoleBinding, for an etcdroll that may read the Secrets already. Default: true. */
+  grantSecrets?: boolean;
+}
+
+/**
+ * Gives etcdroll the settings and the Secrets of a StatefulSet, and waits for its rollout as {@link EtcdRollout} does.
+ *
+ * With server-side apply, it also adds the label and the name of the settings to the StatefulSet. Client-side apply
+ * cannot patch a resource, so there the manifest or `managedEtcd` must supply both.
+ *
+ * @example
+ * ```ts
+ * new EtcdRollingUpgrade("etcd", { stsName: "etcd", namespace: "etcd", versionHash: "v2", dependsOnSts: manifests });
+ * ```
+ */
+export class EtcdRollingUpgrade extends Waiter<EtcdRollout> {
+  /** The name of the ConfigMap with the settings. */
+  readonly configMapName: pulumi.Output<string>;
+  /** `versionHash`, known after the rollout has converged. */
+  readonly release: pulumi.Output<string>;
+
+  /** @throws Refusal if an argument cannot be used. */
+  constructor(name: string, args: EtcdRollingUpgradeArgs, opts?: pulumi.ComponentResourceOptions) {
+    const where = `EtcdRollingUpgrade ${name}`;
+    const token = checked(where, "versionHash", args.versionHash, releaseToken);
+    checkedIfGiven(where, "timeoutSeconds", args.timeoutSeconds, wholeNumber(1, 86400));
+    args.secrets?.forEach((secret) => void checked(where, "secrets", secret, objectName));
+    const text = configuration(where, args);
+    const configName = checkedIfGiven(where, "configMapName", args.configMapName, objectName) ?? pulumi.interpolate`${args.stsName}-etcdroll`;
+    super("etcdroll:index:EtcdRollingUpgrade", name, (self) => createParts(self, name, args, configName, text), opts);
+    this.configMapName = pulumi.output(configName);
+    this.release = pulumi.all([token, this.urn, pulumi.output(this.getData()).apply((rollout) => rollout.finished)]).apply(([known]) => known);
+  }
+}
+
+/** After a problem, all parts are still registered, behind the failure: `--continue-on-error` would delete a missing one. */
+async function createParts(parent: pulumi.Resource, name: string, args: EtcdRollingUpgradeArgs, configName: pulumi.Input<string>,
+  text: pulumi.Input<string>): Promise<EtcdRollout> {
+  const { namespace, stsName, dependsOnSts, timeoutSeconds } = args;
+  const settings = new k8s.core.v1.ConfigMap(`${name}-config`, { metadata: { namespace, name: configName }, data: { [configKey]: text } }, { parent });
+  const before = await resourcesIn([dependsOnSts], parent);
+  const serverSide = await settled(appliesServerSide(parent)) ?? true;
+  const grants = args.grantSecrets !== false && (Boolean(args.secrets?.length) || await settled(args.tls?.enabled ?? false) !== false);
+
+  let access: pulumi.Output<Access> = pulumi.output({ secrets: [] });
+  try {
+    await waitUntilApplied(before);
+    const set = await findSet(before, args);
+    const metadata = await settled(set?.metadata);
+    if (metadata && !metadata.annotations?.[waitForAnnotation] && metadata.annotations?.[skipAwaitAnnotation] !== "true") {
+      await pulumi.log.warn(needsSkipAwait(metadata.name), parent);
+    }
+    if (!serverSide) {
+      checkManifest(metadata ?? await readMetadata(parent, args), await settled(configName));
+    }
+    if (grants) {
+      const found = findAccess(parent, args, set?.spec);
+      const problem = (await settled(found))?.problem;
+      if (problem !== undefined) {
+        throw new Error(`cannot find out which Secrets etcdroll needs: ${problem}`);
+      }
+      access = found;
+    }
+  } catch (error) {
+    before.push(fail(parent, name, messageOf(error)));
+  }
+
+  const opts = { parent, dependsOn: before };
+  const parts: pulumi.Resource[] = [settings, ...before, ...args.etcdroll ? [args.etcdroll] : []];
+  if (grants) {
+    parts.push(grant(`${name}-secrets`, args, access, opts));
+  }
+  if (serverSide) {
+    const annotations = { [configAnnotation]: settings.metadata.name, [releaseAnnotation]: args.versionHash, [skipAwaitAnnotation]: "true" };
+    parts.push(new k8s.apps.v1.StatefulSetPatch(`${name}-release`, { metadata: { name: stsName, namespace, labels: { [managedLabel]: "true" }, annotations } }, opts));
+  }
+  return new EtcdRollout(name, { statefulSet: { namespace, name: stsName }, timeoutSeconds }, { parent, dependsOn: parts });
+}
+
+/** Returns the StatefulSet, if it is one of the resources and Pulumi knows that yet. */
+async function findSet(resources: pulumi.Resource[], args: EtcdRollingUpgradeArgs): Promise<k8s.apps.v1.StatefulSet | undefined> {
+  for (const set of resources.filter((resource) => k8s.apps.v1.StatefulSet.isInstance(resource))) {
+    const meant = pulumi.all([set.metadata, args.stsName, args.namespace]).apply(([has, name, namespace]) => has.name === name && has.namespace === namespace);
+    if (await settled(meant)) {
+      return set;
+    }
+  }
+  return undefined;
+}
+
+/** A preview gets nothing, because the cluster does not have the new manifest yet. */
+async function readMetadata(resource: pulumi.Resource, { namespace, stsName }: EtcdRollingUpgradeArgs): Promise<StatefulSet["metadata"]> {
+  const known = await settled({ connection: connectionOf(resource), namespace, name: stsName });
+  if (!known || pulumi.runtime.isDryRun()) {
+    return undefined;
+  }
+  const read = await reader(known.connection);
+  return (await read(known).catch((error: { code?: unknown; message: string }) => {
+    throw new Error(`StatefulSet ${known.namespace}/${known.name}: ${error.code === 404 ? "it does not exist" : error.message}`);
+  })).metadata;
+}
+
+/** @throws if a StatefulSet lacks what only server-side apply can add. */
+function checkManifest(metadata: StatefulSet["metadata"], configName: string | undefined): void {
+  if (!metadata || configName === undefined) {
+    return;
+  }
+  const named = metadata.annotations?.[configAnnotation];
+  if (metadata.labels?.[managedLabel] !== "true" || named === undefined) {
+    throw new Error(`with client-side apply, StatefulSet ${metadata.name} needs the label ${managedLabel}: "true" and the annotation ${configAnnotation}: ${configName}. `
+      + `Add them to its manifest, or use the transform managedEtcd({ config: "${configName}", wait: false })`);
+  }
+  if (named !== configName) {
+    throw new Error(`StatefulSet ${metadata.name} takes its settings from the ConfigMap ${named}, but they are in ${configName}. `
+      + `Pass configMapName: ${JSON.stringify(named)}, or change the annotation ${configAnnotation}`);
+  }
+}

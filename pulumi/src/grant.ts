@@ -1,0 +1,47 @@
+import * as k8s from "@pulumi/kubernetes";
+import * as pulumi from "@pulumi/pulumi";
+import { connectionOf } from "./cluster";
+import type { EtcdRollingUpgradeArgs } from "./etcdRollingUpgrade";
+import { findEtcdroll, functionAccount, podsOf, secretsWith, SetSpec } from "./secrets";
+import { messageOf } from "./waiter";
+
+/** Which Secrets the function in which namespace may read, or why this is not known. */
+export interface Access {
+  secrets: string[];
+  etcdroll?: string;
+  problem?: string;
+}
+
+/** @param spec of the StatefulSet, if this program applies it. */
+export function findAccess(resource: pulumi.Resource, args: EtcdRollingUpgradeArgs, spec?: pulumi.Output<SetSpec>): pulumi.Output<Access> {
+  const { namespace, stsName, tls, secrets = [] } = args;
+  const inputs = pulumi.output({ namespace, stsName, tls, secrets, spec, etcdroll: args.etcdroll?.namespace, connection: connectionOf(resource) });
+  return pulumi.unsecret(inputs.apply(async ({ namespace, stsName, tls, secrets, spec, etcdroll, connection }): Promise<Access> => {
+    try {
+      const mounted = tls?.enabled ? secretsWith([tls.caFile, tls.certFile, tls.keyFile], await podsOf(connection, namespace, stsName, spec)) : [];
+      const access = { secrets: [...new Set([...mounted, ...secrets])].sort(), etcdroll: etcdroll ?? await findEtcdroll(connection, namespace) };
+      if (access.etcdroll === undefined && !pulumi.runtime.isDryRun()) {
+        await pulumi.log.warn(`etcdroll gets no access to Secrets: cannot read a RoleBinding ${functionAccount} in ${namespace}. `
+          + "Install etcdroll for this namespace. If this program installs it, pass the argument etcdroll", resource);
+      }
+      return access;
+    } catch (error) {
+      return { secrets: [], problem: messageOf(error) };
+    }
+  }));
+}
+
+/** Lets the function read the Secrets. */
+export function grant(name: string, args: EtcdRollingUpgradeArgs, access: pulumi.Output<Access>, opts: pulumi.CustomResourceOptions): pulumi.Resource {
+  const metadata = { namespace: args.namespace, name: pulumi.interpolate`etcdroll-secrets-${args.stsName}` };
+  const role = new k8s.rbac.v1.Role(name, {
+    metadata,
+    // A rule without resourceNames would allow all Secrets.
+    rules: access.apply(({ secrets }) => secrets.length === 0 ? [] : [{ apiGroups: [""], resources: ["secrets"], resourceNames: secrets, verbs: ["get"] }]),
+  }, opts);
+  return new k8s.rbac.v1.RoleBinding(name, {
+    metadata,
+    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: metadata.name },
+    subjects: access.apply(({ etcdroll }) => etcdroll === undefined ? [] : [{ kind: "ServiceAccount", name: functionAccount, namespace: etcdroll }]),
+  }, pulumi.mergeOptions(opts, { dependsOn: role }));
+}

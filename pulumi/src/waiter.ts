@@ -1,0 +1,44 @@
+import * as k8s from "@pulumi/kubernetes";
+import * as pulumi from "@pulumi/pulumi";
+
+type Work<T> = (self: pulumi.ComponentResource) => Promise<T>;
+
+/** A component with asynchronous work. Pulumi updates the resources that depend on it after the work has ended. */
+export abstract class Waiter<T> extends pulumi.ComponentResource<T> {
+  constructor(type: string, name: string, work: Work<T>, opts?: pulumi.ComponentResourceOptions) {
+    // Pulumi does not store functions. So the stored inputs never change, and a preview shows no difference.
+    super(type, name, { args: () => work }, opts);
+  }
+
+  /** Pulumi calls this from the constructor. Older versions pass only the inputs. */
+  protected override initialize(inputs: pulumi.Inputs): Promise<T> {
+    const result = (inputs as { args: () => Work<T> }).args()(this);
+    this.registerOutputs({ finished: result.then(() => undefined) }); // Pulumi does not end the program before this is settled
+    return result;
+  }
+}
+
+const failures = new Map<string, number>();
+
+/**
+ * Fails the update with a resource that cannot be created.
+ *
+ * It is a custom resource, because `dependsOn` waits only for the custom resources in a component. An exception would
+ * make the Automation API hang, and dependents that never register would be deleted by `--continue-on-error`.
+ */
+export function fail(parent: pulumi.Resource, name: string, problem: string, provider?: pulumi.ProviderResource): pulumi.CustomResource {
+  const count = (failures.get(name) ?? 0) + 1; // the name of a hook must be unique in the program
+  failures.set(name, count);
+  const hook = new pulumi.ResourceHook(`rollout of ${name}${count > 1 ? ` (${count})` : ""}`, () => { throw new Error(problem); }, { onDryRun: true });
+  // If something removed the hook, Kubernetes would refuse this name.
+  return new k8s.core.v1.ConfigMap(`${name}-converged`, { metadata: { name: "not converged" } }, { parent, provider, hooks: { beforeCreate: [hook] } });
+}
+
+/** Waits for a value. The result is undefined if Pulumi does not know it. The SDK has this method, but does not declare it. */
+export function settled<T>(value: pulumi.Input<T>): Promise<pulumi.Unwrap<T> | undefined> {
+  return (pulumi.output(value) as unknown as { promise(): Promise<pulumi.Unwrap<T> | undefined> }).promise();
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
