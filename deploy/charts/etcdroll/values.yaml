@@ -1,3 +1,14 @@
+# README.md has more about each value.
+
+# How the function runs, and how the events of the trigger reach it.
+# direct   a Deployment
+# knative  a Knative Service that scales to zero; needs Knative Serving
+# broker   the same behind a Knative Broker; needs Knative Eventing too
+mode: direct
+
+# The DNS domain of the cluster. Only the modes knative and broker need it.
+clusterDomain: cluster.local
+
 # The namespaces whose StatefulSets etcdroll may restart. They must exist.
 # []     the namespace of the release
 # ["*"]  all namespaces; etcdroll then gets ClusterRoles instead of Roles
@@ -29,6 +40,31 @@ lockPolicy: false
 # run, so that one is left while a node is drained.
 evictions: false
 
+# The webhook that reviews evictions. It runs in the trigger.
+webhook:
+  # The firewall of GKE lets the API server connect to this port.
+  port: 10250
+  # Run the triggers in the network of their nodes, if the API server cannot reach pods. This needs
+  # two nodes on which webhook.port and metricsPort are free. The kubelet has 10250.
+  hostNetwork: false
+
+# The port of the trigger's metrics and probes.
+metricsPort: 8080
+
+# A PodMonitor and alerts for the Prometheus Operator, and a dashboard for Grafana's sidecar.
+monitoring:
+  enabled: false
+  # The labels by which your Prometheus selects them. For example: {release: prometheus}
+  labels: {}
+
+# serviceaccount  each event needs the token of a ServiceAccount of etcdroll
+# none            everybody who can connect to the function or the broker can start rollouts
+authentication: serviceaccount
+
+# Let the API server check these tokens, for a cluster that does not publish its signing keys.
+# Installing this needs an administrator of the cluster.
+tokenReview: false
+
 # The names of the Secrets with etcd's client certificate or password. etcdroll cannot
 # read any other Secret. For example: [etcd-certs, etcd-auth]
 secrets: []
@@ -50,12 +86,21 @@ image:
 # Secrets with the password of your registry. For example: [{name: registry}]
 imagePullSecrets: []
 
-# Where the pods may run.
+# Where the pods may run. Knative refuses each of these until its feature flag is on: see README.md.
 nodeSelector: {}
 tolerations: []
+affinity: {}
 
-# GKE allows this class only in kube-system. Set it to "" there.
+# GKE allows this class only in kube-system. Set it to "" there. A Knative Service gets any class
+# but this default, because it too needs a feature flag.
 priorityClassName: system-cluster-critical
+
+# For the pods of the trigger and of the function.
+podLabels: {}
+podAnnotations: {}
+
+# Run as user 65532. Set false on OpenShift, which assigns a user from the range of the namespace.
+fixedUser: true
 
 # The trigger notices changed StatefulSets and sends events to the function.
 trigger:
@@ -72,6 +117,7 @@ trigger:
 
 # The function checks the members of etcd and takes one step for each event.
 function:
+  # With Knative, this is the upper limit, and the function still scales to zero.
   replicas: 1
   resources:
     requests: {cpu: 20m, memory: 32Mi}

@@ -1,22 +1,53 @@
-{{/* The settings that the pods of the trigger and of the function share. */}}
+{{/* The values that older charts lack, as JSON. After helm upgrade --reuse-values, Helm has only the defaults of the older
+chart. So these repeat those of values.yaml. */}}
+{{- define "etcdroll.newValues" }}
+{{- $values := dict "mode" "direct" "clusterDomain" "cluster.local" "metricsPort" 8080 "authentication" "serviceaccount" "tokenReview" false
+  "webhook" (dict "port" 10250 "hostNetwork" false) "monitoring" (dict "enabled" false "labels" dict)
+  "affinity" dict "podLabels" dict "podAnnotations" dict "fixedUser" true }}
+{{- range $name, $default := $values }}
+  {{- $given := get $.Values $name }}
+  {{- if kindIs "map" $given }}
+    {{- range $key, $value := $given }}{{ $_ := set $default $key $value }}{{ end }}
+  {{- else if ne (toString $given) "" }}
+    {{- $_ := set $values $name $given }}
+  {{- end }}
+{{- end }}
+{{- toJson $values }}
+{{- end }}
+
+{{/* The metadata of the pods of one program. Arguments: the result of etcdroll.newValues, the name, and default annotations. */}}
+{{- define "etcdroll.podMetadata" -}}
+labels:
+  app.kubernetes.io/name: {{ .name }}
+  app.kubernetes.io/part-of: etcdroll
+  {{- with .new.podLabels }}{{ toYaml . | nindent 2 }}{{ end }}
+{{- with merge dict .new.podAnnotations .annotations }}
+annotations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* The settings that the Deployments of the trigger and of the function share. */}}
 {{- define "etcdroll.pod" -}}
+{{- $new := include "etcdroll.newValues" . | fromJson -}}
 priorityClassName: {{ .Values.priorityClassName | quote }}
 securityContext:
   runAsNonRoot: true
+  {{- if $new.fixedUser }}
   runAsUser: 65532
   runAsGroup: 65532
+  {{- end }}
   seccompProfile:
     type: RuntimeDefault
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
+{{- with $new.affinity }}
+affinity: {{ toJson . }}
+{{- end }}
 {{- end }}
 
 {{/* The settings that their containers share. */}}
 {{- define "etcdroll.container" -}}
-ports:
-- name: http
-  containerPort: 8080
 livenessProbe:
   httpGet: {path: /healthz, port: http}
   periodSeconds: 10
@@ -56,4 +87,42 @@ So an upgrade only keeps it: it must gain nothing silently, and the owner of a n
   {{- end }}
 {{- end }}
 {{- if $granted }}true{{ end }}
+{{- end }}
+
+{{/* What the function's container has in each mode, except its image. */}}
+{{- define "etcdroll.function" -}}
+{{- $new := include "etcdroll.newValues" . | fromJson -}}
+args:
+{{- if eq $new.mode "broker" }}{{/* Knative sends each event with the ServiceAccount that it made for the Trigger */}}
+- --max-wait=20s
+- --senders=etcdroll-diverged-oidc-eventing.knative.dev-trigger,etcdroll-held-oidc-eventing.knative.dev-trigger,etcdroll-continue-oidc-eventing.knative.dev-trigger
+- --resumers=etcdroll-resume-oidc-eventing.knative.dev-trigger
+{{- else }}
+- --max-wait=0s # the trigger schedules the next event
+{{- end }}
+{{- if eq $new.authentication "none" }}
+- --authentication=none
+{{- end }}
+env:
+{{- with .Values.namespaces }}
+- name: ETCDROLL_NAMESPACES
+  value: {{ join "," . | quote }}
+{{- end }}
+{{- if $new.tokenReview }}
+- name: ETCDROLL_TOKEN_REVIEW
+  value: "true"
+{{- end }}
+{{- include "etcdroll.env" (dict "logLevel" .Values.logLevel "env" .Values.function.env) }}
+resources: {{ toJson .Values.function.resources }}
+{{- end }}
+
+{{/* Objects that get their namespace from kustomize in config/. Arguments: their text, the namespace, and more labels. */}}
+{{- define "etcdroll.inNamespace" }}
+{{- range splitList "\n---\n" .text }}
+{{- $object := fromYaml . }}
+{{- $_ := set $object.metadata "namespace" $.namespace }}
+{{- with $.labels }}{{ $_ := merge $object.metadata (dict "labels" (deepCopy .)) }}{{ end }}
+---
+{{ toYaml $object }}
+{{- end }}
 {{- end }}

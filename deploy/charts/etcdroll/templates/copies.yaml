@@ -1,9 +1,14 @@
 {{- /* `make generate` copies these files from config/. After helm upgrade --reuse-values from an older chart, new values are
 missing. Then networkPolicy counts as true, its default. */}}
-{{- $files := dict "network-policy" (ne .Values.networkPolicy false) "function-changes" (has "*" .Values.namespaces) "evictions" .Values.evictions }}
+{{- $new := include "etcdroll.newValues" . | fromJson }}
+{{- $files := dict "network-policy" (ne .Values.networkPolicy false) "function-changes" (has "*" .Values.namespaces) "evictions" .Values.evictions
+  "token-review" $new.tokenReview }}
 {{- range $name, $wanted := $files }}
 {{- if $wanted }}
+{{- $text := $.Files.Get (printf "files/%s.yaml" $name) | replace "$(ETCDROLL_NAMESPACE)" $.Release.Namespace | replace "$(TOKEN_REVIEW_NAMESPACE)" $.Release.Namespace }}
+{{- /* The ports of the trigger, in two steps, because one may get the default of the other. */}}
+{{- $text = regexReplaceAll `([pP]ort: )(8080|10250)\b` $text "${1}<${2}>" }}
 ---
-{{ $.Files.Get (printf "files/%s.yaml" $name) | replace "$(ETCDROLL_NAMESPACE)" $.Release.Namespace }}
+{{ $text | replace "<8080>" (toString $new.metricsPort) | replace "<10250>" (toString $new.webhook.port) }}
 {{- end }}
 {{- end }}

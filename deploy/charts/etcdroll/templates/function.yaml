@@ -1,9 +1,11 @@
+{{- $new := include "etcdroll.newValues" . | fromJson }}
+{{- if eq $new.mode "direct" }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: etcdroll-roll-fn
   namespace: "{{ .Release.Namespace }}"
-  labels: &labels
+  labels:
     app.kubernetes.io/name: etcdroll-roll-fn
     app.kubernetes.io/part-of: etcdroll
 spec:
@@ -13,7 +15,7 @@ spec:
       app.kubernetes.io/name: etcdroll-roll-fn
   template:
     metadata:
-      labels: *labels
+      {{- include "etcdroll.podMetadata" (dict "new" $new "name" "etcdroll-roll-fn" "annotations" dict) | nindent 6 }}
     spec:
       serviceAccountName: etcdroll-roll-fn
       terminationGracePeriodSeconds: 30 # a step takes less than 10 s
@@ -21,14 +23,10 @@ spec:
       containers:
       - name: roll-fn
         image: {{ .Values.image.registry }}/roll-fn:{{ .Values.image.tag | default .Chart.AppVersion }}
-        args: [--max-wait=0s] # the trigger schedules the next event
-        env:
-        {{- with .Values.namespaces }}
-        - name: ETCDROLL_NAMESPACES
-          value: {{ join "," . | quote }}
-        {{- end }}
-        {{- include "etcdroll.env" (dict "logLevel" .Values.logLevel "env" .Values.function.env) | trim | nindent 8 }}
-        resources: {{ toJson .Values.function.resources }}
+        {{- include "etcdroll.function" . | nindent 8 }}
+        ports:
+        - name: http
+          containerPort: 8080
         {{- include "etcdroll.container" . | nindent 8 }}
 ---
 apiVersion: v1
@@ -45,3 +43,4 @@ spec:
   - name: http
     port: 80
     targetPort: http
+{{- end }}

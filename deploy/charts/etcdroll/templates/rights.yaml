@@ -8,7 +8,7 @@
 {{- if include "etcdroll.setCurrentRevision" . }}
 {{- $_ := set $optional "etcdroll-set-current-revision" `{apiGroups: [apps], resources: [statefulsets/status], verbs: [patch]}` }}
 {{- end }}
-{{- range $namespace := ternary (list "") (.Values.namespaces | default (list .Release.Namespace)) $all }}
+{{- range $namespace := ternary (list "") (.Values.namespaces | default (list .Release.Namespace) | uniq) $all }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $cluster }}Role

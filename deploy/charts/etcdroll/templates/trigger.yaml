@@ -1,23 +1,39 @@
+{{- $new := include "etcdroll.newValues" . | fromJson }}
+{{- /* Knative routes by the host name, and answers the short one with 404. */}}
+{{- $sink := get (dict
+  "direct" "http://etcdroll-roll-fn"
+  "knative" (printf "http://etcdroll-roll-fn.%s.svc.%s" .Release.Namespace $new.clusterDomain)
+  "broker" (printf "http://broker-ingress.knative-eventing.svc.%s/%s/etcdroll" $new.clusterDomain .Release.Namespace)) $new.mode }}
+{{- $audience := ternary (printf "eventing.knative.dev/broker/%s/etcdroll" .Release.Namespace) "etcdroll-roll-fn" (eq $new.mode "broker") }}
 {{- $replicas := ternary (max 2 .Values.trigger.replicas) (int .Values.trigger.replicas) (.Values.evictions | default false) }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: etcdroll-trigger
   namespace: "{{ .Release.Namespace }}"
-  labels: &labels
+  labels:
     app.kubernetes.io/name: etcdroll-trigger
     app.kubernetes.io/part-of: etcdroll
 spec:
   replicas: {{ $replicas }}
+  {{- if $new.webhook.hostNetwork }}
+  strategy: # a new pod may have no node with free ports until an old one has gone
+    type: RollingUpdate
+    rollingUpdate: {maxSurge: 0, maxUnavailable: 1}
+  {{- end }}
   selector:
     matchLabels:
       app.kubernetes.io/name: etcdroll-trigger
   template:
     metadata:
-      labels: *labels
+      {{- include "etcdroll.podMetadata" (dict "new" $new "name" "etcdroll-trigger" "annotations" dict) | nindent 6 }}
     spec:
       serviceAccountName: etcdroll-trigger
       {{- include "etcdroll.pod" . | nindent 6 }}
+      {{- if $new.webhook.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet # the resolver of the node does not know the sink
+      {{- end }}
       {{- if .Values.evictions }}
       topologySpreadConstraints: # one trigger must be left while a node is drained
       - maxSkew: 1
@@ -26,13 +42,16 @@ spec:
         labelSelector: {matchLabels: {app.kubernetes.io/name: etcdroll-trigger}}
       {{- end }}
       volumes:
-      - name: oidc-token # proves to the function who sends an event
+      - name: oidc-token # proves to the function, or the broker, who sends an event
         projected:
           sources:
-          - serviceAccountToken: {path: token, audience: etcdroll-roll-fn, expirationSeconds: 3600}
+          - serviceAccountToken: {path: token, audience: {{ $audience }}, expirationSeconds: 3600}
       containers:
       - name: trigger
         image: {{ .Values.image.registry }}/trigger:{{ .Values.image.tag | default .Chart.AppVersion }}
+        {{- if eq $new.authentication "none" }}
+        args: [--authentication=none]
+        {{- end }}
         env:
         {{- if not .Values.namespaces }}
         - name: ETCDROLL_NAMESPACES
@@ -44,12 +63,23 @@ spec:
           value: {{ join "," .Values.namespaces | quote }}
         {{- end }}
         - name: ETCDROLL_SINK
-          value: http://etcdroll-roll-fn
+          value: {{ $sink }}
+        {{- if ne (int $new.metricsPort) 8080 }}
+        - name: ETCDROLL_LISTEN
+          value: ":{{ $new.metricsPort }}"
+        {{- end }}
         {{- if .Values.evictions }}
         - name: ETCDROLL_LISTEN_EVICTIONS
-          value: ":10250"
+          value: ":{{ $new.webhook.port }}"
         {{- end }}
         {{- include "etcdroll.env" (dict "logLevel" .Values.logLevel "env" .Values.trigger.env) | trim | nindent 8 }}
+        ports:
+        - name: http
+          containerPort: {{ $new.metricsPort }}
+        {{- if $new.webhook.hostNetwork }}
+        - name: evictions # so that the scheduler chooses a node on which no other pod has declared it
+          containerPort: {{ $new.webhook.port }}
+        {{- end }}
         volumeMounts:
         - {name: oidc-token, mountPath: /oidc, readOnly: true}
         startupProbe: # if the trigger cannot read its objects, it exits after 30 s

@@ -1,0 +1,49 @@
+{{- /* Values that the schema accepts one by one, but that cannot work together. */}}
+{{- $new := include "etcdroll.newValues" . | fromJson }}
+{{- $ports := dict "webhook.port" $new.webhook.port "metricsPort" $new.metricsPort }}
+
+{{- if and .Values.evictions (eq (int $new.webhook.port) (int $new.metricsPort)) }}
+{{- fail (printf "webhook.port and metricsPort are both %v. The trigger listens on both: change one of them" $new.metricsPort) }}
+{{- end }}
+
+{{- if $new.webhook.hostNetwork }}
+{{- if not .Values.evictions }}
+{{- fail "webhook.hostNetwork is set, but there is no webhook. Set evictions=true, or webhook.hostNetwork=false" }}
+{{- end }}
+{{- range $name, $port := $ports }}
+{{- with get (dict "10248" "the kubelet" "10249" "kube-proxy" "10250" "the kubelet" "10256" "kube-proxy") (toString $port) }}
+{{- fail (printf "with webhook.hostNetwork, %s cannot be %v, because %s listens there. Choose ports that are free on your nodes, such as webhook.port=10271,metricsPort=10272" $name $port .) }}
+{{- end }}
+{{- end }}
+{{- if and (eq $new.authentication "none") (eq $new.mode "direct") (ne .Values.networkPolicy false) }}
+{{- fail "with webhook.hostNetwork, the NetworkPolicy cannot tell the trigger from other senders, so authentication=none would let every pod start rollouts. Set authentication=serviceaccount, or accept that with networkPolicy=false" }}
+{{- end }}
+{{- end }}
+
+{{- if and $new.tokenReview (eq $new.authentication "none") }}
+{{- fail "tokenReview is set, but with authentication=none the function checks no token. Remove one of them" }}
+{{- end }}
+
+{{- range list "app.kubernetes.io/name" "app.kubernetes.io/part-of" }}
+{{- if hasKey $new.podLabels . }}
+{{- fail (printf "podLabels cannot set %s, because Services and NetworkPolicies select the pods of etcdroll by it" .) }}
+{{- end }}
+{{- end }}
+
+{{- if ne $new.mode "direct" }}
+{{- if lt (int .Values.function.replicas) 1 }}
+{{- fail (printf "with mode=%s, function.replicas is the upper limit, and Knative reads 0 as no limit. Set 1 or more: the function scales to zero by itself" $new.mode) }}
+{{- end }}
+{{- range list "PORT" "K_SERVICE" "K_CONFIGURATION" "K_REVISION" }}
+{{- if hasKey ($.Values.function.env | default dict) . }}
+{{- fail (printf "with mode=%s, function.env cannot set %s, because Knative reserves it" $new.mode .) }}
+{{- end }}
+{{- end }}
+{{- else if .Release.IsUpgrade }}
+{{- /* Knative copies Helm's labels to the Service that it creates. Helm would adopt it, and Kubernetes then delete it with its owner. */}}
+{{- range dig "metadata" "ownerReferences" list (lookup "v1" "Service" .Release.Namespace "etcdroll-roll-fn") }}
+{{- if hasPrefix "serving.knative.dev/" .apiVersion }}
+{{- fail (printf "mode=direct needs the Service etcdroll-roll-fn, which belongs to Knative. Keep your mode, or first run: kubectl delete services.serving.knative.dev etcdroll-roll-fn --cascade=foreground --namespace=%s" $.Release.Namespace) }}
+{{- end }}
+{{- end }}
+{{- end }}
