@@ -36,7 +36,7 @@ patches:
           - name: oidc-token
             projected:
               sources:
-              - serviceAccountToken: {path: token, audience: eventing.knative.dev/broker/$(BROKER_NAMESPACE)/etcdroll}
+              - serviceAccountToken: {path: token, audience: eventing.knative.dev/broker/$(BROKER_NAMESPACE)/etcdroll, expirationSeconds: 3600}
 - target: {kind: Service, group: serving.knative.dev, name: etcdroll-roll-fn}
   patch: |
     - {op: replace, path: /spec/template/spec/containers/0/args/0, value: --max-wait=20s}

@@ -24,6 +24,9 @@ spec:
       containers:
       - image: roll-fn # config/images adds the registry
         args: [--max-wait=0s] # the trigger schedules the next event; behind a broker use 20s
+        env: # the components append to this list
+        - name: GOMEMLIMIT
+          value: 96MiB
         ports:
         - containerPort: 8080
         readinessProbe:

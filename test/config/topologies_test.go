@@ -48,7 +48,7 @@ func directComponents(t *testing.T) []string {
 	must(t, err)
 	var names []string
 	for _, folder := range folders {
-		if !slices.Contains([]string{"admission", "function-changes", "evictions", "kafka-ordering", "elsewhere", "all-namespaces"}, folder.Name()) {
+		if !slices.Contains([]string{"admission", "lock-policy", "function-changes", "evictions", "token-review", "kafka-ordering", "elsewhere", "all-namespaces"}, folder.Name()) {
 			names = append(names, folder.Name())
 		}
 	}

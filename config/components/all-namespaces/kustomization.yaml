@@ -29,7 +29,8 @@ patches:
           - name: trigger
             env:
             - {name: ETCDROLL_NAMESPACES, $patch: delete} # without it, the trigger watches all namespaces
-- patch: |-
+- target: {kind: Deployment, name: etcdroll-roll-fn}
+  patch: |-
     apiVersion: apps/v1
     kind: Deployment
     metadata:
@@ -41,3 +42,9 @@ patches:
           - name: roll-fn
             env:
             - {name: ETCDROLL_NAMESPACES, value: "*"}
+- target: {group: serving.knative.dev, name: etcdroll-roll-fn} # a merge patch would replace its whole container
+  patch: |-
+    - {op: add, path: /spec/template/spec/containers/0/env/-, value: {name: ETCDROLL_NAMESPACES, value: "*"}}
+- target: {kind: ConfigMap, name: etcdroll-namespaces} # fails the build, as config/checks/roles does
+  patch: |-
+    - {op: test, path: "/use either the component namespaces or all-namespaces", value: true}

@@ -3,6 +3,10 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
+# Fails the build, as config/checks/roles does. An installation would lose its own RoleBindings.
+- target: {kind: Deployment, name: etcdroll-trigger}
+  patch: |-
+    - {op: test, path: "/the component elsewhere is for a namespace in which etcdroll does not run", value: true}
 - target: {kind: RoleBinding}
   patch: |-
     - {op: add, path: /subjects/0/namespace, value: etcdroll}

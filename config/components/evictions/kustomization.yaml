@@ -31,3 +31,6 @@ patches:
           - name: trigger
             env:
             - {name: ETCDROLL_LISTEN_EVICTIONS, value: ":10250"} # the firewall of GKE lets the API server connect to this port
+- target: {kind: PodDisruptionBudget, name: etcdroll-trigger} # for a kustomization without `namespace`
+  patch: |-
+    - {op: add, path: /metadata/namespace, value: $(ETCDROLL_NAMESPACE)}

@@ -6,3 +6,5 @@ varReference:
 - {kind: ClusterRole, path: rules/resourceNames}
 - {kind: ClusterRoleBinding, path: roleRef/name}
 - {kind: ClusterRoleBinding, path: subjects/namespace}
+- {kind: ValidatingAdmissionPolicy, path: spec/matchConditions/expression}
+- {kind: ValidatingAdmissionPolicyBinding, path: spec/policyName}

@@ -3,6 +3,11 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
+- patch: |- # changes nothing, but fails the build without config/broker
+    apiVersion: eventing.knative.dev/v1
+    kind: Broker
+    metadata:
+      name: etcdroll
 - target: {group: eventing.knative.dev, kind: Trigger}
   patch: |-
     apiVersion: eventing.knative.dev/v1

@@ -2,6 +2,8 @@
 # etcdroll.dev/authentication, and `kubectl etcdroll status` shows a warning.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
+components:
+- ../../checks/installation
 patches:
 - target: {name: etcdroll-roll-fn, kind: Deployment}
   patch: &none |-

@@ -1,8 +1,8 @@
-# Leaves out the NetworkPolicies, for a cluster in which they close a connection that etcdroll needs.
+# Leaves out the NetworkPolicies of etcdroll, for a cluster in which they close a connection that etcdroll needs.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
-- target: {group: networking.k8s.io, kind: NetworkPolicy}
+- target: {group: networking.k8s.io, kind: NetworkPolicy, labelSelector: app.kubernetes.io/part-of=etcdroll} # yours stay
   patch: |-
     $patch: delete
     apiVersion: networking.k8s.io/v1

@@ -5,3 +5,5 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
 - role.yaml
+components:
+- ../../checks/roles

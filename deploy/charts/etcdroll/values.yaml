@@ -20,11 +20,11 @@ namespaces: []
 # of the cluster. Without it, the rollout stops and shows the command that you have to run.
 repairPods: false
 
-# Allow etcdroll to delete any pod, without that admission policy. It needs this right for
+# Allow etcdroll to delete any pod, without that admission policy. It needs this for
 # StatefulSets with the update strategy OnDelete.
 deletePods: false
 
-# Allow etcdroll to patch statefulsets/status. It needs this right to repair a pod whose turn has
+# Allow etcdroll to patch statefulsets/status. It needs this to repair a pod whose turn has
 # not come yet. The owner of a namespace cannot grant it, and must set false.
 # null   granted with repairPods. With deletePods, a first installation grants it, and an upgrade
 #        only keeps it. For helm template and Argo CD, each run is a first installation.
@@ -36,8 +36,8 @@ setCurrentRevision: null
 lockPolicy: false
 
 # Let node drains wait until etcd can lose the member. If the member is the leader, etcdroll first
-# moves the leadership. This needs a webhook and some rights in the whole cluster. Two triggers
-# run, so that one is left while a node is drained.
+# moves the leadership. Two triggers run, so that one is left while a node is drained. Installing
+# the webhook and its admission policy needs Kubernetes 1.30 and an administrator of the cluster.
 evictions: false
 
 # The webhook that reviews evictions. It runs in the trigger.
@@ -79,7 +79,7 @@ logLevel: info
 image:
   # The registry and folder of the two images, trigger and roll-fn.
   registry: ghcr.io/etcdroll
-  # If this is empty, the pods get the images that were released with the chart, by their digests.
+  # If this is empty, a packaged chart pins the digests of its images, and a checkout uses latest.
   # Set it if you copied the images with docker push, because the copies have other digests.
   tag: ""
 

@@ -116,6 +116,27 @@ namespace: etcdroll
 resources: [config/direct]
 components: [config/components/evictions]`}},
 
+	{"TokenReview", `tokenReview: true`, []string{`
+namespace: etcdroll
+resources: [config/direct]
+components: [config/components/token-review]`}},
+
+	{"no authentication", `authentication: none`, []string{`
+namespace: etcdroll
+resources: [config/direct]
+components: [config/components/no-authentication]`}},
+
+	{"monitoring", `monitoring: {enabled: true}`, []string{`
+namespace: etcdroll
+resources: [config/direct, config/monitoring]`}},
+
+	{"many options in all namespaces",
+		`{namespaces: ["*"], secrets: [etcd-certs, etcd-auth], repairPods: true, evictions: true, tokenReview: true, monitoring: {enabled: true}}`, []string{`
+namespace: etcdroll
+resources: [config/direct, config/monitoring]
+components: [config/components/secrets, config/components/repair-pods, config/components/evictions, config/components/token-review,
+  config/components/all-namespaces]`}},
+
 	{"log level", `logLevel: debug`, []string{`
 namespace: etcdroll
 resources: [config/direct]
@@ -258,11 +279,14 @@ func TestAnotherChartMayDependOnTheChart(t *testing.T) {
 // After the installation, Helm prints the next command.
 func TestTheNotesNameTheNextCommand(t *testing.T) {
 	for values, command := range map[string]string{
-		``:                   "\n  kubectl etcdroll adopt NAME --namespace=etcdroll\n",
-		`namespaces: [a, b]`: "\n  kubectl etcdroll adopt NAME --namespace=a\n",
-		`deletePods: false`:  "repairPods=true",
-		`deletePods: true`:   "setCurrentRevision=true",
-		`namespaces: ["*"]`:  "\n  kubectl etcdroll adopt NAME --namespace=NAMESPACE\n",
+		``:                     "\n  kubectl etcdroll adopt NAME --namespace=etcdroll\n",
+		`namespaces: [a, b]`:   "\n  kubectl etcdroll adopt NAME --namespace=a\n",
+		`mode: knative`:        "kubectl wait services.serving.knative.dev/etcdroll-roll-fn --for=condition=Ready",
+		`mode: broker`:         "authentication-oidc",
+		`authentication: none`: "Authentication is off",
+		`deletePods: false`:    "repairPods=true",
+		`deletePods: true`:     "setCurrentRevision=true",
+		`namespaces: ["*"]`:    "\n  kubectl etcdroll adopt NAME --namespace=NAMESPACE\n",
 	} {
 		_, notes, err := render(load(t, chartDir), values)
 		must(t, err)
@@ -297,6 +321,12 @@ func TestAReleaseNamesItsImages(t *testing.T) {
 		}
 	}
 
+	manifest, _, err = render(released, `mode: knative`)
+	must(t, err)
+	if !strings.Contains(manifest, "image: "+images[1]+"\n") {
+		t.Errorf("the Knative Service does not have the image %s", images[1])
+	}
+
 	// A copy of the images can have other digests. Then the user names the tag.
 	manifest, _, err = render(released, `image: {registry: copies.example, tag: v1.2.3}`)
 	must(t, err)
@@ -326,14 +356,23 @@ func kustomize(t *testing.T, kustomizations ...string) string {
 	t.Helper()
 	var all []string
 	for _, text := range kustomizations {
-		dir := t.TempDir()
-		must(t, os.CopyFS(filepath.Join(dir, "config"), os.DirFS(root+"config")))
-		must(t, os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(text), 0o644))
-		objects, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), dir)
+		rendered, err := build(t, text)
 		must(t, err)
-		rendered, err := objects.AsYaml()
-		must(t, err)
-		all = append(all, string(rendered))
+		all = append(all, rendered)
 	}
 	return strings.Join(all, "\n---\n")
+}
+
+// build renders one kustomization, or returns the error of kustomize.
+func build(t *testing.T, kustomization string) (string, error) {
+	t.Helper()
+	dir := t.TempDir()
+	must(t, os.CopyFS(filepath.Join(dir, "config"), os.DirFS(root+"config")))
+	must(t, os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(kustomization), 0o644))
+	objects, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), dir)
+	if err != nil {
+		return "", err
+	}
+	rendered, err := objects.AsYaml()
+	return string(rendered), err
 }
