@@ -114,7 +114,7 @@ fi
 first_platform=${platforms:-linux/amd64} first_platform=${first_platform%% *}
 user_values=(${values:+"--values=$values"} ${SET:+"--set=$SET"} "--set-string=image.registry=$registry")
 helm template etcdroll deploy/charts/etcdroll --namespace "$namespace" "${user_values[@]}" >/dev/null ||
-  fail 'the chart refuses SET or VALUES. deploy/charts/etcdroll/values.yaml lists its values.'
+  fail 'the chart refuses SET or VALUES. deploy/charts/etcdroll/README.md lists its values.'
 bindir=${bindir:-$(choose_bindir)}
 mkdir -p -- "$bindir" && [[ -w $bindir ]] || fail "cannot write the plugin to $bindir. Set BINDIR to another directory."
 bindir=$(cd -- "$bindir" && pwd)

@@ -124,6 +124,7 @@ func TestValuesThatCannotWorkAreRefusedByName(t *testing.T) {
 		`{authentication: none, ` + host + `}`:            `would let every pod start rollouts`,
 		`{authentication: none, tokenReview: true}`:       `the function checks no token`,
 		`{mode: knative, function: {replicas: 0}}`:        `Knative reads 0 as no limit`,
+		`{mode: knative, image: {registry: localhost/e}}`: `Knative would look the image up on Docker Hub`,
 		`{mode: broker, function: {env: {PORT: "80"}}}`:   `function.env cannot set PORT`,
 	} {
 		if _, _, err := render(load(t, chartDir), values); err == nil || !strings.Contains(err.Error(), message) {
