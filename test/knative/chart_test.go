@@ -46,7 +46,7 @@ func TestTheChartWithABrokerRollsASetOfAnotherNamespace(t *testing.T) {
 func TestAReleaseInTheHostNetworkChangesItsMode(t *testing.T) {
 	t.Parallel()
 	needsServing(t)
-	home, s := newRelease(t, "direct", "evictions=true,webhook.hostNetwork=true,webhook.port=10271,metricsPort=10272,fixedUser=false")
+	home, s := newRelease(t, "direct", "evictions=true,webhook.hostNetwork=true,webhook.port=10271,metricsPort=10272")
 	s.checkEvictionIsReviewed()
 
 	home.upgrade("mode=knative")
