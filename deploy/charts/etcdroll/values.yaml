@@ -1,3 +1,14 @@
+# README.md has more about each value.
+
+# How the function runs, and how the events of the trigger reach it.
+# direct   a Deployment
+# knative  a Knative Service that scales to zero; needs Knative Serving
+# broker   the same behind a Knative Broker; needs Knative Eventing too
+mode: direct
+
+# The DNS domain of the cluster. Only the modes knative and broker need it.
+clusterDomain: cluster.local
+
 # The namespaces whose StatefulSets etcdroll may restart. They must exist.
 # []     the namespace of the release
 # ["*"]  all namespaces; etcdroll then gets ClusterRoles instead of Roles
@@ -9,11 +20,11 @@ namespaces: []
 # of the cluster. Without it, the rollout stops and shows the command that you have to run.
 repairPods: false
 
-# Allow etcdroll to delete any pod, without that admission policy. It needs this right for
+# Allow etcdroll to delete any pod, without that admission policy. It needs this for
 # StatefulSets with the update strategy OnDelete.
 deletePods: false
 
-# Allow etcdroll to patch statefulsets/status. It needs this right to repair a pod whose turn has
+# Allow etcdroll to patch statefulsets/status. It needs this to repair a pod whose turn has
 # not come yet. The owner of a namespace cannot grant it, and must set false.
 # null   granted with repairPods. With deletePods, a first installation grants it, and an upgrade
 #        only keeps it. For helm template and Argo CD, each run is a first installation.
@@ -25,9 +36,34 @@ setCurrentRevision: null
 lockPolicy: false
 
 # Let node drains wait until etcd can lose the member. If the member is the leader, etcdroll first
-# moves the leadership. This needs a webhook and some rights in the whole cluster. Two triggers
-# run, so that one is left while a node is drained.
+# moves the leadership. Two triggers run, so that one is left while a node is drained. Installing
+# the webhook and its admission policy needs Kubernetes 1.30 and an administrator of the cluster.
 evictions: false
+
+# The webhook that reviews evictions. It runs in the trigger.
+webhook:
+  # The firewall of GKE lets the API server connect to this port.
+  port: 10250
+  # Run the triggers in the network of their nodes, if the API server cannot reach pods. This needs
+  # two nodes on which webhook.port and metricsPort are free. The kubelet has 10250.
+  hostNetwork: false
+
+# The port of the trigger's metrics and probes.
+metricsPort: 8080
+
+# A PodMonitor and alerts for the Prometheus Operator, and a dashboard for Grafana's sidecar.
+monitoring:
+  enabled: false
+  # The labels by which your Prometheus selects them. For example: {release: prometheus}
+  labels: {}
+
+# serviceaccount  each event needs the token of a ServiceAccount of etcdroll
+# none            everybody who can connect to the function or the broker can start rollouts
+authentication: serviceaccount
+
+# Let the API server check these tokens, for a cluster that does not publish its signing keys.
+# Installing this needs an administrator of the cluster.
+tokenReview: false
 
 # The names of the Secrets with etcd's client certificate or password. etcdroll cannot
 # read any other Secret. For example: [etcd-certs, etcd-auth]
@@ -43,19 +79,28 @@ logLevel: info
 image:
   # The registry and folder of the two images, trigger and roll-fn.
   registry: ghcr.io/etcdroll
-  # If this is empty, the pods get the images that were released with the chart, by their digests.
+  # If this is empty, a packaged chart pins the digests of its images, and a checkout uses latest.
   # Set it if you copied the images with docker push, because the copies have other digests.
   tag: ""
 
 # Secrets with the password of your registry. For example: [{name: registry}]
 imagePullSecrets: []
 
-# Where the pods may run.
+# Where the pods may run. Knative refuses each of these until its feature flag is on: see README.md.
 nodeSelector: {}
 tolerations: []
+affinity: {}
 
-# GKE allows this class only in kube-system. Set it to "" there.
+# GKE allows this class only in kube-system. Set it to "" there. A Knative Service gets any class
+# but this default, because it too needs a feature flag.
 priorityClassName: system-cluster-critical
+
+# For the pods of the trigger and of the function.
+podLabels: {}
+podAnnotations: {}
+
+# Run as user 65532. Set false on OpenShift, which assigns a user from the range of the namespace.
+fixedUser: true
 
 # The trigger notices changed StatefulSets and sends events to the function.
 trigger:
@@ -72,6 +117,7 @@ trigger:
 
 # The function checks the members of etcd and takes one step for each event.
 function:
+  # With Knative, this is the upper limit, and the function still scales to zero.
   replicas: 1
   resources:
     requests: {cpu: 20m, memory: 32Mi}
