@@ -40,9 +40,14 @@ func (v *view) heldBackByAlarm(i int) bool {
 	return v.o.Set.Management != guard.Parallel && len(v.alarmed) > 0 && v.alarmed[0] < i
 }
 
+// room says whether the databases are far enough below their quotas. If not, etcd would raise a disarmed alarm again.
+func (v *view) room() guard.Finding {
+	return guard.JudgeGate(guard.DatabaseBelowQuota, v.o.Snapshot, guard.HealthOnly)
+}
+
 // withoutStaleAlarm drops the finding about an alarm NOSPACE that only has to be disarmed. It is no fault of a member.
 func (v *view) withoutStaleAlarm(verdict guard.Verdict) guard.Verdict {
-	if v.o.OutOfSpace() && verdict.Get(guard.DatabaseBelowQuota).Passed {
+	if v.o.OutOfSpace() && v.room().Passed {
 		return verdict.Without(guard.NoAlarms)
 	}
 	return verdict
@@ -54,7 +59,7 @@ func alarmInTheWay(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	verdict, next := v.judge(guard.HealthOnly), v.nextPod()
-	if !verdict.Get(guard.DatabaseBelowQuota).Passed || !verdict.For(guard.ForHealth).Without(guard.NoAlarms).Allows() {
+	if !v.room().Passed || !verdict.For(guard.ForHealth).Without(guard.NoAlarms).Allows() {
 		return Decision{}, false
 	}
 	switch alarm := verdict.Get(guard.NoAlarms); {
@@ -66,15 +71,21 @@ func alarmInTheWay(v *view) (Decision, bool) {
 	case !v.o.OutdatedAt(v.alarmed[0]) && v.since(v.o.Pod(v.alarmed[0]).Started) < firstProbeWithin: // its probe may ignore the alarm
 		return v.wait(ReasonNotReady, v.alarmed[0], inASecond, v.o.Set.PodName(v.alarmed[0])+" is starting"), true
 	default:
-		return v.withCommand(v.report(ReasonOutOfSpace, next, nil, v.whyHeldBack(next)), disarmPurpose, v.disarmCommand()), true
+		return v.reportHeldBack(next), true
 	}
 	return Decision{}, false
 }
 
-func (v *view) whyHeldBack(index int) string {
-	return fmt.Sprintf("Kubernetes would not create a new %s while the alarm NOSPACE keeps %s unready. A member with the old quota raises the alarm again "+
-		"at the next write; if you cannot stop the writers, add the parameter exclude=NOSPACE to the path of the readiness probe",
+// reportHeldBack says what a person must do so that Kubernetes creates the pod at this index.
+func (v *view) reportHeldBack(index int) Decision {
+	why := fmt.Sprintf("Kubernetes would not create a new %s while the alarm NOSPACE keeps %s unready",
 		v.o.Set.PodName(index), v.o.Set.PodName(v.alarmed[0]))
+	if room := v.room(); !room.Passed {
+		return v.block(ReasonGatesFailed, index, guard.Verdict{room}, why+", and the databases have no room: "+room.Measured)
+	}
+	why += ". A member with the old quota raises the alarm again at the next write; if you cannot stop the writers, " +
+		"add the parameter exclude=NOSPACE to the path of the readiness probe"
+	return v.withCommand(v.report(ReasonOutOfSpace, index, nil, why), disarmPurpose, v.disarmCommand())
 }
 
 const disarmPurpose = "to disarm the alarm, as etcdctl alarm disarm does, run"

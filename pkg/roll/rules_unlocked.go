@@ -149,7 +149,7 @@ func (v *view) waitForPod(step Step, checkAgainAfter time.Duration) Decision {
 	case !pod.Exists && !v.o.Probed && v.o.heldBack(step.Index) && slices.ContainsFunc(v.o.Pods, mayBeAlarmed):
 		return v.readFirst(Members)
 	case !pod.Exists && v.heldBackByAlarm(step.Index) && !(v.late(step) && v.o.Set.Unlocked()):
-		return v.withCommand(v.report(ReasonOutOfSpace, step.Index, nil, v.whyHeldBack(step.Index)), disarmPurpose, v.disarmCommand())
+		return v.reportHeldBack(step.Index)
 	case !pod.Exists && v.heldBackByAlarm(step.Index):
 		return v.lock(ReasonRelocked, step.Index, name+" is not created while etcd is out of space, so the StatefulSet is locked")
 	case !v.late(step):

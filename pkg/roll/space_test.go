@@ -88,3 +88,20 @@ func TestAnAlarmThatHoldsANewPodBackIsNamed(t *testing.T) {
 		t.Errorf("after the deadline: %s", d)
 	}
 }
+
+// etcd would raise the alarm again at the next write.
+func TestAMissingPodLeadsToDisarmOnlyIfTheDatabasesHaveRoom(t *testing.T) {
+	full := afterStep(outdated(3), missing(2), outOfSpace, probeFails(0, 1), databasesFull)
+	d := Next(full)
+	if d.Outcome != Blocked || strings.Contains(d.Message+d.Advice(full).String(), "etcdroll disarm") ||
+		!d.Verdict.Get(guard.DatabaseBelowQuota).Blocks() {
+		t.Errorf("without room: %s; %s", d, d.Advice(full))
+	}
+	defragmented := afterStep(full, func(o *Observed) { o.Members[0].DBSize, o.Members[1].DBSize = 1<<20, 1<<20 })
+	if d := Next(defragmented); d.Write == nil || !strings.HasSuffix(d.Message, disarmCommand) {
+		t.Errorf("after a defragmentation: %s", d)
+	}
+	if d := Next(with(full, func(o *Observed) { o.Successors = raisingTheQuota().Successors })); !strings.HasSuffix(d.Message, disarmCommand) {
+		t.Errorf("with a higher quota in the template: %s", d)
+	}
+}
