@@ -163,6 +163,10 @@ func readHaltID(e event.Event, r *Request) error {
 	if err := json.Unmarshal(e.Data(), &data); err != nil {
 		return malformed("data", "is not the JSON of a resume request: %v", err)
 	}
+	if data.HaltID == "" { // what a script sends that has found no annotation
+		return malformed("data.haltId", "is empty. Send the annotation %s of %s. If there is none, the name is wrong or the rollout is not halted",
+			AnnotationHaltID, r.Target)
+	}
 	if len(data.HaltID) > maxHaltID || !haltIDPattern.MatchString(data.HaltID) {
 		return malformed("data.haltId", "%s is not the id of a halt", quote(data.HaltID))
 	}

@@ -20,12 +20,12 @@ import (
 // retryAfterSeconds is how long the sender should wait after a response with status 503.
 const retryAfterSeconds = "2"
 
-// Response is the HTTP response to an event. With a 2xx status, its body is an event or
-// empty, because a broker treats any other body as an error.
+// Response is the HTTP response to an event. For a sender with "Prefer: reply", a 2xx body is an event or empty:
+// Knative's broker always sends this header, turns any other body into status 502, and retries.
 type Response struct {
 	Status int
 	Event  *event.Event
-	Text   string // explains an error status
+	Text   string // explains an error status, or what came of a resume
 	Type   string // type of an ignored event, for the log
 }
 
@@ -92,14 +92,16 @@ func (v *Reconciliation) statusWithoutEvent() int {
 }
 
 // response returns the response to the sender. It contains an event only if withEvent is
-// true.
-func (v *Reconciliation) response(intent roll.Intent, withEvent bool, at time.Time, parent *event.Event) Response {
+// true, and a text with a 2xx status only if withText is.
+func (v *Reconciliation) response(intent roll.Intent, withEvent, withText bool, at time.Time, parent *event.Event) Response {
 	r := Response{Status: v.statusWithoutEvent()}
 	switch {
 	case v.Err != nil:
 		r.Text = v.Err.Error()
 	case v.mustResumeLater(intent):
 		r.Status, r.Text = http.StatusServiceUnavailable, "not resumed yet, send the event again: "+v.Decision.Message
+	case intent.Kind == roll.Resume && (withText || r.Status == http.StatusForbidden):
+		r.Text = v.resumeAnswer(intent.HaltID)
 	case r.Status == http.StatusForbidden:
 		r.Text = v.Decision.Message
 	case withEvent:
@@ -180,7 +182,7 @@ func (r Response) write(ctx context.Context, w http.ResponseWriter) {
 		w.WriteHeader(r.Status)
 		return
 	}
-	http.Error(w, safetext.OneLine(r.Text, 500), r.Status)
+	http.Error(w, safetext.OneLine(r.Text, maxNoteLength), r.Status)
 }
 
 // wantsReply reports whether the sender accepts an event in the response. Such a sender

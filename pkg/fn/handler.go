@@ -83,12 +83,13 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	result := h.handle(r.Context(), request.Target, intent, start)
 	detached := context.WithoutCancel(r.Context()) // the step is reported even if the sender has hung up
 	var kubeEventsWritten sync.WaitGroup
-	kubeEventsWritten.Go(func() { recordEvents(detached, h.Actor.API, result, h.Clock(), h.Instance, h.Log) })
+	withText := !wantsReply(r.Header)
+	kubeEventsWritten.Go(func() { h.recordEvents(detached, result, intent, withText) })
 	if h.Sink != nil {
 		h.postToSink(detached, result, intent, parent)
 	}
 	withEvent := h.Sink == nil && wantsReply(r.Header)
-	response := result.response(intent, withEvent, h.Clock(), parent)
+	response := result.response(intent, withEvent, withText, h.Clock(), parent)
 	evictionRefused := intent.Kind == roll.Evict && response.Status < http.StatusBadRequest && !result.hasWritten()
 	if evictionRefused && request.Eviction.NoResponse {
 		if err := h.Actor.writeRefusal(detached, result.Observation, request.Eviction, result.Decision.Message); err != nil {
@@ -130,12 +131,18 @@ func (h *Handler) readRequest(r *http.Request) (*event.Event, events.Request, *R
 	switch {
 	case errors.Is(err, events.ErrUnknownType):
 		return nil, events.Request{}, &Response{Status: http.StatusOK, Type: e.Type()}
+	case err != nil && e.Type() == events.TypeResume:
+		return nil, events.Request{}, &Response{Status: http.StatusBadRequest, Text: notResumed + err.Error()}
 	case err != nil:
 		return nil, events.Request{}, &Response{Status: http.StatusBadRequest, Text: err.Error()}
 	case !h.Senders.allows(user, request.Kind):
 		return nil, events.Request{}, &Response{Status: http.StatusForbidden, Text: user + " may only resume halted rollouts; add it to --senders if it may also start rollouts"}
 	case !h.Namespaces.Allows(request.Target.Namespace):
-		return nil, events.Request{}, &Response{Status: http.StatusForbidden, Text: "namespace " + request.Target.Namespace + " is not among --namespaces"}
+		text := "namespace " + request.Target.Namespace + " is not among --namespaces"
+		if request.Kind == events.KindResume {
+			text = notResumed + text + ", so this installation does not manage it. Check the subject of the event, which is NAMESPACE/NAME"
+		}
+		return nil, events.Request{}, &Response{Status: http.StatusForbidden, Text: text}
 	}
 	return e, request, nil
 }

@@ -3,7 +3,6 @@ package fn
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"strings"
 	"time"
 
@@ -64,6 +63,9 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 		note := "Kubernetes has replaced " + strings.Join(pods, ", ") + " without the gates of etcdroll; the chart value lockPolicy prevents this"
 		texts = append(texts, kubeEventText{"UnguardedRestart", "Observe", note, warning})
 	}
+	if decision.Step == roll.StepResume {
+		add("Resumed", "Resume", normal)
+	}
 	deletesBrokenPod := decision.Step == roll.StepRecover || decision.Step == roll.StepDelete && decision.Reason == roll.ReasonRecovered
 	switch {
 	case deletesBrokenPod:
@@ -93,7 +95,7 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 // kubeEvent makes the Kubernetes Event. Its name contains the sequence number of the write,
 // so that the same change is not reported twice.
 func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance string) *eventsv1.Event {
-	set := v.Observation.Object
+	set, uid := v.Observation.Target, types.UID(v.Observation.Set.UID)
 	eventType := corev1.EventTypeNormal
 	if text.warning {
 		eventType = corev1.EventTypeWarning
@@ -101,7 +103,7 @@ func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance st
 	e := &eventsv1.Event{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: set.Namespace,
-			Name:      fmt.Sprintf("%s.%.8s.%d.%s", set.Name, string(set.UID), v.seq(), strings.ToLower(text.reason)),
+			Name:      fmt.Sprintf("%s.%.8s.%d.%s", set.Name, uid, v.seq(), strings.ToLower(text.reason)),
 		},
 		EventTime:           metav1.NewMicroTime(at),
 		ReportingController: ReportingController,
@@ -111,7 +113,7 @@ func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance st
 		Type:                eventType,
 		Note:                safetext.OneLine(v.noteWithReason(text), maxNoteLength),
 		Regarding: corev1.ObjectReference{
-			APIVersion: "apps/v1", Kind: "StatefulSet", Namespace: set.Namespace, Name: set.Name, UID: set.UID,
+			APIVersion: "apps/v1", Kind: "StatefulSet", Namespace: set.Namespace, Name: set.Name, UID: uid,
 		},
 	}
 	if pod := v.podName(); pod != "" {
@@ -134,18 +136,22 @@ func (v *Reconciliation) noteWithReason(text kubeEventText) string {
 }
 
 // recordEvents writes the Kubernetes Events of a reconciliation. Errors are only logged, because
-// nothing depends on these Events.
-func recordEvents(ctx context.Context, api API, result *Reconciliation, at time.Time, instance string, log *slog.Logger) {
-	texts := result.kubeEvents()
-	if len(texts) == 0 {
-		return
+// nothing depends on these Events. answered says that the response tells the sender what came of a resume.
+func (h *Handler) recordEvents(ctx context.Context, result *Reconciliation, intent roll.Intent, answered bool) {
+	at := h.Clock()
+	var list []*eventsv1.Event
+	for _, text := range result.kubeEvents() {
+		list = append(list, result.kubeEvent(text, at, h.Instance))
+	}
+	if e := result.ignoredResumeEvent(intent, at, h.Instance); e != nil && !answered {
+		list = append(list, e)
 	}
 	ctx, cancel := context.WithTimeout(ctx, kubeEventsTimeout)
 	defer cancel()
-	for _, text := range texts {
-		err := api.RecordEvent(ctx, result.kubeEvent(text, at, instance))
+	for _, e := range list {
+		err := h.Actor.API.RecordEvent(ctx, e)
 		if err != nil && !apierrors.IsAlreadyExists(err) {
-			log.Warn("an Event was not written", "set", result.Observation.Target.String(), "event", text.reason, "error", safetext.OneLine(err.Error(), 300))
+			h.Log.Warn("an Event was not written", "set", result.Observation.Target.String(), "event", e.Reason, "error", safetext.OneLine(err.Error(), 300))
 		}
 	}
 }

@@ -78,7 +78,7 @@ func sendRequest(t *testing.T, h http.Handler, r *http.Request) checkedResponse 
 	switch {
 	case a.status == http.StatusNotFound:
 		t.Error("status 404, after which a broker would try again")
-	case a.status < 300 && a.text != "" && a.event == nil:
+	case a.status < 300 && a.text != "" && a.event == nil && (wantsReply(r.Header) || r.Header.Get("Ce-Type") != events.TypeResume):
 		t.Errorf("status %d with a body that is not an event: %q", a.status, a.text)
 	case a.status == http.StatusServiceUnavailable && a.retryAfter == "":
 		t.Error("status 503 without the header Retry-After")
