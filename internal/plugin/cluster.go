@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
@@ -31,6 +32,7 @@ type Cluster struct {
 	Namespace string       // of the command line or the kubeconfig
 	Flags     ClusterFlags // repeated in each printed command
 	Client    kubernetes.Interface
+	Dynamic   dynamic.Interface                  // for the objects of Knative
 	API       observe.API                        // reads as roll-fn does
 	Members   func(guard.Limits) observe.EtcdAPI // connects to etcd as the flag --via says
 	Evict     func(ctx context.Context, pod *corev1.Pod, dryRun bool) (warnings []string, err error)
@@ -49,6 +51,10 @@ func newCluster(config *rest.Config, flags ClusterFlags, namespace, via string) 
 	if err != nil {
 		return nil, err
 	}
+	dynamicClient, err := dynamic.NewForConfig(config)
+	if err != nil {
+		return nil, err
+	}
 	api, err := apiserver.New(config)
 	if err != nil {
 		return nil, err
@@ -56,7 +62,7 @@ func newCluster(config *rest.Config, flags ClusterFlags, namespace, via string) 
 	membersIn := func(namespace string) func(guard.Limits) observe.EtcdAPI {
 		return reach.NewConnector(via, reach.PortForwarder{Config: config, Client: client, Namespace: namespace}.Dial).Members
 	}
-	return &Cluster{Namespace: namespace, Flags: flags, Client: client, API: api, Members: membersIn(namespace),
+	return &Cluster{Namespace: namespace, Flags: flags, Client: client, Dynamic: dynamicClient, API: api, Members: membersIn(namespace),
 		Evict: evictor{client}.evict, Clock: time.Now, membersIn: membersIn}, nil
 }
 

@@ -2,14 +2,29 @@ package plugin
 
 import (
 	"context"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
+
+// ReviewsEviction reports whether etcdroll's webhook would review the eviction of this pod. It asks with a dry run, to
+// which only the webhook adds the warning EvictionReviewed. The webhook does not pass a dry run on to the function,
+// so no leader moves.
+func (c *Cluster) ReviewsEviction(ctx context.Context, pod *corev1.Pod) (bool, error) {
+	const dryRun = true
+	warnings, err := c.Evict(ctx, pod, dryRun)
+	reviewed := slices.Contains(warnings, events.EvictionReviewed)
+	if reviewed || apierrors.IsTooManyRequests(err) { // a PodDisruptionBudget refuses only after the webhooks
+		return reviewed, nil
+	}
+	return false, err
+}
 
 // evictor implements cluster.evict for a real cluster.
 type evictor struct{ client kubernetes.Interface }
@@ -18,14 +33,16 @@ type evictor struct{ client kubernetes.Interface }
 // warnings in the answer.
 func (e evictor) evict(ctx context.Context, pod *corev1.Pod, dryRun bool) (warnings []string, err error) {
 	options := &metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &pod.UID}} // not a new pod with the same name
+	request := e.client.CoreV1().RESTClient().Post().Namespace(pod.Namespace).Resource("pods").Name(pod.Name).SubResource("eviction")
 	if dryRun {
 		options.DryRun = []string{metav1.DryRunAll}
+		request.Param("dryRun", metav1.DryRunAll) // only this sets dryRun in the review that other webhooks get
 	}
 	// With this annotation, the webhook never allows the eviction without an answer of roll-fn.
 	eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{
 		Namespace: pod.Namespace, Name: pod.Name, Annotations: map[string]string{events.AnnotationOnlyReviewed: "true"},
 	}, DeleteOptions: options}
-	result := e.client.CoreV1().RESTClient().Post().Namespace(pod.Namespace).Resource("pods").Name(pod.Name).SubResource("eviction").
+	result := request.
 		MaxRetries(0). // return a refusal at once, so that the user sees the reason
 		Body(eviction).Do(ctx)
 	for _, w := range result.Warnings() {

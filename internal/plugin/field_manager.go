@@ -35,10 +35,10 @@ func IsByHand(manager string) bool {
 	return slices.Contains([]string{FieldManager, oldFieldManager, "kubectl-annotate", "kubectl-label", "kubectl-patch", "kubectl-edit"}, manager)
 }
 
-// IsAppliedByFlux reports whether a Kustomization of Flux applies the StatefulSet.
-func IsAppliedByFlux(set *appsv1.StatefulSet) bool {
-	return set.Labels["kustomize.toolkit.fluxcd.io/name"] != "" ||
-		slices.ContainsFunc(set.ManagedFields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == "kustomize-controller" })
+// IsAppliedByFlux reports whether a Kustomization of Flux applies the object.
+func IsAppliedByFlux(o metav1.Object) bool {
+	return o.GetLabels()["kustomize.toolkit.fluxcd.io/name"] != "" ||
+		slices.ContainsFunc(o.GetManagedFields(), func(e metav1.ManagedFieldsEntry) bool { return e.Manager == "kustomize-controller" })
 }
 
 // exposedFields returns the fields of the entry that belong to etcdroll, and that Flux would take over.

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -118,7 +117,6 @@ func TestDoctorSaysWhatIsMissing(t *testing.T) {
 			*installed.lease.Spec.RenewTime = metav1.NewMicroTime(noon.Add(-time.Hour))
 		}},
 		{"the trigger watches another namespace", setVariable("ETCDROLL_NAMESPACES", "team-a,team-b")},
-		{"no installation for the namespace of a StatefulSet", func(installed *installedObjects) { installed.set.Namespace = "web" }},
 		{"locked without the label", func(installed *installedObjects) { installed.set.Labels = nil }},
 	} {
 		cluster := doctorCluster(c.change)
@@ -136,39 +134,12 @@ func TestDoctorSaysWhatIsMissing(t *testing.T) {
 	wantOutput(t, "doctor-problems", text.String())
 }
 
-// The webhook for evictions is optional. If the trigger serves it, the API server must ask the trigger.
-func TestDoctorChecksTheWebhookForEvictions(t *testing.T) {
-	webhook := func(bundle string) *admissionv1.ValidatingWebhookConfiguration {
-		return &admissionv1.ValidatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: "etcdroll-evictions-db"},
-			Webhooks: []admissionv1.ValidatingWebhook{{ClientConfig: admissionv1.WebhookClientConfig{CABundle: []byte(bundle)}}}}
-	}
-	for name, object := range map[string]*admissionv1.ValidatingWebhookConfiguration{
-		"trusted":     webhook("a certificate"),
-		"not trusted": webhook(""),
-		"missing":     nil,
-	} {
-		cluster := doctorCluster(func(installed *installedObjects) {
-			container := &installed.trigger.Spec.Template.Spec.Containers[0]
-			container.Env = append(container.Env, corev1.EnvVar{Name: "ETCDROLL_LISTEN_EVICTIONS", Value: ":8443"})
-		})
-		if object != nil {
-			if err := cluster.client.Tracker().Add(object); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if cluster.run(t, "doctor"); !golden.Matches(t, name, cluster.out.String()) {
-			t.Errorf("%s:\n%s", name, cluster.out.String())
-		}
-	}
-}
-
 // If the user lacks the rights for a check, its result must be unknown, and not ok.
 func TestWhatDoctorCannotSeeIsUnknown(t *testing.T) {
-	for _, resource := range []string{"deployments", "serviceaccounts", "localsubjectaccessreviews", "leases", "statefulsets"} {
+	for _, resource := range []string{"deployments", "serviceaccounts", "localsubjectaccessreviews", "leases"} {
 		cluster := doctorCluster(nil)
-		cluster.client.PrependReactor("*", resource, func(a clienttesting.Action) (bool, runtime.Object, error) {
-			allowed := resource == "statefulsets" && a.GetNamespace() != metav1.NamespaceAll // this user may list only one namespace
-			return !allowed, nil, apierrors.NewForbidden(schema.GroupResource{Resource: resource}, "", nil)
+		cluster.client.PrependReactor("*", resource, func(clienttesting.Action) (bool, runtime.Object, error) {
+			return true, nil, apierrors.NewForbidden(schema.GroupResource{Resource: resource}, "", nil)
 		})
 		if code, text := cluster.run(t, "doctor"); code != plugin.ExitStop || !golden.Matches(t, resource, cluster.out.String()) {
 			t.Errorf("%s: exit code %d: %s\n%s", resource, code, text, cluster.out.String())

@@ -28,7 +28,7 @@ func restartCommand(c *plugin.CLI) *cobra.Command {
 		Long: `Restarts all members, or only the named pods. Before each restart, etcdroll moves the leader
 away and waits until all other members are healthy. You can stop the command at any time.
 
-The command needs the Helm chart with evictions=true. Without it, the command restarts nothing.
+The command needs an installation with evictions=true. Without it, the command restarts nothing.
 You need the right to create pods/eviction.
 
 Exit codes: 0 restarted, 1 error.`,
@@ -108,21 +108,13 @@ func restartPod(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, set
 	})
 }
 
-// Values for cluster.evict.
-const asDryRun, forReal = true, false
-
 // requireEvictionWebhook returns an error if etcdroll's webhook does not review the eviction of this pod.
-// The API server would then evict the pod at once, without any check by etcdroll. A dry run
-// shows this, because only the webhook answers with the warning EvictionReviewed.
+// The API server would then evict the pod at once, without any check by etcdroll.
 func requireEvictionWebhook(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod) error {
-	warnings, err := c.Evict(ctx, pod, asDryRun)
-	if slices.Contains(warnings, events.EvictionReviewed) {
-		return nil
-	}
-	if err != nil && !apierrors.IsTooManyRequests(err) {
+	if reviewed, err := c.ReviewsEviction(ctx, pod); reviewed || err != nil {
 		return plugin.WithRemedy("evict pod "+pod.Name, err)
 	}
-	return fmt.Errorf("%s is not restarted, because etcdroll does not review evictions here. Install the Helm chart with evictions=true. If you have done this, run: %s",
+	return fmt.Errorf("%s is not restarted, because etcdroll does not review evictions here. Its installation needs the chart value evictions=true, or the component evictions. If it has this, run: %s",
 		pod.Name, c.Flags.DoctorCommand(pod.Namespace))
 }
 
@@ -130,9 +122,9 @@ func requireEvictionWebhook(ctx context.Context, c *plugin.Cluster, pod *corev1.
 // nor a PodDisruptionBudget refuses it. It prints each new reason for a refusal.
 func evictOnceAllowed(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, pod *corev1.Pod) error {
 	printed := ""
-	const immediate = true
+	const immediate, dryRun = true, false
 	return wait.PollUntilContextCancel(ctx, restartRetry, immediate, func(ctx context.Context) (done bool, err error) {
-		_, err = cluster.Evict(ctx, pod, forReal)
+		_, err = cluster.Evict(ctx, pod, dryRun)
 		if err == nil || apierrors.IsNotFound(err) {
 			return true, nil
 		}

@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
+	dynamicfake "k8s.io/client-go/dynamic/fake"
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
 
@@ -36,6 +37,8 @@ var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 // output of the commands.
 type testCluster struct {
 	client  *fake.Clientset
+	knative *dynamicfake.FakeDynamicClient
+	evict   func(context.Context, *corev1.Pod, bool) ([]string, error)
 	members []guard.Member // by index
 	alarms  []guard.Alarm
 	askedAs []etcd.Credentials
@@ -47,7 +50,7 @@ type testCluster struct {
 // newTestCluster returns a cluster with a healthy etcd of three members. The member at
 // index 2 leads.
 func newTestCluster(objects ...runtime.Object) *testCluster {
-	c := &testCluster{client: fake.NewClientset(objects...)}
+	c := &testCluster{client: fake.NewClientset(objects...), knative: dynamicfake.NewSimpleDynamicClient(runtime.NewScheme())}
 	for i := range 3 {
 		c.members = append(c.members, guard.Member{
 			Reached: true, ID: memberID(i), Cluster: 77, Leader: memberID(2), Term: 5, Version: "3.6.16", Read: guard.Yes, Peers: peers(3),
@@ -73,7 +76,7 @@ func (c *testCluster) cli() *plugin.CLI {
 	cli.Getenv = func(string) string { return "" }
 	cli.Connect = func() (*plugin.Cluster, error) {
 		return &plugin.Cluster{
-			Namespace: "db", Flags: cli.ClusterFlags(), Client: c.client, API: testAPI{testCluster: c}, Clock: func() time.Time { return noon },
+			Namespace: "db", Flags: cli.ClusterFlags(), Client: c.client, Dynamic: c.knative, Evict: c.evict, API: testAPI{testCluster: c}, Clock: func() time.Time { return noon },
 			Members: func(guard.Limits) observe.EtcdAPI { return testMembers{c} },
 		}, nil
 	}

@@ -151,7 +151,7 @@ func optionalParts(ctx context.Context, c *plugin.Cluster, facts adoptFacts) []c
 	case facts.observed.Set.Strategy == guard.OnDelete: // has no lock, and checkRights demands the right to delete pods
 		return in.OnDeleteNotes(ctx, c)
 	default:
-		return append(in.RepairNotes(ctx, c), install.LockNotes(ctx, c)...)
+		return append(in.RepairNotes(ctx, c), in.LockNotes(ctx, c)...)
 	}
 }
 

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -29,21 +28,27 @@ func judgeInstallation(facts doctorFacts) []check.Finding {
 		check func(doctorFacts) []check.Finding
 	}
 	const always = true
-	installed := facts.installation.Found == guard.Yes
+	installed := facts.installed()
+	// The RoleBinding names the ServiceAccounts, but the user may not look into their namespace.
+	outOfSight := facts.installation.Found == guard.Unknown && facts.installation.Namespace != facts.namespace
 	mayBeInstalled := facts.installation.Found != guard.No
 	usesFlux := slices.ContainsFunc(facts.sets, func(set appsv1.StatefulSet) bool { return isManagedUnderFlux(&set) })
-	needsLease := facts.settings.first("--leader-elect", "ETCDROLL_LEADER_ELECT") != "false" // a single trigger needs none
+	pods := "the pods of both are available, and none runs an old version"
+	if facts.installation.Knative != nil {
+		pods = "the pods of the trigger are available and up to date, and the Knative Service is Ready, which needs no pod"
+	}
 	var list []check.Finding
 	for _, c := range []row{
 		{"Installed", "both programs of etcdroll, the trigger and the function, are installed in namespace " + facts.installation.Namespace, always, checkInstalled},
 		{"Accounts", "both have their ServiceAccount and their rights", installed, checkAccounts},
+		{"Accounts", "the trigger and the function have their rights in namespace " + facts.namespace, outOfSight, checkRights},
 		{"Versions", "both run version " + facts.version(install.TriggerName), installed, checkVersions},
 		{"Sink", "the trigger sends its events to the function", installed, checkSink},
-		{"Pods", "the pods of both are available, and none runs an old version", installed, checkPods},
-		{"Lease", "the trigger watches the StatefulSets", installed && needsLease, checkLease},
+		{"Pods", pods, installed, checkPods},
+		{"Lease", "the trigger watches the StatefulSets", installed && facts.installation.Settings.ElectsLeader(), checkLease},
 		{"Served", "each StatefulSet with the label " + events.LabelManaged + " has an installation of etcdroll", always, checkServed},
 		{"Forgotten", "no StatefulSet is locked without reason", always, checkForgotten},
-		{"Evictions", "the API server asks the trigger before it evicts a pod", installed && facts.settings.reviewsEvictions(), checkEvictions},
+		{"Evictions", "the API server asks the trigger before it evicts a pod", facts.mayReviewEvictions(), checkEvictions},
 		{"Flux", "Flux leaves the labels and annotations of etcdroll alone", usesFlux, checkFlux},
 		{"Repair", "etcdroll may give a new template to a broken member", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.repairNotes }},
 		{"Lock", "an admission policy protects the lock", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.lockNotes }},
@@ -68,6 +73,10 @@ func (f doctorFacts) kubectl(format string, args ...any) string {
 	return f.flags.Kubectl(f.installation.Namespace, format, args...)
 }
 
+func (f doctorFacts) triggerLog() string {
+	return f.kubectl("logs deployment/%s --tail=20", install.TriggerName)
+}
+
 // noRight returns the finding of a check that failed because the user lacks a right. The text says
 // what the user may not do.
 func (f doctorFacts) noRight(to string) check.Finding {
@@ -77,18 +86,25 @@ func (f doctorFacts) noRight(to string) check.Finding {
 // checkInstalled reports which part of etcdroll is missing.
 func checkInstalled(facts doctorFacts) []check.Finding {
 	in := facts.installation
-	_, hasDeployment := in.Pods[install.FunctionName]
+	_, seesFunction := in.Pods[install.FunctionName]
 	switch {
 	case in.Found == guard.Unknown:
 		return []check.Finding{facts.noRight("see whether etcdroll runs in namespace " + in.Namespace)}
+	case in.ForOthers: // checkServed reports the StatefulSets for which this is a problem
+		return []check.Finding{{Severity: check.Note, Code: "ManagesOtherNamespaces",
+			What:   "etcdroll runs in namespace " + in.Namespace + ", but manages only other namespaces",
+			Remedy: "to check one of them, add -n NAMESPACE"}}
 	case in.Found == guard.No:
-		list := []check.Finding{in.NotInstalled(facts.flags, facts.namespace)}
-		list[0].What += " (" + in.Missing + ")"
-		list[0].Remedy = "to check another namespace, add -n NAMESPACE. To use etcdroll here, " + list[0].Remedy
-		return list
-	case !hasDeployment:
-		return []check.Finding{facts.withHelmRemedy(check.Finding{Severity: check.Unknown, Code: "NoFunctionDeployment", What: "the function has no Deployment. If you use Knative, this is correct",
-			Remedy: "check that the Knative Service is ready: " + facts.kubectl("get services.serving.knative.dev %s", install.FunctionName)})}
+		found := in.NotInstalled(facts.flags, facts.namespace)
+		found.What += " (" + in.Missing + ")"
+		if !in.HasObjects() {
+			found.Remedy = "to check another namespace, add -n NAMESPACE. To use etcdroll here, " + found.Remedy
+		}
+		return []check.Finding{found}
+	case !seesFunction:
+		found := facts.noRight("see whether the function is a Knative Service. It has no Deployment")
+		found.Code = "NoFunctionDeployment"
+		return []check.Finding{found}
 	}
 	return nil
 }
@@ -111,34 +127,50 @@ func checkAccounts(facts doctorFacts) []check.Finding {
 	for _, name := range []string{install.TriggerName, install.FunctionName} {
 		switch facts.accountExists[name] {
 		case guard.No:
-			// The API server refuses the running pods, because their tokens belong to the deleted ServiceAccount.
-			list = append(list, check.Finding{Severity: check.Stop, Code: "AccountMissing", What: "ServiceAccount " + name + " is missing, so its pods have no access to the API server",
-				Remedy: "create it, and start new pods, with the commands", Commands: []string{facts.kubectl("create serviceaccount %s", name), facts.kubectl("rollout restart deployment/%s", name)}})
+			list = append(list, facts.accountMissing(name))
 		case guard.Unknown:
 			list = append(list, facts.noRight("see ServiceAccount "+name))
 		}
 	}
+	if facts.installation.ForOthers { // it needs no rights here
+		return list
+	}
+	return append(list, checkRights(facts)...)
+}
+
+// accountMissing also advises new pods, because the tokens of the running ones belong to the deleted ServiceAccount.
+func (f doctorFacts) accountMissing(name string) check.Finding {
+	restart := f.kubectl("rollout restart deployment/%s", name)
+	if name == install.FunctionName && f.installation.Knative != nil {
+		restart = f.kubectl("delete pods -l serving.knative.dev/service=%s", name)
+	}
+	found := check.Finding{Severity: check.Stop, Code: "AccountMissing", What: "ServiceAccount " + name + " is missing, so its pods have no access to the API server",
+		Remedy: "create it with the command", Commands: []string{f.kubectl("create serviceaccount %s", name)}}
+	if !f.installation.ByHand() {
+		found = f.installation.Restore(f.flags, found)
+	}
+	if len(found.Commands) == 0 {
+		found.Remedy += ". Then start new pods: " + restart
+		return found
+	}
+	found.Remedy, found.Commands = found.Remedy+". The second one starts new pods", append(found.Commands, restart)
+	return found
+}
+
+// checkRights needs no permission in the namespace of the installation.
+func checkRights(facts doctorFacts) (list []check.Finding) {
 	rights := map[guard.Answer][]string{}
 	for _, r := range facts.installation.Rights {
 		rights[r.Allowed] = append(rights[r.Allowed], fmt.Sprintf("%s: %s %s", r.Account, r.Verb, r.Resource))
 	}
 	if len(rights[guard.No]) > 0 {
-		list = append(list, facts.withHelmRemedy(check.Finding{Severity: check.Stop, Code: "RightMissing", What: fmt.Sprintf("rights are missing in namespace %s (%s)", facts.namespace, strings.Join(rights[guard.No], ", ")),
-			Remedy: "apply the manifests of etcdroll again: https://github.com/etcdroll/etcdroll/blob/main/config/README.md#install"}))
+		list = append(list, facts.installation.Restore(facts.flags, check.Finding{Severity: check.Stop, Code: "RightMissing",
+			What: fmt.Sprintf("rights are missing in namespace %s (%s)", facts.namespace, strings.Join(rights[guard.No], ", "))}))
 	}
 	if len(rights[guard.Unknown]) > 0 {
 		list = append(list, facts.noRight("check what the trigger and the function may do (create localsubjectaccessreviews)"))
 	}
 	return list
-}
-
-// withHelmRemedy changes the remedy of a finding about a deleted object, if etcdroll was installed with
-// Helm. One command then creates the object again.
-func (f doctorFacts) withHelmRemedy(found check.Finding) check.Finding {
-	if f.installation.HelmRelease != "" {
-		found.Remedy, found.Commands = "restore the Helm release with the command", []string{f.installation.RestoreRelease(f.flags)}
-	}
-	return found
 }
 
 // version returns the tag of the program's image, or "" if the image does not name a version.
@@ -163,34 +195,9 @@ func checkVersions(facts doctorFacts) []check.Finding {
 		return []check.Finding{{Severity: check.Note, Code: "VersionsNotChecked", What: "the versions of the trigger and the function were not compared, because the tags of their images do not show them"}}
 	case trigger != function:
 		return []check.Finding{{Severity: check.Stop, Code: "VersionsDiffer", What: fmt.Sprintf("the trigger runs version %s, and the function %s", trigger, function),
-			Remedy: "set the same version for both images, with image.tag in the values of the chart or newTag in your kustomization"}}
+			Remedy: "use one version for both: " + facts.installation.Change("set image.tag", "set newTag in your kustomization")}}
 	}
 	return nil
-}
-
-// checkSink reports an address to which the trigger sends its events, if it is not the function's.
-func checkSink(facts doctorFacts) []check.Finding {
-	sink := facts.settings.first("--sink", "K_SINK", "ETCDROLL_SINK")
-	host := ""
-	if address, err := url.Parse(sink); err == nil {
-		host = address.Hostname()
-	}
-	// The host is SERVICE, SERVICE.NAMESPACE or SERVICE.NAMESPACE.svc.cluster.local. If the namespace is missing, it is
-	// that of the trigger.
-	parts := strings.Split(host+"."+facts.installation.Namespace, ".")
-	service, namespace := parts[0], parts[1]
-	switch {
-	case service == install.FunctionName && namespace == facts.installation.Namespace:
-		return nil
-	case sink == unreadable:
-		return []check.Finding{facts.noRight("see where the trigger sends its events")}
-	case strings.Contains(host, "broker-ingress"):
-		return []check.Finding{{Severity: check.Unknown, Code: "BrokerNotChecked", What: "the trigger sends its events to a broker of Knative, which this command does not check",
-			Remedy: "check that all of these are ready: " + facts.kubectl("get brokers.eventing.knative.dev,triggers.eventing.knative.dev")}}
-	}
-	return []check.Finding{{Severity: check.Stop, Code: "WrongSink", What: fmt.Sprintf("the trigger sends its events to %q, which is not the function", sink),
-		Remedy:   "set the address with the command. If the trigger has the flag --sink or the variable K_SINK, remove them",
-		Commands: []string{facts.kubectl("set env deployment/%s ETCDROLL_SINK=http://%s", install.TriggerName, install.FunctionName)}}}
 }
 
 // isRenewed reports whether a program holds the Lease and has renewed it in time.
@@ -213,57 +220,50 @@ func checkLease(facts doctorFacts) []check.Finding {
 		return nil
 	}
 	return []check.Finding{{Severity: check.Stop, Code: "NoLeaseHolder", What: "no trigger watches the StatefulSets, so no rollout begins. The Lease " + install.TriggerName + " has no holder",
-		Remedy: "look for the reason in the log of the trigger, and run: " + facts.kubectl("logs deployment/%s --tail=20", install.TriggerName)}}
+		Remedy: "look for the reason in the log of the trigger, and run: " + facts.triggerLog()}}
 }
 
-// checkEvictions reports if the API server does not ask the trigger before it evicts a pod. It asks only
-// if the webhook is registered, and the registration has the certificate of the trigger.
-func checkEvictions(facts doctorFacts) []check.Finding {
-	switch facts.webhookExists {
-	case guard.Unknown:
-		return []check.Finding{facts.noRight("see ValidatingWebhookConfiguration " + facts.webhookName())}
-	case guard.No:
-		return []check.Finding{facts.withHelmRemedy(check.Finding{Severity: check.Stop, Code: "WebhookMissing", What: "ValidatingWebhookConfiguration " + facts.webhookName() + " is missing, so etcdroll does not review node drains",
-			Remedy: "install the Helm chart again with evictions=true"})}
-	}
-	for _, webhook := range facts.webhook.Webhooks {
-		if len(webhook.ClientConfig.CABundle) == 0 {
-			return []check.Finding{{Severity: check.Stop, Code: "WebhookUntrusted", What: "the API server does not trust the trigger yet, so etcdroll does not review node drains",
-				Remedy: "look for the reason in the log of the trigger: " + facts.kubectl("logs deployment/%s --tail=20", install.TriggerName)}}
-		}
-	}
-	return nil
+// wasManaged reports whether etcdroll has ever written to the StatefulSet. If not, the lock is its owner's, and
+// remove would let the next template restart the members unguarded.
+func wasManaged(set *appsv1.StatefulSet) bool {
+	return set.Annotations[events.AnnotationPhase] != "" || set.Annotations[events.AnnotationRollout] != ""
 }
 
 // checkServed reports StatefulSets that have the label of etcdroll, although no installation manages
 // them.
 func checkServed(facts doctorFacts) []check.Finding {
 	var list []check.Finding
-	if !facts.allNamespaces {
-		list = append(list, facts.noRight("list the StatefulSets of all namespaces, so only namespace "+facts.namespace+" was checked"))
-	}
-	for _, set := range facts.sets {
-		name := set.Namespace + "/" + set.Name
-		served := facts.served[set.Namespace]
-		if !events.IsManaged(set.Labels) || served == guard.Yes {
+	for i := range facts.sets {
+		set := &facts.sets[i]
+		if !events.IsManaged(set.Labels) {
 			continue
 		}
+		name, in := set.Namespace+"/"+set.Name, facts.installations[set.Namespace]
+		watched := in.Settings.Watches(set.Namespace)
+		found := check.Finding{Severity: check.Stop, Code: "NamespaceNotServed",
+			What: "changes of the template of " + name + " do not reach its pods, because etcdroll is not installed for its namespace"}
 		switch {
-		case set.Namespace == facts.namespace && facts.installation.Found == guard.No: // checkInstalled has the commands
-			list = append(list, check.Finding{Severity: check.Stop, Code: "NotInstalled", What: name + " waits for this installation", Remedy: "install etcdroll as shown above"})
-		case served == guard.No:
-			list = append(list, check.Finding{Severity: check.Stop, Code: "NamespaceNotServed", What: "changes of the template of " + name + " do not reach its pods, because etcdroll is not installed for its namespace",
-				Remedy:   "let Kubernetes update the StatefulSet by itself, with the command. Or install etcdroll for the namespace: " + install.SeveralNamespaces,
-				Commands: []string{facts.flags.PluginCommand("remove", set.Namespace, set.Name)}})
+		case in.Found == guard.Yes && watched == guard.Yes:
+			continue
+		case in.Found != guard.Unknown && watched == guard.No:
+			found.Remedy = in.AddNamespace(set.Namespace)
+		case in.Found != guard.No:
+			found = facts.noRight("see whether etcdroll is installed for " + name)
+		case set.Namespace == facts.namespace: // checkInstalled has the remedy
+			found = check.Finding{Severity: check.Stop, Code: "NotInstalled", What: name + " waits for this installation", Remedy: "install etcdroll as shown above"}
+		case wasManaged(set) && !in.HasObjects(): // etcdroll was uninstalled
+			found.Remedy = "let Kubernetes update the StatefulSet by itself, with the command. Or install etcdroll for the namespace: " + install.SeveralNamespaces
+			found.Commands = []string{facts.flags.PluginCommand("remove", set.Namespace, set.Name)}
 		default:
-			list = append(list, facts.noRight("see whether etcdroll is installed for "+name))
+			found.Remedy = "to see how to install or repair it, run: " + facts.flags.DoctorCommand(set.Namespace)
 		}
+		list = append(list, found)
 	}
 	return list
 }
 
-// checkForgotten reports StatefulSets that have lost the label of etcdroll and are still locked: the
-// partition prevents Kubernetes from replacing any pod.
+// checkForgotten reports StatefulSets that are locked without the label of etcdroll: the partition prevents
+// Kubernetes from replacing any pod.
 func checkForgotten(facts doctorFacts) []check.Finding {
 	var list []check.Finding
 	for i := range facts.sets {
@@ -271,10 +271,19 @@ func checkForgotten(facts doctorFacts) []check.Finding {
 		s := plugin.ReadSet(set)
 		runsEtcd := slices.ContainsFunc(set.Spec.Template.Spec.Containers, func(c corev1.Container) bool { return strings.Contains(c.Image, "etcd") })
 		forEtcdroll := plugin.IsMarked(set) || runsEtcd // a StatefulSet of another program may have a partition for its own reasons
-		if s.LockedByPartition() && forEtcdroll && !s.Managed {
-			list = append(list, check.Finding{Severity: check.Stop, Code: "LockedButUnmanaged", What: fmt.Sprintf("changes of the template of %s/%s do not reach its pods, because it is still locked, and etcdroll does not manage it", s.Namespace, s.Name),
-				Remedy: "let Kubernetes update the StatefulSet by itself, with the command", Commands: []string{facts.flags.PluginCommand("remove", s.Namespace, s.Name)}})
+		if !s.LockedByPartition() || !forEtcdroll || s.Managed {
+			continue
 		}
+		adopt := facts.flags.PluginCommand("adopt", s.Namespace, s.Name)
+		found := check.Finding{Severity: check.Stop, Code: "LockedButUnmanaged",
+			What:     fmt.Sprintf("changes of the template of %s/%s do not reach its pods, because its partition locks it, and etcdroll does not manage it", s.Namespace, s.Name),
+			Remedy:   "if another tool lowers the partition for its rollouts, retire that tool first. Then let etcdroll manage the StatefulSet, with the command",
+			Commands: []string{adopt}}
+		if wasManaged(set) {
+			found.Remedy = "if it has lost its label by mistake, run: " + adopt + ". Otherwise let Kubernetes update it by itself, with the command"
+			found.Commands = []string{facts.flags.PluginCommand("remove", s.Namespace, s.Name)}
+		}
+		list = append(list, found)
 	}
 	return list
 }

@@ -12,14 +12,18 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 )
 
-type doctorOptions struct{ *plugin.CLI }
+type doctorOptions struct {
+	*plugin.CLI
+	allNamespaces bool
+}
 
 func Command(c *plugin.CLI) *cobra.Command {
-	o := doctorOptions{c}
+	o := doctorOptions{CLI: c}
 	command := &cobra.Command{
 		Use: "doctor", Short: "Check the installation of etcdroll, for example if no rollout begins",
 		Long: `Checks the installation of etcdroll for a namespace, and prints how to repair what is missing.
-Then it looks in all namespaces for StatefulSets that changes of the template do not reach.
+It tries the webhook for evictions with a dry run, which changes nothing. Then it looks in the
+namespace for StatefulSets that changes of the template do not reach.
 
 To check one StatefulSet and its members, run kubectl etcdroll adopt NAME --dry-run=client.
 
@@ -31,6 +35,7 @@ Exit codes:
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
 	}
+	command.Flags().BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "look for such StatefulSets in all namespaces")
 	c.AddOutputFlag(command, "json", "yaml")
 	return command
 }
@@ -41,7 +46,7 @@ func (o doctorOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	facts, err := gatherDoctorFacts(ctx, cluster)
+	facts, err := gatherDoctorFacts(ctx, cluster, o.allNamespaces)
 	if err != nil {
 		return err
 	}

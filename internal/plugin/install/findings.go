@@ -5,20 +5,40 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// SeveralNamespaces explains how one installation manages several namespaces.
-const SeveralNamespaces = "https://github.com/etcdroll/etcdroll/blob/main/config/README.md#several-namespaces"
+const configGuide = "https://github.com/etcdroll/etcdroll/blob/main/config/README.md"
 
-// NotInstalled is the finding for a namespace without etcdroll, with the commands that install it.
+// SeveralNamespaces explains how one installation manages several namespaces.
+const SeveralNamespaces = configGuide + "#several-namespaces"
+
+// NotInstalled is the finding for a namespace without a whole etcdroll. It prints the commands for a new installation
+// only if there is no trace of another one, whose settings they would overwrite.
 func (in *Installation) NotInstalled(flags plugin.ClusterFlags, namespace string) check.Finding {
-	install := flags.AddTo(fmt.Sprintf("kubectl kustomize https://github.com/etcdroll/etcdroll//config/direct | sed 's/namespace: etcd$/namespace: %s/' | kubectl apply -f -", in.Namespace))
-	if in.HelmRelease != "" {
-		install = in.RestoreRelease(flags)
+	found := check.Finding{Severity: check.Stop, Code: "NotInstalled",
+		What: fmt.Sprintf("etcdroll is not installed for namespace %s, so a rollout would never start", namespace)}
+	switch {
+	case in.Settings.Watches(namespace) == guard.No:
+		found.Remedy = in.AddNamespace(namespace)
+	case in.hasObjects:
+		found = in.Restore(flags, found)
+		found.Unproven = len(found.Commands) > 0 // the pods must still start
+	case in.hasHiddenObjects:
+		found.Remedy = "you may not see whether parts of an installation are left, so ask an administrator to run: " + flags.DoctorCommand(namespace)
+	default:
+		found.Remedy = "install it with the commands. If one installation serves several namespaces, add this one to its list instead: " + SeveralNamespaces
+		found.Commands = []string{
+			flags.AddTo(fmt.Sprintf("kubectl kustomize https://github.com/etcdroll/etcdroll//config/direct | sed 's/namespace: etcd$/namespace: %s/' | kubectl apply -f -", in.Namespace)),
+			in.waitForPod(flags, FunctionName), in.waitForPod(flags, TriggerName),
+		}
 	}
-	return check.Finding{Severity: check.Stop, Code: "NotInstalled", What: fmt.Sprintf("etcdroll is not installed for namespace %s, so a rollout would never start", namespace),
-		Remedy:   "install it with the commands. If one installation serves several namespaces, add this one to its list instead: " + SeveralNamespaces,
-		Commands: []string{install, in.waitForPod(flags, FunctionName), in.waitForPod(flags, TriggerName)}}
+	return found
+}
+
+// AddNamespace says how to let the installation manage one more namespace.
+func (in *Installation) AddNamespace(namespace string) string {
+	return in.Change("add "+namespace+" to namespaces", "use the component namespaces in your kustomization") + ": " + SeveralNamespaces
 }
 
 // waitForPod returns the command that waits until a Deployment of etcdroll has its pods.
@@ -26,13 +46,20 @@ func (in *Installation) waitForPod(flags plugin.ClusterFlags, deployment string)
 	return flags.Kubectl(in.Namespace, "rollout status deployment/%s --timeout=5m", deployment)
 }
 
-// NotRunning reports each Deployment of etcdroll that has no available pod.
+// NotRunning reports each Deployment of etcdroll that has no available pod, and a Knative Service that is not Ready.
 func (in *Installation) NotRunning(flags plugin.ClusterFlags) (list []check.Finding) {
 	for _, deployment := range in.unavailable {
 		list = append(list, check.Finding{Severity: check.Stop, Code: "NotRunning", Unproven: true,
 			What:     fmt.Sprintf("Deployment %s in namespace %s has no available pod, so a rollout would never start", deployment, in.Namespace),
 			Remedy:   "wait for the pod with the command. If none starts, run: " + flags.Kubectl(in.Namespace, "describe pods -l app.kubernetes.io/name=%s", deployment),
 			Commands: []string{in.waitForPod(flags, deployment)}})
+	}
+	if in.Knative != nil && in.Knative.WhyNotReady() != "" {
+		const service = "services.serving.knative.dev/" + FunctionName
+		list = append(list, check.Finding{Severity: check.Stop, Code: "NotRunning", Unproven: true,
+			What:     fmt.Sprintf("Knative Service %s in namespace %s is not Ready (%s)", FunctionName, in.Namespace, in.Knative.WhyNotReady()),
+			Remedy:   "wait for it with the command. If it stays so, run: " + flags.Kubectl(in.Namespace, "describe %s", service),
+			Commands: []string{flags.Kubectl(in.Namespace, "wait %s --for=condition=Ready --timeout=5m", service)}})
 	}
 	return list
 }

@@ -25,14 +25,21 @@ const (
 
 // Installation describes the trigger and the function that manage a namespace.
 type Installation struct {
-	Namespace   string                    // in which they run
-	Found       guard.Answer              // Unknown if the user has no right to look for them
-	Missing     string                    // the first part that does not exist; or ""
-	unavailable []string                  // Deployments without an available pod
-	Updating    []string                  // Deployments with an available pod, but not all pods are new and available
-	HelmRelease string                    // "" if etcdroll was not installed with Helm
-	Pods        map[string]corev1.PodSpec // by Deployment
-	Rights      []Right
+	Namespace string       // in which they run
+	Found     guard.Answer // Unknown if the user has no right to look for them
+	Missing   string       // the first part that does not exist; or ""
+	// ForOthers says that a whole installation runs in the namespace, but manages only other ones. Found is then No.
+	ForOthers bool
+	Updating  []string                  // Deployments with an available pod, but not all pods are new and available
+	Pods      map[string]corev1.PodSpec // by program; the function is missing if the user may not read its Knative Service
+	Knative   *KnativeObject            // the function, if it is a Knative Service
+	Settings  Settings                  // of the trigger
+	Rights    []Right
+
+	unavailable      []string // Deployments without an available pod
+	installer        installer
+	hasObjects       bool // at least one object of an installation exists
+	hasHiddenObjects bool // the user may not look for all of them
 }
 
 // Right is something that the function or the trigger must be allowed to do in the namespace
@@ -53,25 +60,28 @@ func Find(ctx context.Context, c *plugin.Cluster, rights []Right) (*Installation
 	forbidden := apierrors.IsForbidden(err)
 	switch {
 	case err == nil:
-		in.HelmRelease = binding.Annotations["meta.helm.sh/release-name"]
+		in.record(binding)
 		// The API server accepts any text as this namespace, and adopt prints it in commands.
 		if len(binding.Subjects) > 0 && len(validation.IsDNS1123Label(binding.Subjects[0].Namespace)) == 0 {
 			in.Namespace = binding.Subjects[0].Namespace
 		}
-	case apierrors.IsNotFound(err):
-		in.Found, in.Missing = guard.No, err.Error()
-		return in, nil
-	case forbidden: // look in the managed namespace itself, because most installations run there
+	case apierrors.IsNotFound(err), forbidden: // look in the managed namespace itself, because most installations run there
 	default:
 		return nil, plugin.WithRemedy("get rolebinding "+TriggerName, err)
 	}
 	if err := in.findParts(ctx, c); err != nil {
 		return nil, err
 	}
+	if apierrors.IsNotFound(err) {
+		in.ForOthers = in.Found == guard.Yes && in.Settings.Watches(c.Namespace) == guard.No
+		in.Found, in.Missing = guard.No, err.Error()
+	}
 	if in.Found == guard.No {
 		if forbidden { // the installation may run in another namespace
 			in.Found = guard.Unknown
+			return in, nil
 		}
+		in.findRemains(ctx, c)
 		return in, nil
 	}
 	for i := range in.Rights {
@@ -99,12 +109,23 @@ func getTriggerBinding(ctx context.Context, c *plugin.Cluster) (*rbacv1.RoleBind
 	return &rbacv1.RoleBinding{ObjectMeta: forAll.ObjectMeta, Subjects: forAll.Subjects}, nil
 }
 
-// RestoreRelease returns a Helm command that creates the deleted objects of etcdroll again. It rolls
-// the release back to its latest revision. If kubectl created the objects, the next helm upgrade could
-// end with a conflict.
-func (in *Installation) RestoreRelease(flags plugin.ClusterFlags) string {
-	helm := "helm" + flags.ForHelm()
-	return fmt.Sprintf(`%[1]s -n %[2]s rollback %[3]s "$(%[1]s -n %[2]s history %[3]s --max 1 | awk 'END {print $1}')"`, helm, in.Namespace, in.HelmRelease)
+// findRemains looks for the other objects of a broken installation, because they show who has installed it.
+func (in *Installation) findRemains(ctx context.Context, c *plugin.Cluster) {
+	found := func(o metav1.Object, err error) {
+		if err == nil {
+			in.record(o)
+		} else if !apierrors.IsNotFound(err) {
+			in.hasHiddenObjects = true
+		}
+	}
+	var get metav1.GetOptions
+	found(c.Client.AppsV1().Deployments(in.Namespace).Get(ctx, FunctionName, get))
+	found(c.Client.CoreV1().Services(in.Namespace).Get(ctx, FunctionName, get))
+	for _, name := range []string{TriggerName, FunctionName} {
+		found(c.Client.CoreV1().ServiceAccounts(in.Namespace).Get(ctx, name, get))
+		found(c.Client.RbacV1().Roles(c.Namespace).Get(ctx, name, get))
+		found(c.Client.RbacV1().RoleBindings(c.Namespace).Get(ctx, name, get))
+	}
 }
 
 // findParts finds out whether the trigger and the function are installed in in.namespace.
@@ -120,21 +141,31 @@ func (in *Installation) findParts(ctx context.Context, c *plugin.Cluster) error 
 	default:
 		return plugin.WithRemedy("look for etcdroll in namespace "+in.Namespace, err)
 	}
-	return nil
+	in.Settings, err = readSettings(ctx, c, in)
+	return err
 }
 
-// readParts reads the function's Service and both Deployments. It returns the error of the first one
-// that it cannot read.
+// readParts reads the trigger and the function. It returns the error of the first part that it cannot read.
 func (in *Installation) readParts(ctx context.Context, c *plugin.Cluster) error {
-	if _, err := c.Client.CoreV1().Services(in.Namespace).Get(ctx, FunctionName, metav1.GetOptions{}); err != nil {
-		return err
-	}
 	if err := in.readDeployment(ctx, c, TriggerName); err != nil {
 		return err
 	}
 	err := in.readDeployment(ctx, c, FunctionName)
 	if apierrors.IsNotFound(err) {
-		return nil // the function can be a Knative Service, which has no Deployment of this name
+		function, knativeErr := GetKnative(ctx, c, KnativeServices, in.Namespace, FunctionName)
+		switch {
+		case knativeErr == nil:
+			in.record(&function.Metadata)
+			in.Knative, in.Pods[FunctionName] = function, function.Spec.Template.Spec
+			return nil
+		case apierrors.IsForbidden(knativeErr): // Knative, too, makes the Service below
+			err = nil
+		case !apierrors.IsNotFound(knativeErr):
+			err = knativeErr
+		}
+	}
+	if err == nil {
+		_, err = c.Client.CoreV1().Services(in.Namespace).Get(ctx, FunctionName, metav1.GetOptions{})
 	}
 	return err
 }
@@ -146,6 +177,7 @@ func (in *Installation) readDeployment(ctx context.Context, c *plugin.Cluster, n
 	if err != nil {
 		return err
 	}
+	in.record(d)
 	in.Pods[name] = d.Spec.Template.Spec
 	s := d.Status
 	switch {

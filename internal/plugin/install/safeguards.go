@@ -23,7 +23,7 @@ import (
 func (in *Installation) RepairRights(ctx context.Context, c *plugin.Cluster) (mayDelete, maySetRevision guard.Answer) {
 	deletePods := Right{Verb: "delete", Resource: "pods"}
 	setRevision := Right{Verb: "patch", Group: "apps", Resource: "statefulsets", Subresource: "status"}
-	if in.Found == guard.Yes { // otherwise the function's ServiceAccount is not known
+	if in.Found == guard.Yes || in.Found == guard.Unknown && in.hasObjects { // otherwise the function's ServiceAccount is not known
 		_ = in.checkRight(ctx, c, &deletePods)
 		_ = in.checkRight(ctx, c, &setRevision)
 	}
@@ -32,7 +32,7 @@ func (in *Installation) RepairRights(ctx context.Context, c *plugin.Cluster) (ma
 
 // RepairNotes says which repairs need a command of a person, because the function lacks a right.
 func (in *Installation) RepairNotes(ctx context.Context, c *plugin.Cluster) (notes []check.Finding) {
-	const remedy = "install the Helm chart with repairPods=true, or add the component repair-pods"
+	remedy := in.Change("set repairPods=true", "add the component repair-pods to your kustomization")
 	mayDelete, maySetRevision := in.RepairRights(ctx, c)
 	if mayDelete == guard.No {
 		notes = append(notes, check.Finding{Severity: check.Note, Code: "MayNotDeletePods",
@@ -60,11 +60,11 @@ func (in *Installation) OnDeleteNotes(ctx context.Context, c *plugin.Cluster) []
 	}
 	return []check.Finding{{Severity: check.Note, Code: "MayDeleteOnlyBrokenPods",
 		What:   "etcdroll may delete only pods that are not Ready. With the update strategy OnDelete, each rollout halts until you delete the next pod",
-		Remedy: "install the Helm chart with deletePods=true, or replace the component repair-pods by pod-delete"}}
+		Remedy: in.Change("set deletePods=true", "replace the component repair-pods by pod-delete in your kustomization")}}
 }
 
 // LockNotes says what can restart pods without etcdroll, unless a lock policy covers the namespace.
-func LockNotes(ctx context.Context, c *plugin.Cluster) []check.Finding {
+func (in *Installation) LockNotes(ctx context.Context, c *plugin.Cluster) []check.Finding {
 	mutating, mutatingErr := hasMutatingLock(ctx, c)
 	validating, validatingErr := hasValidatingLock(ctx, c)
 	// NotFound: the binding has no policy, or this version of Kubernetes has no such policies.
@@ -79,7 +79,7 @@ func LockNotes(ctx context.Context, c *plugin.Cluster) []check.Finding {
 	return []check.Finding{{Severity: check.Note, Code: "NoLockPolicy",
 		What: "no admission policy protects the lock in namespace " + c.Namespace + ". So Kubernetes restarts pods without the checks of etcdroll if a new " +
 			"template comes with partition: 0, with a StatefulSet that is deleted with --cascade=orphan and created again, or with kubectl replace",
-		Remedy: "install the Helm chart with lockPolicy=true, or apply the component lock-policy"}}
+		Remedy: in.Change("set lockPolicy=true", "apply config/components/lock-policy")}}
 }
 
 // ofEtcdroll leaves out the lock policy of earlier versions, which has no label, and lets an unlocked create pass.

@@ -1,0 +1,98 @@
+package install
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// Settings has the environment variables and the flags of the trigger, such as ETCDROLL_SINK and --sink.
+type Settings map[string]string
+
+// Unreadable is the value of a setting that the user cannot read.
+const Unreadable = "?"
+
+// readSettings reads the settings of the trigger from its Deployment.
+func readSettings(ctx context.Context, c *plugin.Cluster, in *Installation) (Settings, error) {
+	s := Settings{}
+	for _, container := range in.Pods[TriggerName].Containers {
+		for _, variable := range container.Env {
+			value, err := readVariable(ctx, c, in.Namespace, variable)
+			if err != nil {
+				return nil, err
+			}
+			s[variable.Name] = value
+		}
+		for _, argument := range container.Args {
+			name, value, _ := strings.Cut(strings.TrimLeft(argument, "-"), "=")
+			s["--"+name] = value
+		}
+	}
+	return s, nil
+}
+
+// readVariable returns the value that an environment variable has in a pod of the namespace. The
+// Deployment may only refer to the value.
+func readVariable(ctx context.Context, c *plugin.Cluster, namespace string, variable corev1.EnvVar) (string, error) {
+	from := variable.ValueFrom
+	switch {
+	case from == nil:
+		return variable.Value, nil
+	case from.FieldRef != nil && from.FieldRef.FieldPath == "metadata.namespace":
+		return namespace, nil
+	case from.ConfigMapKeyRef != nil:
+		configMap, err := c.Client.CoreV1().ConfigMaps(namespace).Get(ctx, from.ConfigMapKeyRef.Name, metav1.GetOptions{})
+		if err == nil {
+			return configMap.Data[from.ConfigMapKeyRef.Key], nil
+		}
+		if !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+			return "", plugin.WithRemedy("read the settings of the trigger", err)
+		}
+	}
+	return Unreadable, nil
+}
+
+// first returns the value of the first name that is set. The callers name the flag first and then its
+// variables, because the trigger prefers them in this order.
+func (s Settings) first(names ...string) string {
+	for _, name := range names {
+		if s[name] != "" {
+			return strings.ReplaceAll(s[name], "$(POD_NAMESPACE)", s["POD_NAMESPACE"]) // Kubernetes does the same; config/knative needs it
+		}
+	}
+	return ""
+}
+
+// ReviewsEvictions reports whether the trigger serves the webhook for evictions, which is optional.
+func (s Settings) ReviewsEvictions() bool {
+	return s.first("--listen-evictions", "ETCDROLL_LISTEN_EVICTIONS") != ""
+}
+
+// Watches reports whether the trigger watches the namespace. An empty list means all
+// namespaces.
+func (s Settings) Watches(namespace string) guard.Answer {
+	list := s.first("--namespaces", "ETCDROLL_NAMESPACES")
+	if list == Unreadable {
+		return guard.Unknown
+	}
+	namespaces := strings.Split(strings.ReplaceAll(list, " ", ""), ",")
+	if list == "" || slices.Contains(namespaces, namespace) {
+		return guard.Yes
+	}
+	return guard.No
+}
+
+// Sink returns the address to which the trigger sends its events.
+func (s Settings) Sink() string { return s.first("--sink", "K_SINK", "ETCDROLL_SINK") }
+
+// ElectsLeader reports whether the trigger works only while it holds the Lease.
+func (s Settings) ElectsLeader() bool {
+	return s.first("--leader-elect", "ETCDROLL_LEADER_ELECT") != "false"
+}
