@@ -24,7 +24,7 @@ func (v *Reconciliation) endedHalt() bool {
 }
 
 // resumeAnswer tells a person what came of the resume of this halt. It never has the ID or the cause of the present
-// halt: the ID is the proof that the sender may read the StatefulSet, which the resumer's token alone does not allow.
+// halt: the resumer's token gives no permission to read the StatefulSet.
 func (v *Reconciliation) resumeAnswer(haltID string) string {
 	o := v.Observation
 	set := o.Target.String()

@@ -183,8 +183,8 @@ var Reasons = []Explanation{
 		guard.Say("Remove spec.updateStrategy.rollingUpdate from the manifest of the tool that the message names, and resume the rollout.")),
 	because(ReasonRevisionFlapping, "The template changes again and again, so no version can be rolled out.",
 		guard.Say("Stop the tool that changes the template, and resume the rollout.").Run("To find the tool", "kubectl get statefulset NAME -o yaml --show-managed-fields")),
-	because(ReasonDeleteNeeded, "A pod must be deleted, and etcdroll has no right to do this.",
-		guard.Say("Run the command in the message. To give etcdroll this right, set repairPods: true in the values of the Helm chart, or deletePods: true for the strategy OnDelete.")),
+	because(ReasonDeleteNeeded, "A pod must be deleted, and etcdroll lacks the RBAC permission.",
+		guard.Say("Run the command in the message. To grant it, set repairPods: true in the values of the Helm chart, or deletePods: true for the strategy OnDelete.")),
 }
 
 // NeedsNewTemplate says that a resume would only repeat the same failure until the
