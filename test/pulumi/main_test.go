@@ -12,10 +12,15 @@ import (
 	"testing"
 
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
+	"github.com/etcdroll/etcdroll/test/knative/install"
 )
 
-var keepLogs = flag.Bool("keep", false, "keep the scratch directory with all logs, also after success")
+var (
+	keepLogs = flag.Bool("keep", false, "keep the scratch directory with all logs, also after success")
+	example  = flag.Bool("example", false, "run only the test of examples/pulumi")
+)
 
 var (
 	shared   *cluster.Cluster
@@ -35,7 +40,22 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	os.Exit(cluster.RunOnNodes(m, os.Stderr, *keepLogs, func(c *cluster.Cluster) { shared = c }))
+	os.Exit(run(m))
+}
+
+func run(m *testing.M) int {
+	if os.Getenv(envProjects) == "" {
+		remove, err := installProjects(context.Background(), *example)
+		if err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			return 1
+		}
+		defer remove()
+	}
+	if *example && !cluster.Exists() {
+		return cluster.RunInNew(os.Stderr, dnscache.CoreDNS, []string{"-test.run=TestTheExample"}, install.Serving.Programs()...)
+	}
+	return cluster.RunOnNodes(m, os.Stderr, *keepLogs, func(c *cluster.Cluster) { shared = c })
 }
 
 func must(t *testing.T, err error) {

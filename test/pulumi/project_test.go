@@ -57,7 +57,8 @@ func inBothModes(t *testing.T, test func(*project)) {
 // newProject creates a namespace with etcdroll, and an empty folder for the Pulumi program.
 func newProject(t *testing.T, serverSideApply bool) *project {
 	t.Helper()
-	p := &project{T: t, ctx: context.Background(), dir: t.TempDir(), image: etcdset.Image("3.6.16")}
+	p := newFolder(t, t.TempDir())
+	p.env = append(p.env, fmt.Sprint("PULUMI_K8S_ENABLE_SERVER_SIDE_APPLY=", serverSideApply))
 	name, remove, err := shared.Namespace(p.ctx, "pulumi")
 	must(t, err)
 	t.Cleanup(remove)
@@ -66,14 +67,22 @@ func newProject(t *testing.T, serverSideApply bool) *project {
 			shared.SavePodLogs(p.ctx, name)
 		}
 	})
-	t.Cleanup(p.killAll)
 	p.namespace = name
 	p.install()
+	p.linkPackages()
+	return p
+}
+
+// newFolder prepares a folder for Pulumi's commands.
+func newFolder(t *testing.T, dir string) *project {
+	t.Helper()
+	p := &project{T: t, ctx: context.Background(), dir: dir, image: etcdset.Image("3.6.16")}
+	t.Cleanup(p.killAll)
 	p.linkPrograms()
 	p.env = []string{
 		"PATH=" + filepath.Join(p.dir, "bin") + string(os.PathListSeparator) + os.Getenv("PATH"), "PULUMI_HOME=" + p.home(),
-		"KUBECONFIG=" + shared.Kubeconfig, fmt.Sprint("PULUMI_K8S_ENABLE_SERVER_SIDE_APPLY=", serverSideApply),
-		"PULUMI_KUBERNETES_SCHEMA=" + pulumi.schema, "PULUMI_BACKEND_URL=file://" + p.dir, "PULUMI_CONFIG_PASSPHRASE=none",
+		"KUBECONFIG=" + shared.Kubeconfig, "PULUMI_KUBERNETES_SCHEMA=" + pulumi.schema,
+		"PULUMI_BACKEND_URL=file://" + p.dir, "PULUMI_CONFIG_PASSPHRASE=none",
 		"PULUMI_SKIP_UPDATE_CHECK=true", "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION=true", "PULUMI_NODEJS_TRANSPILE_ONLY=true",
 	}
 	return p
@@ -106,12 +115,16 @@ func (p *project) stopAtEnd(part *product.Part, err error) *product.Part {
 	return part
 }
 
-// linkPrograms creates the folder for PATH, and the packages that `npm install` would have installed.
-func (p *project) linkPrograms() {
+// linkPackages creates the packages that `npm install` would have installed.
+func (p *project) linkPackages() {
 	links := map[string]string{"node_modules/@pulumi": "node_modules/@pulumi", "node_modules/@etcdroll/pulumi": "."}
 	for link, target := range links {
 		p.link(link, filepath.Join(pulumi.packages, target))
 	}
+}
+
+// linkPrograms creates the folder for PATH.
+func (p *project) linkPrograms() {
 	hash := regexp.MustCompile(`-[0-9a-f]+$`)
 	for _, path := range pulumi.programs {
 		name := hash.ReplaceAllString(filepath.Base(path), "")
@@ -169,7 +182,35 @@ func (p *project) create() {
 	up := p.up()
 	p.startObserver()
 	up.mustSucceed(rolloutTimeout)
+	p.waitForMembers(p.observer)
 	p.reportFrom = p.observer.Mark() // while the members start for the first time, some of them are down
+}
+
+// waitForMembers waits until all members answer. Ready pods are not enough: the probe asks the metrics port, which etcd serves
+// before the member has joined the cluster and accepts clients.
+func (p *project) waitForMembers(o *observer.Observer) {
+	p.Helper()
+	must(p.T, o.Until(p.ctx, rolloutTimeout, "the pods are not Ready", observer.View.AllUp))
+	ready := time.Now()
+	for index := range o.Set().Replicas {
+		for ; ; time.Sleep(50 * time.Millisecond) {
+			if last, answers := o.Member(index); answers && last.Leader != 0 {
+				break
+			}
+			if time.Since(ready) > startTimeout {
+				p.Fatalf("member %d does not answer", index)
+			}
+		}
+		p.Logf("member %d answers %s after all pods were Ready", index, time.Since(ready).Round(time.Millisecond))
+	}
+}
+
+// kubectl returns the output of a command such as "get pods".
+func (p *project) kubectl(arguments string) string {
+	p.Helper()
+	out, err := shared.Kubectl(p.ctx, nil, strings.Fields(arguments)...)
+	must(p.T, err)
+	return strings.TrimSpace(string(out))
 }
 
 // startObserver waits until Pulumi has created the StatefulSet.

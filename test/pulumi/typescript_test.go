@@ -169,8 +169,6 @@ func TestTheStackOfAShellJobMovesToEtcdroll(t *testing.T) {
 	}
 	write("one", byJob)
 	p.create()
-	must(t, p.observer.Until(p.ctx, rolloutTimeout, "the members have not started", observer.View.AllUp))
-	p.reportFrom = p.observer.Mark()
 
 	write("one", byEtcdroll)
 	p.up().mustSucceed(rolloutTimeout)

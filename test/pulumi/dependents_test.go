@@ -1,0 +1,59 @@
+package pulumi
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+// dependents adds resources that get the note after the rollout: a plain one, one in a component of the provider, and one behind a second rollout.
+const dependents = `
+const [namespace, data] = [%q, { note: %q }];
+const configMap = (name: string) => ({ apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace, labels: { dependent: "true" } }, data } as const);
+new k8s.core.v1.ConfigMap("plain", configMap("plain"), { dependsOn: [rollout] });
+new k8s.yaml.v2.ConfigGroup("group", { objs: [configMap("group")] }, { dependsOn: [rollout] });
+const next = new EtcdRollout("next", { statefulSet: { namespace, name: "etcd" } }, { dependsOn: [rollout] });
+new k8s.core.v1.ConfigMap("last", configMap("last"), { dependsOn: [next] });
+`
+
+func TestNothingThatDependsOnAStoppedRolloutIsApplied(t *testing.T) {
+	for name, c := range map[string]struct{ serverSideApply, oldest bool }{
+		"client-side apply and the oldest SDKs": {serverSideApply: false, oldest: true},
+		"server-side apply":                     {serverSideApply: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newProject(t, c.serverSideApply)
+			if c.oldest {
+				p.useOldestPackages()
+			}
+			write := func(note, more string) {
+				p.writeProgram(note)
+				p.edit("index.ts", `new EtcdRollout("etcd", { statefulSet: manifests });`,
+					`const rollout = new EtcdRollout("etcd", { statefulSet: manifests });`+fmt.Sprintf(dependents, p.namespace, note)+more)
+			}
+			check := func(want string) {
+				p.Helper()
+				if got := p.kubectl("get configmaps --selector=dependent --output=jsonpath={.items[*].data.note} --namespace=" + p.namespace); got != want {
+					p.Fatalf("the dependents have the notes %q, want %q", got, want)
+				}
+			}
+			const added = `new k8s.core.v1.ConfigMap("added", configMap("added"), { dependsOn: [rollout] });`
+			write("one", "")
+			p.create()
+
+			p.annotate(events.AnnotationPaused + "=true")
+			write("two", added)
+			for _, flags := range []string{"", " --continue-on-error"} {
+				p.start("up --yes --stack=dev"+flags).mustFail(startTimeout, "the rollout is paused")
+				check("one one one")
+			}
+
+			p.annotate(events.AnnotationPaused + "-")
+			p.up().mustSucceed(rolloutTimeout)
+			check("two two two two")
+			p.checkPreviewIsClean()
+		})
+	}
+}

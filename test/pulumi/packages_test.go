@@ -1,0 +1,45 @@
+package pulumi
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strconv"
+)
+
+// envProjects names a folder with an npm project. The process that starts the cluster fills it, because it has internet access.
+const envProjects = "ETCDROLL_NPM_PROJECTS"
+
+// installPackages installs our package as users do. The project "example" is examples/pulumi with the tarball. The project "oldest" has the
+// oldest SDKs that we support, and the last commit through a git URL.
+const installPackages = `root=$1 dir=$2
+npm() { command npm --no-audit --no-fund --prefer-offline --loglevel=error "$@"; }
+if [ "$3" = true ]; then
+  (cd "$root/pulumi" && npm pack --pack-destination "$dir")
+  mkdir "$dir/example" && cd "$dir/example" && cp "$root"/examples/pulumi/*.* .
+  npm install ../etcdroll-pulumi-*.tgz
+else
+  mkdir "$dir/oldest" && cd "$dir/oldest" && echo '{}' > package.json
+  npm install @pulumi/pulumi@3.182.0 @pulumi/kubernetes@4.24.0 "git+file://$root"
+fi`
+
+// installProjects returns a function that removes the projects.
+func installProjects(ctx context.Context, example bool) (func(), error) {
+	dir, err := os.MkdirTemp("", "etcdroll-npm-")
+	if err != nil {
+		return nil, err
+	}
+	remove := func() { _ = os.RemoveAll(dir) }
+	if _, err := output(ctx, dir, "sh", "-ec", installPackages, "sh", filepath.Dir(pulumi.packages), dir, strconv.FormatBool(example)); err != nil {
+		remove()
+		return nil, err
+	}
+	return remove, os.Setenv(envProjects, dir)
+}
+
+// useOldestPackages replaces the packages of this checkout with those of the project "oldest".
+func (p *project) useOldestPackages() {
+	p.Helper()
+	must(p.T, os.RemoveAll(filepath.Join(p.dir, "node_modules")))
+	p.link("node_modules", filepath.Join(os.Getenv(envProjects), "oldest", "node_modules"))
+}
