@@ -195,11 +195,12 @@ test-npm: npm-modules ## The npm package for Pulumi: tsc and unit tests
 	cd pulumi && $(WITH_NPM) npm run build && $(WITH_NPM) npm test
 
 .PHONY: test-pulumi
-test-pulumi: nodes-programs test-npm ## Rollouts with the real Pulumi, on real nodes (root; about 10 minutes; its first build takes 40 CPU minutes)
+test-pulumi: nodes-programs knative-manifests test-npm ## Rollouts with Pulumi's engine on real nodes, and examples/pulumi on Knative (root; its first build takes 40 CPU minutes)
 	@echo 'test-pulumi: Pulumi and its Kubernetes provider are built first. This takes 40 CPU minutes, unless they are in the cache'
 	go run -C test/pulumi/build . > /dev/null
 	go test -C test/pulumi/build/provider ./test/waits/
 	$(WITH_NPM) $(ON_NODES) ./test/pulumi
+	$(WITH_NPM) $(ON_NODES) ./test/pulumi -example
 
 .PHONY: sim
 sim: ## Simulate TICKS ticks on all cores (default 10000000)

@@ -20,7 +20,7 @@ if [ "$3" = true ]; then
   npm install ../etcdroll-pulumi-*.tgz
 else
   mkdir "$dir/oldest" && cd "$dir/oldest" && echo '{}' > package.json
-  npm install @pulumi/pulumi@3.182.0 @pulumi/kubernetes@4.24.0 "git+file://$root"
+  npm install @pulumi/pulumi@3.182.0 @pulumi/kubernetes@4.24.1 "git+file://$root"
 fi`
 
 // installProjects returns a function that removes the projects.

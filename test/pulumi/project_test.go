@@ -145,12 +145,12 @@ func (p *project) write(file, text string) {
 	must(p.T, os.WriteFile(filepath.Join(p.dir, file), []byte(text), 0o644))
 }
 
-// writeProgram writes the first example of docs/pulumi.md, and its manifest.
+// writeProgram writes the example of EtcdRollout in docs/pulumi.md, and its manifest.
 func (p *project) writeProgram(note string) {
 	p.Helper()
 	page, err := os.ReadFile("../../docs/pulumi.md")
 	must(p.T, err)
-	example := regexp.MustCompile("(?s)```ts\n(.*?)```").FindSubmatch(page)
+	example := regexp.MustCompile("```ts\n([^`]*new EtcdRollout[^`]*)```").FindSubmatch(page)
 	p.write("index.ts", string(example[1]))
 	p.write("Pulumi.yaml", "{name: etcd, runtime: nodejs}")
 	p.write("etcd.yaml", p.manifest(note))
