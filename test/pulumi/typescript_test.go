@@ -82,7 +82,7 @@ func TestPulumiFailsWithTheCommandThatHelps(t *testing.T) {
 // annotate changes an annotation of the StatefulSet: KEY=VALUE sets it, and KEY- deletes it.
 func (p *project) annotate(change string) {
 	p.Helper()
-	_, err := shared.Kubectl(p.ctx, nil, "annotate", "statefulset", "etcd", change, "--namespace", p.namespace)
+	_, err := shared.Kubectl(p.ctx, nil, "annotate", "statefulset", "etcd", change, "--namespace", p.namespace, "--field-manager=etcdroll-plugin")
 	must(p.T, err)
 }
 
