@@ -32,6 +32,11 @@ func TestDocumentationOfTheSettingsIsUpToDate(t *testing.T) {
 		t.Fatal("docs/configuration.md lacks the lines around the tables")
 	}
 	text := before + tablesBegin + settingsTables() + tablesEnd + after
+	for _, k := range keys {
+		if !strings.Contains(text, "\n| `"+k.path+"` |") {
+			t.Errorf("%s is in no table: add it to settingsGroups", k.path)
+		}
+	}
 	if golden.Updating() {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
@@ -65,7 +70,7 @@ var settingsGroups = []struct {
 	title string
 	names []string
 }{
-	{"Speed and limits", []string{"cooldown", "readyTimeout", "healthTimeout", "allowDowntime"}},
+	{"Speed and limits", []string{"cooldown", "readyTimeout", "healthTimeout", "autoResume", "allowDowntime"}},
 	{"Connection to the members", []string{"clientPort", "tls.", "auth.", "serviceName"}},
 	{"Gates", []string{"gates."}},
 	{"Steps", []string{"steps."}},
