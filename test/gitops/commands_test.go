@@ -146,8 +146,6 @@ func (s *documentTestbed) unlockAndLock() {
 }
 
 func (s *documentTestbed) waitForRelease() {
-	s.runBlock("docs/drains.md", "If a drain does not continue", "kubectl label")
-	s.runBlock("docs/drains.md", "If a drain does not continue", "kubectl label")
 	s.runBlock("docs/gitops.md", "kubectl", "kubectl etcdroll wait")
 	s.runBlock("docs/gitops.md", "kubectl", "kubectl annotate")
 	if got := s.getSet().Annotations[events.AnnotationConverged]; got != "v42" {
