@@ -16,8 +16,9 @@ type Proof struct {
 
 // These tests run several blocks.
 const (
-	plugin  = "test/e2e/plugin_test.go: TestThePluginShowsPausesAndResumesARollout"
-	install = "test/config/install_test.go: TestTheReadmesCommands"
+	plugin   = "test/e2e/plugin_test.go: TestThePluginShowsPausesAndResumesARollout"
+	install  = "test/config/install_test.go: TestTheReadmesCommands"
+	checksum = "test/e2e/checksum_test.go: TestAChecksumRestartsTheMembersWhenTheirSettingsChange"
 )
 
 // Many blocks of the runbooks are the same command.
@@ -36,7 +37,7 @@ const showsLog = "only shows the log of the trigger"
 
 // Registry has the proof of every block, by its name.
 var Registry = map[string]Proof{
-	"README.md | See it on your machine | make demo    # the three upgrades of the picture, live": {
+	"README.md | etcdroll | make demo    # three upgrades of etcd under load: two native, one with etcdroll": {
 		WhyUntested: "the demo measures upgrades and needs the machine for itself; make test is what CI runs"},
 	"README.md | Install | make install":                                                                                       {Test: install, MustContain: []string{"s.installs[0]"}},
 	"README.md | Install | kubectl etcdroll adopt etcd --namespace etcd":                                                       {Test: install, MustContain: []string{"s.adopts[0]"}},
@@ -105,6 +106,11 @@ var Registry = map[string]Proof{
 	"docs/pulumi.md | When it does not finish | pulumi cancel --yes --stack=dev": {
 		Test: "test/pulumi/typescript_test.go: TestPulumiWaitsAgainAfterAnInterruption", MustContain: []string{`"cancel --yes --stack=dev"`}},
 	"docs/pulumi.md | Pulumi | (cd ~/etcdroll/pulumi && npm ci --ignore-scripts && npm pack)": {WhyUntested: "asks the npm registry; `make test-npm` builds and tests the package"},
+
+	"docs/operations.md | Restart when a ConfigMap or Secret changes | data=$(kubectl get configmap/etcd-settings secret/etcd-token -o jsonpath='{.data}{.binaryData}{.items[*].data}{.items[*].binaryData}') &&": runs(
+		checksum, "checksum/config"),
+	"docs/status.md | Annotations | kubectl get statefulset NAME -o jsonpath='{.metadata.annotations.etcdroll\\.dev/phase} {.metadata.annotations.etcdroll\\.dev/converged-revision} {.status.updateRevision}{\"\\n\"}'": runs(
+		checksum, "converged-revision"),
 
 	"docs/operations.md | See all rollouts | kubectl etcdroll status --all-namespaces":                                                                                                 {Test: plugin, MustContain: []string{`"status", "--all-namespaces"`, `"history", "etcd"`}},
 	"docs/operations.md | Pause all rollouts | kubectl annotate statefulset --selector=etcdroll.dev/managed=true etcdroll.dev/paused=true --overwrite --field-manager=etcdroll-plugin": {Run: true},
