@@ -71,8 +71,7 @@ const head = `# Known problems, and the tests for them
 <!-- Generated from cases.go and the comments of the tests by ` + "`make generate`" + `; do not edit. -->
 
 These are problems that occur when people update etcd on Kubernetes, with what etcdroll does in each case. For the most important ones, [we
-check](../mutations/README.md) that a test fails if etcdroll lacks the rule. While a StatefulSet is locked, Kubernetes does not replace its pods. Gates are
-the checks before each restart.
+check](../mutations/README.md) that a test fails if etcdroll lacks the rule.
 
 | id | situation | what is guaranteed | tested by |
 |---|---|---|---|

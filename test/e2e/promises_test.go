@@ -23,10 +23,10 @@ var promises = []struct {
 }{
 	{"etcdroll takes down only one member at a time.", TestANodeCrashInMidRollout},
 	{"etcdroll never takes down the leader.", TestARolloutMovesTheLeaderAsLittleAsPossible},
-	{"Kubernetes can replace only one pod at a time.", TestThreeTemplateChangesDuringOneRollout},
-	{"Lost, late and repeated events do no harm.", TestEventsComeLateOutOfOrderAndThreeTimes},
+	{"Kubernetes can replace only one pod at a time, unless the lock is bypassed.", TestThreeTemplateChangesDuringOneRollout},
+	{"Lost, late and duplicate events do no harm.", TestEventsComeLateOutOfOrderAndThreeTimes},
 	{"Each rollout finishes, or stops with a reason.", TestABrokenTemplateHaltsAndIsFixedByHand},
-	{"If a check has no result, etcdroll does not take the next step.", TestAWrongPasswordBlocksUntilItIsCorrected},
+	{"Gates fail closed.", TestAWrongPasswordBlocksUntilItIsCorrected},
 	{"The StatefulSet gets the annotation `etcdroll.dev/converged-revision` only when the rollout has finished.", TestTheTemplateIsRevertedDuringARollout},
 	{"The leader moves as rarely as possible.", TestARolloutMovesTheLeaderAsLittleAsPossible},
 	{"etcdroll reports each election that it did not plan.", TestAnUnplannedElectionIsReported},

@@ -153,7 +153,6 @@ const documentHead = `# Which test fails if a safety rule is missing
 
 These rules of etcdroll prevent the most important [known problems](../cases/README.md). ` + "`make test-mutations`" + ` removes one rule at a
 time. To do this, it inserts a statement at the beginning of a function. The test in the last column must pass with the rule, and fail without it.
-While a StatefulSet is locked, Kubernetes does not replace its pods. Gates are the checks before each restart.
 
 | case | rule | function | inserted statement | test |
 |---|---|---|---|---|

@@ -117,7 +117,7 @@ func figuresOfNine(peak int64, used time.Duration, reads int, r observer.Report)
 		countOf("nine members with TLS: most members down at the same time", r.MaxMembersDown, 1),
 		newFigure("nine members with TLS: times that the function read the StatefulSet and then made a step", fmt.Sprintf("%d of %d in %s", r.Steps, reads, r.To.Sub(r.From).Round(time.Second))),
 		newFigure(processorOfNine, inWholeMillis(used)),
-		newFigure("nine members with TLS: processor time for each time that the function read the StatefulSet", inMillis(used/time.Duration(max(1, reads)))),
-		newFigure("nine members with TLS: processor time for each step", inMillis(used/time.Duration(max(1, r.Steps)))),
+		newFigure("nine members with TLS: CPU time for each time that the function read the StatefulSet", inMillis(used/time.Duration(max(1, reads)))),
+		newFigure("nine members with TLS: CPU time for each step", inMillis(used/time.Duration(max(1, r.Steps)))),
 	}
 }

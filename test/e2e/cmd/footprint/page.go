@@ -18,7 +18,7 @@ const (
 	peakOfNine      = "memory used at most, nine members with TLS"
 	medianStep      = "time for one step, median"
 	rolloutRequests = "requests to the API server for a rollout of three members"
-	processorOfNine = "processor time for a rollout of nine members with TLS"
+	processorOfNine = "CPU time for a rollout of nine members with TLS"
 	startTime       = "time to start, median (and range)"
 	machine         = "machine"
 )

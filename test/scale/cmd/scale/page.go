@@ -52,14 +52,14 @@ func publish(docs string, rows map[int]row) error {
 // table returns the table in Markdown.
 func table(rows map[int]row) string {
 	var b strings.Builder
-	b.WriteString("| StatefulSets | memory limit to set | memory used at most | processor time without a rollout | time until a rollout begins, median |\n|---|---|---|---|---|\n")
+	b.WriteString("| StatefulSets | memory limit to set | memory used at most | CPU without a rollout | time until a rollout begins, median | machine |\n|---|---|---|---|---|---|\n")
 	for _, sets := range slices.Sorted(maps.Keys(rows)) {
 		limit := "128 MiB (default)"
 		if sets > 1000 {
 			limit = "256 MiB"
 		}
 		r := rows[sets]
-		fmt.Fprintf(&b, "| %d | %s | %s MiB | %s %% of a core | %s ms |\n", sets, limit, r["peak_scrape_mib"], r["idle_cpu_percent"], r["first_event_p50_ms"])
+		fmt.Fprintf(&b, "| %d | %s | %s MiB | %s %% of a core | %s ms | %s |\n", sets, limit, r["peak_scrape_mib"], r["idle_cpu_percent"], r["first_event_p50_ms"], r["machine"])
 	}
 	return b.String()
 }
