@@ -7,8 +7,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
 node=etcdroll-control-plane
 work=$root/.kind
-serving=knative-v1.15.2
-kourier=knative-v1.15.1
+serving=knative-v1.21.2
+kourier=knative-v1.21.0
 
 kind() { go tool -C "$here" kind "$@"; }
 kubectl() { docker exec -i "$node" kubectl --kubeconfig=/etc/kubernetes/admin.conf "$@"; }
