@@ -22,7 +22,8 @@ func directOverlay(namespace string, components ...string) overlay.Overlay {
 // The API server accepts an installation without components, with each one, and with all of them.
 func TestEveryComponentIsAccepted(t *testing.T) {
 	all := directComponents(t)
-	for _, components := range append([][]string{nil, all}, eachAlone(all)...) {
+	together := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == "set-current-revision" }) // repair-pods contains it
+	for _, components := range append([][]string{nil, together}, eachAlone(all)...) {
 		t.Run("direct+"+strings.Join(components, "+"), func(t *testing.T) {
 			o := directOverlay(newNamespace(t), components...)
 			o.Literals = map[string][]string{"etcdroll-namespaces": {"list=" + o.Namespace}}
