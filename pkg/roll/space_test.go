@@ -90,6 +90,7 @@ func TestAnAlarmThatHoldsANewPodBackIsNamed(t *testing.T) {
 }
 
 // etcd would raise the alarm again at the next write.
+// Case ET-13 in test/cases.
 func TestAMissingPodLeadsToDisarmOnlyIfTheDatabasesHaveRoom(t *testing.T) {
 	full := afterStep(outdated(3), missing(2), outOfSpace, probeFails(0, 1), databasesFull)
 	d := Next(full)
