@@ -11,6 +11,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
@@ -31,7 +32,7 @@ const readTimeout = 5 * time.Second
 
 // Client implements fn.API. It has one REST client for each API group that it uses.
 type Client struct {
-	apps, core, policy, events, authorization rest.Interface
+	apps, core, policy, events, authentication, authorization rest.Interface
 }
 
 var _ fn.API = (*Client)(nil)
@@ -61,6 +62,7 @@ func New(config *rest.Config) (*Client, error) {
 		{corev1.SchemeGroupVersion, &c.core},
 		{policyv1.SchemeGroupVersion, &c.policy},
 		{eventsv1.SchemeGroupVersion, &c.events},
+		{authenticationv1.SchemeGroupVersion, &c.authentication},
 		{authorizationv1.SchemeGroupVersion, &c.authorization},
 	} {
 		if *g.to, err = clientFor(config, g.version, codecs, connection); err != nil {
@@ -76,6 +78,7 @@ func newCodecs() (serializer.CodecFactory, error) {
 	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"})
 	for _, add := range []func(*runtime.Scheme) error{
 		appsv1.AddToScheme, corev1.AddToScheme, policyv1.AddToScheme, eventsv1.AddToScheme, authorizationv1.AddToScheme,
+		authenticationv1.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			return serializer.CodecFactory{}, fmt.Errorf("register API types: %w", err)

@@ -1,6 +1,7 @@
 package apiserver
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"encoding/json"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/go-jose/go-jose/v4"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/pkg/fn"
 )
@@ -32,7 +34,7 @@ const (
 var errNoNewKeys = errors.New("the API server's public keys are being read: try again")
 
 // TokenVerifier checks ServiceAccount tokens with the public keys of the API server. Every
-// ServiceAccount may read these keys. The alternative, a TokenReview, would need a
+// ServiceAccount may read these keys. The alternative, TokenReviewer, needs a
 // permission for the whole cluster.
 type TokenVerifier struct {
 	client *Client
@@ -41,6 +43,7 @@ type TokenVerifier struct {
 
 	readingKeys sync.Mutex
 	lastTry     time.Time // when the keys were last requested; guarded by readingKeys
+	lastError   error     // why that failed; guarded by readingKeys
 }
 
 // signingKeys are the public keys with which the API server's tokens are checked.
@@ -85,7 +88,7 @@ func (t *TokenVerifier) Ping(ctx context.Context) error {
 }
 
 // readKeys reads the API server's public keys, which check ServiceAccount tokens. It does this at most once per
-// interval, so that forged tokens cannot cause many requests. In between, it returns errNoNewKeys.
+// interval, so that forged tokens cannot cause many requests. In between, it returns the last error or errNoNewKeys.
 func (t *TokenVerifier) readKeys(ctx context.Context) error {
 	if !t.readingKeys.TryLock() {
 		return errNoNewKeys
@@ -96,15 +99,26 @@ func (t *TokenVerifier) readKeys(ctx context.Context) error {
 		interval = firstKeysInterval
 	}
 	if t.now().Sub(t.lastTry) < interval {
-		return errNoNewKeys
+		return cmp.Or(t.lastError, errNoNewKeys) // a failed start must name the cause, whoever asked last
 	}
 	t.lastTry = t.now()
 	verifier, err := t.client.readIssuer(context.WithoutCancel(ctx)) // other requests need the keys too
 	if err != nil {
-		return fmt.Errorf("cannot read the API server's public keys, which check ServiceAccount tokens: %w; if that is forbidden, bind the ClusterRole system:service-account-issuer-discovery to the function's ServiceAccount", err)
+		t.lastError = fmt.Errorf("cannot read the API server's public keys, which check ServiceAccount tokens: %w; %s", err, adviceWithoutKeys(err))
+		return t.lastError
 	}
+	t.lastError = nil
 	t.keys.Store(&signingKeys{verifier, t.now()})
 	return nil
+}
+
+// adviceWithoutKeys says what to do about an error of readIssuer.
+func adviceWithoutKeys(err error) string {
+	const review = "check tokens with TokenReview instead: use " + howToReview + ", which set --token-review and grant its permission"
+	if apierrors.IsNotFound(err) {
+		return "the API server publishes no keys if its ServiceAccount issuer is not an https URL, so " + review
+	}
+	return "if that is forbidden, bind the ClusterRole system:service-account-issuer-discovery to the function's ServiceAccount, or " + review
 }
 
 // readIssuer reads the name and the public keys with which the API server issues tokens.

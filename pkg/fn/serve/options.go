@@ -29,6 +29,8 @@ type Options struct {
 	Kubeconfig string
 	LogLevel   slog.Level
 	Getenv     func(string) string // for settings that other packages read from the environment
+
+	TokenReview bool // ask the API server about each token, instead of reading its keys
 }
 
 const intro = `roll-fn takes one guarded step of an etcd rolling restart for each CloudEvent posted to it.
@@ -42,7 +44,7 @@ Each flag can be given as an environment variable instead; the flag wins.
 // flagText describes one flag. value is its default.
 type flagText struct{ name, value, usage string }
 
-// flagTexts lists all flags.
+// flagTexts lists the flags that take a text.
 func flagTexts(getenv func(string) string) []flagText {
 	listen := ":8080"
 	if port := getenv("PORT"); port != "" {
@@ -69,10 +71,13 @@ func Parse(args []string, getenv func(string) string, help io.Writer) (Options, 
 	for _, t := range flagTexts(getenv) {
 		values[t.name] = flags.String(t.name, t.value, t.usage)
 	}
+	tokenReview := flags.Bool("token-review", false, "check tokens with a TokenReview, for an API server that publishes no keys; needs the permission to create tokenreviews")
 	if err := flags.Read(args, getenv, help); err != nil {
 		return Options{}, err
 	}
-	return parseValues(values, getenv)
+	options, err := parseValues(values, getenv)
+	options.TokenReview = *tokenReview
+	return options, err
 }
 
 // parseValues checks the values of the flags and converts them.

@@ -98,7 +98,12 @@ func run(ctx context.Context, options Options, log *slog.Logger, checkpoint fn.C
 	defer spans.CloseAndLog(log)
 	stopping := make(chan struct{})
 	startCheck := pinger(api)
-	if !options.Senders.Anyone {
+	switch {
+	case options.Senders.Anyone:
+	case options.TokenReview:
+		tokens := api.NewTokenReviewer(options.Senders)
+		options.Senders.Tokens, startCheck = tokens, tokens
+	default:
 		tokens := api.NewTokenVerifier()
 		options.Senders.Tokens = tokens
 		startCheck = tokens // it asks the API server for the keys with which tokens are checked
