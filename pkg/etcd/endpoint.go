@@ -21,6 +21,10 @@ type Endpoint struct {
 	// Dial connects through a tunnel that ends in the pod. kubectl needs it, because it
 	// cannot reach pods directly. If Dial is nil, calls go to Address.
 	Dial func(context.Context) (net.Conn, error)
+
+	// DNSName is the pod's own name in the cluster's DNS, or "". Without TLS, it is the authority of each request,
+	// by which a service mesh routes. It is never resolved.
+	DNSName string
 }
 
 // Credentials are those of an etcd user. Without a password, etcd uses the name in the client

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,6 +72,19 @@ func serverName(e etcd.Endpoint) string {
 	}
 	host, _, _ := net.SplitHostPort(e.Address)
 	return host
+}
+
+// authorityOf returns the host that requests to the member name: :authority in gRPC, and Host in HTTP. A mesh finds no
+// route for an IP address. With TLS it is the name in the certificate, because gRPC verifies the authority.
+func authorityOf(e etcd.Endpoint) string {
+	_, port, err := net.SplitHostPort(e.Address)
+	switch {
+	case e.TLS != nil:
+		return cmp.Or(e.TLS.ServerName, e.Address)
+	case e.DNSName == "" || err != nil:
+		return e.Address
+	}
+	return net.JoinHostPort(e.DNSName, port)
 }
 
 // call makes one call to the member, with the client's timeout and token. name is the name of

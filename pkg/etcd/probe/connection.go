@@ -62,6 +62,7 @@ func (s *connectionState) dialOptions(e etcd.Endpoint) []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithContextDialer(s.dialer(e)),
 		grpc.WithTransportCredentials(creds),
+		grpc.WithAuthority(authorityOf(e)),
 		grpc.WithDisableServiceConfig(), // a service config could make gRPC repeat a call, and so move the leader twice
 		grpc.WithDisableRetry(),
 		grpc.WithStatsHandler(sentDetector{}),

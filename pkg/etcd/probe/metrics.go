@@ -26,9 +26,18 @@ var activePeer = regexp.MustCompile(`^etcd_network_active_peers\{Local="([0-9a-f
 // readActivePeers asks the member which peers it is connected to. etcd's API does not say this, but the metrics on
 // the client port do. They need no login, so no password is sent. The result is nil if the member does not report it.
 func readActivePeers(ctx context.Context, e etcd.Endpoint, self guard.ID) []guard.ID {
+	peers, status := requestActivePeers(ctx, e, authorityOf(e), self)
+	if status == http.StatusMisdirectedRequest { // etcd's --host-whitelist lacks the name, but may have the address
+		peers, _ = requestActivePeers(ctx, e, e.Address, self)
+	}
+	return peers
+}
+
+// requestActivePeers sends one request with this Host header. The status is 0 without a response.
+func requestActivePeers(ctx context.Context, e etcd.Endpoint, host string, self guard.ID) (peers []guard.ID, status int) {
 	conn, err := new(connectionState).dialer(e)(ctx, e.Address)
 	if err != nil {
-		return nil
+		return nil, 0
 	}
 	closeConn := conn.Close
 	defer func() { _ = closeConn() }()
@@ -39,15 +48,18 @@ func readActivePeers(ctx context.Context, e etcd.Endpoint, self guard.ID) []guar
 		conn = tls.Client(conn, config)
 	}
 	// Without an http.Client there is no proxy and no redirect, so the request reaches only this member.
-	request := &http.Request{Method: http.MethodGet, URL: &url.URL{Host: e.Address, Path: "/metrics"}, Close: true}
+	request := &http.Request{Method: http.MethodGet, URL: &url.URL{Host: host, Path: "/metrics"}, Close: true}
 	if request.Write(conn) != nil {
-		return nil
+		return nil, 0
 	}
 	answer, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, maxMetrics)), request)
-	if err != nil || answer.StatusCode != http.StatusOK {
-		return nil
+	if err != nil {
+		return nil, 0
 	}
-	return parseActivePeers(answer.Body, self)
+	if answer.StatusCode != http.StatusOK {
+		return nil, answer.StatusCode
+	}
+	return parseActivePeers(answer.Body, self), answer.StatusCode
 }
 
 // parseActivePeers returns the peers with a value above 0. A peer that was never connected has no line, so a text
