@@ -47,6 +47,44 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: etcdroll
 subjects:
 - {kind: ServiceAccount, name: etcdroll-trigger, namespace: "$(ETCDROLL_NAMESPACE)"}
 ---
+# The ClusterRole above allows every change of the webhook. With other rules and another address, the API server would
+# send Secrets to whoever has the trigger's token. This policy allows only what the trigger needs.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcdroll-evictions-$(ETCDROLL_NAMESPACE)
+  labels: {app.kubernetes.io/part-of: etcdroll}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [admissionregistration.k8s.io], apiVersions: [v1], operations: [UPDATE], resources: [validatingwebhookconfigurations]}
+  matchConditions:
+  - name: trigger # of this installation; each one has its own policy
+    expression: request.userInfo.username == 'system:serviceaccount:$(ETCDROLL_NAMESPACE):etcdroll-trigger'
+  variables:
+  - {name: before, expression: "dyn(oldObject).?webhooks.orValue([])"}
+  - {name: after, expression: "dyn(object).?webhooks.orValue([])"}
+  validations:
+  # Each webhook must have been there before. All fields but the named ones must be equal, so those of later
+  # Kubernetes versions are protected too. The API server itself changes managedFields and generation.
+  - expression: >-
+      size(variables.before) == size(variables.after) && variables.after.all(now, variables.before.exists(old,
+      [[old, now], [old.clientConfig, now.clientConfig], [dyn(oldObject).metadata, dyn(object).metadata]].all(pair,
+      (pair[0].map(k, k) + pair[1].map(k, k)).all(k, pair[0][?k] == pair[1][?k] ||
+      k in ['clientConfig', 'caBundle', 'namespaceSelector', 'managedFields', 'generation']))))
+    message: etcdroll changes only the caBundle and the namespaceSelector of its webhook
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcdroll-evictions-$(ETCDROLL_NAMESPACE)
+  labels: {app.kubernetes.io/part-of: etcdroll}
+spec:
+  policyName: etcdroll-evictions-$(ETCDROLL_NAMESPACE)
+  validationActions: [Deny]
+---
 # With this right, the function moves the leadership to a member whose node is not being drained.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
