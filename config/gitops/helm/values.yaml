@@ -4,5 +4,5 @@ etcdrollWait:
   # To build this image and push it to your own registry:
   # make image-push REGISTRY=registry.example/etcdroll
   image: ghcr.io/etcdroll/kubectl-etcdroll
-  # How long a rollout may take. Run helm upgrade with a longer --timeout.
+  # How long a rollout may take. Run helm upgrade and helm rollback with a longer --timeout.
   timeout: 30m

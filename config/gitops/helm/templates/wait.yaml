@@ -1,6 +1,6 @@
 {{- /*
-Runs after every upgrade, when Helm has applied the StatefulSet. If the rollout
-halts or takes too long, the upgrade fails, and the Job's log has the reason.
+Runs after every upgrade and rollback, when Helm has applied the StatefulSet. If the
+rollout halts or takes too long, Helm fails, and the Job's log has the reason.
 It does not run after the first installation, because etcdroll may not be
 installed yet.
 */ -}}
@@ -10,13 +10,13 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}
-  annotations: {helm.sh/hook: post-upgrade, helm.sh/hook-weight: "-2", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
+  annotations: {helm.sh/hook: "post-upgrade,post-rollback", helm.sh/hook-weight: "-2", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}
-  annotations: {helm.sh/hook: post-upgrade, helm.sh/hook-weight: "-2", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
+  annotations: {helm.sh/hook: "post-upgrade,post-rollback", helm.sh/hook-weight: "-2", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
 rules:
 - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $wait.set | quote }}], verbs: [get, list, watch]}
 ---
@@ -24,7 +24,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}
-  annotations: {helm.sh/hook: post-upgrade, helm.sh/hook-weight: "-1", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
+  annotations: {helm.sh/hook: "post-upgrade,post-rollback", helm.sh/hook-weight: "-1", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
 - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace }}}
@@ -33,8 +33,8 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ $name }}
-  # A failed Job stays until the next upgrade, so that you can read its log.
-  annotations: {helm.sh/hook: post-upgrade, helm.sh/hook-weight: "0", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
+  # A failed Job stays until the next upgrade or rollback, so that you can read its log.
+  annotations: {helm.sh/hook: "post-upgrade,post-rollback", helm.sh/hook-weight: "0", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
 spec:
   backoffLimit: 0
   template:
