@@ -1,9 +1,11 @@
 package gitops
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -15,6 +17,9 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
+
+// loadImages runs once, because parallel tests would write the same files.
+var loadImages = sync.OnceValue(func() error { return product.LoadImages(context.Background(), shared) })
 
 // helmRelease is the release db of a chart that has the recipe and one StatefulSet.
 type helmRelease struct {
@@ -53,7 +58,7 @@ func TestHelmRollbackWaitsForTheRollout(t *testing.T) {
 	if !shared.OnNodes() {
 		t.Skip("a test cannot load images into the nodes of this cluster")
 	}
-	must(t, product.LoadImages(t.Context(), shared))
+	must(t, loadImages())
 	s := newTestbed(t, quickOptions())
 	s.startEtcdrollAndWait()
 	r := newHelmRelease(t, s.namespace)

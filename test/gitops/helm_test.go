@@ -13,7 +13,6 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
-	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
 
 // The chart has the StatefulSet and the template of the recipe, which makes `helm upgrade` wait.
@@ -23,7 +22,7 @@ func TestHelmUpgradeWaitsForTheRollout(t *testing.T) {
 	if !shared.OnNodes() {
 		t.Skip("a test cannot load images into the nodes of this cluster")
 	}
-	must(t, product.LoadImages(t.Context(), shared))
+	must(t, loadImages())
 	helm, err := cluster.BuildProgram(t.Context(), "helm")
 	must(t, err)
 	chart := t.TempDir()
