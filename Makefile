@@ -266,6 +266,9 @@ generate: ## Write the generated documents (gates, reasons, configuration, kubec
 	cp config/components/lock-policy/policy.yaml deploy/charts/etcdroll/files/lock-policy.yaml
 	cp config/components/repair-pods/policy.yaml deploy/charts/etcdroll/files/repair-pods.yaml
 	cp config/components/evictions/webhook.yaml deploy/charts/etcdroll/files/evictions.yaml
+	cp config/components/token-review/role.yaml deploy/charts/etcdroll/files/token-review.yaml
+	cd config/broker && cp broker.yaml deadletters.yaml eventtypes.yaml policies.yaml triggers.yaml ../../deploy/charts/etcdroll/files/broker
+	cd config/monitoring && cp alerts.yaml dashboard.json podmonitor.yaml ../../deploy/charts/etcdroll/files/monitoring
 
 .PHONY: lint
 lint: npm-modules ## gofmt, vet and staticcheck; golangci-lint, ShellCheck and ESLint for files that are not in test/lint/old-files.txt

@@ -111,6 +111,10 @@ func (s *Observation) findEndpoints(routes []route) []etcd.Endpoint {
 			if ip := MemberIP(pod, s.Now); ip != "" {
 				e.Absent, e.Address = false, net.JoinHostPort(ip, strconv.Itoa(routes[i].settings.Port))
 			}
+			// Not tls.serverName: all members may share that name, and a mesh would then choose any of them.
+			if pod.Spec.Hostname != "" && pod.Spec.Subdomain != "" {
+				e.DNSName = pod.Spec.Hostname + "." + pod.Spec.Subdomain + "." + pod.Namespace + ".svc"
+			}
 		}
 		if config := routes[i].credentials.TLS; config != nil {
 			e.TLS = config.Clone()

@@ -159,6 +159,7 @@ type doctorReport struct{ Checks []check.Finding }
 // repair breaks the installation, and then runs each command that `kubectl etcdroll doctor` prints.
 // Another StatefulSet still has the label, although its etcdroll was uninstalled.
 func (s *session) repair() {
+	const everywhere = doctorAsJSON + " --all-namespaces"
 	s.types("kubectl -n etcd delete role/etcdroll-roll-fn serviceaccount/etcdroll-roll-fn")
 	for code, name := range map[guard.Code]string{
 		"RightMissing":       "etcd",
@@ -166,7 +167,7 @@ func (s *session) repair() {
 		"NamespaceNotServed": s.forgotten + "/forgotten",
 	} {
 		eventually(s.T, "doctor does not find "+string(code)+" for "+name, func() bool { // the API server needs a moment to forget the Role
-			out, _ := s.tries(doctorAsJSON)
+			out, _ := s.tries(everywhere)
 			var report doctorReport
 			return json.Unmarshal([]byte(out), &report) == nil && slices.ContainsFunc(report.Checks, func(f check.Finding) bool {
 				return f.Severity == check.Stop && f.Code == code && strings.Contains(f.What, name)
@@ -175,7 +176,7 @@ func (s *session) repair() {
 	}
 
 	var report doctorReport
-	out := s.typesAndGets(exitStop, doctorAsJSON)
+	out := s.typesAndGets(exitStop, everywhere)
 	must(s.T, json.Unmarshal([]byte(out), &report))
 	for _, found := range report.Checks {
 		for _, command := range found.Commands {

@@ -2,7 +2,6 @@ package knative
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -39,36 +38,9 @@ type testbed struct {
 // newTestbed installs a folder of config/ without changes, and creates the StatefulSet.
 func newTestbed(t *testing.T, folder string) *testbed {
 	t.Helper()
-	s := &testbed{T: t, ctx: context.Background()} // every wait has its own timeout
-	var remove func()
-	var err error
-	s.namespace, remove, err = shared.Namespace(s.ctx, "kn")
-	must(t, err)
-	t.Cleanup(remove)
-	t.Cleanup(func() {
-		if t.Failed() {
-			shared.SavePodLogs(s.ctx, s.namespace+",knative-serving,knative-eventing")
-		}
-	})
+	s := newNamespace(t)
 	s.install(folder)
-	o := etcdset.Options{Namespace: s.namespace, Config: etcdset.ShortTimeouts(), MoreArgs: []string{etcdset.LongElectionTimeout}}
-	o.Config["readyTimeoutSeconds"] = 30 // one test waits for a halt
-	s.set, err = etcdset.Create(s.ctx, shared.Client, o)
-	must(t, err)
-	s.observer, err = observer.Start(s.ctx, shared.Client, s.namespace, s.set.Name)
-	must(t, err)
-	t.Cleanup(s.observer.Stop)
-	must(t, s.observer.Until(s.ctx, startTimeout, "not all pods are Ready", observer.View.AllUp))
-	endpoints, err := s.set.Endpoints(s.ctx)
-	must(t, err)
-	s.writer, err = writer.Start(slices.Collect(maps.Values(endpoints)), 50)
-	must(t, err)
-	t.Cleanup(func() {
-		if err := s.writer.Stop(s.ctx); err != nil {
-			t.Error(err)
-		}
-	})
-	s.waitConverged()
+	s.createSet()
 	return s
 }
 

@@ -39,7 +39,7 @@ var All = []Mutation{
 	{Case: "SS-01", Rule: "The rollout halts if a replaced pod does not become Ready in time.",
 		Edit:        Edit{Func: "pkg/roll.view.late", First: "return false"},
 		TestPackage: rollPackage, Test: "TestABrokenPodIsReplacedOnceTheTemplateIsRepaired"},
-	{Case: "SS-01", Rule: "Without the right to delete pods, etcdroll shows the command and does not try to delete the pod.",
+	{Case: "SS-01", Rule: "Without RBAC permission to delete pods, etcdroll shows the command and does not try to delete the pod.",
 		Edit:        Edit{Func: "pkg/roll.view.mayDelete", First: "return true"},
 		TestPackage: fnPackage, Test: "TestWithoutPermissionTheMessageNamesTheCommand"},
 
@@ -118,6 +118,9 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/roll.view.podOfHaltRecovered", First: "return true"},
 		TestPackage: rollPackage, Test: "TestAPodThatIsBackOnTheOldTemplateDoesNotEndTheCause"},
 
+	{Case: "ET-13", Rule: "etcdroll prints the command that disarms NOSPACE only if the databases have room.",
+		Edit:        Edit{Func: "pkg/roll.view.room", First: "return guard.Finding{Passed: true}"},
+		TestPackage: rollPackage, Test: "TestAMissingPodLeadsToDisarmOnlyIfTheDatabasesHaveRoom"},
 	{Case: "ET-13", Rule: "Under NOSPACE, etcdroll deletes only a pod that Kubernetes will create again.",
 		Edit:        Edit{Func: "pkg/roll.view.heldBackByAlarm", First: "return false"},
 		TestPackage: rollPackage, Test: "TestUnreadyPodsGetTheQuotaOnlyWhereKubernetesRecreatesThem"},
@@ -220,13 +223,17 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/server.connections.keepOpen", First: "return"},
 		TestPackage: "./pkg/server", Test: "TestManyConnectionsDoNotBlockOtherRequests"},
 
+	{Case: "KN-15", Rule: "With TokenReview, tokens that are not known to be a sender's cause only a limited number of requests.",
+		Edit:        Edit{Func: "pkg/fn/apiserver.TokenReviewer.knows", First: "return true"},
+		TestPackage: "./pkg/fn/apiserver", Test: "TestOtherTokensNeitherFloodTheAPIServerNorCrowdOutASender"},
+
 	{Case: "CG-02", Rule: "A write has the resourceVersion of the StatefulSet on which the decision is based.",
 		Edit:        Edit{Func: "internal/patch.Merge", First: `set = set.DeepCopy(); set.ResourceVersion = ""`},
 		TestPackage: fnPackage, Test: "TestPatchFailsIfTheStatefulSetHasChanged"},
 	{Case: "CG-02", Rule: "After a conflict, the function reads everything again and makes a new decision.",
 		Edit:        Edit{Func: "pkg/fn.Handler.step", First: "const maxTries = 1"},
 		TestPackage: fnPackage, Test: "TestAfterAConflictTheFunctionObservesAndDecidesAgain"},
-	{Case: "CG-02", Rule: "The client library does not repeat a failed write.",
+	{Case: "CG-02", Rule: "The client library does not retry a failed write.",
 		Edit:        Edit{Func: "pkg/fn/apiserver.Client.PatchSet", First: `return c.apps.Patch(patch.Type).Namespace(namespace).Resource("statefulsets").Name(name).Body(patch.Body).Do(ctx).Error()`},
 		TestPackage: "./pkg/fn/apiserver", Test: "TestChangesAreNeverRetried"},
 }

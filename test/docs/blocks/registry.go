@@ -105,7 +105,16 @@ var Registry = map[string]Proof{
 	"docs/pulumi.md | When it does not finish | kubectl etcdroll status etcd": {Run: true},
 	"docs/pulumi.md | When it does not finish | pulumi cancel --yes --stack=dev": {
 		Test: "test/pulumi/typescript_test.go: TestPulumiWaitsAgainAfterAnInterruption", MustContain: []string{`"cancel --yes --stack=dev"`}},
-	"docs/pulumi.md | Pulumi | (cd ~/etcdroll/pulumi && npm ci --ignore-scripts && npm pack)": {WhyUntested: "asks the npm registry; `make test-npm` builds and tests the package"},
+	`docs/pulumi.md | Install the package | npm install "git+file://$HOME/etcdroll"`: {
+		Test: "test/pulumi/dependents_test.go: TestNothingThatDependsOnAStoppedRolloutIsApplied", MustContain: []string{"useOldestPackages"}},
+	"docs/pulumi.md | Install the package | (cd ~/etcdroll/pulumi && npm ci --ignore-scripts && npm pack)": {
+		Test: "test/pulumi/example_test.go: TestTheExampleRunsOnKnative", MustContain: []string{"envProjects"}},
+	"examples/pulumi/README.md | etcdroll and two etcd clusters in one `pulumi up` | pulumi stack init dev": {
+		Test: "test/pulumi/example_test.go: TestTheExampleRunsOnKnative", MustContain: []string{`"pulumi stack init"`}},
+	"examples/pulumi/README.md | etcdroll and two etcd clusters in one `pulumi up` | pulumi config set pool green": {
+		Test: "test/pulumi/example_test.go: TestTheExampleRunsOnKnative", MustContain: []string{`"pulumi config set pool green"`}},
+	"examples/pulumi/README.md | etcdroll and two etcd clusters in one `pulumi up` | openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj /CN=keyspace -keyout tls.key -out tls.crt \\": {
+		Test: "test/pulumi/example_test.go: TestTheExampleRunsOnKnative", MustContain: []string{`"openssl req"`}},
 
 	"docs/operations.md | Restart when a ConfigMap or Secret changes | data=$(kubectl get configmap/etcd-settings secret/etcd-token -o jsonpath='{.data}{.binaryData}{.items[*].data}{.items[*].binaryData}') &&": runs(
 		checksum, "checksum/config"),

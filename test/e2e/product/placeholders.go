@@ -10,8 +10,8 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 )
 
-// CreatePlaceholders creates the Service and the Deployment of etcdroll, because `kubectl etcdroll
-// adopt` checks that they exist. The pod of the Deployment does nothing: in the tests, etcdroll's
+// CreatePlaceholders creates the Service and the Deployments of etcdroll, because `kubectl etcdroll
+// adopt` checks that they exist. Their pods do nothing: in the tests, etcdroll's
 // programs run outside the cluster.
 func CreatePlaceholders(ctx context.Context, c *cluster.Cluster, namespace string) error {
 	labels := map[string]string{"app": TriggerAccount}
@@ -39,6 +39,10 @@ func CreatePlaceholders(ctx context.Context, c *cluster.Cluster, namespace strin
 	if _, err := c.Client.AppsV1().Deployments(namespace).Create(ctx, deployment, metav1.CreateOptions{}); err != nil {
 		return err
 	}
-	_, err := c.Kubectl(ctx, nil, "-n", namespace, "rollout", "status", "deployment/"+TriggerAccount, "--timeout=60s")
+	deployment.Name, labels["app"] = FunctionAccount, FunctionAccount
+	if _, err := c.Client.AppsV1().Deployments(namespace).Create(ctx, deployment, metav1.CreateOptions{}); err != nil {
+		return err
+	}
+	_, err := c.Kubectl(ctx, nil, "-n", namespace, "rollout", "status", "deployment/"+TriggerAccount, "deployment/"+FunctionAccount, "--timeout=60s")
 	return err
 }
