@@ -70,7 +70,7 @@ export function configuration(where: string, args: ConfigurationArgs): pulumi.Ou
 
 /** Writes nested objects of scalars. The scalars of JSON are valid YAML. */
 function yaml(values: object, indent: string): string {
-  return Object.entries(values)
+  return Object.entries(values as Record<string, object | string | number | boolean | undefined>)
     .filter(([, value]) => value !== undefined && value !== null)
     .map(([key, value]) =>
       typeof value === "object" ? `${indent}${key}:\n${yaml(value, indent + "  ")}` : `${indent}${key}: ${JSON.stringify(value)}\n`)

@@ -53,7 +53,7 @@ export class EtcdRollingUpgrade extends Waiter<EtcdRollout> {
   constructor(name: string, args: EtcdRollingUpgradeArgs, opts?: pulumi.ComponentResourceOptions) {
     const where = `EtcdRollingUpgrade ${name}`;
     const token = checked(where, "versionHash", args.versionHash, releaseToken);
-    checkedIfGiven(where, "timeoutSeconds", args.timeoutSeconds, wholeNumber(1, 86400));
+    void checkedIfGiven(where, "timeoutSeconds", args.timeoutSeconds, wholeNumber(1, 86400));
     args.secrets?.forEach((secret) => void checked(where, "secrets", secret, objectName));
     const text = configuration(where, args);
     const configName = checkedIfGiven(where, "configMapName", args.configMapName, objectName) ?? pulumi.interpolate`${args.stsName}-etcdroll`;

@@ -111,8 +111,8 @@ export function managedEtcdManifest(args: ManagedEtcdArgs = {}): (manifest: unkn
 
 function checkedMarks(args: ManagedEtcdArgs): Marks {
   const where = "managedEtcd";
-  checkedIfGiven(where, "name", args.name, objectName);
-  checkedIfGiven(where, "namespace", args.namespace, objectName);
+  void checkedIfGiven(where, "name", args.name, objectName);
+  void checkedIfGiven(where, "namespace", args.namespace, objectName);
   if (args.skipAwait !== undefined && args.skipAwait !== "refuse" && args.skipAwait !== "remove") {
     throw new Refusal(where, "skipAwait", `is ${JSON.stringify(args.skipAwait)}`, 'give "refuse" or "remove"');
   }

@@ -81,7 +81,7 @@ function lockedSpec(where: string, spec: Props): Props {
   // What is at hand stays at hand, so that a preview shows it whatever else is unknown.
   const updateStrategy = plain(inputs)
     ? lockedStrategy(where, inputs.replicas, inputs.present)
-    : pulumi.output(inputs).apply(({ replicas, present }) => lockedStrategy(where, replicas, present as Props));
+    : pulumi.output(inputs).apply(({ replicas, present }) => lockedStrategy(where, replicas, present));
   return { ...spec, updateStrategy };
 }
 
@@ -103,7 +103,7 @@ function lockedStrategy(where: string, replicas: unknown, present: Props): Props
 /** Edits a value at once if it is at hand, else when it is known. */
 function later(value: unknown, edit: (value: Props | undefined) => Props): unknown {
   const input = value as pulumi.Input<Props | undefined>;
-  return atHand(input) ? edit(input) : pulumi.output(input).apply((known) => edit(known as Props | undefined));
+  return atHand(input) ? edit(input) : pulumi.output(input).apply((known) => edit(known));
 }
 
 /** Says that nothing in the value is yet to be found out. */
