@@ -67,7 +67,7 @@ var causeTable = []CauseInfo{
 	{ChangeSafe, CodePeerNotTrusted, "the new pod and a running member would refuse each other",
 		"change trust in three rollouts: accept the old and the new certificates, switch to the new ones, then stop accepting the old ones"},
 	{ChangeSafe, CodePeerCertificateUnknown, "the peer certificates change, and etcdroll cannot read them",
-		"let etcdroll read the Secrets of the old and the new certificates (chart value secrets), or check them yourself and override this finding"},
+		"let etcdroll read the Secrets of the old and the new certificates (chart value secrets), and restore one that was deleted; or check them yourself and override this finding"},
 	{ChangeSafe, CodeDangerousFlag, "a new flag can lose data of an existing cluster",
 		"remove the flag, or save a snapshot and override this finding"},
 	{ChangeSafe, CodeFlagsInvalid, "etcd refuses to start with this combination of settings", "correct the settings that the message names"},

@@ -19,9 +19,17 @@ export function providerOf(resource: pulumi.Resource): pulumi.ProviderResource |
   return resource.getProvider("kubernetes:apps/v1:StatefulSet");
 }
 
-function setting(resource: pulumi.Resource, name: string): pulumi.Output<string> | undefined {
-  const provider = providerOf(resource) as unknown as Record<string, pulumi.Output<string>> | undefined;
-  return provider ? provider[name] : new pulumi.Config("kubernetes").getSecret(name);
+/** The SDK has this method, but does not declare it. With `true`, an unknown value is not undefined. */
+type Setting = pulumi.Output<string> & { promise(withUnknowns: true): Promise<unknown> };
+
+function setting(resource: pulumi.Resource, name: string): pulumi.Output<string | undefined> | undefined {
+  const provider = providerOf(resource) as unknown as Record<string, Setting | undefined> | undefined;
+  if (!provider) {
+    return new pulumi.Config("kubernetes").getSecret(name);
+  }
+  // A preview calls each setting unknown that was left out.
+  const given = provider[name]?.promise(true).then((value) => value !== undefined);
+  return pulumi.output(given).apply((is) => pulumi.output(is ? provider[name] : undefined));
 }
 
 /**

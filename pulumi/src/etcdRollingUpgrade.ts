@@ -5,7 +5,7 @@ import { appliesServerSide, connectionOf, reader } from "./cluster";
 import { configuration, ConfigurationArgs } from "./configuration";
 import { resourcesIn, waitUntilApplied } from "./dependencies";
 import { Etcdroll } from "./etcdroll";
-import { EtcdRollout, needsSkipAwait } from "./etcdRollout";
+import { EtcdRollout, marksOf, needsSkipAwait } from "./etcdRollout";
 import { Access, findAccess, grant } from "./grant";
 import { configAnnotation, configKey, managedLabel, releaseAnnotation, skipAwaitAnnotation, waitForAnnotation } from "./keys";
 import { StatefulSet } from "./state";
@@ -67,7 +67,9 @@ export class EtcdRollingUpgrade extends Waiter<EtcdRollout> {
 async function createParts(parent: pulumi.Resource, name: string, args: EtcdRollingUpgradeArgs, configName: pulumi.Input<string>,
   text: pulumi.Input<string>): Promise<EtcdRollout> {
   const { namespace, stsName, dependsOnSts, timeoutSeconds } = args;
-  const settings = new k8s.core.v1.ConfigMap(`${name}-config`, { metadata: { namespace, name: configName }, data: { [configKey]: text } }, { parent });
+  // Otherwise a failed update leaves the old name taken, and going back to it fails.
+  const own = { parent, deleteBeforeReplace: true };
+  const settings = new k8s.core.v1.ConfigMap(`${name}-config`, { metadata: { namespace, name: configName }, data: { [configKey]: text } }, own);
   const before = await resourcesIn([dependsOnSts], parent);
   const serverSide = await settled(appliesServerSide(parent)) ?? true;
   const grants = args.grantSecrets !== false && (Boolean(args.secrets?.length) || await settled(args.tls?.enabled ?? false) !== false);
@@ -75,13 +77,15 @@ async function createParts(parent: pulumi.Resource, name: string, args: EtcdRoll
   let access: pulumi.Output<Access> = pulumi.output({ secrets: [] });
   try {
     await waitUntilApplied(before);
-    const set = await findSet(before, args);
-    const metadata = await settled(set?.metadata);
+    const set = await findSet(parent, before, args);
+    await checkServed(args);
+    const metadata = set && await settled(marksOf(set));
     if (metadata && !metadata.annotations?.[waitForAnnotation] && metadata.annotations?.[skipAwaitAnnotation] !== "true") {
       await pulumi.log.warn(needsSkipAwait(metadata.name), parent);
     }
     if (!serverSide) {
-      checkManifest(metadata ?? await readMetadata(parent, args), await settled(configName));
+      const applied = pulumi.runtime.isDryRun() ? metadata : metadata ?? await readMetadata(parent, args);
+      checkManifest(applied, await settled(configName));
     }
     if (grants) {
       const found = findAccess(parent, args, set?.spec);
@@ -95,38 +99,52 @@ async function createParts(parent: pulumi.Resource, name: string, args: EtcdRoll
     before.push(fail(parent, name, messageOf(error)));
   }
 
-  const opts = { parent, dependsOn: before };
   const parts: pulumi.Resource[] = [settings, ...before, ...args.etcdroll ? [args.etcdroll] : []];
   if (grants) {
-    parts.push(grant(`${name}-secrets`, args, access, opts));
+    parts.push(grant(`${name}-secrets`, args, access, { ...own, dependsOn: before }));
   }
   if (serverSide) {
-    const annotations = { [configAnnotation]: settings.metadata.name, [releaseAnnotation]: args.versionHash, [skipAwaitAnnotation]: "true" };
-    parts.push(new k8s.apps.v1.StatefulSetPatch(`${name}-release`, { metadata: { name: stsName, namespace, labels: { [managedLabel]: "true" }, annotations } }, opts));
+    // With an output of the ConfigMap, Pulumi would delete the patch, and so the label, when it replaces the ConfigMap.
+    const annotations = { [configAnnotation]: configName, [releaseAnnotation]: args.versionHash, [skipAwaitAnnotation]: "true" };
+    const metadata = { name: stsName, namespace, labels: { [managedLabel]: "true" }, annotations };
+    parts.push(new k8s.apps.v1.StatefulSetPatch(`${name}-release`, { metadata }, { parent, dependsOn: [settings, ...before] }));
   }
   return new EtcdRollout(name, { statefulSet: { namespace, name: stsName }, timeoutSeconds }, { parent, dependsOn: parts });
 }
 
-/** Returns the StatefulSet, if it is one of the resources and Pulumi knows that yet. */
-async function findSet(resources: pulumi.Resource[], args: EtcdRollingUpgradeArgs): Promise<k8s.apps.v1.StatefulSet | undefined> {
-  for (const set of resources.filter((resource) => k8s.apps.v1.StatefulSet.isInstance(resource))) {
-    const meant = pulumi.all([set.metadata, args.stsName, args.namespace]).apply(([has, name, namespace]) => has.name === name && has.namespace === namespace);
-    if (await settled(meant)) {
-      return set;
-    }
+/**
+ * Returns the StatefulSet, if it is one of the resources and Pulumi knows that yet.
+ *
+ * @throws if the resources have only other StatefulSets, and the cluster does not have this one either.
+ */
+async function findSet(parent: pulumi.Resource, resources: pulumi.Resource[], args: EtcdRollingUpgradeArgs): Promise<k8s.apps.v1.StatefulSet | undefined> {
+  const sets = resources.filter((resource) => k8s.apps.v1.StatefulSet.isInstance(resource));
+  const meant = await Promise.all(sets.map(({ metadata }) => settled(pulumi.all([metadata.name, metadata.namespace, args.stsName, args.namespace])
+    .apply(([hasName, hasNamespace, name, namespace]) => hasName === name && hasNamespace === namespace))));
+  const onlyOthers = sets.length > 0 && meant.every((is) => is === false) && !resources.some((resource) => k8s.helm.v3.Release.isInstance(resource));
+  if (onlyOthers) {
+    await readMetadata(parent, args);
   }
-  return undefined;
+  return sets[meant.indexOf(true)];
 }
 
-/** A preview gets nothing, because the cluster does not have the new manifest yet. */
+/** @throws if the installation of this program does not manage the namespace. */
+async function checkServed({ etcdroll, namespace }: EtcdRollingUpgradeArgs): Promise<void> {
+  const known = etcdroll && await settled({ namespace, served: etcdroll.namespaces });
+  if (known && !known.served.includes("*") && !known.served.includes(known.namespace)) {
+    throw new Error(`etcdroll does not manage the namespace ${known.namespace}. Add it to the argument namespaces of Etcdroll`);
+  }
+}
+
+/** Reads the StatefulSet from the cluster, if Pulumi knows which one. */
 async function readMetadata(resource: pulumi.Resource, { namespace, stsName }: EtcdRollingUpgradeArgs): Promise<StatefulSet["metadata"]> {
   const known = await settled({ connection: connectionOf(resource), namespace, name: stsName });
-  if (!known || pulumi.runtime.isDryRun()) {
+  if (!known) {
     return undefined;
   }
   const read = await reader(known.connection);
   return (await read(known).catch((error: { code?: unknown; message: string }) => {
-    throw new Error(`StatefulSet ${known.namespace}/${known.name}: ${error.code === 404 ? "it does not exist" : error.message}`);
+    throw new Error(`StatefulSet ${known.namespace}/${known.name}: ${error.code === 404 ? "it does not exist. Check stsName and namespace" : error.message}`);
   })).metadata;
 }
 

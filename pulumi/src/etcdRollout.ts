@@ -80,7 +80,8 @@ async function setsOf(source: StatefulSetSource): Promise<Applied[] | undefined>
     return settled(pulumi.all([source.resourceNames, source.namespace]).apply(([names, namespace]) => setsOfRelease(names, namespace)));
   }
   const all: pulumi.Output<object> = "resources" in source ? source.resources : pulumi.output([source]);
-  const sets = await settled(all.apply((each) => Object.values(each).filter(k8s.apps.v1.StatefulSet.isInstance).map((set) => set.metadata)));
+  const sets = await settled(all.apply((each) => Object.values(each).filter(k8s.apps.v1.StatefulSet.isInstance)
+    .map((set) => ({ ...marksOf(set), uid: pulumi.runtime.isDryRun() ? undefined : set.metadata.uid }))));
   if (!sets) {
     return undefined;
   }
@@ -101,6 +102,11 @@ function setsOfRelease(names: Record<string, string[]> | undefined, namespace: s
     const [first = "", second] = entry.split("/");
     return second === undefined ? { namespace: namespace || "default", name: first } : { namespace: first, name: second };
   });
+}
+
+/** A preview knows these fields of a new StatefulSet, but not its whole metadata. */
+export function marksOf({ metadata }: k8s.apps.v1.StatefulSet) {
+  return { name: metadata.name, namespace: metadata.namespace, labels: metadata.labels, annotations: metadata.annotations };
 }
 
 export function needsSkipAwait(name: string): string {

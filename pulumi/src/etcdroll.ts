@@ -28,6 +28,8 @@ export interface EtcdrollArgs {
 export class Etcdroll extends pulumi.ComponentResource {
   /** The namespace in which etcdroll runs. */
   readonly namespace: pulumi.Output<string>;
+  /** The namespaces whose StatefulSets it manages, or `["*"]`. */
+  readonly namespaces: pulumi.Output<string[]>;
 
   /** @throws Refusal if an argument cannot be used. The chart checks the values. */
   constructor(name: string, args: EtcdrollArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -43,6 +45,8 @@ export class Etcdroll extends pulumi.ComponentResource {
     super("etcdroll:index:Etcdroll", name, {}, opts);
     new k8s.helm.v4.Chart(name, { chart: join(__dirname, "chart"), name: "etcdroll", namespace, values }, { parent: this, transforms: [marked] });
     this.namespace = pulumi.output(namespace);
+    this.namespaces = pulumi.output(values.namespaces as EtcdrollArgs["namespaces"])
+      .apply((listed) => pulumi.output(listed?.length ? listed : [namespace]));
     this.registerOutputs({ namespace });
   }
 }

@@ -18,7 +18,11 @@ export function findAccess(resource: pulumi.Resource, args: EtcdRollingUpgradeAr
   const inputs = pulumi.output({ namespace, stsName, tls, secrets, spec, etcdroll: args.etcdroll?.namespace, connection: connectionOf(resource) });
   return pulumi.unsecret(inputs.apply(async ({ namespace, stsName, tls, secrets, spec, etcdroll, connection }): Promise<Access> => {
     try {
-      const mounted = tls?.enabled ? secretsWith([tls.caFile, tls.certFile, tls.keyFile], await podsOf(connection, namespace, stsName, spec)) : [];
+      const pods = tls?.enabled ? await podsOf(connection, namespace, stsName, spec) : [];
+      const mounted = secretsWith([tls?.caFile, tls?.certFile, tls?.keyFile], pods);
+      if (tls?.keyFile !== undefined && pods.length > 0 && secretsWith([tls.keyFile], pods).length === 0) {
+        return { secrets: [], problem: `no pod of ${stsName} mounts a Secret at tls.keyFile ${tls.keyFile}. Give the path that the etcd container sees` };
+      }
       const access = { secrets: [...new Set([...mounted, ...secrets])].sort(), etcdroll: etcdroll ?? await findEtcdroll(connection, namespace) };
       if (access.etcdroll === undefined && !pulumi.runtime.isDryRun()) {
         await pulumi.log.warn(`etcdroll gets no access to Secrets: cannot read a RoleBinding ${functionAccount} in ${namespace}. `

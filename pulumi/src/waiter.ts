@@ -18,15 +18,23 @@ export abstract class Waiter<T> extends pulumi.ComponentResource<T> {
   }
 }
 
+/** The exit code of a program that has reported its error to Pulumi. */
+const failedAndExplained = 32;
+
 const failures = new Map<string, number>();
 
 /**
  * Fails the update with a resource that cannot be created.
  *
  * It is a custom resource, because `dependsOn` waits only for the custom resources in a component. An exception would
- * make the Automation API hang, and dependents that never register would be deleted by `--continue-on-error`.
+ * make the Automation API hang.
  */
 export function fail(parent: pulumi.Resource, name: string, problem: string, provider?: pulumi.ProviderResource): pulumi.CustomResource {
+  // With --continue-on-error, Pulumi would delete what the program no longer has, such as the Secret that the outdated
+  // members still mount. It deletes nothing after a failed program. An inline program has no process of its own.
+  if (/[\\/]cmd[\\/]run\b/.test(process.argv[1] ?? "")) {
+    process.exitCode = failedAndExplained;
+  }
   const count = (failures.get(name) ?? 0) + 1; // the name of a hook must be unique in the program
   failures.set(name, count);
   const hook = new pulumi.ResourceHook(`rollout of ${name}${count > 1 ? ` (${count})` : ""}`, () => { throw new Error(problem); }, { onDryRun: true });

@@ -100,9 +100,21 @@ test("the function may read the Secrets of the template and of the running pods,
   assert.deepEqual(applied["RoleBinding roll-secrets"]?.subjects, [{ kind: "ServiceAccount", name: "etcdroll-roll-fn", namespace: "ops" }]);
 });
 
-test("certificates that come from no Secret give access to none", async () => {
-  const { applied } = await upgrade({ tls: { enabled: true, caFile: "/host/ca", certFile: "/host/cert", keyFile: "/host/key" } });
+test("a key that comes from no Secret is refused, and the Role stays as it is", async () => {
+  const { skipped, problems } = await upgrade({ tls: { enabled: true, caFile: "/host/ca", certFile: "/host/cert", keyFile: "/host/key" } });
+  assert.match(problems.join(), /no pod of etcd mounts a Secret at tls.keyFile \/host\/key/);
+  assert.ok(skipped.includes("Role roll-secrets"));
+});
+
+test("a Role for no Secret has no rule, because a rule without names allows all", async () => {
+  api.answers[setPath] = [{ ...api.answers[setPath]![0] as object, spec: { template: { spec: { containers: [] } } } }];
+  const { applied } = await upgrade({ tls: { enabled: true }, dependsOnSts: [] }, { serverSide: true });
   assert.deepEqual(applied["Role roll-secrets"]?.rules, []);
+});
+
+test("already the preview fails for a misspelt name", async () => {
+  const { problems } = await upgrade({ stsName: "etdc" }, { preview: true });
+  assert.match(problems.join(), /StatefulSet prod\/etdc: it does not exist. Check stsName/);
 });
 
 test("without paths, each mounted Secret may hold the certificates", () => {
@@ -112,8 +124,13 @@ test("without paths, each mounted Secret may hold the certificates", () => {
 });
 
 test("the installation of the same program gets the access", async () => {
-  const { applied } = await upgrade(() => ({ tls, etcdroll: new Etcdroll("etcdroll", { namespace: "mine" }) }));
+  const { applied } = await upgrade(() => ({ tls, etcdroll: new Etcdroll("etcdroll", { namespace: "mine", namespaces: ["prod"] }) }));
   assert.deepEqual(applied["RoleBinding roll-secrets"]?.subjects, [{ kind: "ServiceAccount", name: "etcdroll-roll-fn", namespace: "mine" }]);
+});
+
+test("already the preview fails if the installation does not manage the namespace", async () => {
+  const { problems } = await upgrade(() => ({ etcdroll: new Etcdroll("etcdroll", { namespace: "mine" }) }), { preview: true });
+  assert.match(problems.join(), /does not manage the namespace prod/);
 });
 
 test("grantSecrets: false creates no Role", async () => {

@@ -7,20 +7,28 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
-// dependents adds resources that get the note after the rollout: a plain one, one in a component of the provider, and one behind a second rollout.
+// dependents adds resources that get the note after the rollout: a plain one, and one behind a second rollout.
 const dependents = `
 const [namespace, data] = [%q, { note: %q }];
 const configMap = (name: string) => ({ apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace, labels: { dependent: "true" } }, data } as const);
 new k8s.core.v1.ConfigMap("plain", configMap("plain"), { dependsOn: [rollout] });
-new k8s.yaml.v2.ConfigGroup("group", { objs: [configMap("group")] }, { dependsOn: [rollout] });
 const next = new EtcdRollout("next", { statefulSet: { namespace, name: "etcd" } }, { dependsOn: [rollout] });
 new k8s.core.v1.ConfigMap("last", configMap("last"), { dependsOn: [next] });
 `
 
 func TestNothingThatDependsOnAStoppedRolloutIsApplied(t *testing.T) {
-	for name, c := range map[string]struct{ serverSideApply, oldest bool }{
-		"client-side apply and the oldest SDKs": {serverSideApply: false, oldest: true},
-		"server-side apply":                     {serverSideApply: true},
+	const (
+		inComponent = `new k8s.yaml.v2.ConfigGroup("group", { objs: [configMap("group")] }, { dependsOn: [rollout] });`
+		removed     = `new k8s.core.v1.ConfigMap("removed", configMap("removed"));` // like a Secret that only the old pods mount
+		added       = `new k8s.core.v1.ConfigMap("added", configMap("added"), { dependsOn: [rollout] });`
+	)
+	for name, c := range map[string]struct {
+		serverSideApply, oldest bool
+		before, after           string
+	}{
+		"client-side apply and the oldest SDKs": {oldest: true, before: removed, after: added},
+		"server-side apply":                     {serverSideApply: true, before: removed, after: added},
+		"a component of the provider":           {before: inComponent, after: inComponent},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -39,12 +47,11 @@ func TestNothingThatDependsOnAStoppedRolloutIsApplied(t *testing.T) {
 					p.Fatalf("the dependents have the notes %q, want %q", got, want)
 				}
 			}
-			const added = `new k8s.core.v1.ConfigMap("added", configMap("added"), { dependsOn: [rollout] });`
-			write("one", "")
+			write("one", c.before)
 			p.create()
 
 			p.annotate(events.AnnotationPaused + "=true")
-			write("two", added)
+			write("two", c.after)
 			for _, flags := range []string{"", " --continue-on-error"} {
 				p.start("up --yes --stack=dev"+flags).mustFail(startTimeout, "the rollout is paused")
 				check("one one one")
@@ -52,7 +59,7 @@ func TestNothingThatDependsOnAStoppedRolloutIsApplied(t *testing.T) {
 
 			p.annotate(events.AnnotationPaused + "-")
 			p.up().mustSucceed(rolloutTimeout)
-			check("two two two two")
+			check("two two two")
 			p.checkPreviewIsClean()
 		})
 	}

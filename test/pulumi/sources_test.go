@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 )
 
 func TestPulumiWaitsForAHelmRelease(t *testing.T) {
@@ -27,7 +29,8 @@ func TestPulumiWaitsForAHelmRelease(t *testing.T) {
 	p.checkReport()
 }
 
-// upgradeProgram needs the namespace, the note and the options of the manifests. Its kubeconfig is an object, like that of eks.Cluster.
+// upgradeProgram needs the namespace, the note, the options of the manifests and a timeout.
+// Its kubeconfig is an object, like that of eks.Cluster.
 const upgradeProgram = `import * as k8s from "@pulumi/kubernetes";
 import { EtcdRollingUpgrade, managedEtcd } from "@etcdroll/pulumi";
 
@@ -35,7 +38,7 @@ const provider = new k8s.Provider("cluster", { kubeconfig: require("./kubeconfig
 const manifests = new k8s.yaml.v2.ConfigFile("etcd", { file: "etcd.yaml" }, { provider, %[3]s });
 export const { release } = new EtcdRollingUpgrade("etcd", {
   stsName: "etcd", namespace: %[1]q, serviceName: "etcd", clientPort: 2379, versionHash: %[2]q, dependsOnSts: manifests,
-  cooldownSeconds: 1, readyTimeoutSeconds: 60, healthTimeoutSeconds: 30,
+  secrets: ["password"], cooldownSeconds: 1, readyTimeoutSeconds: %[4]d, healthTimeoutSeconds: 30,
   settings: { gates: { othersReachable: { dnsCacheSeconds: 1, reconnectSeconds: 1 } } },
 }, { provider });
 `
@@ -54,22 +57,23 @@ func TestEtcdRollingUpgradeWaitsInBothModes(t *testing.T) {
 			p := newProject(t, c.serverSideApply)
 			p.env = append(p.env, "KUBECONFIG=/dev/null")
 			p.write("kubeconfig.json", p.kubectl("config view --flatten --output=json"))
-			write := func(note string) {
+			write := func(note string, timeout int) {
 				p.writeProgram(note)
-				p.write("index.ts", fmt.Sprintf(upgradeProgram, p.namespace, note, c.options))
+				p.write("index.ts", fmt.Sprintf(upgradeProgram, p.namespace, note, c.options, timeout))
 				p.edit("etcd.yaml", `  labels: {etcdroll.dev/managed: "true"}`+"\n", "")
 				p.edit("etcd.yaml", ", etcdroll.dev/config: etcd-roll", "")
 				p.edit("etcd.yaml", "  replicas: 3\n", "  replicas: 3\n  updateStrategy: {rollingUpdate: {partition: 3}}\n")
 			}
-			write("one")
+			write("one", 60)
 			p.create()
 			p.checkConverged("one")
 
-			write("two")
+			write("two", 90)
 			p.up().mustSucceed(rolloutTimeout)
 			p.checkConverged("two")
 			p.checkReport()
 			p.checkPreviewIsClean()
+			p.kubectl("auth can-i get secret/password --namespace=" + p.namespace + " --as=" + cluster.ServiceAccountUser(p.namespace, "etcdroll-roll-fn"))
 		})
 	}
 }

@@ -27,7 +27,8 @@ func (in *Installation) NotInstalled(flags plugin.ClusterFlags, namespace string
 	case in.hasHiddenObjects:
 		found.Remedy = "you may not see whether parts of an installation are left, so ask an administrator to run: " + flags.DoctorCommand(namespace)
 	default:
-		found.Remedy = "install it with the commands. If one installation serves several namespaces, add this one to its list instead: " + SeveralNamespaces
+		found.Remedy = "if etcdroll runs in another namespace, add this one to its namespaces, in the Helm values, the Pulumi program or the kustomization (" +
+			SeveralNamespaces + "). Otherwise install it with the commands"
 		found.Commands = []string{
 			flags.AddTo(fmt.Sprintf("kubectl kustomize https://github.com/etcdroll/etcdroll//config/direct | sed 's/namespace: etcd$/namespace: %s/' | kubectl apply -f -", in.Namespace)),
 			in.waitForPod(flags, FunctionName), in.waitForPod(flags, TriggerName),
