@@ -71,6 +71,7 @@ var settingsGroups = []struct {
 	names []string
 }{
 	{"Speed and limits", []string{"cooldown", "readyTimeout", "healthTimeout", "autoResume", "allowDowntime"}},
+	{"The time of a restart", []string{"windows", "holdBeforeLastMember"}},
 	{"Connection to the members", []string{"clientPort", "tls.", "auth.", "serviceName"}},
 	{"Gates", []string{"gates."}},
 	{"Steps", []string{"steps."}},
@@ -107,6 +108,9 @@ func (k key) defaultText(s *Settings) string {
 
 // defaultValue is the default as a person would write it in config.yaml, in backquotes for docs/configuration.md.
 func (k key) defaultValue(s *Settings) string {
+	if k.read != nil {
+		return ""
+	}
 	switch v := k.at(s).(type) {
 	case *time.Duration:
 		return fmt.Sprintf("`%d`", *v/k.unit)
@@ -120,6 +124,9 @@ func (k key) defaultValue(s *Settings) string {
 
 // allowedValues is the text for this setting in the column "allowed values" of docs/configuration.md.
 func (k key) allowedValues(s *Settings) string {
+	if k.values != "" {
+		return k.values
+	}
 	if k.digests {
 		return "a list of digests, such as `[sha256-0123456789abcdef01234567]`"
 	}

@@ -23,6 +23,10 @@ type key struct {
 	unit     time.Duration       // seconds or milliseconds, for a duration
 	digests  bool                // the value is a list of digests
 	at       func(*Settings) any // returns a pointer to the field that holds the value
+
+	// For a value with a format of its own. The error of read begins with the path of the wrong field.
+	read   func(*Settings, any) error
+	values string // for the documentation
 }
 
 const day = 24 * 3600 // in seconds
@@ -50,6 +54,9 @@ var keys = []key{
 	{path: "auth.secretName", derived: "the Secret of `ETCD_ROOT_PASSWORD` or `ETCD_ROOT_PASSWORD_FILE`", about: "Secret with the password of an etcd user", at: func(s *Settings) any { return &s.AuthSecret }},
 	{path: "autoResume", about: "end a halt for a passing cause (no node, slow pull, slow start, node away) once all gates pass, without waiting for a person", at: func(s *Settings) any { return &s.Limits.AutoResume }},
 	{path: "allowDowntime", about: "update clusters with one or two members, although this interrupts etcd", at: func(s *Settings) any { return &s.Limits.AllowDowntime }},
+
+	{path: "windows", about: "days and hours in which a restart may begin. Repairs and drains do not wait", read: readWindows, values: "a list, such as `" + windowExample + "`", at: func(s *Settings) any { return &s.Windows }},
+	{path: "holdBeforeLastMember", about: "the last member waits until the others have been up on the new template for this time, or until a person approves", read: readHold, values: holdValues, at: func(s *Settings) any { return &s.LastMember }},
 
 	{path: "gates.noRecentElection.quietSeconds", about: "etcdroll waits for this time after an unplanned election of a leader", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.NoElectionFor }},
 	{path: "gates.caughtUp.maxLag", about: "if a member is at most this many entries behind the leader, etcdroll waits up to two seconds for it. If the member is further behind, the gate fails at once", max: math.MaxInt32, at: func(s *Settings) any { return &s.Limits.MaxLag }},
@@ -125,6 +132,10 @@ func (s *Settings) set(path string, value any) error {
 		return fmt.Errorf("key %s must be a mapping", path)
 	case k == nil:
 		return fmt.Errorf("key %s must be a mapping with the keys %s: write each as key: value, with a space after the colon", path, strings.Join(keysOf(path), ", "))
+	case k.read != nil:
+		if err := k.read(s, value); err != nil {
+			return fmt.Errorf("key %w", err)
+		}
 	case k.digests:
 		joined, err := joinDigests(value)
 		if err != nil {

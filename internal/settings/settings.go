@@ -8,6 +8,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/window"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -33,6 +34,9 @@ type Settings struct {
 	ServerName                string // name in the members' certificates, with placeholders such as {pod}
 	AuthSecret                string // Secret with the password; "" if etcdroll sends no password
 	PasswordKey               string // key in AuthSecret, if the pod template names one
+
+	Windows    window.List
+	LastMember roll.LastMemberHold
 
 	Limits guard.Limits
 	Notes  []string // about keys with old names

@@ -34,6 +34,8 @@ const (
 	// AnnotationApproved is the only update revision that may be rolled out. Without the annotation, every revision may,
 	// unless the trigger requires approval.
 	AnnotationApproved = Prefix + "approved"
+	// AnnotationLastMemberApproved is the update revision for which the setting holdBeforeLastMember holds nothing back.
+	AnnotationLastMemberApproved = Prefix + "last-member-approved"
 )
 
 // ManagedSelector is the label selector for the StatefulSets that etcdroll manages.

@@ -20,7 +20,7 @@ var Places = func() map[string]Place {
 		AnnotationConfig, AnnotationPaused, AnnotationRelease, AnnotationResume, AnnotationOverride, AnnotationWave,
 		AnnotationPriority, AnnotationApproved, AnnotationPhase, AnnotationConvergedRevision, AnnotationConverged,
 		AnnotationHaltedRevision, AnnotationHaltID, AnnotationReason, AnnotationMessage, AnnotationAuthentication,
-		AnnotationRollout, AnnotationHistory, AnnotationEvictionRefused,
+		AnnotationRollout, AnnotationHistory, AnnotationEvictionRefused, AnnotationLastMemberApproved,
 	} {
 		places[key] = Place{"annotation", TheStatefulSet}
 	}

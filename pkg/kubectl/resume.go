@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,9 +20,10 @@ func resumeCommand(c *plugin.CLI) *cobra.Command {
 	command := &cobra.Command{
 		Use: "resume NAME", Short: "Continue a rollout that is halted or paused",
 		Long: `Lets etcdroll continue, and shows what it does next. If the rollout is halted, repair the
-cause first. Otherwise it halts again.
+cause first. Otherwise it halts again. A rollout that waits for a window or before its last
+member only reads its settings again.
 
-Exit codes: 0 resumed; 1 error, or neither halted nor paused.`,
+Exit codes: 0 resumed; 1 error, or neither halted, paused nor waiting for its time.`,
 		Example: "  kubectl etcdroll resume etcd -n prod",
 		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
@@ -38,7 +40,7 @@ func resume(ctx context.Context, c *plugin.CLI, name, haltID string) error {
 	if err != nil {
 		return err
 	}
-	changes, lines, err := resumeChanges(status.Of(cluster, set), haltID)
+	changes, lines, err := resumeChanges(status.Of(cluster, set), haltID, cluster.Clock())
 	if err != nil {
 		return err
 	}
@@ -52,7 +54,7 @@ func resume(ctx context.Context, c *plugin.CLI, name, haltID string) error {
 
 // resumeChanges returns the annotations to change, and what to print about them. haltID is the
 // only halt that the user wants to clear, or "" for any.
-func resumeChanges(s status.Status, haltID string) (changes map[string]any, lines []string, err error) {
+func resumeChanges(s status.Status, haltID string, now time.Time) (changes map[string]any, lines []string, err error) {
 	name := s.Namespace + "/" + s.Name
 	changes = map[string]any{}
 	if haltID != "" && s.HaltID == "" {
@@ -71,6 +73,11 @@ func resumeChanges(s status.Status, haltID string) (changes map[string]any, line
 	if s.Paused {
 		changes[events.AnnotationPaused] = nil // removes the annotation
 		lines = append(lines, name+" is no longer paused")
+	}
+	if len(changes) == 0 && (s.Reason == roll.ReasonWaitingForWindow || s.Reason == roll.ReasonLastMemberHeld) {
+		// Any change of the StatefulSet causes an event. This value names no halt.
+		changes[events.AnnotationResume] = fmt.Sprint("settings-", now.UnixMilli())
+		lines = append(lines, name+" waits for its time, which a resume does not end. etcdroll now reads its settings again")
 	}
 	if len(changes) == 0 && s.Reason == roll.ReasonNotApproved {
 		return nil, nil, fmt.Errorf("%s waits for the approval of its template. %s", name, s.Remedy)
@@ -99,6 +106,8 @@ func predictNext(ctx context.Context, c *plugin.Cluster, name string) string {
 		return "etcdroll waits until all members are healthy. All pods run the latest template already"
 	case o.NeedsApproval():
 		return "etcdroll waits until the annotation " + events.AnnotationApproved + " names revision " + o.Set.UpdateRevision
+	case prediction.Waits != "":
+		return prediction.Waits
 	case membersUnknown:
 		return "etcdroll checks the members, and then replaces " + pod
 	case len(failed) > 0:

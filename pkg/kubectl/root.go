@@ -74,7 +74,7 @@ show each rollout and control it.
 	root.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
 		return fmt.Errorf("%s: for help, run: %s --help", strings.TrimSuffix(err.Error(), "\n"), command.CommandPath())
 	})
-	root.AddCommand(status.Command(c), plan.Command(c), waitCommand(c), pauseCommand(c), resumeCommand(c),
+	root.AddCommand(status.Command(c), plan.Command(c), waitCommand(c), pauseCommand(c), resumeCommand(c), approveCommand(c),
 		historyCommand(c), restartCommand(c), disarmCommand(c), explainCommand(c),
 		adopt.Command(c), remove.Command(c), doctor.Command(c))
 	return root

@@ -137,6 +137,7 @@ func (o *Observer) copyMetadata(s *Observation) {
 		o.Log.Warn("the history of rollouts is unreadable; the next step replaces it", "set", s.Target.String(), "error", safetext.OneLine(err.Error(), 300))
 	}
 	s.Paused, s.Approved = events.IsPaused(annotations), annotations[events.AnnotationApproved]
+	s.LastMemberApproved = annotations[events.AnnotationLastMemberApproved]
 	s.Release, s.ResumeToken = annotations[events.AnnotationRelease], annotations[events.AnnotationResume]
 	s.OwnsPartitionField, s.OtherManagers = ownership.PartitionOwners(s.Object.ManagedFields)
 	var problem *roll.ConfigProblem
@@ -214,6 +215,7 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 		problem = cmp.Or(forbidden, problem) // the missing right may have caused the other problem
 	}
 	s.Settings, s.Limits, s.settingsUsable = configured, configured.Limits, problem == nil
+	s.Schedule = configured.Schedule(s.Now)
 	s.ConfigProblem, s.Notes = cmp.Or(problem, s.ConfigProblem), append(s.Notes, configured.Notes...)
 	return nil
 }

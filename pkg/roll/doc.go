@@ -26,6 +26,7 @@
 //   - Locked, and an outdated pod is broken. etcdroll makes the new revision the current one, and deletes the pod.
 //   - Halted, and locked. A person resumes the rollout or changes the template, or autoResume does (rules_halt.go).
 //   - Paused or held, and locked. A person or the trigger lets the rollout go on (rules_hold.go).
+//   - Waiting for a window or before the last member, and locked (rules_schedule.go). Repairs and evictions do not wait.
 //   - Converged, and locked. Every pod is updated, healthy, and has been Ready long enough.
 //
 // # Invariants, and why they hold

@@ -12,6 +12,7 @@ type Forecast struct {
 	Verdict guard.Verdict // every gate, evaluated for that step
 	Order   []int         // indexes of the outdated pods, in the order of their replacement
 	Moves   int           // leader moves that are still to come; -1 when they cannot be predicted
+	Waits   string        // why the next restart waits for its time; "" if it does not
 }
 
 // Predict tells people how the rollout will go on: which pod is replaced next, what every gate says
@@ -23,7 +24,13 @@ func Predict(o Observed) Forecast {
 		plan = v.repairPlan(broken)
 	}
 	order, leaderMoves := simulate(v.o)
-	return Forecast{Plan: plan, Verdict: v.judge(plan), Order: order, Moves: leaderMoves}
+	f := Forecast{Plan: plan, Verdict: v.judge(plan), Order: order, Moves: leaderMoves}
+	if plan.Pod >= 0 && !plan.PodBroken {
+		if d, applies := scheduledRestart(v); applies && d.Outcome == Done {
+			f.Waits = d.Message
+		}
+	}
+	return f
 }
 
 // simulate predicts the rest of the rollout, so that people can see it beforehand. It uses the real rules for

@@ -1,6 +1,8 @@
 package roll
 
 import (
+	"time"
+
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -30,6 +32,7 @@ var rules = []rule{
 	{"the rollout is paused", pausedRollout},
 	{"the template is not approved", unapprovedRollout},
 	{"other StatefulSets come first", heldRollout},
+	{"the record shows a wait for the schedule", recordedSchedule},
 	{"the configuration cannot be used", brokenConfig},
 	{"a leader move is under way", movingLeader},
 	{"a replaced pod is starting", replacedPod},
@@ -40,6 +43,7 @@ var rules = []rule{
 	{"the members were not asked", membersNotAsked},
 	{"an outdated pod is broken", brokenPod},
 	{"the alarm must be disarmed", alarmInTheWay},
+	{"the schedule says when", scheduledRestart},
 	{"a gate fails", failedGates},
 	{"the next pod leads", moveLeaderFirst},
 	{"the leader has just moved", waitAfterMove},
@@ -74,7 +78,7 @@ func Next(o Observed) Decision {
 // decision has no write, but the annotations show something outdated, finish adds a write for
 // them.
 func (v *view) finish(d Decision) Decision {
-	d.WatchesPods = v.haltedAboutAPod() || v.o.Record.Promotion != nil || v.rec.Recovery != nil
+	d.WatchesPods = v.haltedAboutAPod() || v.o.Record.Promotion != nil || v.rec.Recovery != nil || v.o.Scheduled()
 	if d.Write == nil && d.Needs == "" && v.annotationOutdated() {
 		d.Write, d.Step = &Write{Record: v.rec.clone(), Status: v.o.Status}, StepNote
 	}
@@ -88,6 +92,9 @@ func (v *view) finish(d Decision) Decision {
 	}
 	if d.Write.Status.Phase != PhaseBlocked {
 		r.Command = ""
+	}
+	if !d.Write.Status.WaitsForSchedule() {
+		r.WaitsUntil = time.Time{}
 	}
 	if !r.Done { // a pause or halt after the end is no part of the rollout
 		r.noteStop(v.o.Now, d.Write.Status)
@@ -132,7 +139,7 @@ func (v *view) electionsWritten() int {
 // inProgress says that this rollout has begun, has not finished, and waits for no person and no other StatefulSet.
 func (v *view) inProgress() bool {
 	return v.o.Set.Managed && !v.o.Set.Deleting && v.o.ownsRecord() &&
-		v.o.Record.Seq > 0 && !v.rec.Done && !v.o.NeedsPerson() && !v.o.Held()
+		v.o.Record.Seq > 0 && !v.rec.Done && !v.o.NeedsPerson() && !v.o.Held() && !v.o.Scheduled()
 }
 
 // staleEvent ignores a request for the next step if that step was already taken.

@@ -12,7 +12,7 @@ type Phase string
 // The phases of a rollout.
 const (
 	PhaseConverged Phase = "Converged" // the rollout is finished
-	PhasePending   Phase = "Pending"   // the rollout waits for those of other StatefulSets
+	PhasePending   Phase = "Pending"   // the rollout waits for those of other StatefulSets, or for its time
 	PhaseRolling   Phase = "Rolling"
 	PhaseBlocked   Phase = "Blocked" // the next step waits for a precondition, such as a healthy member
 	PhaseHalted    Phase = "Halted"  // a step failed; a person or a new template must clear the halt
@@ -94,6 +94,9 @@ type Observed struct {
 	Release       string // the annotation etcdroll.dev/release: a tool names its change there, and waits until etcdroll confirms it
 	ResumeToken   string // the user's resume annotation, a halt id
 	ConfigProblem *ConfigProblem
+
+	Schedule           Schedule
+	LastMemberApproved string // the annotation etcdroll.dev/last-member-approved: a revision
 
 	// SinceFullSecond is how much of the second in Now has already passed, by the clock of
 	// this machine; 0 when Now is more precise than a second. The clocks may differ, so

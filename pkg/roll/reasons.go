@@ -31,6 +31,8 @@ const (
 	ReasonNotApproved            Reason = "NotApproved"
 	ReasonWaitingForWave         Reason = "WaitingForWave"
 	ReasonWaitingForTurn         Reason = "WaitingForTurn"
+	ReasonWaitingForWindow       Reason = "WaitingForWindow"
+	ReasonLastMemberHeld         Reason = "LastMemberHeld"
 	ReasonStatefulSetUnsupported Reason = "StatefulSetUnsupported"
 	ReasonConfigInvalid          Reason = "ConfigInvalid"
 	ReasonCredentialsInvalid     Reason = "CredentialsInvalid"
@@ -121,16 +123,20 @@ var Reasons = []Explanation{
 		guard.Say(waitForKubernetes)),
 	because(ReasonForming, "No pod has an old template, but not all members are healthy.",
 		guard.Say("Wait until all pods are Ready.").Run("If a pod does not start", "kubectl describe pod POD")),
-	because(ReasonResumed, "The rollout continues after a halt, or after it has waited for other StatefulSets. etcdroll checks all members again.",
+	because(ReasonResumed, "The rollout continues after a halt, or after it has waited for other StatefulSets or for its time. etcdroll checks all members again.",
 		guard.Say(nothing)),
 	because(ReasonPaused, "A person has paused the rollout.",
 		guard.Say("").Run("To continue", "kubectl etcdroll resume NAME")),
 	because(ReasonNotApproved, "The present pod template is not approved.",
-		guard.Say("").Run("To approve it", "kubectl annotate statefulset NAME --field-manager=etcdroll-plugin --overwrite etcdroll.dev/approved=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}')")),
+		guard.Say("").Run("To approve it", "kubectl etcdroll approve NAME")),
 	because(ReasonWaitingForWave, "A StatefulSet with a lower wave has not finished its rollout.",
 		guard.Say("Wait. If that rollout is halted, paused or not approved, it needs a person first.").Run("To see it", "kubectl etcdroll status OTHER")),
 	because(ReasonWaitingForTurn, "The trigger limits how many rollouts run at the same time, and others come first.",
 		guard.Say("Wait.").Run("To see the rollout before this one", "kubectl etcdroll status OTHER")),
+	because(ReasonWaitingForWindow, "The setting windows allows no restart now.",
+		guard.Say("Wait, or change the setting.").Run("To let etcdroll read a changed setting at once", "kubectl etcdroll resume NAME")),
+	because(ReasonLastMemberHeld, "All members but one run the new template, and the setting holdBeforeLastMember holds the last one.",
+		guard.Say("Check your clients. To go back, revert the template.").Run("To update the last member", "kubectl etcdroll approve NAME")),
 	because(ReasonStatefulSetUnsupported, "etcdroll cannot replace the pods of this StatefulSet one by one.",
 		guard.Say("Use 1 to 9 replicas, and the update strategy RollingUpdate with maxUnavailable 1. OnDelete works too. If you are scaling the StatefulSet, wait.")),
 	because(ReasonConfigInvalid, "A setting of etcdroll is missing or wrong.",

@@ -196,6 +196,8 @@ type Record struct {
 	Revisions   map[int]string     `json:"revisions,omitempty"` // that the pods ran last, by index; "" if the next pod is no unguarded restart
 	Unguarded   []UnguardedRestart `json:"unguarded,omitempty"`
 
+	WaitsUntil time.Time `json:"waitsUntil,omitzero"` // the opening of a window, or the end of the last member's hold
+
 	FoundUnlockedAt time.Time `json:"foundUnlockedAt,omitzero"` // when etcdroll last saw a partition that another tool had lowered
 
 	// History has the summaries of earlier rollouts, the oldest first. It is stored in an

@@ -49,7 +49,7 @@ func (r *Record) noteUnwatched(now time.Time, s Status) {
 }
 
 func (r Record) stopsWatching(s Status) bool {
-	return s.Phase == PhaseHalted || s.Phase == PhasePaused || r.Hold.WaitsFor != ""
+	return s.Phase == PhaseHalted || s.Phase == PhasePaused || r.Hold.WaitsFor != "" || s.WaitsForSchedule()
 }
 
 // endMove ends the recorded leader move once its result is known. Only the members show the

@@ -50,7 +50,7 @@ func heldRollout(v *view) (Decision, bool) {
 
 // onlyAHint keeps an event that knows no holds from starting or resuming a rollout. The trigger sees the same change.
 func onlyAHint(v *view) (Decision, bool) {
-	underWay := len(v.rec.Pods) > 0 && v.o.Status.Phase != PhasePaused && !v.o.Halted() && !v.o.Held()
+	underWay := len(v.rec.Pods) > 0 && v.o.Status.Phase != PhasePaused && !v.o.Halted() && !v.o.Held() && !v.o.Status.WaitsForSchedule()
 	if v.o.Intent.Kind != Hint || underWay || len(v.o.Outdated()) == 0 {
 		return Decision{}, false
 	}

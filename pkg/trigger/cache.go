@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/metadata/metadatainformer"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -185,11 +186,14 @@ func podHandler(changed func(key string, byRollFn bool), standsStill func(key st
 	}
 }
 
-// standsStill says that the rollout of the StatefulSet is halted or paused.
+// standsStill says that the rollout of the StatefulSet is halted, paused, or waits for its time.
 func (c *Cache) standsStill(key string) bool {
 	object, _ := find(c.sets, key)
 	set, found := object.(*appsv1.StatefulSet)
-	return found && (set.Annotations[events.AnnotationHaltID] != "" || events.IsPaused(set.Annotations))
+	if !found {
+		return false
+	}
+	return set.Annotations[events.AnnotationHaltID] != "" || events.IsPaused(set.Annotations) || stored.Status(set.Annotations).WaitsForSchedule()
 }
 
 // slimSet returns the StatefulSet without the parts that the trigger does not need. The informers call it before they store

@@ -23,6 +23,7 @@ type rollout struct {
 	key            string
 	wave, priority int
 	awaitsApproval bool // one is required, and there is none for any revision
+	scheduled      bool // it waits for a window, or before its last member
 	unfinished     bool
 	waitsSince     time.Time // since when it is unfinished, or did not start although it was allowed to
 	replacesPods   bool      // false if every pod certainly runs the new template
@@ -47,11 +48,12 @@ func (r *rollout) update(key string, annotations map[string]string, observed rol
 	r.replacesPods = len(observed.Outdated()) > 0 || !observed.Set.StatusCurrent()
 	r.awaitsApproval = r.replacesPods && observed.Hold().RequireApproval && observed.Approved == ""
 	// A rollout can be halted, paused or held for days. Once its StatefulSet is locked, another rollout may run instead.
-	standsStill := (observed.NeedsPerson() || observed.Held()) && !observed.Set.Unlocked()
+	standsStill := (observed.NeedsPerson() || observed.Held() || observed.Scheduled()) && !observed.Set.Unlocked()
 	movedForEviction := observed.Record.Eviction != nil && len(observed.Record.Pods) == 0 // this begins no rollout
 	madeAStep := (observed.Record.Step != nil || len(observed.Record.Pods) > 0) && !movedForEviction
 	r.started = r.unfinished && !standsStill && observed.RecordUnfinished() && madeAStep
-	r.stuck = observed.Blocked() || observed.NeedsPerson() || r.awaitsApproval
+	r.scheduled = observed.Scheduled()
+	r.stuck = observed.Blocked() || observed.NeedsPerson() || r.awaitsApproval || r.scheduled
 	r.updateStartAllowed(observed.Now)
 }
 

@@ -25,6 +25,9 @@ const (
 	minInterval = 250 * time.Millisecond
 	// maxRequestedDelay is the longest delay that roll-fn or a broker can ask for.
 	maxRequestedDelay = 5 * time.Minute
+	// rereadSchedule is the time between two events about a rollout that waits for its time. The trigger cannot see that the
+	// settings have changed, and the wait may last for a week.
+	rereadSchedule = time.Hour
 )
 
 // Store finds a StatefulSet by its key, "namespace/name". The bool is false if there is none.
@@ -130,11 +133,26 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 	if before != state.rollout { // the user can limit how many rollouts run at once, so another one may start now
 		t.queueStartable()
 	}
+	if state.scheduled {
+		t.wakeForSchedule(key, state, observed)
+	}
 	idle = !state.needsEvent(decision)
 	if idle { // no event is needed any more
 		state.changed, state.continueEvent, state.dueAt = false, nil, time.Time{}
 	}
 	return observed, decision, idle
+}
+
+// wakeForSchedule queues a StatefulSet for the end of its wait. The caller holds the lock.
+func (t *Trigger) wakeForSchedule(key string, state *setState, observed roll.Observed) {
+	wait := rereadSchedule - observed.Now.Sub(state.lastSent)
+	if wait <= 0 {
+		state.unseen, wait = true, rereadSchedule
+	}
+	if until := observed.Record.WaitsUntil; !until.IsZero() {
+		wait = min(wait, until.Sub(observed.Now))
+	}
+	t.queue.AddAfter(key, wait)
 }
 
 // queueStartable finds out which waiting rollouts may start now or wait for another one, and queues their StatefulSets. The caller holds the lock.

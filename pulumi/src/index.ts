@@ -1,4 +1,4 @@
-export type { ConfigurationArgs, TlsArgs } from "./configuration";
+export type { ConfigurationArgs, TlsArgs, WindowArgs } from "./configuration";
 export { Etcdroll } from "./etcdroll";
 export type { EtcdrollArgs } from "./etcdroll";
 export { EtcdRollingUpgrade } from "./etcdRollingUpgrade";

@@ -41,6 +41,7 @@ function upgrade(args: Partial<EtcdRollingUpgradeArgs> | (() => Partial<EtcdRoll
 test("the arguments become config.yaml", async () => {
   const { applied, problems } = await upgrade({
     serviceName: "etcd-client", clientPort: pulumi.output(2379), tls, cooldownSeconds: 10, readyTimeoutSeconds: 200, healthTimeoutSeconds: 50,
+    rehearse: true, hooks: { before: pulumi.output("snapshot") }, windows: [{ days: ["Sat"], from: "22:00", to: "04:00" }], holdBeforeLastMember: "1h30m",
     settings: { "auth.secretName": pulumi.output("root"), gates: { caughtUp: { maxLag: 10 } } },
   });
   assert.deepEqual(problems, []);
@@ -58,6 +59,11 @@ tls:
 cooldownSeconds: 10
 readyTimeoutSeconds: 200
 healthTimeoutSeconds: 50
+rehearse: true
+hooks:
+  before: "snapshot"
+windows: [{"days":["Sat"],"from":"22:00","to":"04:00"}]
+holdBeforeLastMember: "1h30m"
 "auth.secretName": "root"
 "gates": {"caughtUp":{"maxLag":10}}
 `,
@@ -172,6 +178,12 @@ for (const [field, args, remedy] of [
   ["timeoutSeconds", { timeoutSeconds: 1e6 }, "1 to 86400"],
   ["configMapName", { configMapName: "A" }, "small letters"],
   ["secrets", { secrets: [""] }, "name of an object"],
+  ["rehearse", { rehearse: "yes" }, "true or false"],
+  ["hooks.afterEach", { hooks: { afterEach: "My Check" } }, "small letters"],
+  ["windows", { windows: [] }, "leave it out"],
+  ["windows", { windows: [{ from: "10pm", to: "04:00" }] }, "time of day"],
+  ["windows", { windows: [{ timeZone: "Berlin", from: "22:00", to: "04:00" }] }, "IANA"],
+  ["holdBeforeLastMember", { holdBeforeLastMember: "1 day" }, "approval"],
   ["settings.tls", { settings: { tls: {} } }, "key with dots"],
 ] as [string, object, string][]) {
   test(`refused: ${JSON.stringify(args).slice(0, 40)} for ${field}`, () => {

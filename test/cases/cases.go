@@ -40,6 +40,8 @@ var All = []Case{
 	{"SS-30", "The template changes again and again.", "After too many changes within an hour, etcdroll halts with the reason RevisionFlapping."},
 	{"SS-31", "A webhook changes the image of the pods.", "etcdroll compares the revision of a pod, and not its image."},
 	{"SS-32", "A member cannot run on the old template, and a locked StatefulSet creates its pod from that template again.", "etcdroll makes the new revision the current one and deletes the pod, whatever its ordinal. The StatefulSet stays locked."},
+	{"SS-40", "A StatefulSet restarts its pods at any time of day.", "With the setting windows, a restart begins only in a window. Repairs and drains do not wait."},
+	{"SS-41", "After the last member of a minor upgrade, the image cannot simply be changed back.", "The setting holdBeforeLastMember holds that member for a time, or until a person approves."},
 	{"SS-33", "One apply adds replicas and changes the template.", "etcdroll locks the StatefulSet only after the new pods exist, so they get the new template."},
 	{"SS-34", "Another tool drops the lock, and Kubernetes replaces a pod without the gates.", "The lock policy prevents it. Without the policy, the restart appears in the history, an Event and a metric."},
 	{"SS-35", "The cause of a halt ends by itself, for example because a node arrives.", "The message says that the cause is gone. With autoResume, the rollout continues once all gates pass."},

@@ -182,6 +182,12 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/roll.strandedFollower", First: noMatch},
 		TestPackage: rollPackage, Test: "TestTheLeaderMovesBackIfAFollowerLosesTheNewOne"},
 
+	{Case: "SS-40", Rule: "No restart and no leader move begins outside of a window.",
+		Edit:        Edit{Func: "pkg/roll.scheduledRestart", First: noMatch},
+		TestPackage: rollPackage, Test: "TestNoRestartBeginsOutsideOfAWindow"},
+	{Case: "SS-41", Rule: "The last member waits for its approval.",
+		Edit:        Edit{Func: "pkg/roll.view.goesBack", First: "return true"},
+		TestPackage: rollPackage, Test: "TestTheLastMemberWaitsForItsApproval"},
 	{Case: "SS-29", Rule: "A rollout that waits for its wave or its turn takes no step, whichever event arrives.",
 		Edit:        Edit{Func: "pkg/roll.heldRollout", First: noMatch},
 		TestPackage: rollPackage, Test: "TestAHoldBindsEveryEventUntilTheTriggerLiftsIt"},

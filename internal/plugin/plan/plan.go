@@ -34,6 +34,8 @@ type Plan struct {
 
 	Next     nextStep `json:"next"`
 	WaitsFor string   `json:"waitsFor,omitempty"` // NAMESPACE/NAME of the StatefulSet that comes first
+	// NextWindow is when restarts may begin again, if no window is open now.
+	NextWindow time.Time `json:"nextWindow,omitzero"`
 	// Problem is set if the configuration or the credentials cannot be used. It
 	// prevents the next rollout even if nothing is to be done now.
 	Problem       *configProblem `json:"problem,omitempty"`
@@ -186,7 +188,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status.Sta
 		}
 		p.Findings = status.Findings(s.Flags, observed.Observed, prediction)
 	}
-	p.Configuration = observed.Settings.Explain()
+	p.Configuration, p.NextWindow = observed.Settings.Explain(), observed.Schedule.Opens
 	p.Notes = planNotes(observed, s)
 	return p
 }
@@ -194,7 +196,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status.Sta
 // planNotes says where the function's rights can lead to another plan than the user's rights,
 // and how to continue a halted or paused rollout.
 func planNotes(observed *observe.Observation, s status.Status) []string {
-	notes := slices.Clone(observed.Notes)
+	notes := slices.Concat(observed.Notes, scheduleNotes(observed))
 	for _, f := range check.Metadata(observed.Object) {
 		notes = append(notes, f.What+": "+f.Remedy)
 	}

@@ -145,5 +145,5 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 	if observed.Paused {
 		p.Notes = append(p.Notes, "the StatefulSet is paused, so no rollout begins before you resume it")
 	}
-	p.Notes = slices.Compact(p.Notes)
+	p.Notes = slices.Compact(append(p.Notes, scheduleNotes(observed)...))
 }

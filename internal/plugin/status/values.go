@@ -36,6 +36,7 @@ type Status struct {
 	CauseGone       bool        `json:"causeGone,omitempty"`   // of the halt, so only the resume is missing
 	AutoResumes     bool        `json:"autoResumes,omitempty"` // the halt ends by itself when all gates pass
 	WaitsFor        string      `json:"waitsFor,omitempty"`    // NAMESPACE/NAME of the StatefulSet that comes first
+	WaitsUntil      time.Time   `json:"waitsUntil,omitzero"`   // the opening of a window, or the end of the last member's hold
 
 	Healthy bool     `json:"healthy,omitempty"` // all pods are Ready, all members have answered with a leader, and etcd has no alarm
 	Down    []string `json:"down,omitempty"`    // each member that is down now, and why
@@ -184,6 +185,8 @@ func (s *Status) addReason(observed roll.Observed) {
 		if IsHeld(observed) {
 			s.Reason, s.Message, s.WaitsFor = observed.Status.Reason, observed.Status.Message, observed.Record.Hold.WaitsFor
 			s.Remedy = s.Flags.AddTo(observed.Advice(s.Reason).String())
+		} else if observed.Status.WaitsForSchedule() && observed.Record.Target == observed.Set.UpdateRevision {
+			s.Reason, s.Message, s.WaitsUntil = observed.Status.Reason, s.Flags.AddTo(observed.Status.Message), observed.Record.WaitsUntil
 		} else if e := observed.Record.Eviction; e != nil {
 			s.Message = observed.Set.PodName(e.Index) + " is being evicted, for example because its node is drained"
 		} else {

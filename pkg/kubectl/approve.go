@@ -1,0 +1,56 @@
+package kubectl
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+func approveCommand(c *plugin.CLI) *cobra.Command {
+	revision := ""
+	command := &cobra.Command{
+		Use: "approve NAME", Short: "Approve the template or the last member for which a rollout waits",
+		Long: `Gives the one approval for which the rollout waits now: that of its template, or that of its
+last member (the setting holdBeforeLastMember). It counts only for the present revision.
+Windows and gates still apply.
+
+Exit codes: 0 approved; 1 error, or the rollout waits for no approval.`,
+		Example: "  kubectl etcdroll approve etcd -n prod",
+		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		RunE: func(command *cobra.Command, args []string) error {
+			return approve(command.Context(), c, args[0], revision)
+		},
+	}
+	command.Flags().StringVar(&revision, "revision", "", "approve only if status.updateRevision has this value; for scripts")
+	return command
+}
+
+func approve(ctx context.Context, c *plugin.CLI, name, revision string) error {
+	cluster, set, err := c.ConnectTo(ctx, name)
+	if err != nil {
+		return err
+	}
+	s := status.Of(cluster, set)
+	annotation, what := events.AnnotationApproved, "the template"
+	switch {
+	case set.Status.ObservedGeneration != set.Generation:
+		return fmt.Errorf("the template of %s/%s has just changed. Check it, and run this command again", s.Namespace, name)
+	case revision != "" && revision != s.UpdateRevision:
+		return fmt.Errorf("--revision=%s: the present revision of %s/%s is %s", revision, s.Namespace, name, s.UpdateRevision)
+	case s.Reason == roll.ReasonLastMemberHeld:
+		annotation, what = events.AnnotationLastMemberApproved, "the last member"
+	case s.Reason != roll.ReasonNotApproved:
+		return fmt.Errorf("%s/%s waits for no approval. Its phase is %s. For more, run: %s", s.Namespace, name, s.Phase, s.Command("status"))
+	}
+	if err := cluster.Annotate(ctx, set, map[string]any{annotation: s.UpdateRevision}); err != nil {
+		return err
+	}
+	c.Printf("%s of %s/%s is approved for revision %s. To follow the rollout, run: %s", what, s.Namespace, name, s.UpdateRevision, s.Command("wait"))
+	return nil
+}

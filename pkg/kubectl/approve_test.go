@@ -1,0 +1,50 @@
+package kubectl
+
+import (
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+func waitingFor(phase roll.Phase, reason roll.Reason, changes ...func(*appsv1.StatefulSet)) *appsv1.StatefulSet {
+	return newStatefulSet(func(s *appsv1.StatefulSet) {
+		changeTemplate(s)
+		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = string(phase), string(reason)
+		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","started":"2026-11-30T11:55:48Z"}`
+		for _, change := range changes {
+			change(s)
+		}
+	})
+}
+
+func TestApproveGivesOnlyTheApprovalThatIsAwaited(t *testing.T) {
+	held := func(changes ...func(*appsv1.StatefulSet)) *appsv1.StatefulSet {
+		return waitingFor(roll.PhasePending, roll.ReasonLastMemberHeld, changes...)
+	}
+	for name, c := range map[string]struct {
+		set            *appsv1.StatefulSet
+		flag           string
+		template, last string // the annotations afterwards
+		refusal        string
+	}{
+		"the template":        {set: waitingFor(roll.PhasePaused, roll.ReasonNotApproved), template: newRevision},
+		"the last member":     {set: held(), flag: newRevision, last: newRevision},
+		"another revision":    {set: held(), flag: oldRevision, refusal: "the present revision"},
+		"an unseen template":  {set: held(func(s *appsv1.StatefulSet) { s.Generation++ }), refusal: "has just changed"},
+		"a hold for the last": {set: held(func(s *appsv1.StatefulSet) { s.Status.UpdateRevision = "newer" }), refusal: "waits for no approval"},
+		"a window":            {set: waitingFor(roll.PhasePending, roll.ReasonWaitingForWindow), refusal: "waits for no approval"},
+	} {
+		cluster := newTestCluster(withPods(c.set, oldRevision)...)
+		code, text := cluster.run(t, "approve", "etcd", "--revision="+c.flag)
+		got := cluster.getStatefulSet(t).Annotations
+		if (code == plugin.ExitDone) != (c.refusal == "") || !strings.Contains(text, c.refusal) ||
+			got[events.AnnotationApproved] != c.template || got[events.AnnotationLastMemberApproved] != c.last {
+			t.Errorf("%s: exit code %d, %s, annotations %v", name, code, text, got)
+		}
+	}
+}

@@ -1,0 +1,144 @@
+package roll
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+func windowClosed(o *Observed) { o.Schedule.Opens = o.Now.Add(48 * time.Hour) }
+func windowOpen(o *Observed)   { o.Schedule.Opens = time.Time{} }
+
+func holdingLast(hold LastMemberHold) Observed {
+	o := with(outdated(3), updated(1, 2), ledBy(2))
+	o.Schedule.LastMember = hold
+	return o
+}
+
+// Case SS-40 in test/cases.
+func TestNoRestartBeginsOutsideOfAWindow(t *testing.T) {
+	for name, start := range map[string]Observed{
+		"the first member":      outdated(3),
+		"a leader move":         with(outdated(3), ledBy(2)),
+		"a later member":        with(outdated(3), updated(2)),
+		"despite a failed gate": with(outdated(3), silent(0)),
+	} {
+		o := afterStep(with(start, windowClosed))
+		if o.Status.Phase != PhasePending || o.Status.Reason != ReasonWaitingForWindow || !strings.Contains(o.Status.Message, OpeningText(o.Schedule.Opens)) {
+			t.Fatalf("%s: %+v", name, o.Status)
+		}
+		for _, seen := range []Observed{o, with(o, continued), with(o, hinted), seenByTrigger(o)} {
+			if d := Next(seen); !d.NothingToDo() {
+				t.Errorf("%s: %s", name, d)
+			}
+		}
+	}
+}
+
+func TestARolloutGoesOnWhenItsWindowOpens(t *testing.T) {
+	o := afterStep(with(outdated(3), windowClosed))
+	if d := Next(seenByTrigger(with(o, later(48*time.Hour)))); d.NothingToDo() {
+		t.Errorf("the trigger stays silent: %s", d)
+	}
+	o = afterStep(with(o, windowOpen)) // earlier than recorded, because the setting has changed
+	if d := Next(seenByTrigger(o)); d.NothingToDo() || !o.Record.WaitsUntil.IsZero() {
+		t.Errorf("the trigger stays silent: %s", d)
+	}
+	if d := Next(with(o, continued)); d.Step != StepReplace || len(d.Write.Record.Stops) != 1 {
+		t.Errorf("it must start, with the wait in its history: %s", d)
+	}
+}
+
+func TestAChangedWindowOrTemplateIsRecorded(t *testing.T) {
+	o := afterStep(with(outdated(3), windowClosed))
+	o.Schedule.Opens = o.Now.Add(time.Hour)
+	for i := range o.Limits.RevisionsPerHour + 2 {
+		if o = afterStep(o); !o.Scheduled() || !o.Record.WaitsUntil.Equal(o.Schedule.Opens) {
+			t.Fatalf("%+v, %+v", o.Status, o.Record)
+		}
+		if o = with(o, newTemplate(fmt.Sprint("template-", i))); Next(seenByTrigger(o)).NothingToDo() {
+			t.Fatal("the trigger ignores a new template")
+		}
+	}
+}
+
+func TestRepairsAndEvictionsWaitForNoSchedule(t *testing.T) {
+	waiting := afterStep(with(outdated(3), windowClosed))
+	if !Next(seenByTrigger(waiting)).WatchesPods {
+		t.Error("the trigger would not report a broken pod")
+	}
+	for name, c := range map[string]struct {
+		o    Observed
+		want StepKind
+	}{
+		"a broken member":      {with(waiting, crashing(1), maySetRevision), StepSetCurrentRevision},
+		"a broken last member": {with(holdingLast(LastMemberHold{Approval: true}), crashing(0), maySetRevision), StepSetCurrentRevision},
+		"an eviction":          {with(waiting, evict(1)), StepEvict},
+	} {
+		if d := Next(c.o); d.Step != c.want {
+			t.Errorf("%s: %s, want %s", name, d, c.want)
+		}
+	}
+	if with, without := Next(with(raisingTheQuota(), windowClosed)), Next(raisingTheQuota()); with.Step != without.Step || with.Reason != without.Reason {
+		t.Errorf("out of space: %s, want %s", with, without)
+	}
+}
+
+func TestAnUpdatedMemberThatFailsDuringTheHoldIsReported(t *testing.T) {
+	if d := Next(with(afterStep(holdingLast(LastMemberHold{Approval: true})), crashing(1))); d.Outcome != Blocked {
+		t.Errorf("%s", d)
+	}
+}
+
+// Case SS-41 in test/cases.
+func TestTheLastMemberWaitsForItsApproval(t *testing.T) {
+	o := afterStep(holdingLast(LastMemberHold{Approval: true}))
+	o.LastMemberApproved = "another"
+	for _, seen := range []Observed{o, with(o, later(1000*time.Hour)), seenByTrigger(o)} {
+		if d := Next(seen); !d.NothingToDo() || d.Reason != ReasonLastMemberHeld {
+			t.Errorf("%s", d)
+		}
+	}
+	o.LastMemberApproved = o.Set.UpdateRevision
+	if Next(seenByTrigger(o)).NothingToDo() {
+		t.Error("the trigger ignores the approval")
+	}
+	if d := Next(afterStep(o, continued)); d.Step != StepReplace {
+		t.Errorf("%s", d)
+	}
+	if d := Next(with(o, windowClosed)); d.Reason != ReasonWaitingForWindow {
+		t.Errorf("an approval opens no window: %s", d)
+	}
+}
+
+func TestTheHoldCountsFromTheLatestStartOfAnotherMember(t *testing.T) {
+	o := afterStep(holdingLast(LastMemberHold{After: 100 * time.Hour}))
+	if want := o.Pod(1).UpSince().Add(100 * time.Hour); o.Status.Reason != ReasonLastMemberHeld || !o.Record.WaitsUntil.Equal(want) {
+		t.Fatalf("%+v until %s, want %s", o.Status, o.Record.WaitsUntil, want)
+	}
+	o = with(o, later(100*time.Hour))
+	if d := Next(afterStep(o, continued)); d.Step != StepReplace {
+		t.Errorf("%s", d)
+	}
+	o.Pods[2].Started = o.Now.Add(-time.Hour)
+	if d := Next(o); d.Reason != ReasonLastMemberHeld || !d.Write.Record.WaitsUntil.Equal(o.Now.Add(99*time.Hour)) {
+		t.Errorf("after a crash: %s", d)
+	}
+}
+
+func TestOnlyTheLastMemberOfANewTemplateIsHeld(t *testing.T) {
+	second := with(outdated(3), updated(2))
+	second.Schedule.LastMember.Approval = true
+	back := holdingLast(LastMemberHold{Approval: true})
+	back.Record.History = []Summary{{Target: back.Set.UpdateRevision}, {Target: "abandoned", Superseded: true}}
+	for name, o := range map[string]Observed{"the second member": second, "a revert": back} {
+		if d := Next(o); d.Step != StepReplace {
+			t.Errorf("%s: %s", name, d)
+		}
+	}
+	back.Record.History[1].Superseded = false
+	if d := Next(back); d.Reason != ReasonLastMemberHeld {
+		t.Errorf("a template from before the last finished rollout: %s", d)
+	}
+}

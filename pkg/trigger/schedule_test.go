@@ -1,0 +1,50 @@
+package trigger
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/cloudevents/sdk-go/v2/event"
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// waitForWindow writes what roll-fn writes if the window closes after the first member.
+func (sim *simulation) waitForWindow(key string, opens time.Duration) {
+	sim.changeByRollFn(key, func(set *appsv1.StatefulSet) {
+		setPhaseAndRecord(set, roll.PhasePending, fmt.Sprintf(`{"uid":%q,"seq":2,"target":"template2","pods":{"2":{"began":"2000-01-01T00:00:00Z"}},"waitsUntil":%q}`,
+			key, sim.began.Add(opens).Format(time.RFC3339)))
+		set.Annotations[events.AnnotationReason] = string(roll.ReasonWaitingForWindow)
+	})
+}
+
+func TestAClosedWindowCostsOneEventPerHour(t *testing.T) {
+	inSimulation(t, Limits{}, func(t *testing.T, sim *simulation) {
+		sim.answer = func(events.Request, event.Event) (events.Response, error) {
+			return events.Response{Status: http.StatusOK}, nil
+		}
+		sim.addConverged("prod/a")
+		sim.changeByUser("prod/a", changeTemplate)
+		sim.wantSendTimes(t, "prod/a", 0)
+		sim.waitForWindow("prod/a", 150*time.Minute)
+		time.Sleep(150 * time.Minute)
+		sim.wantSendTimes(t, "prod/a", 0, time.Second, time.Hour+time.Second, 2*time.Hour+time.Second, 150*time.Minute)
+	})
+}
+
+func TestARolloutThatWaitsForAWindowGivesItsPlaceToTheNext(t *testing.T) {
+	inSimulation(t, Limits{MaxRolling: 1}, func(t *testing.T, sim *simulation) {
+		for _, key := range []string{"prod/a", "prod/b"} {
+			sim.addConverged(key)
+			sim.changeByUser(key, changeTemplate)
+		}
+		sim.startRollout("prod/a")
+		time.Sleep(time.Minute)
+		sim.waitForWindow("prod/a", time.Hour)
+		sim.wantSendTimes(t, "prod/b", time.Minute)
+	})
+}
