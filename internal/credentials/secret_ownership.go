@@ -7,6 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/etcdroll/etcdroll/internal/podspec"
@@ -25,10 +26,10 @@ func belongsTo(secret *corev1.Secret, set *appsv1.StatefulSet) bool {
 	return slices.Contains(podspec.UsedObjects("Secret", &set.Spec.Template.Spec), secret.Name) || slices.Contains(allowedSets(secret), set.Name)
 }
 
-// allowedSets returns the StatefulSets that may use the Secret according to its annotation.
-func allowedSets(secret *corev1.Secret) []string {
+// allowedSets returns the StatefulSets that may use the Secret or the CronJob according to its annotation.
+func allowedSets(object metav1.Object) []string {
 	var names []string
-	for name := range strings.SplitSeq(secret.Annotations[events.AnnotationStatefulSet], ",") {
+	for name := range strings.SplitSeq(object.GetAnnotations()[events.AnnotationStatefulSet], ",") {
 		if name = strings.TrimSpace(name); len(validation.IsDNS1123Subdomain(name)) == 0 {
 			names = append(names, name)
 		}
@@ -42,10 +43,15 @@ func ForeignSecret(secret *corev1.Secret, set *appsv1.StatefulSet) *roll.ConfigP
 	if belongsTo(secret, set) {
 		return nil
 	}
-	names := strings.Join(append(allowedSets(secret), set.Name), ",") // other StatefulSets may still use the Secret
-	command := fmt.Sprintf("kubectl -n %s annotate secret %s --overwrite %s=%s --field-manager=%s",
-		set.Namespace, secret.Name, events.AnnotationStatefulSet, names, FieldManager)
+	command := allowCommand("secret", secret, set)
 	return &roll.ConfigProblem{Reason: roll.ReasonForeignSecret, Command: command, Message: fmt.Sprintf(
 		"Secret %s does not belong to StatefulSet %s: the pod template does not use the Secret, and the Secret does not name the StatefulSet; to allow it, run: %s",
 		secret.Name, set.Name, command)}
+}
+
+// allowCommand adds the StatefulSet to the annotation of the object.
+func allowCommand(kind string, object metav1.Object, set *appsv1.StatefulSet) string {
+	names := strings.Join(append(allowedSets(object), set.Name), ",") // other StatefulSets may still use the object
+	return fmt.Sprintf("kubectl -n %s annotate %s %s --overwrite %s=%s --field-manager=%s",
+		set.Namespace, kind, object.GetName(), events.AnnotationStatefulSet, names, FieldManager)
 }

@@ -51,6 +51,10 @@ var keys = []key{
 	{path: "autoResume", about: "end a halt for a passing cause (no node, slow pull, slow start, node away) once all gates pass, without waiting for a person", at: func(s *Settings) any { return &s.Limits.AutoResume }},
 	{path: "allowDowntime", about: "update clusters with one or two members, although this interrupts etcd", at: func(s *Settings) any { return &s.Limits.AllowDowntime }},
 
+	{path: "rehearse", about: "before a member stops, try its new pod in a Job: admission, node, images, Secrets and the flags of etcd", at: func(s *Settings) any { return &s.Limits.Rehearse }},
+	{path: "hooks.before", about: "CronJob to run once before the first member stops. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.BeforeHook }},
+	{path: "hooks.afterEach", about: "CronJob to run after each replaced member is healthy. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.AfterEachHook }},
+
 	{path: "gates.noRecentElection.quietSeconds", about: "etcdroll waits for this time after an unplanned election of a leader", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.NoElectionFor }},
 	{path: "gates.caughtUp.maxLag", about: "if a member is at most this many entries behind the leader, etcdroll waits up to two seconds for it. If the member is further behind, the gate fails at once", max: math.MaxInt32, at: func(s *Settings) any { return &s.Limits.MaxLag }},
 	{path: "gates.databaseBelowQuota.note", about: "etcdroll warns if a database uses this share of its quota", max: 1, at: func(s *Settings) any { return &s.Limits.QuotaNote }},

@@ -17,6 +17,7 @@ import (
 func (s *Settings) validate(set *appsv1.StatefulSet) *roll.ConfigProblem {
 	return cmp.Or(
 		s.checkSetName(set),
+		s.checkHooks(),
 		s.checkTLSKeys(),
 		s.checkScheme(),
 		s.checkTLSFiles(),

@@ -96,6 +96,7 @@ func EncodeRecord(r roll.Record) (string, error) {
 	shorten := []func(){
 		func() {}, // the whole record
 		func() { r.Stops, r.Overrides = nil, nil },
+		func() { r.Jobs = withShortTexts(r.Jobs) },
 		func() {
 			if r.Recovery != nil {
 				r.Recovery = new(*r.Recovery)
@@ -120,6 +121,21 @@ func EncodeRecord(r roll.Record) (string, error) {
 	return "", fmt.Errorf("the record does not fit into %d bytes", maxRecord)
 }
 
+// withShortTexts never empties a failure, because it would then count as a pass.
+func withShortTexts(jobs roll.Jobs) roll.Jobs {
+	const length = 80
+	jobs.NotChecked = nil
+	if jobs.Current != nil {
+		jobs.Current = new(*jobs.Current)
+		jobs.Current.Failure = safetext.OneLine(jobs.Current.Failure, length)
+	}
+	if jobs.Rehearsal != nil {
+		jobs.Rehearsal = new(*jobs.Rehearsal)
+		jobs.Rehearsal.Failure = safetext.OneLine(jobs.Rehearsal.Failure, length)
+	}
+	return jobs
+}
+
 // EncodeHistory returns the last ten rollouts as JSON. If the text is too long,
 // EncodeHistory leaves out details, those of the oldest rollout first. If this is not enough, it
 // returns "", because the history must not prevent a write.
@@ -127,7 +143,7 @@ func EncodeHistory(history []roll.Summary) string {
 	history = slices.Clone(history[max(0, len(history)-10):])
 	for _, leaveOut := range []func(*roll.Summary){
 		func(*roll.Summary) {}, // the whole history
-		func(r *roll.Summary) { r.Pods, r.Attempts, r.Overrides = nil, nil, nil },
+		func(r *roll.Summary) { r.Pods, r.Attempts, r.Overrides, r.Jobs = nil, nil, nil, roll.Jobs{} },
 		func(r *roll.Summary) { r.Stops = nil },
 	} {
 		for i := range history {

@@ -97,7 +97,7 @@ func readOverridePairs(text string) (overrideFields, error) {
 // one for a hard gate, which must always pass. The exception is NoAlarms, because an override may permit the alarm
 // NOSPACE.
 func (o overrideFields) toOverride() (guard.Override, error) {
-	gates := guard.Gates()
+	gates := append(guard.Gates(), guard.GateInfo{Gate: roll.RehearsalGate, Kind: guard.Soft})
 	at := slices.IndexFunc(gates, func(g guard.GateInfo) bool { return g.Gate == guard.Gate(o.Gate) })
 	switch {
 	case at < 0:

@@ -227,6 +227,8 @@ func (a *Actor) makeCall(ctx context.Context, observed *observe.Observation, e r
 		return a.moveLeader(ctx, observed, e)
 	case roll.DeletePod:
 		return a.deletePod(ctx, observed, e)
+	case roll.CreateJob, roll.DeleteJob:
+		return a.callForJob(ctx, observed, e)
 	}
 	return nil
 }

@@ -74,6 +74,8 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 		add("Replacing", "Replace", normal)
 	case decision.Step == roll.StepSetCurrentRevision:
 		add("CurrentRevisionSet", "SetCurrentRevision", normal)
+	case decision.Step == roll.StepCreateJob:
+		add(string(decision.Reason), "CreateJob", normal)
 	case decision.Step == roll.StepEvict:
 		add("Evicting", "Evict", normal)
 	case decision.Step == roll.StepLock:

@@ -26,6 +26,10 @@ type Limits struct {
 	AutoResume     bool // a halt for a passing cause ends by itself once all gates pass
 	AllowEphemeral bool // accept data that is not known to be on a persistent volume
 
+	Rehearse      bool   // a Job tries the new template before each member stops
+	BeforeHook    string // CronJob to run before the first member stops
+	AfterEachHook string // CronJob to run after each member
+
 	AcceptedScripts string // digests of unreadable scripts that the owner vouches for, separated by commas
 
 	Attempts         int // how often etcdroll tries to replace one pod, for each revision

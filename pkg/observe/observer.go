@@ -9,6 +9,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -52,11 +53,13 @@ type Observation struct {
 
 	Object     *appsv1.StatefulSet // nil when it does not exist
 	PodObjects []*corev1.Pod       // by index; nil when missing
+	NewJob     *batchv1.Job        // the one that Draft is about
 
 	configMaps     podspec.ConfigMaps // ConfigMaps that the pod template uses
 	presentMaps    podspec.ConfigMaps // those that the pods use
 	connection     members.Connection
 	settingsUsable bool      // the settings are valid, so etcdroll may connect to the members
+	forPerson      bool      // the plugin reads, with the permissions of its user
 	readAt         time.Time // local time at the moment when the API server's time was Now
 }
 
@@ -83,6 +86,10 @@ func (o *Observer) readUntilDecided(ctx context.Context, s *Observation) (*Obser
 			err = o.askRights(ctx, s, d.Pod)
 		case roll.WhyNotCreated:
 			s.WhyNotCreated = o.whyNotCreated(ctx, s)
+		case roll.JobProgress:
+			s.Job = o.readJob(ctx, s)
+		case roll.JobAdmission:
+			err = o.draftJob(ctx, s, *d.Job)
 		default:
 			return s, d, nil
 		}

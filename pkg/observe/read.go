@@ -41,6 +41,7 @@ func (o *Observer) Measure(ctx context.Context, target events.Target) (*Observat
 	if !s.Set.Managed || s.Set.Deleting { // readSetAndPods has read neither pods nor settings
 		return s, roll.Next(s.Observed), nil
 	}
+	s.forPerson = true
 	s.Unauthenticated = s.Status.Unauthenticated // the plugin cannot know this setting of the function
 	if err := o.readMembersAndBudgets(ctx, s); err != nil {
 		return nil, roll.Decision{}, err

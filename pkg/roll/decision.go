@@ -34,6 +34,8 @@ const (
 	NoEffect EffectKind = iota
 	MoveLeader
 	DeletePod
+	CreateJob
+	DeleteJob
 )
 
 // Effect is a call that follows the write of a decision. If two functions decide the
@@ -44,6 +46,8 @@ type Effect struct {
 	PodUID string   // only the pod with this UID is deleted
 	From   guard.ID // the present leader
 	To     guard.ID // the new leader
+	Job    string   // name of the Job to create or delete
+	JobUID string   // only the Job with this UID is deleted
 }
 
 // Write is the one write of a step to the StatefulSet. It replaces status and record as a
@@ -60,7 +64,7 @@ type Write struct {
 }
 
 // Decision is what to do now: at most one write to the StatefulSet, and then at most one call,
-// which moves the leader or deletes a pod.
+// which moves the leader, deletes a pod, or creates or deletes a Job.
 type Decision struct {
 	Rule    string // the rule that applied, for logs and transcripts
 	Outcome Outcome
@@ -75,6 +79,7 @@ type Decision struct {
 	Effect Effect        // the call after it
 	After  time.Duration // check again after this time; 0 waits for a change of the StatefulSet or a pod
 	Needs  MissingData   // nothing is decided yet: read this data and call Next again
+	Job    *Job          // the Job that JobAdmission is about
 
 	// WatchesPods says that the decision depends on whether the pods are Ready. So even if there is nothing to do, the
 	// trigger sends one event after each change.
@@ -96,6 +101,10 @@ func (d Decision) String() string {
 		fmt.Fprintf(&b, "; ask member %s to hand over to %s", d.Effect.From, d.Effect.To)
 	case DeletePod:
 		fmt.Fprintf(&b, "; delete the pod at index %d", d.Effect.Index)
+	case CreateJob:
+		fmt.Fprintf(&b, "; create Job %s", d.Effect.Job)
+	case DeleteJob:
+		fmt.Fprintf(&b, "; delete Job %s", d.Effect.Job)
 	}
 	return b.String()
 }

@@ -114,6 +114,9 @@ type Observed struct {
 	// WhyNotCreated is Kubernetes' reason why it cannot create a pod, or says that the reason
 	// is unknown. It is empty until the Events have been read.
 	WhyNotCreated string
+
+	Job   *JobStatus // of Record.Jobs.Current; nil until it has been read
+	Draft *JobDraft  // nil until a rule has asked for it
 }
 
 // Returning is the pod that follows an evicted one, if Kubernetes creates it from the current revision.
@@ -131,4 +134,6 @@ const (
 	Members       MissingData = "the answers of the etcd members"
 	RightToDelete MissingData = "whether etcdroll may delete pods"
 	WhyNotCreated MissingData = "why Kubernetes does not create the pod"
+	JobProgress   MissingData = "the state of the Job"
+	JobAdmission  MissingData = "whether the Job can be created"
 )

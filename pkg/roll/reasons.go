@@ -31,6 +31,11 @@ const (
 	ReasonNotApproved            Reason = "NotApproved"
 	ReasonWaitingForWave         Reason = "WaitingForWave"
 	ReasonWaitingForTurn         Reason = "WaitingForTurn"
+	ReasonRehearsing             Reason = "Rehearsing"
+	ReasonRehearsalFailed        Reason = "RehearsalFailed"
+	ReasonRunningHook            Reason = "RunningHook"
+	ReasonHookFailed             Reason = "HookFailed"
+	ReasonJobRefused             Reason = "JobRefused"
 	ReasonStatefulSetUnsupported Reason = "StatefulSetUnsupported"
 	ReasonConfigInvalid          Reason = "ConfigInvalid"
 	ReasonCredentialsInvalid     Reason = "CredentialsInvalid"
@@ -131,6 +136,16 @@ var Reasons = []Explanation{
 		guard.Say("Wait. If that rollout is halted, paused or not approved, it needs a person first.").Run("To see it", "kubectl etcdroll status OTHER")),
 	because(ReasonWaitingForTurn, "The trigger limits how many rollouts run at the same time, and others come first.",
 		guard.Say("Wait.").Run("To see the rollout before this one", "kubectl etcdroll status OTHER")),
+	because(ReasonRehearsing, "A Job tries the new template while the member still runs.",
+		guard.Say(nothing)),
+	because(ReasonRehearsalFailed, "The rehearsal shows that the next pod would not start. Its member keeps running.",
+		guard.Say("Correct the template, or repair the cause that the message names. etcdroll tries again by itself. If the rehearsal is wrong, override the gate Rehearsal, or set rehearse: false.")),
+	because(ReasonRunningHook, "The Job of hooks.before or hooks.afterEach runs.",
+		guard.Say(nothing)),
+	because(ReasonHookFailed, "The Job of a hook has failed. It stays for a day, or until you resume the rollout or change the template.",
+		guard.Say("Read the log of the Job that the message names, and repair the cause. To go on without the hook, remove its setting first.").Run("To resume, which runs the hook again", "kubectl etcdroll resume NAME")),
+	because(ReasonJobRefused, "etcdroll cannot create or read the Job of a rehearsal or a hook.",
+		guard.Say("Repair the cause that the message names. The rollout then continues by itself.")),
 	because(ReasonStatefulSetUnsupported, "etcdroll cannot replace the pods of this StatefulSet one by one.",
 		guard.Say("Use 1 to 9 replicas, and the update strategy RollingUpdate with maxUnavailable 1. OnDelete works too. If you are scaling the StatefulSet, wait.")),
 	because(ReasonConfigInvalid, "A setting of etcdroll is missing or wrong.",

@@ -30,6 +30,7 @@ const (
 	StepResume                   StepKind = "resume"               // cleared a halt
 	StepEvict                    StepKind = "evict"                // allowed the eviction of a pod
 	StepSetCurrentRevision       StepKind = "set-current-revision" // chose the revision from which Kubernetes creates missing pods
+	StepCreateJob                StepKind = "create-job"           // announced the Job of a rehearsal or a hook; Record.Jobs holds it
 	StepNote                     StepKind = "note"                 // changed only annotations
 )
 
@@ -102,6 +103,8 @@ type PodRecord struct {
 	Began    time.Time `json:"began"`
 	Ready    time.Time `json:"ready,omitzero"`    // the new pod became Ready
 	Finished time.Time `json:"finished,omitzero"` // all members were healthy, and all pods had been Ready long enough
+
+	AfterEach time.Time `json:"afterEach,omitzero"` // hooks.afterEach has passed
 }
 
 // Start is what a member has read from a ConfigMap or a Secret at its start. These can be edited in place.
@@ -143,6 +146,7 @@ type Summary struct {
 	Overrides          []string          `json:"overrides,omitempty"`
 
 	Unguarded []UnguardedRestart `json:"unguarded,omitempty"`
+	Jobs      Jobs               `json:"jobs,omitzero"`
 }
 
 // Record is what etcdroll must remember because it cannot be read from the cluster. It is
@@ -196,6 +200,8 @@ type Record struct {
 	Revisions   map[int]string     `json:"revisions,omitempty"` // that the pods ran last, by index; "" if the next pod is no unguarded restart
 	Unguarded   []UnguardedRestart `json:"unguarded,omitempty"`
 
+	Jobs Jobs `json:"jobs,omitzero"`
+
 	FoundUnlockedAt time.Time `json:"foundUnlockedAt,omitzero"` // when etcdroll last saw a partition that another tool had lowered
 
 	// History has the summaries of earlier rollouts, the oldest first. It is stored in an
@@ -204,7 +210,7 @@ type Record struct {
 }
 
 // clone copies the record, so that a decision does not change the observation. It does not copy Eviction,
-// UnconfirmedMove, BrokenLink, Findings, Starts, Promotion, Recovery, Revisions, Unguarded and History, because they are only replaced as a whole.
+// UnconfirmedMove, BrokenLink, Findings, Starts, Promotion, Recovery, Revisions, Unguarded, Jobs and History, because they are only replaced as a whole.
 func (r Record) clone() Record {
 	if r.Step != nil {
 		step := *r.Step
@@ -241,7 +247,7 @@ func (r Record) Summary() Summary {
 	return Summary{
 		Target: r.Target, Started: r.Started, Steps: r.Seq - r.FirstSeq, LeaderMoves: r.LeaderMoves, UnplannedElections: r.UnplannedElections,
 		FirstTerm: r.FirstTerm, LastTerm: r.Term, WorstLag: r.WorstLag,
-		Stops: r.Stops, Attempts: r.Attempts, Pods: r.Pods, Overrides: r.Overrides, Unguarded: r.Unguarded,
+		Stops: r.Stops, Attempts: r.Attempts, Pods: r.Pods, Overrides: r.Overrides, Unguarded: r.Unguarded, Jobs: r.Jobs.summary(),
 	}
 }
 

@@ -35,6 +35,7 @@ func (r Record) updated(o Observed) Record {
 	r.DNSCacheSeconds = cmp.Or(int(o.DNS.CacheTime.Seconds()), r.DNSCacheSeconds)
 	r.endReplacement(o)
 	r.endPromotion(o)
+	r.noteRehearsalOverride(o)
 	return r
 }
 
@@ -62,6 +63,7 @@ func (r Record) newRollout(o Observed) Record {
 	target := o.Set.UpdateRevision
 	next := Record{UID: o.Set.UID, Seq: r.Seq, FirstSeq: r.Seq, Target: target, Started: o.Now, EverConverged: r.EverConverged, History: r.History, Eviction: r.Eviction}.clone()
 	next.BrokenLink, next.Starts = r.BrokenLink, r.Starts
+	next.Jobs.Current = r.Jobs.Current // it must still be deleted
 	next.Revisions, next.FoundUnlockedAt, next.Promotion = r.lastRevisions(), r.FoundUnlockedAt, r.Promotion
 	if !r.Done {
 		if len(r.Pods)+len(r.Stops)+len(r.Unguarded) > 0 { // a pod was replaced, or the rollout was stopped

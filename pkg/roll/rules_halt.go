@@ -55,6 +55,7 @@ func (v *view) resume(why string) Decision {
 	d := v.step(StepResume, ReasonResumed, noPod, "the rollout continues after halt "+v.o.Status.HaltID+why)
 	r := &d.Write.Record
 	r.Step, r.Recovery, r.PassingHalt = nil, nil, false
+	r.releaseFailedHook()
 	d.Write.ClearResume = v.o.ResumeToken != ""
 	return d
 }

@@ -29,7 +29,7 @@ func alreadyConverged(v *view) (Decision, bool) {
 // person has fixed the problem, there is nothing left to resume.
 func converging(v *view) (Decision, bool) {
 	switch {
-	case !v.allOnTarget():
+	case !v.allOnTarget(), v.owesAJob():
 		return Decision{}, false
 	case !v.o.Probed:
 		return v.readFirst(Members), true
@@ -77,6 +77,7 @@ func (v *view) markConverged() Decision {
 	r.Step, r.Eviction, r.BlockedBy, r.RecentRevisions, r.UnconfirmedMove = nil, nil, nil, nil, nil
 	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
 	r.Promotion, r.Recovery, r.PassingHalt, r.Revisions, r.FoundUnlockedAt = nil, nil, false, nil, time.Time{}
+	r.Jobs = Jobs{}
 	d.Write.Status = Status{Phase: PhaseConverged, ConvergedRevision: v.target(), ConvergedRelease: v.o.Release}
 	d.Write.GiveUpPartitionOwnership = v.o.OwnsPartitionField // a tool that has waited for the end of the rollout applies next, and must get no conflict
 	return d

@@ -50,7 +50,8 @@ func (r *rollout) update(key string, annotations map[string]string, observed rol
 	standsStill := (observed.NeedsPerson() || observed.Held()) && !observed.Set.Unlocked()
 	movedForEviction := observed.Record.Eviction != nil && len(observed.Record.Pods) == 0 // this begins no rollout
 	madeAStep := (observed.Record.Step != nil || len(observed.Record.Pods) > 0) && !movedForEviction
-	r.started = r.unfinished && !standsStill && observed.RecordUnfinished() && madeAStep
+	ranAJob := observed.Record.Jobs.Begun() && !observed.Blocked() // a failed rehearsal must not hold back the others
+	r.started = r.unfinished && !standsStill && observed.RecordUnfinished() && (madeAStep || ranAJob)
 	r.stuck = observed.Blocked() || observed.NeedsPerson() || r.awaitsApproval
 	r.updateStartAllowed(observed.Now)
 }

@@ -13,6 +13,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -32,7 +33,7 @@ const readTimeout = 5 * time.Second
 
 // Client implements fn.API. It has one REST client for each API group that it uses.
 type Client struct {
-	apps, core, policy, events, authentication, authorization rest.Interface
+	apps, batch, core, policy, events, authentication, authorization rest.Interface
 }
 
 var _ fn.API = (*Client)(nil)
@@ -59,6 +60,7 @@ func New(config *rest.Config) (*Client, error) {
 		to      *rest.Interface
 	}{
 		{appsv1.SchemeGroupVersion, &c.apps},
+		{batchv1.SchemeGroupVersion, &c.batch},
 		{corev1.SchemeGroupVersion, &c.core},
 		{policyv1.SchemeGroupVersion, &c.policy},
 		{eventsv1.SchemeGroupVersion, &c.events},
@@ -78,7 +80,7 @@ func newCodecs() (serializer.CodecFactory, error) {
 	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"})
 	for _, add := range []func(*runtime.Scheme) error{
 		appsv1.AddToScheme, corev1.AddToScheme, policyv1.AddToScheme, eventsv1.AddToScheme, authorizationv1.AddToScheme,
-		authenticationv1.AddToScheme,
+		authenticationv1.AddToScheme, batchv1.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			return serializer.CodecFactory{}, fmt.Errorf("register API types: %w", err)

@@ -1,0 +1,73 @@
+package observe
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// hookDeadlineSeconds ends a hook whose CronJob sets no activeDeadlineSeconds.
+const hookDeadlineSeconds = 3600
+
+// hookJob makes a Job from the CronJob, as kubectl create job --from does.
+func hookJob(cronJob *batchv1.CronJob, wanted roll.Job, set guard.Set) *batchv1.Job {
+	template := cronJob.Spec.JobTemplate.DeepCopy()
+	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Labels: template.Labels, Annotations: template.Annotations}, Spec: template.Spec}
+	metav1.SetMetaDataLabel(&job.ObjectMeta, events.LabelCronJob, cronJob.Name)
+	pod := &job.Spec.Template.ObjectMeta
+	metav1.SetMetaDataAnnotation(pod, events.AnnotationRevision, wanted.Target)
+	if wanted.Kind == roll.JobAfterEach {
+		metav1.SetMetaDataAnnotation(pod, events.AnnotationPod, set.PodName(wanted.Index))
+	}
+	job.Spec.Suspend = nil
+	if job.Spec.ActiveDeadlineSeconds == nil {
+		job.Spec.ActiveDeadlineSeconds = new(int64(hookDeadlineSeconds))
+	}
+	return job
+}
+
+// judgeHook takes the result from the conditions of the Job, so that its backoffLimit and its policies count.
+func judgeHook(job *batchv1.Job, pods []corev1.Pod, warnings []corev1.Event) (state roll.JobState, words string, finished time.Time) {
+	words = hookTrouble(pods, warnings)
+	for _, c := range job.Status.Conditions {
+		switch {
+		case c.Status != corev1.ConditionTrue:
+		case c.Type == batchv1.JobComplete:
+			return roll.JobPassed, "", c.LastTransitionTime.Time
+		case c.Type == batchv1.JobFailed:
+			return roll.JobFailed, strings.TrimSuffix(c.Reason+": "+c.Message+"; "+words, "; "), c.LastTransitionTime.Time
+		}
+	}
+	return roll.JobRunning, words, time.Time{}
+}
+
+// hookTrouble says what is wrong with the latest pod, or why there is none. It is "" if nothing is.
+func hookTrouble(pods []corev1.Pod, warnings []corev1.Event) string {
+	if len(pods) > 0 {
+		pod := slices.MaxFunc(pods, func(a, b corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+		for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+			if end := c.State.Terminated; end != nil && end.ExitCode != 0 {
+				return strings.TrimSuffix(fmt.Sprintf("container %s ended with exit code %d: %s", c.Name, end.ExitCode, end.Message), ": ")
+			}
+			if wait := c.State.Waiting; wait != nil && wait.Message != "" {
+				return fmt.Sprintf("container %s: %s: %s", c.Name, wait.Reason, wait.Message)
+			}
+		}
+		if pod.Status.Phase != corev1.PodPending {
+			return ""
+		}
+	}
+	if len(warnings) == 0 {
+		return ""
+	}
+	return slices.MaxFunc(warnings, func(a, b corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) }).Message
+}

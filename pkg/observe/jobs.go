@@ -1,0 +1,103 @@
+package observe
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/rehearsal"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// JobReader is an API that can also read what rehearsals and hooks need. Without it, they block the rollout.
+type JobReader interface {
+	Job(ctx context.Context, namespace, name string) (*batchv1.Job, error)
+	CronJob(ctx context.Context, namespace, name string) (*batchv1.CronJob, error)
+	ListPods(ctx context.Context, namespace, labelSelector string) ([]corev1.Pod, error)
+	Claim(ctx context.Context, namespace, name string) (*corev1.PersistentVolumeClaim, error)
+	Volume(ctx context.Context, name string) (*corev1.PersistentVolume, error)
+	// TryCreateJob makes a dry run, which admission policies and quotas see too.
+	TryCreateJob(ctx context.Context, job *batchv1.Job) error
+}
+
+const (
+	noJobReader = "this client of the API server knows no Jobs"
+	grantJobs   = "set jobs: true in the values of the Helm chart, or add the kustomize component jobs"
+
+	maxWords = 600 // characters; the record keeps them
+
+	// jobTimeout leaves the rest of the step enough time, because a repair must not wait for a Job.
+	jobTimeout = 2 * time.Second
+)
+
+// readJob reads the Job that the record names. An error becomes part of the result, for the same reason.
+func (o *Observer) readJob(ctx context.Context, s *Observation) *roll.JobStatus {
+	ctx, cancel := context.WithTimeout(ctx, jobTimeout)
+	defer cancel()
+	status := &roll.JobStatus{At: s.Now}
+	api, readsJobs := o.API.(JobReader)
+	if !readsJobs {
+		return &roll.JobStatus{At: s.Now, Denied: true, Words: noJobReader}
+	}
+	if err := o.judgeJob(ctx, api, s, status); err != nil {
+		status.State, status.Words = roll.JobUnknown, err.Error()
+		if status.Denied = apierrors.IsForbidden(err) && !s.forPerson; status.Denied {
+			status.Words = grantJobs + ": " + status.Words
+		}
+	}
+	status.Words = safetext.OneLine(status.Words, maxWords)
+	return status
+}
+
+func (o *Observer) judgeJob(ctx context.Context, api JobReader, s *Observation, status *roll.JobStatus) error {
+	recorded := s.Record.Jobs.Current
+	job, err := api.Job(ctx, s.Target.Namespace, recorded.Name)
+	ownedBySet := func(owner metav1.OwnerReference) bool { return owner.UID == s.Object.UID }
+	switch {
+	case err != nil && !apierrors.IsNotFound(err):
+		return err
+	case err != nil, job.DeletionTimestamp != nil, !slices.ContainsFunc(job.OwnerReferences, ownedBySet):
+		status.State = roll.JobAbsent // another's Job proves nothing, and is never deleted
+		return nil
+	}
+	status.State, status.UID = roll.JobRunning, string(job.UID)
+	if recorded.Over {
+		return nil
+	}
+	pods, err := api.ListPods(ctx, job.Namespace, batchv1.ControllerUidLabel+"="+string(job.UID))
+	if err != nil {
+		return err
+	}
+	warnings := o.warningsAbout(ctx, job, pods)
+	if recorded.Kind != roll.JobRehearsal {
+		status.State, status.Words, status.Finished = judgeHook(job, pods, warnings)
+		return nil
+	}
+	state, words := rehearsal.Judge(job, pods, warnings)
+	status.State, status.Words = rehearsalStates[state], words
+	return nil
+}
+
+var rehearsalStates = map[rehearsal.State]roll.JobState{
+	rehearsal.Running: roll.JobRunning, rehearsal.WaitsForNode: roll.JobRunning, rehearsal.Stuck: roll.JobStuck,
+	rehearsal.Failed: roll.JobFailed, rehearsal.Passed: roll.JobPassed,
+}
+
+// warningsAbout lists the Events that say why the Job has no pod, or why its pod does not start. They only explain a
+// wait, so an error is ignored.
+func (o *Observer) warningsAbout(ctx context.Context, job *batchv1.Job, pods []corev1.Pod) []corev1.Event {
+	about := job.UID
+	if len(pods) > 0 {
+		i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Status.Phase == corev1.PodPending })
+		about = pods[max(0, i)].UID
+	}
+	warnings, _ := o.API.Events(ctx, job.Namespace, fmt.Sprintf("type=Warning,involvedObject.uid=%s", about))
+	return warnings
+}

@@ -1,0 +1,172 @@
+package roll
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// JobKind says what a Job is for. It is the value of the label etcdroll.dev/job.
+type JobKind string
+
+// The kinds of Job.
+const (
+	JobRehearsal JobKind = "rehearsal"
+	JobBefore    JobKind = "before"
+	JobAfterEach JobKind = "after-each"
+)
+
+// RehearsalGate is the name under which a person overrides the rehearsal. It is not among guard.Gates, because its
+// result comes from a Job and not from the observation.
+const RehearsalGate guard.Gate = "Rehearsal"
+
+const (
+	// rehearsalLasts is how long a result counts. An autoscaler removes an empty node, and a person repairs a cause.
+	rehearsalLasts = 5 * time.Minute
+	// beforeLasts is how old a backup may be when the first member stops.
+	beforeLasts = time.Hour
+)
+
+// Jobs is what the record knows about the rehearsals and hooks of one rollout. It is replaced as a whole, and so is
+// everything that it points to.
+type Jobs struct {
+	Current    *Job       `json:"current,omitempty"`    // the only Job that may exist
+	Rehearsal  *Rehearsal `json:"rehearsal,omitempty"`  // the latest result
+	Rehearsals int        `json:"rehearsals,omitempty"` // that have passed
+	NotChecked []string   `json:"notChecked,omitempty"` // by the rehearsals
+	Before     time.Time  `json:"before,omitzero"`      // when hooks.before has passed
+	Reported   time.Time  `json:"reported,omitzero"`    // when the status last got new words about a Job
+}
+
+// Begun says that the rollout runs a Job, or has run one.
+func (j Jobs) Begun() bool { return j.Current != nil || j.Rehearsals > 0 || !j.Before.IsZero() }
+
+// Job is a Job from the announcement of its creation until it is seen to be gone.
+type Job struct {
+	Kind    JobKind `json:"kind"`
+	Name    string  `json:"name"`
+	Target  string  `json:"target"`
+	Index   int     `json:"index"`             // of the pod that it is about; -1 for JobBefore
+	PodUID  string  `json:"podUID,omitempty"`  // for a rehearsal: the pod that is to be replaced
+	CronJob string  `json:"cronJob,omitempty"` // for a hook
+
+	Started   time.Time `json:"started"`           // the first announcement
+	Announced time.Time `json:"announced"`         // the latest announcement of a creation or a deletion
+	Seen      bool      `json:"seen,omitempty"`    // it has existed, so it is never created again
+	Failure   string    `json:"failure,omitempty"` // of a hook; its Job stays, for the log
+	Over      bool      `json:"over,omitempty"`    // it only has to be deleted
+	Deletes   int       `json:"deletes,omitempty"` // announced so far
+}
+
+// Rehearsal is the result of the rehearsal for one pod.
+type Rehearsal struct {
+	PodUID  string    `json:"podUID"`
+	At      time.Time `json:"at"`
+	Failure string    `json:"failure,omitempty"` // empty if it has passed
+}
+
+// JobState is how far a Job has come.
+type JobState uint8
+
+// The states of a Job.
+const (
+	JobUnknown JobState = iota // it, or its pods, could not be read
+	JobAbsent
+	JobRunning // or waits for a node
+	JobStuck   // on something that Kubernetes retries
+	JobFailed
+	JobPassed
+)
+
+// JobStatus is what was read about Jobs.Current.
+type JobStatus struct {
+	At       time.Time // Now before it was read
+	State    JobState
+	UID      string    // empty unless the Job was found
+	Words    string    // of Kubernetes or etcd, on one line
+	Denied   bool      // etcdroll lacks a permission to read it
+	Finished time.Time // zero if unknown
+}
+
+// JobDraft says whether the Job with this name can be created.
+type JobDraft struct {
+	Name       string
+	Problem    string // empty if it can
+	NotChecked []string
+}
+
+// Describe names the Job for people.
+func (j Job) Describe(set guard.Set) string {
+	switch j.Kind {
+	case JobBefore:
+		return "hooks.before (CronJob " + j.CronJob + ")"
+	case JobAfterEach:
+		return "hooks.afterEach for " + set.PodName(j.Index) + " (CronJob " + j.CronJob + ")"
+	default:
+		return "the rehearsal for " + set.PodName(j.Index)
+	}
+}
+
+// jobName is the same for all functions that decide from one record. The start of the rollout is part of it, because
+// the sequence number begins again when a person removes the record, and an old Job must not answer for a new one.
+func (v *view) jobName(kind JobKind) string {
+	const maxLength = 52 // leaves room for the suffixes in the names of the pods
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d %d", v.o.Set.UID, v.target(), v.rec.Started.Unix(), v.o.Record.Seq))
+	suffix := fmt.Sprintf("-%s-%x", kind, sum[:5])
+	set := v.o.Set.Name
+	return strings.TrimRight(set[:min(len(set), maxLength-len(suffix))], "-.") + suffix
+}
+
+// releaseFailedHook lets the Job of a failed hook be deleted. The hook is then due again.
+func (r *Record) releaseFailedHook() {
+	if job := r.Jobs.Current; job != nil && job.Failure != "" {
+		r.Jobs.Current = new(*job)
+		r.Jobs.Current.Over = true
+	}
+}
+
+// rehearsalOverride is the reason for which a person has overridden the rehearsal, or "".
+func (o Observed) rehearsalOverride() string {
+	for _, override := range o.Overrides {
+		if override.Gate == RehearsalGate && override.ValidFor(o.Snapshot) {
+			return override.Reason
+		}
+	}
+	return ""
+}
+
+// noteRehearsalOverride keeps the override for the history.
+func (r *Record) noteRehearsalOverride(o Observed) {
+	reason := o.rehearsalOverride()
+	if line := string(RehearsalGate) + ": " + reason; o.Limits.Rehearse && reason != "" && !slices.Contains(r.Overrides, line) {
+		r.Overrides = append(r.Overrides, line)
+	}
+}
+
+// addNotChecked keeps each text once, and only as many as the record and the status have room for.
+func (j *Jobs) addNotChecked(texts ...string) {
+	const most, longest, more = 8, 200, "and more"
+	j.NotChecked = slices.Clone(j.NotChecked)
+	for _, text := range texts {
+		if runes := []rune(text); len(runes) > longest {
+			text = string(runes[:longest]) + "..."
+		}
+		switch {
+		case text == "" || slices.Contains(j.NotChecked, text):
+		case len(j.NotChecked) < most:
+			j.NotChecked = append(j.NotChecked, text)
+		case len(j.NotChecked) == most:
+			j.NotChecked = append(j.NotChecked, more)
+		}
+	}
+}
+
+// summary leaves out what only the rules need.
+func (j Jobs) summary() Jobs {
+	j.Current, j.Rehearsal, j.Reported = nil, nil, time.Time{}
+	return j
+}

@@ -1,0 +1,156 @@
+package roll
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// This file follows the Job in the record to its end. rules_jobs.go says which Job is due, and what waits for it.
+
+// maxJobDeletes ends the attempts to delete a Job. It is then left to its ttlSecondsAfterFinished.
+const maxJobDeletes = 5
+
+// watchJob records what has become of the Job, and deletes it when it is over. It comes before the rules for halts and
+// pauses, so that these leave no Job behind. It applies only when it has something to write, so it delays no repair.
+func watchJob(v *view) (Decision, bool) {
+	if v.rec.Jobs.Current == nil {
+		return Decision{}, false
+	}
+	job, status := *v.rec.Jobs.Current, v.o.Job
+	over := job.Over || v.unwanted(job)
+	switch {
+	case job.Failure != "" && !over:
+		return Decision{}, false
+	case status == nil: // always so in the trigger, which therefore goes on sending events
+		return v.readFirst(JobProgress), true
+	}
+	job.Seen = job.Seen || status.UID != ""
+	switch {
+	case over:
+		return v.removeJob(job)
+	case status.State == JobPassed:
+		return v.jobPassed(job), true
+	case status.State == JobFailed:
+		return v.jobFailed(job, status.Words), true
+	case status.State == JobAbsent && job.Seen:
+		return v.jobFailed(job, "the Job was deleted before etcdroll saw its result"), true
+	case status.State == JobAbsent && v.standsStill() && !v.callUnderWay(job):
+		return v.removeJob(job)
+	case job.Kind == JobRehearsal && job.Seen && v.since(job.Started) >= v.o.Limits.ReadyTimeout+time.Hour:
+		return v.jobFailed(job, cmp.Or(status.Words, "it has not ended")), true
+	case job.Seen && !v.rec.Jobs.Current.Seen:
+		return v.noteJob(&job, "Job "+job.Name+" exists"), true
+	}
+	return Decision{}, false
+}
+
+func (v *view) standsStill() bool { return v.o.NeedsPerson() || v.o.Held() }
+
+// callUnderWay says that the process that has announced a call for the Job could still make it when the
+// Job was read. Now may be later, because the members are asked afterwards.
+func (v *view) callUnderWay(job Job) bool {
+	return v.o.Job.At.Sub(job.Announced) < v.o.Limits.CallWindow
+}
+
+// unwanted says that no step will ask for the result. A pause does not end a hook, which may be half done.
+func (v *view) unwanted(job Job) bool {
+	settingsKnown := !v.o.OnlyMetadata && v.o.ConfigProblem == nil
+	switch {
+	case job.Target != v.target(), job.Index >= v.o.Set.Replicas:
+		return true
+	case job.Kind == JobRehearsal:
+		return v.standsStill() || v.o.Pod(job.Index).UID != job.PodUID || settingsKnown && !v.rehearses()
+	case job.Kind == JobBefore:
+		return settingsKnown && job.CronJob != v.o.Limits.BeforeHook
+	}
+	return settingsKnown && job.CronJob != v.o.Limits.AfterEachHook
+}
+
+// removeJob deletes the Job, and forgets it when it is gone and no process may still create it.
+func (v *view) removeJob(job Job) (Decision, bool) {
+	status := v.o.Job
+	mayAppear := !job.Seen && v.callUnderWay(job)
+	switch {
+	case status.State == JobAbsent && !mayAppear:
+		return v.noteJob(nil, "Job "+job.Name+" is gone"), true
+	case status.UID == "" && status.Denied && !mayAppear, job.Deletes >= maxJobDeletes && !v.callUnderWay(job):
+		return v.noteJob(nil, "etcdroll cannot delete Job "+job.Name+"; Kubernetes deletes it a day after its end"), true
+	case !job.Over, status.UID != "" && (job.Deletes == 0 || !v.callUnderWay(job)):
+		return v.endJob(job, "Job "+job.Name+" is no longer needed"), true
+	}
+	return Decision{}, false
+}
+
+// endJob writes that the Job is over, and deletes it if it was found.
+func (v *view) endJob(job Job, message string) Decision {
+	job.Over = true
+	if v.o.Job.UID == "" {
+		return v.noteJob(&job, message)
+	}
+	job.Announced, job.Deletes = v.o.Now, job.Deletes+1
+	d := v.noteJob(&job, message)
+	d.Effect = Effect{Kind: DeleteJob, Job: job.Name, JobUID: v.o.Job.UID}
+	return d
+}
+
+// noteJob writes the Job into the record. The status stays, unless it is about an earlier template.
+func (v *view) noteJob(job *Job, message string) Decision {
+	d := v.step(StepNote, v.rec.Jobs.Current.reason(), noPod, message)
+	d.Outcome, d.Write.Record.Jobs.Current = Waiting, job
+	if v.rec.Target == v.o.Record.Target || v.standsStill() && v.o.Status.Phase != PhaseHalted {
+		d.Write.Status = v.o.Status
+	}
+	return d
+}
+
+func (j Job) reason() Reason {
+	if j.Kind == JobRehearsal {
+		return ReasonRehearsing
+	}
+	return ReasonRunningHook
+}
+
+func (v *view) jobPassed(job Job) Decision {
+	d := v.endJob(job, job.Describe(v.o.Set)+" has passed")
+	r, at := &d.Write.Record, cmp.Or(v.o.Job.Finished, v.o.Now)
+	switch job.Kind {
+	case JobRehearsal:
+		r.Jobs.Rehearsal = &Rehearsal{PodUID: job.PodUID, At: v.o.Now}
+		r.Jobs.Rehearsals++
+		r.Jobs.addNotChecked(v.o.Job.Words)
+		d.Message += notChecked(r.Jobs.NotChecked)
+	case JobBefore:
+		r.Jobs.Before = at
+	case JobAfterEach:
+		if times, replaced := r.Pods[job.Index]; replaced && !times.Began.After(job.Started) {
+			times.AfterEach = at
+			r.Pods[job.Index] = times
+		}
+	}
+	if !v.standsStill() {
+		d.Write.Status, r.BlockedBy = Status{Phase: PhaseRolling, Reason: d.Reason, Message: d.Message}, nil
+	}
+	return d
+}
+
+func notChecked(list []string) string {
+	if len(list) == 0 {
+		return ""
+	}
+	return "; not checked: " + strings.Join(list, "; ")
+}
+
+// jobFailed only records the failure. It is reported by the rules that wait for the Job, which come after the repairs.
+func (v *view) jobFailed(job Job, words string) Decision {
+	words = cmp.Or(words, "no reason given") // an empty failure would count as a pass
+	message := fmt.Sprintf("%s has failed: %s", job.Describe(v.o.Set), words)
+	if job.Kind != JobRehearsal {
+		job.Failure = words
+		return v.noteJob(&job, message)
+	}
+	d := v.endJob(job, message)
+	d.Write.Record.Jobs.Rehearsal = &Rehearsal{PodUID: job.PodUID, At: v.o.Now, Failure: words}
+	return d
+}

@@ -1,0 +1,211 @@
+package roll
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// hookAfterMember waits for a hook that runs, and starts hooks.afterEach once the cluster is healthy. Unlike the Jobs
+// of jobsBeforeMember, these do not depend on the gates for the next pod, and there may be no next pod.
+func hookAfterMember(v *view) (Decision, bool) {
+	current := v.rec.Jobs.Current
+	job, due := v.dueAfterEach()
+	switch {
+	case v.firstBroken() >= 0: // a repair waits for no Job
+		return Decision{}, false
+	case current != nil && (current.Kind != JobRehearsal || len(v.o.Outdated()) == 0):
+		return v.awaitJob(*current), true
+	case !due:
+		return Decision{}, false
+	case !v.o.Probed:
+		return v.readFirst(Members), true
+	}
+	verdict := v.judge(guard.HealthOnly)
+	if !verdict.For(guard.ForHealth).Allows() || len(v.alarmed) > 0 {
+		return Decision{}, false // a later rule reports this
+	}
+	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
+		return v.wait(ReasonCoolingDown, job.Index, v.cooldownLeft(), cooldown.Measured), true
+	}
+	return v.runJob(job), true
+}
+
+// jobsBeforeMember lets no healthy member stop while a Job is due or exists. All gates pass at this point. The rehearsal
+// comes before hooks.before, so that a bad template costs no backup, and the backup is recent.
+func jobsBeforeMember(v *view) (Decision, bool) {
+	if job, due := v.dueAfterEach(); due {
+		return v.runJob(job), true
+	}
+	next := v.nextPod()
+	if v.rehearses() {
+		job := Job{Kind: JobRehearsal, Index: next, PodUID: v.o.Pod(next).UID}
+		switch result := v.lastRehearsal(job); {
+		case result == nil || v.since(result.At) >= rehearsalLasts:
+			return v.runJob(job), true
+		case result.Failure != "":
+			return v.blockRehearsal(job, result.Failure), true
+		}
+	}
+	if v.o.Limits.BeforeHook != "" && !v.beforeHasPassed() {
+		return v.runJob(Job{Kind: JobBefore, Index: noPod, CronJob: v.o.Limits.BeforeHook}), true
+	}
+	if current := v.rec.Jobs.Current; current != nil {
+		return v.makeRoom(*current), true
+	}
+	return Decision{}, false
+}
+
+// owesAJob says that the rollout must not be reported as finished yet.
+func (v *view) owesAJob() bool {
+	_, due := v.dueAfterEach()
+	return due || v.rec.Jobs.Current != nil
+}
+
+func (v *view) rehearses() bool { return v.o.Limits.Rehearse && v.o.rehearsalOverride() == "" }
+
+func (v *view) lastRehearsal(job Job) *Rehearsal {
+	if result := v.rec.Jobs.Rehearsal; result != nil && result.PodUID == job.PodUID {
+		return result
+	}
+	return nil
+}
+
+// hasNewPod says that etcdroll's replacement of the pod has taken place.
+func (v *view) hasNewPod(index int) bool { return v.o.Pod(index).Exists && !v.o.OutdatedAt(index) }
+
+// beforeHasPassed is true for the rest of the rollout if a member was replaced in time.
+func (v *view) beforeHasPassed() bool {
+	at := v.rec.Jobs.Before
+	if at.IsZero() {
+		return false
+	}
+	for i, times := range v.rec.Pods {
+		if !times.Began.Before(at) && v.hasNewPod(i) {
+			return true
+		}
+	}
+	return v.since(at) < beforeLasts
+}
+
+// dueAfterEach returns the hook for a pod that this rollout has replaced, and that has not passed it yet.
+func (v *view) dueAfterEach() (job Job, due bool) {
+	if v.o.Limits.AfterEachHook == "" {
+		return Job{}, false
+	}
+	for _, i := range slices.Sorted(maps.Keys(v.rec.Pods)) {
+		if v.rec.Pods[i].AfterEach.IsZero() && v.hasNewPod(i) {
+			return Job{Kind: JobAfterEach, Index: i, CronJob: v.o.Limits.AfterEachHook}, true
+		}
+	}
+	return Job{}, false
+}
+
+// runJob starts the Job, or waits for it.
+func (v *view) runJob(job Job) Decision {
+	switch current := v.rec.Jobs.Current; {
+	case current == nil:
+		job.Name, job.Target, job.Started = v.jobName(job.Kind), v.target(), v.o.Now
+		return v.createJob(job)
+	case current.Kind == job.Kind && current.Index == job.Index:
+		return v.awaitJob(*current)
+	default:
+		return v.makeRoom(*current)
+	}
+}
+
+// makeRoom ends a rehearsal that is not the one needed now.
+func (v *view) makeRoom(current Job) Decision {
+	if current.Kind == JobRehearsal && !current.Over {
+		return v.endJob(current, "Job "+current.Name+" is no longer needed")
+	}
+	return v.awaitJob(current)
+}
+
+// createJob announces the creation. The answer to the call is not recorded, so a dry run finds a refusal first.
+func (v *view) createJob(job Job) Decision {
+	draft := v.o.Draft
+	switch {
+	case draft == nil || draft.Name != job.Name:
+		d := v.readFirst(JobAdmission)
+		d.Job = &job
+		return d
+	case draft.Problem != "":
+		return v.withLatestWords(v.report(ReasonJobRefused, job.Index, nil, job.Describe(v.o.Set)+" cannot start: "+draft.Problem))
+	}
+	job.Announced = v.o.Now
+	d := v.step(StepCreateJob, job.reason(), job.Index, v.running(job))
+	d.Effect = Effect{Kind: CreateJob, Job: job.Name}
+	r := &d.Write.Record
+	r.Jobs.Current, r.BlockedBy = &job, nil
+	r.Jobs.addNotChecked(draft.NotChecked...)
+	if v.retries(job) && v.o.Status.Reason == ReasonRehearsalFailed {
+		d.Write.Status = v.o.Status
+	}
+	return d
+}
+
+// retries says that the rehearsal has failed before. The rollout then stays Blocked, so that an alert does not flap.
+func (v *view) retries(job Job) bool {
+	result := v.lastRehearsal(job)
+	return job.Kind == JobRehearsal && result != nil && result.Failure != ""
+}
+
+func (v *view) running(job Job) string { return job.Describe(v.o.Set) + " runs as Job " + job.Name }
+
+// awaitJob says what the rollout waits for. watchJob has read the Job, and has recorded any result.
+func (v *view) awaitJob(job Job) Decision {
+	status := v.o.Job
+	switch {
+	case job.Over:
+		return v.wait(job.reason(), job.Index, soon, "Job "+job.Name+" is being deleted")
+	case job.Failure != "":
+		return v.halt(ReasonHookFailed, job.Index, fmt.Sprintf("%s has failed: %s; to see its log, run: kubectl -n %s logs job/%s",
+			job.Describe(v.o.Set), job.Failure, v.o.Set.Namespace, job.Name))
+	case status.State == JobAbsent && v.callUnderWay(job):
+		return v.wait(job.reason(), job.Index, soon, "Job "+job.Name+" is being created")
+	case status.State == JobAbsent:
+		return v.createJob(job) // with the same name, so that a late request cannot add a second Job
+	case status.Denied:
+		return v.block(ReasonJobRefused, job.Index, nil, "etcdroll cannot follow "+job.Describe(v.o.Set)+": "+status.Words)
+	case status.State == JobUnknown:
+		return v.wait(job.reason(), job.Index, inASecond, "Job "+job.Name+" cannot be read: "+status.Words)
+	case job.Kind == JobRehearsal && (status.State == JobStuck || v.since(job.Started) >= v.o.Limits.ReadyTimeout):
+		return v.blockRehearsal(job, cmp.Or(status.Words, "Job "+job.Name+" has not ended within "+v.o.Limits.ReadyTimeout.String()))
+	case v.retries(job):
+		d := v.blockRehearsal(job, v.lastRehearsal(job).Failure)
+		if d.Write == nil {
+			d.Outcome, d.After = Waiting, inASecond
+		}
+		return d
+	}
+	message := v.running(job)
+	if status.Words != "" {
+		message += ": " + status.Words
+	}
+	d := v.step(StepNote, job.reason(), job.Index, message)
+	d.Outcome, d.After, d.Write.Record.BlockedBy, d.Write.Record.About = Waiting, inASecond, nil, v.about(d.Reason, job.Index, nil)
+	return v.withLatestWords(d)
+}
+
+func (v *view) blockRehearsal(job Job, words string) Decision {
+	return v.withLatestWords(v.report(ReasonRehearsalFailed, job.Index, nil,
+		job.Describe(v.o.Set)+" does not pass, so the member keeps running: "+words))
+}
+
+// withLatestWords also writes if only the message is new, but at most twice a minute, because Kubernetes changes its
+// words with every retry.
+func (v *view) withLatestWords(d Decision) Decision {
+	const every = 30 * time.Second
+	if d.Message == v.o.Status.Message || v.since(v.rec.Jobs.Reported) < every {
+		d = v.unlessReported(d)
+	}
+	if d.Write != nil && d.Message != v.o.Status.Message {
+		d.Write.Record.Jobs.Reported = v.o.Now
+	}
+	return d
+}
