@@ -27,6 +27,7 @@ type Process struct {
 	URLsOfOtherCommands []ClientURL        // where etcd listens for clients if the script runs another etcd command
 	otherDataDirs       []string           // data directories that etcd may use instead of its setting data-dir
 	workingDir          string             // of etcd; a relative path or "" if only the image knows it
+	starts              []script.Call      // each command that may start etcd; the settings are those of the first
 
 	whySettingsIncomplete string // why etcd may have settings that etcdroll cannot see; "" if it sees them all
 }
@@ -162,6 +163,7 @@ func (pod Start) etcdAmong(c *corev1.Container, calls []script.Call) (Process, b
 		for _, other := range calls[:i] {
 			if arguments, starts := other.EtcdArguments(); starts {
 				flags := parseFlags(arguments)
+				p.starts = append(p.starts, other)
 				p.URLsOfOtherCommands = append(p.URLsOfOtherCommands, ParseClientURLs(flags["listen-client-urls"])...)
 				p.otherDataDirs = append(p.otherDataDirs, flags["data-dir"])
 			}
@@ -175,6 +177,7 @@ func (pod Start) etcdAmong(c *corev1.Container, calls []script.Call) (Process, b
 // environment variable. With a configuration file, etcd ignores flags and variables.
 func (pod Start) memberSettings(c *corev1.Container, call script.Call, arguments []string) Process {
 	p := Process{Container: c, settings: map[string]setting{}, workingDir: call.Dir, whySettingsIncomplete: pod.whyVariablesUnknown(c)}
+	p.starts = []script.Call{call}
 	for name, value := range parseFlags(arguments) {
 		p.flags = append(p.flags, name)
 		p.add(name, value, Origin("argument --"+name))

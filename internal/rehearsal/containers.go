@@ -1,0 +1,104 @@
+package rehearsal
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+)
+
+// PullOnly is a program that no image has. The kubelet pulls the image and resolves the variables before it finds
+// that out, and no code of the image runs.
+const PullOnly = "/etcdroll-pull-only"
+
+// mountDir has all volumes. At their own paths they could replace etcd with a script.
+const mountDir = "/etcdroll/"
+
+// pullOnly returns a container that needs the same image, Secrets and ConfigMaps as c, and runs nothing.
+func (b *builder) pullOnly(c corev1.Container, volumes []corev1.Volume) corev1.Container {
+	tried := corev1.Container{
+		Name: c.Name, Image: c.Image, ImagePullPolicy: c.ImagePullPolicy, Command: []string{PullOnly},
+		EnvFrom: c.EnvFrom, SecurityContext: c.SecurityContext, Resources: c.Resources,
+		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
+	}
+	for _, e := range c.Env {
+		if e.ValueFrom != nil && e.ValueFrom.FileKeyRef != nil { // an init container would write the file
+			b.skip("variable " + e.Name)
+			continue
+		}
+		tried.Env = append(tried.Env, e)
+	}
+	for _, v := range volumes {
+		if mounts(c, v.Name) {
+			mount := corev1.VolumeMount{Name: v.Name, MountPath: mountDir + v.Name, ReadOnly: true}
+			tried.VolumeMounts = append(tried.VolumeMounts, mount)
+		}
+	}
+	if slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return p.HostPort != 0 }) {
+		b.skip("host ports")
+	}
+	return tried
+}
+
+// versionFlag could undo --version, and etcd would then start a member.
+var versionFlag = regexp.MustCompile(`^--?version(=|$)`)
+
+// tryFlags lets etcd parse its flags. --version is the first argument, so that it cannot be the value of another flag.
+func (b *builder) tryFlags(pod *corev1.PodTemplateSpec) {
+	command := b.member.Command(b.Pod)
+	if command.Program == "" {
+		b.skip("etcd's flags (the template does not show how the image's etcd is started)")
+		return
+	}
+	name := b.member.Etcd.Container.Name
+	c := lookup.Find(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == name })
+	c.Command, c.Args = []string{literal(command.Program)}, []string{"--version"}
+	if command.Direct {
+		pod.Annotations[annotationMustStart] = name
+	}
+	for _, flag := range command.Flags {
+		if slices.ContainsFunc(flag, versionFlag.MatchString) {
+			command.LeftOut = append(command.LeftOut, "version")
+			continue
+		}
+		for _, word := range flag {
+			c.Args = append(c.Args, literal(word))
+		}
+	}
+	b.skipFlags(command.LeftOut)
+	b.skipOtherSettings()
+}
+
+// literal keeps the kubelet from expanding the word a second time.
+func literal(word string) string { return strings.ReplaceAll(word, "$", "$$") }
+
+func (b *builder) skipFlags(names []string) {
+	var flags []string
+	for _, name := range names {
+		if name == "" {
+			b.skip("arguments of etcd that are known only at its start")
+		} else if !slices.Contains(flags, "--"+name) {
+			flags = append(flags, "--"+name)
+		}
+	}
+	if len(flags) > 0 {
+		b.skip("etcd's " + safetext.OneLine(strings.Join(flags, ", "), 200))
+	}
+}
+
+// skipOtherSettings reports what etcd reads only after it has handled --version.
+func (b *builder) skipOtherSettings() {
+	etcd := b.member.Etcd
+	for flag := range etcd.Values() {
+		if _, from := etcd.Setting(flag); !strings.HasPrefix(string(from), "argument ") {
+			b.skip("etcd's variables and configuration file")
+		}
+	}
+	if !b.member.Value("config-file").Known || b.member.Value("config-file").Text != "" {
+		b.skip("etcd's variables and configuration file")
+	}
+}

@@ -1,0 +1,117 @@
+// Package rehearsal describes a short-lived pod that tries a new template while the member still runs, and reads the
+// result from that pod. It only computes.
+//
+// The pod is built from a list of fields that are known to be harmless, so a field that Kubernetes adds later is left
+// out. It has no labels, so no Service or budget of the StatefulSet selects it. It has no volume that holds data. The
+// only program that it runs is etcd --version.
+package rehearsal
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
+)
+
+// Facts are what the rehearsal for one member depends on.
+type Facts struct {
+	Set        *appsv1.StatefulSet
+	Index      int                       // of the member, from 0
+	Pod        *corev1.Pod               // that runs now
+	Node       *corev1.Node              // of Pod; nil if it cannot be read
+	Volumes    []corev1.PersistentVolume // of Pod; nil if they cannot be read
+	ConfigMaps podspec.ConfigMaps
+}
+
+// annotationMustStart names the container whose program is exactly that of the member. If this program does not run,
+// the member will not either. In any other container, etcdroll may have looked for etcd in the wrong place.
+const annotationMustStart = "etcdroll.dev/must-start"
+
+// annotationStaysOn names the node to which the pod is pinned, because the member would stay there.
+const annotationStaysOn = "etcdroll.dev/stays-on"
+
+// builder collects what the pod leaves out.
+type builder struct {
+	Facts
+	member     podspec.Member
+	template   *corev1.PodSpec // a copy, of which the pod may take parts
+	notChecked []string
+}
+
+func (b *builder) skip(what string) {
+	if !slices.Contains(b.notChecked, what) {
+		b.notChecked = append(b.notChecked, what)
+	}
+}
+
+// JobSpec returns the Job that tries the template for one member, and what of this template it cannot try.
+func JobSpec(f Facts) (spec batchv1.JobSpec, notChecked []string) {
+	f.Pod = cmp.Or(f.Pod, &corev1.Pod{})
+	t := f.Set.Spec.Template.Spec.DeepCopy()
+	b := &builder{Facts: f, member: podspec.MemberOf(f.Set, f.Index, f.ConfigMaps), template: t}
+	pod := corev1.PodTemplateSpec{
+		ObjectMeta: metav1.ObjectMeta{Annotations: annotations(f.Set.Spec.Template.Annotations)},
+		Spec: corev1.PodSpec{
+			RestartPolicy:                 corev1.RestartPolicyNever,
+			AutomountServiceAccountToken:  new(false),
+			TerminationGracePeriodSeconds: new(int64(1)),
+
+			ServiceAccountName: cmp.Or(t.ServiceAccountName, t.DeprecatedServiceAccount),
+			SecurityContext:    t.SecurityContext,
+			HostUsers:          t.HostUsers,
+			OS:                 t.OS,
+			ImagePullSecrets:   t.ImagePullSecrets,
+			EnableServiceLinks: t.EnableServiceLinks,
+			RuntimeClassName:   t.RuntimeClassName,
+			SchedulerName:      t.SchedulerName,
+			NodeSelector:       t.NodeSelector,
+			Tolerations:        t.Tolerations,
+			Volumes:            b.volumes(),
+		},
+	}
+	for _, c := range slices.Concat(t.Containers, t.InitContainers) {
+		pod.Spec.Containers = append(pod.Spec.Containers, b.pullOnly(c, pod.Spec.Volumes))
+	}
+	b.tryFlags(&pod)
+	b.place(&pod)
+	b.skipPodFields()
+	return batchv1.JobSpec{BackoffLimit: new(int32(0)), Template: pod}, b.notChecked
+}
+
+// annotations keeps only those that admission reads. Others may ask a webhook to add containers.
+func annotations(ofTemplate map[string]string) map[string]string {
+	kept := map[string]string{
+		"sidecar.istio.io/inject":             "false",
+		"linkerd.io/inject":                   "disabled",
+		"consul.hashicorp.com/connect-inject": "false",
+	}
+	for key, value := range ofTemplate {
+		if strings.HasPrefix(key, corev1.DeprecatedAppArmorBetaContainerAnnotationKeyPrefix) || key == "openshift.io/required-scc" {
+			kept[key] = value
+		}
+	}
+	return kept
+}
+
+// skipPodFields reports the fields that the pod leaves out, and that can keep the real one from starting.
+func (b *builder) skipPodFields() {
+	t := b.template
+	if t.HostNetwork || t.HostPID || t.HostIPC {
+		b.skip("the host's namespaces")
+	}
+	if t.PriorityClassName != "" && t.PriorityClassName != b.Pod.Spec.PriorityClassName {
+		b.skip("PriorityClass " + t.PriorityClassName)
+	}
+	if len(t.ResourceClaims) > 0 {
+		b.skip("resourceClaims")
+	}
+	if len(t.SchedulingGates) > 0 {
+		b.skip("schedulingGates")
+	}
+}

@@ -1,0 +1,198 @@
+package rehearsal
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/go-logr/logr"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	scheduling "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+	"k8s.io/utils/ptr"
+)
+
+// place says where the pod runs and what it requests. The member still holds its place and its requests, which its
+// successor will get. So the pod must not ask for them a second time, or a full cluster would block a sound change.
+//
+// The pod has no PriorityClass, with which it could preempt a member.
+func (b *builder) place(t *corev1.PodTemplateSpec) {
+	pod := &t.Spec
+	affinity := ptr.Deref(b.template.Affinity, corev1.Affinity{})
+	nodes := ptr.Deref(affinity.NodeAffinity, corev1.NodeAffinity{})
+	required := &nodes.RequiredDuringSchedulingIgnoredDuringExecution
+	pod.Affinity = &corev1.Affinity{NodeAffinity: &nodes}
+	for _, volume := range b.Volumes {
+		*required = both(*required, nodesOf(&volume))
+	}
+	if b.template.NodeName != "" {
+		b.skip("nodeName") // it bypasses the scheduler, which this pod does not
+	}
+	hasClaim := slices.ContainsFunc(b.Pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil })
+	if b.Volumes == nil && hasClaim {
+		b.skip("the zone of the member's volume")
+	}
+
+	wanted := requestsOf(b.template)
+	growth := beyond(wanted, requestsOf(&b.Pod.Spec))
+	switch {
+	case b.Node != nil && !nodeAccepts(b.Node, pod, wanted): // the member moves
+		limitRequests(pod, b.template, wanted)
+		b.keepPodRules(pod, affinity)
+	case b.Node != nil && len(growth) == 0 && !b.hasNewPodRules(): // the member stays
+		limitRequests(pod, b.template, nil)
+		*required = both(*required, onlyNode(b.Node.Name))
+		t.Annotations[annotationStaysOn] = b.Node.Name
+		nodes.PreferredDuringSchedulingIgnoredDuringExecution = nil
+	default: // it may stay, and then needs only the growth. Any other node needs at least that much room.
+		limitRequests(pod, b.template, growth)
+		b.keepPodRules(pod, affinity)
+		if name := b.Pod.Spec.NodeName; name != "" {
+			nodes.PreferredDuringSchedulingIgnoredDuringExecution = []corev1.PreferredSchedulingTerm{
+				{Weight: 100, Preference: onlyNode(name).NodeSelectorTerms[0]}}
+		}
+		if len(wanted) > 0 {
+			b.skip("room for the whole requests, if the member has to leave its node")
+		}
+	}
+	if *required == nil && nodes.PreferredDuringSchedulingIgnoredDuringExecution == nil {
+		pod.Affinity.NodeAffinity = nil
+	}
+}
+
+// nodeAccepts reports whether the node could take the pod if it were empty.
+func nodeAccepts(node *corev1.Node, pod *corev1.PodSpec, requests corev1.ResourceList) bool {
+	taints := slices.Clone(node.Spec.Taints)
+	if node.Spec.Unschedulable {
+		taints = append(taints, corev1.Taint{Key: corev1.TaintNodeUnschedulable, Effect: corev1.TaintEffectNoSchedule})
+	}
+	repels := slices.ContainsFunc(taints, func(t corev1.Taint) bool {
+		return t.Effect != corev1.TaintEffectPreferNoSchedule &&
+			!scheduling.TolerationsTolerateTaint(logr.Discard(), pod.Tolerations, &t, true)
+	})
+	matches, err := nodeaffinity.NewRequiredNodeAffinity(pod.NodeSelector, pod.Affinity).Match(node)
+	return err == nil && matches && !repels && len(beyond(requests, node.Status.Allocatable)) == 0
+}
+
+// hasNewPodRules reports whether the template has rules that the node's labels and taints do not answer, and that the
+// running pod has not met.
+func (b *builder) hasNewPodRules() bool {
+	rules := func(spec *corev1.PodSpec) []any {
+		a := ptr.Deref(spec.Affinity, corev1.Affinity{})
+		return []any{
+			ptr.Deref(a.PodAffinity, corev1.PodAffinity{}).RequiredDuringSchedulingIgnoredDuringExecution,
+			ptr.Deref(a.PodAntiAffinity, corev1.PodAntiAffinity{}).RequiredDuringSchedulingIgnoredDuringExecution,
+			requiredSpread(spec), spec.RuntimeClassName,
+		}
+	}
+	return !equality.Semantic.DeepEqual(rules(b.template), rules(&b.Pod.Spec))
+}
+
+func requiredSpread(spec *corev1.PodSpec) []corev1.TopologySpreadConstraint {
+	return slices.DeleteFunc(slices.Clone(spec.TopologySpreadConstraints), func(c corev1.TopologySpreadConstraint) bool {
+		return c.WhenUnsatisfiable != corev1.DoNotSchedule
+	})
+}
+
+// keepPodRules gives the pod the template's rules about other pods, as they will apply when the member is gone.
+func (b *builder) keepPodRules(pod *corev1.PodSpec, of corev1.Affinity) {
+	if a := of.PodAffinity; a != nil && len(a.RequiredDuringSchedulingIgnoredDuringExecution) > 0 {
+		// Kubernetes waives an affinity that no pod meets if the pod itself meets it. This one has no labels.
+		b.skip("podAffinity")
+	}
+	if a := of.PodAntiAffinity.DeepCopy(); a != nil {
+		adapt := func(t *corev1.PodAffinityTerm) {
+			b.selectOthers(t.LabelSelector, t.MatchLabelKeys, t.MismatchLabelKeys)
+			t.MatchLabelKeys, t.MismatchLabelKeys = nil, nil
+		}
+		for i := range a.RequiredDuringSchedulingIgnoredDuringExecution {
+			adapt(&a.RequiredDuringSchedulingIgnoredDuringExecution[i])
+		}
+		for i := range a.PreferredDuringSchedulingIgnoredDuringExecution {
+			adapt(&a.PreferredDuringSchedulingIgnoredDuringExecution[i].PodAffinityTerm)
+		}
+		pod.Affinity.PodAntiAffinity = a
+	}
+	for _, c := range b.template.TopologySpreadConstraints {
+		b.selectOthers(c.LabelSelector, c.MatchLabelKeys, nil)
+		c.MatchLabelKeys = nil
+		pod.TopologySpreadConstraints = append(pod.TopologySpreadConstraints, c)
+		if c.WhenUnsatisfiable == corev1.DoNotSchedule { // the pod does not count itself
+			b.skip("the exact skew of topologySpreadConstraints")
+		}
+	}
+}
+
+// selectOthers takes the member out of a selector. It also fills in the keys that Kubernetes would look up in the
+// labels of the successor.
+func (b *builder) selectOthers(s *metav1.LabelSelector, matchKeys, mismatchKeys []string) {
+	if s == nil { // selects nothing
+		return
+	}
+	name := b.member.Pod.Meta.Name
+	labels := map[string]string{
+		appsv1.StatefulSetPodNameLabel:        name,
+		appsv1.PodIndexLabel:                  name[strings.LastIndexByte(name, '-')+1:],
+		appsv1.ControllerRevisionHashLabelKey: b.Set.Status.UpdateRevision,
+	}
+	maps.Copy(labels, b.Set.Spec.Template.Labels)
+	add := func(operator metav1.LabelSelectorOperator, keys ...string) {
+		for _, key := range keys {
+			if value, has := labels[key]; has {
+				s.MatchExpressions = append(s.MatchExpressions,
+					metav1.LabelSelectorRequirement{Key: key, Operator: operator, Values: []string{value}})
+			}
+		}
+	}
+	add(metav1.LabelSelectorOpIn, matchKeys...)
+	add(metav1.LabelSelectorOpNotIn, mismatchKeys...)
+	add(metav1.LabelSelectorOpNotIn, appsv1.StatefulSetPodNameLabel)
+}
+
+// nodesOf returns the nodes that can use the volume; nil for all. Older volumes name their zones only in a label.
+func nodesOf(volume *corev1.PersistentVolume) *corev1.NodeSelector {
+	if a := volume.Spec.NodeAffinity; a != nil && a.Required != nil {
+		return a.Required
+	}
+	for _, key := range []string{corev1.LabelTopologyZone, corev1.LabelFailureDomainBetaZone} {
+		if zones := volume.Labels[key]; zones != "" {
+			return &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+				MatchExpressions: []corev1.NodeSelectorRequirement{
+					{Key: corev1.LabelTopologyZone, Operator: corev1.NodeSelectorOpIn, Values: strings.Split(zones, "__")}},
+			}}}
+		}
+	}
+	return nil
+}
+
+func onlyNode(name string) *corev1.NodeSelector {
+	return &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+		MatchFields: []corev1.NodeSelectorRequirement{
+			{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{name}}},
+	}}}
+}
+
+// both selects the nodes that a and b select. nil selects all nodes, and an empty term none.
+func both(a, b *corev1.NodeSelector) *corev1.NodeSelector {
+	if a == nil {
+		return b.DeepCopy()
+	}
+	if b == nil {
+		return a
+	}
+	var terms []corev1.NodeSelectorTerm
+	for _, x := range a.NodeSelectorTerms {
+		for _, y := range b.NodeSelectorTerms {
+			var term corev1.NodeSelectorTerm
+			if len(x.MatchExpressions)+len(x.MatchFields) > 0 && len(y.MatchExpressions)+len(y.MatchFields) > 0 {
+				term.MatchExpressions = slices.Concat(x.MatchExpressions, y.MatchExpressions)
+				term.MatchFields = slices.Concat(x.MatchFields, y.MatchFields)
+			}
+			terms = append(terms, term)
+		}
+	}
+	return &corev1.NodeSelector{NodeSelectorTerms: terms}
+}

@@ -1,0 +1,44 @@
+package rehearsal
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// volumes returns the volumes that show objects of the API. Any other kind may hold data.
+func (b *builder) volumes() (kept []corev1.Volume) {
+	containers := slices.Concat(b.template.Containers, b.template.InitContainers)
+	for _, v := range b.template.Volumes {
+		replaced := slices.ContainsFunc(b.Set.Spec.VolumeClaimTemplates, func(c corev1.PersistentVolumeClaim) bool {
+			return c.Name == v.Name
+		})
+		mounted := slices.ContainsFunc(containers, func(c corev1.Container) bool { return mounts(c, v.Name) })
+		switch {
+		case replaced, v.EmptyDir != nil, v.VolumeSource == corev1.VolumeSource{}, b.usesClaimAlready(v):
+		case v.Secret == nil && v.ConfigMap == nil && v.DownwardAPI == nil && v.Projected == nil:
+			b.skip("volume " + v.Name)
+		case mounted: // the kubelet ignores the others
+			if v.Projected != nil {
+				v.Projected.Sources = slices.DeleteFunc(v.Projected.Sources, isCredentialOfPod)
+			}
+			kept = append(kept, v)
+		}
+	}
+	return kept
+}
+
+func mounts(c corev1.Container, volume string) bool {
+	return slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == volume })
+}
+
+func (b *builder) usesClaimAlready(v corev1.Volume) bool {
+	return v.PersistentVolumeClaim != nil && slices.ContainsFunc(b.Pod.Spec.Volumes, func(old corev1.Volume) bool {
+		return old.PersistentVolumeClaim != nil && old.PersistentVolumeClaim.ClaimName == v.PersistentVolumeClaim.ClaimName
+	})
+}
+
+// isCredentialOfPod is true for a token, a pod certificate, and any source that Kubernetes adds later.
+func isCredentialOfPod(s corev1.VolumeProjection) bool {
+	return s.Secret == nil && s.ConfigMap == nil && s.DownwardAPI == nil && s.ClusterTrustBundle == nil
+}
