@@ -2,21 +2,25 @@ package podspec
 
 import (
 	"cmp"
+	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
 // Command is the part of etcd's command line that is known for certain.
 type Command struct {
-	Program string     // "" if it is not known, or if it lies on a volume
-	Direct  bool       // the container runs Program from its image, with no script or entry point before it
-	Flags   [][]string // each is one word, or a flag and its value
-	LeftOut []string   // names of flags that are not certain; "" stands for words that may be any flags
+	Program string            // "" if it is not known, or if it lies on a volume
+	Direct  bool              // the container runs Program from its image, with no script or entry point before it
+	Env     map[string]string // the variables whose values are known
+	Flags   [][]string        // each is one word, or a flag and its value
+	LeftOut []string          // names of flags that are not certain; "" stands for words that may be any flags
 }
 
 // usualPath is the PATH of most images.
@@ -27,7 +31,11 @@ func (m Member) Command(running *corev1.Pod) Command {
 	if len(m.Etcd.starts) == 0 {
 		return Command{}
 	}
-	c, call := m.Etcd.Container, m.Etcd.starts[0]
+	c, starts := m.Etcd.Container, m.withHiddenVariables().Etcd.starts
+	if len(starts) == 0 {
+		return Command{}
+	}
+	call := starts[0]
 	arguments, _ := call.EtcdArguments()
 	program := call.Words[len(call.Words)-len(arguments)-1]
 	direct := len(c.Command) > 0 && c.Command[0] == program
@@ -37,23 +45,68 @@ func (m Member) Command(running *corev1.Pod) Command {
 	if script.IsUnknown(program) || mayLieOnVolume(c, program, call.Env["PATH"]) {
 		return Command{}
 	}
-	command := Command{Program: program, Direct: direct}
-	addresses := addressesOf(c, running)
-	for _, flag := range groupFlags(arguments) {
-		inEachCommand := !slices.ContainsFunc(m.Etcd.starts[1:], func(other script.Call) bool {
-			return !slices.ContainsFunc(groupFlags(other.Words), func(f []string) bool { return slices.Equal(f, flag) })
-		})
-		flag = slices.Clone(flag)
-		for i := range flag {
-			flag[i] = addresses.Replace(flag[i])
-		}
-		if inEachCommand && !slices.ContainsFunc(flag, script.IsUnknown) {
-			command.Flags = append(command.Flags, flag)
-		} else {
-			command.LeftOut = append(command.LeftOut, flagName(flag[0]))
+	command := Command{Program: program, Direct: direct, Env: maps.Clone(call.Env)}
+	maps.DeleteFunc(command.Env, func(_, value string) bool { return script.IsUnknown(value) })
+	command.addFlags(starts, addressesOf(c, running, direct))
+	return command
+}
+
+// addFlags takes the flags that all commands have, because it is not known which of them runs.
+func (c *Command) addFlags(starts []script.Call, addresses *strings.Replacer) {
+	lists := make([][][]string, len(starts))
+	commandsWith := map[string]int{}
+	key := func(flag []string) string { return strings.Join(flag, "\x00") }
+	for i, call := range starts {
+		arguments, _ := call.EtcdArguments()
+		lists[i] = groupFlags(arguments)
+		for _, flag := range lists[i] {
+			if commandsWith[key(flag)] == i {
+				commandsWith[key(flag)]++
+			}
 		}
 	}
-	return command
+	for i, flags := range lists {
+		for _, flag := range flags {
+			inAll := commandsWith[key(flag)] == len(starts)
+			for j := range flag {
+				flag[j] = addresses.Replace(flag[j])
+			}
+			if !inAll || slices.ContainsFunc(flag, script.IsUnknown) {
+				c.LeftOut = append(c.LeftOut, flagName(flag[0]))
+			} else if i == 0 {
+				c.Flags = append(c.Flags, flag)
+			}
+		}
+	}
+}
+
+var variableInScript = regexp.MustCompile(`\$\{?([A-Za-z_]\w*)`)
+
+// withHiddenVariables counts a variable that a script reads and the template does not set as unknown, and not as
+// empty. The image or a Secret may set it.
+func (m Member) withHiddenVariables() Member {
+	c := m.Etcd.Container
+	env := m.Pod.Environment(c)
+	var hidden []corev1.EnvVar
+	for _, text := range m.Pod.simulate(c, commandLine(c)).Scripts {
+		for _, match := range variableInScript.FindAllStringSubmatch(text, -1) {
+			name := match[1]
+			if _, has := env[name]; !has && name != "IFS" { // a shell does not inherit IFS
+				env[name] = script.UnknownValue(name)
+				hidden = append(hidden, corev1.EnvVar{Name: name, Value: env[name]})
+			}
+		}
+	}
+	if len(hidden) == 0 {
+		return m
+	}
+	set := m.Set.DeepCopy()
+	again := lookup.Find(set.Spec.Template.Spec.Containers, func(other corev1.Container) bool { return other.Name == c.Name })
+	again.Env = append(again.Env, hidden...)
+	if member := MemberOf(set, m.index, m.Pod.configMaps); member.Etcd.Container == again {
+		return member
+	}
+	return Member{}
 }
 
 func mayLieOnVolume(c *corev1.Container, program, searchPath string) bool {
@@ -68,8 +121,8 @@ func mayLieOnVolume(c *corev1.Container, program, searchPath string) bool {
 }
 
 // addressesOf replaces the variables that hold an address of the pod or of its node.
-func addressesOf(c *corev1.Container, running *corev1.Pod) *strings.Replacer {
-	if running == nil {
+func addressesOf(c *corev1.Container, running *corev1.Pod, direct bool) *strings.Replacer {
+	if !direct && strings.Contains(running.Status.PodIP, ":") { // a script may put IPv6 addresses in brackets
 		return strings.NewReplacer()
 	}
 	fields := map[string]string{

@@ -7,15 +7,15 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
-// PullOnly is a program that no image has. The kubelet pulls the image and resolves the variables before it finds
+// PullOnly is a program that no image can have. The kubelet pulls the image and resolves the variables before it finds
 // that out, and no code of the image runs.
-const PullOnly = "/etcdroll-pull-only"
+const PullOnly = "/proc/etcdroll-pull-only"
 
-// mountDir has all volumes. At their own paths they could replace etcd with a script.
+// mountDir has all volumes, because their own paths may lie on a volume that the pod leaves out.
 const mountDir = "/etcdroll/"
 
 // pullOnly returns a container that needs the same image, Secrets and ConfigMaps as c, and runs nothing.
@@ -54,11 +54,12 @@ func (b *builder) tryFlags(pod *corev1.PodTemplateSpec) {
 		b.skip("etcd's flags (the template does not show how the image's etcd is started)")
 		return
 	}
-	name := b.member.Etcd.Container.Name
-	c := lookup.Find(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == name })
-	c.Command, c.Args = []string{literal(command.Program)}, []string{"--version"}
+	c := runner(b.member.Etcd.Container, command)
+	for slices.ContainsFunc(pod.Spec.Containers, func(other corev1.Container) bool { return other.Name == c.Name }) {
+		c.Name += "-2"
+	}
 	if command.Direct {
-		pod.Annotations[annotationMustStart] = name
+		pod.Annotations[annotationMustStart] = c.Name
 	}
 	for _, flag := range command.Flags {
 		if slices.ContainsFunc(flag, versionFlag.MatchString) {
@@ -69,8 +70,35 @@ func (b *builder) tryFlags(pod *corev1.PodTemplateSpec) {
 			c.Args = append(c.Args, literal(word))
 		}
 	}
+	pod.Spec.Containers = append(pod.Spec.Containers, c)
 	b.skipFlags(command.LeftOut)
 	b.skipOtherSettings()
+}
+
+// runner returns the only container that runs code. It gets no Secret and no privilege, so the admission policy can
+// allow it with any image.
+func runner(etcd *corev1.Container, command podspec.Command) corev1.Container {
+	c := corev1.Container{
+		Name: "etcd-flags", Image: etcd.Image, ImagePullPolicy: etcd.ImagePullPolicy,
+		Command: []string{literal(command.Program)}, Args: []string{"--version"},
+		SecurityContext: etcd.SecurityContext.DeepCopy(), Resources: *etcd.Resources.DeepCopy(),
+		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
+	}
+	for _, name := range []string{"PATH", "LD_LIBRARY_PATH", "ETCD_UNSUPPORTED_ARCH"} { // all that --version depends on
+		if value := command.Env[name]; value != "" {
+			c.Env = append(c.Env, corev1.EnvVar{Name: name, Value: literal(value)})
+		}
+	}
+	if s := c.SecurityContext; s != nil {
+		s.ProcMount = nil
+		if s.Privileged != nil {
+			s.Privileged = new(false)
+		}
+		if s.Capabilities != nil {
+			s.Capabilities.Add = nil
+		}
+	}
+	return c
 }
 
 // literal keeps the kubelet from expanding the word a second time.

@@ -29,8 +29,8 @@ type Facts struct {
 	ConfigMaps podspec.ConfigMaps
 }
 
-// annotationMustStart names the container whose program is exactly that of the member. If this program does not run,
-// the member will not either. In any other container, etcdroll may have looked for etcd in the wrong place.
+// annotationMustStart names the container that runs etcd, if the member starts it in the same way. If it does not run,
+// the member will not either. Otherwise a script may prepare something that etcd needs.
 const annotationMustStart = "etcdroll.dev/must-start"
 
 // annotationStaysOn names the node to which the pod is pinned, because the member would stay there.

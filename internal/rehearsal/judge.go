@@ -137,7 +137,7 @@ func judgeContainer(c *corev1.Container, s corev1.ContainerState, mustStart bool
 	case slices.Equal(c.Command, []string{PullOnly}):
 		return Passed, ""
 	case mustStart || flagError.MatchString(words):
-		return Failed, "container " + c.Name + ": " + words
+		return Failed, "etcd does not start: " + words
 	}
 	return Passed, "etcd's flags, because etcd does not run without its start script (" + words + ")"
 }

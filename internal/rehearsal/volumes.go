@@ -20,7 +20,7 @@ func (b *builder) volumes() (kept []corev1.Volume) {
 			b.skip("volume " + v.Name)
 		case mounted: // the kubelet ignores the others
 			if v.Projected != nil {
-				v.Projected.Sources = slices.DeleteFunc(v.Projected.Sources, isCredentialOfPod)
+				v.Projected.Sources = slices.DeleteFunc(v.Projected.Sources, isIssuedForPod)
 			}
 			kept = append(kept, v)
 		}
@@ -38,7 +38,7 @@ func (b *builder) usesClaimAlready(v corev1.Volume) bool {
 	})
 }
 
-// isCredentialOfPod is true for a token, a pod certificate, and any source that Kubernetes adds later.
-func isCredentialOfPod(s corev1.VolumeProjection) bool {
-	return s.Secret == nil && s.ConfigMap == nil && s.DownwardAPI == nil && s.ClusterTrustBundle == nil
+// isIssuedForPod is true for a token, certificates, and any source that Kubernetes adds later.
+func isIssuedForPod(s corev1.VolumeProjection) bool {
+	return s.Secret == nil && s.ConfigMap == nil && s.DownwardAPI == nil
 }
