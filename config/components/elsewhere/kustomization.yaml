@@ -22,3 +22,18 @@ patches:
     - op: add
       path: /spec/matchResources
       value: {namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: ["$(REPAIR_NAMESPACE)"]}]}}
+# The same with jobs, which also has a ClusterRole.
+- target: {kind: ConfigMap, name: etcdroll-jobs}
+  patch: |-
+    - {op: replace, path: /data/prefix, value: etcdroll.}
+- target: {kind: ClusterRoleBinding, name: etcdroll-jobs-.*}
+  patch: |-
+    - {op: replace, path: /subjects/0/namespace, value: etcdroll}
+- target: {kind: ValidatingAdmissionPolicy, name: etcdroll-(jobs|hooks)-.*}
+  patch: |-
+    - {op: replace, path: /spec/matchConditions/0/expression, value: "request.userInfo.username == 'system:serviceaccount:etcdroll:etcdroll-roll-fn'"}
+- target: {kind: ValidatingAdmissionPolicyBinding, name: etcdroll-(jobs|hooks)-.*}
+  patch: |-
+    - op: add
+      path: /spec/matchResources/namespaceSelector
+      value: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: ["$(JOBS_NAMESPACE)"]}]}

@@ -35,6 +35,13 @@ setCurrentRevision: null
 # the request instead. Installing this needs an administrator of the cluster.
 lockPolicy: false
 
+# Let etcdroll create the Jobs of the settings rehearse and hooks. Admission policies refuse all
+# other Jobs. Installing this needs Kubernetes 1.30 and an administrator of the cluster.
+jobs: false
+
+# With jobs, the names of the CronJobs that hooks may run. For example: [etcd-snapshot, etcd-check]
+cronJobs: []
+
 # Let node drains wait until etcd can lose the member. If the member is the leader, etcdroll first
 # moves the leadership. Two triggers run, so that one is left while a node is drained. Installing
 # the webhook and its admission policy needs Kubernetes 1.30 and an administrator of the cluster.

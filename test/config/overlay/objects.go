@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -66,10 +67,11 @@ type Grant struct {
 
 // Grants returns the rules of all Roles that are bound to a ServiceAccount. It is an error
 // if the objects contain a ClusterRole or a ClusterRoleBinding, because an installation for one
-// namespace must not need them.
+// namespace must not need them. Only the component jobs has one of each, to read nodes and volumes.
 func (o Objects) Grants() ([]Grant, error) {
 	for _, object := range o {
-		if kind := object.GetKind(); kind == "ClusterRole" || kind == "ClusterRoleBinding" {
+		kind := object.GetKind()
+		if (kind == "ClusterRole" || kind == "ClusterRoleBinding") && !strings.HasPrefix(object.GetName(), "etcdroll-jobs-") {
 			return nil, fmt.Errorf("%s %s is cluster-wide", kind, object.GetName())
 		}
 	}

@@ -24,6 +24,10 @@
 {{- fail "tokenReview is set, but with authentication=none the function checks no token. Remove one of them" }}
 {{- end }}
 
+{{- if and (get .Values "cronJobs") (not (get .Values "jobs")) }}
+{{- fail "cronJobs is set, but etcdroll may not create Jobs. Set jobs=true, or remove cronJobs" }}
+{{- end }}
+
 {{- range list "app.kubernetes.io/name" "app.kubernetes.io/part-of" }}
 {{- if hasKey $new.podLabels . }}
 {{- fail (printf "podLabels cannot set %s, because Services and NetworkPolicies select the pods of etcdroll by it" .) }}

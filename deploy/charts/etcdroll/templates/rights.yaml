@@ -8,6 +8,12 @@
 {{- if include "etcdroll.setCurrentRevision" . }}
 {{- $_ := set $optional "etcdroll-set-current-revision" `{apiGroups: [apps], resources: [statefulsets/status], verbs: [patch]}` }}
 {{- end }}
+{{- if get .Values "jobs" }}
+{{- $_ := set $optional "etcdroll-jobs" `{apiGroups: [batch], resources: [jobs], verbs: [create, get, delete]}
+- {apiGroups: [batch], resources: [cronjobs], verbs: [get]}
+- {apiGroups: [""], resources: [pods], verbs: [list]}
+- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get]}` }}
+{{- end }}
 {{- range $namespace := ternary (list "") (.Values.namespaces | default (list .Release.Namespace) | uniq) $all }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

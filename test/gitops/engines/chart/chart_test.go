@@ -63,6 +63,16 @@ namespace: etcdroll
 resources: [config/direct]
 components: [config/components/repair-pods, config/components/all-namespaces]`}},
 
+	{"Jobs", `{jobs: true, cronJobs: [etcd-snapshot, etcd-check, etcd-check]}`, []string{`
+namespace: etcdroll
+resources: [config/direct]
+components: [config/components/jobs]`}},
+
+	{"Jobs in all namespaces", `{jobs: true, cronJobs: [etcd-snapshot, etcd-check], repairPods: true, namespaces: ["*"]}`, []string{`
+namespace: etcdroll
+resources: [config/direct]
+components: [config/components/jobs, config/components/repair-pods, config/components/all-namespaces]`}},
+
 	{"Secrets", `secrets: [etcd-certs, etcd-auth]`, []string{`
 namespace: etcdroll
 resources: [config/direct]

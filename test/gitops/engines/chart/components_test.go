@@ -42,6 +42,11 @@ var components = map[string]struct {
 		in.wantRight("etcdroll", "patch", "statefulsets/status")
 		in.get("ValidatingAdmissionPolicyBinding /etcdroll-repair-pods-etcdroll")
 	}},
+	"jobs": {map[string]string{"install": noRoles}, func(in installation) {
+		in.wantRight("etcdroll", "create", "jobs")
+		in.wantRight("", "get", "persistentvolumes")
+		in.wantJobPolicies("etcdroll", "etcd-snapshot", "etcd-check")
+	}},
 	"namespaces": {map[string]string{"install": noRoles, "sample": noInstallation}, func(in installation) {
 		in.want("the trigger's namespaces", in.env(in.trigger(), "ETCDROLL_NAMESPACES"), []string{"a,b"})
 		in.want("the function's namespaces", in.env(in.function(), "ETCDROLL_NAMESPACES"), []string{"a,b"})
@@ -158,7 +163,7 @@ func TestEveryComponentWorksWithEveryBaseOrFailsToBuild(t *testing.T) {
 
 // No patch undoes that of another component, in either order.
 func TestComponentsKeepTheirEffectsTogether(t *testing.T) {
-	names := []string{"namespaces", "token-review", "evictions", "no-authentication", "repair-pods", "secrets", "no-network-policy"}
+	names := []string{"namespaces", "token-review", "evictions", "no-authentication", "repair-pods", "jobs", "secrets", "no-network-policy"}
 	for range 2 {
 		slices.Reverse(names)
 		for _, base := range modes {

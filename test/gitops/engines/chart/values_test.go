@@ -123,6 +123,8 @@ func TestValuesThatCannotWorkAreRefusedByName(t *testing.T) {
 		`{metricsPort: 10249, ` + host + `}`:              `metricsPort cannot be 10249, because kube-proxy listens there`,
 		`{authentication: none, ` + host + `}`:            `would let every pod start rollouts`,
 		`{authentication: none, tokenReview: true}`:       `the function checks no token`,
+		`cronJobs: [backup]`:                              `Set jobs=true`,
+		`{jobs: true, cronJobs: [Backup]}`:                `at '/cronJobs/0'`,
 		`{mode: knative, function: {replicas: 0}}`:        `Knative reads 0 as no limit`,
 		`{mode: knative, image: {registry: localhost/e}}`: `Knative would look the image up on Docker Hub`,
 		`{mode: broker, function: {env: {PORT: "80"}}}`:   `function.env cannot set PORT`,
@@ -141,6 +143,7 @@ func TestAnUpgradeWithTheDefaultsOfAnOlderChartInstallsTheSame(t *testing.T) {
 	}
 	for _, values := range []string{
 		``, `evictions: true`, `mode: knative`, `{mode: broker, monitoring: {enabled: true}}`, `{evictions: true, webhook: {port: 9443}}`,
+		`jobs: true`, `{jobs: true, cronJobs: [backup]}`,
 	} {
 		want, _, err := render(load(t, chartDir), values)
 		must(t, err)

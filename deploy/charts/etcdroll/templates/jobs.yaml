@@ -1,0 +1,34 @@
+{{- /* What jobs=true adds, except the Roles of rights.yaml. config/components/jobs has the reasons, and `make generate` copies its files. */}}
+{{- if get .Values "jobs" }}
+{{- $cronJobs := get .Values "cronJobs" | default list | uniq }}
+{{- $policy := printf "etcdroll-hooks-%s" .Release.Namespace }}
+{{- range list "nodes" "policy" }}
+---
+{{ $.Files.Get (printf "files/jobs/%s.yaml" .) | replace "$(JOBS_PREFIX)" "" | replace "$(JOBS_NAMESPACE)" $.Release.Namespace }}
+{{- end }}
+{{- range $cronJobs }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: "{{ $policy }}.{{ . }}", labels: {app.kubernetes.io/part-of: etcdroll}}
+spec:
+  policyName: {{ $policy }}
+  validationActions: [Deny]
+  paramRef: {name: {{ quote . }}, parameterNotFoundAction: Deny}
+  matchResources: {objectSelector: {matchLabels: {etcdroll.dev/cronjob: {{ quote . }}}}}
+{{- end }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: {{ $policy }}, labels: {app.kubernetes.io/part-of: etcdroll}, annotations: {helm.sh/resource-policy: keep}}
+spec:
+  policyName: {{ $policy }}
+  validationActions: [Deny]
+  matchResources:
+    objectSelector:
+      matchExpressions:
+      - {key: etcdroll.dev/job, operator: In, values: [before, after-each]}
+      {{- with $cronJobs }}
+      - {key: etcdroll.dev/cronjob, operator: NotIn, values: {{ toJson . }}}
+      {{- end }}
+{{- end }}
