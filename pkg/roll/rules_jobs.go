@@ -197,10 +197,13 @@ func (v *view) blockRehearsal(job Job, words string) Decision {
 		job.Describe(v.o.Set)+" does not pass, so the member keeps running: "+words))
 }
 
-// withLatestWords also writes if only the message is new, but at most twice a minute, because Kubernetes changes its
-// words with every retry.
+// withLatestWords also writes if only the message is new, but not at once, because Kubernetes changes its words with
+// every retry.
 func (v *view) withLatestWords(d Decision) Decision {
-	const every = 30 * time.Second
+	every := 10 * time.Second
+	if d.Outcome == Blocked { // each write is also a Warning
+		every = 30 * time.Second
+	}
 	if d.Message == v.o.Status.Message || v.since(v.rec.Jobs.Reported) < every {
 		d = v.unlessReported(d)
 	}

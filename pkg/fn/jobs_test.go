@@ -1,0 +1,207 @@
+package fn
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+const (
+	firstMember  = "rehearsal, before, restart etcd-2, after-each etcd-2"
+	otherMembers = "rehearsal, restart etcd-1, after-each etcd-1, rehearsal, restart etcd-0, after-each etcd-0"
+	wholeRollout = firstMember + ", " + otherMembers
+)
+
+// jobScenarios say what people do during a rollout, and which Jobs and restarts must follow.
+var jobScenarios = map[string]struct {
+	play  func(*jobCluster)
+	story string
+}{
+	"undisturbed": {func(*jobCluster) {}, wholeRollout},
+	"new template during a hook": {func(c *jobCluster) {
+		c.runUntilJob("before")
+		c.StatefulSet.Status.UpdateRevision = "etcd-c"
+	}, "rehearsal, before, " + wholeRollout},
+	"revert during a rehearsal": {func(c *jobCluster) {
+		c.runUntilJob("rehearsal")
+		c.StatefulSet.Status.UpdateRevision = observetest.OldRevision
+	}, "rehearsal"},
+	"pause during a hook": {func(c *jobCluster) {
+		c.runUntilJob("before")
+		c.StatefulSet.Annotations[events.AnnotationPaused] = "true"
+		c.runUntil(nil)
+		c.wantStatus(roll.PhasePaused, roll.ReasonPaused, "", 0)
+		delete(c.StatefulSet.Annotations, events.AnnotationPaused)
+	}, wholeRollout},
+	"resume after the last hook has failed": {func(c *jobCluster) {
+		c.failing = "after-each etcd-0"
+		c.runUntil(nil)
+		c.wantStatus(roll.PhaseHalted, roll.ReasonHookFailed, "container check ended with exit code 2", 1)
+		c.StatefulSet.Annotations[events.AnnotationResume] = c.observed().Status.HaltID
+	}, wholeRollout + ", after-each etcd-0"},
+	"revert after a failed hook": {func(c *jobCluster) {
+		c.failing = "after-each etcd-2"
+		c.runUntil(nil)
+		c.wantStatus(roll.PhaseHalted, roll.ReasonHookFailed, "BackoffLimitExceeded", 1)
+		c.StatefulSet.Status.UpdateRevision = observetest.OldRevision
+	}, firstMember + ", " + firstMember},
+}
+
+// playWithFault plays the scenario, and calls fault at each checkpoint, with its number. It returns how many
+// checkpoints were passed until the last act of a person, and until the end.
+func playWithFault(t *testing.T, name string, fault func(c *jobCluster, checkpoint int)) (untilLastAct, all int) {
+	t.Helper()
+	c, scenario := newJobCluster(t), jobScenarios[name]
+	c.checkpoint = func(string) {
+		all++
+		fault(c, all)
+	}
+	scenario.play(c)
+	untilLastAct = all
+	c.runUntil(nil)
+	c.wantStatus(roll.PhaseConverged, "", "", 0)
+	if story := strings.Join(c.story, ", "); story != scenario.story {
+		t.Fatalf("\n got %s\nwant %s", story, scenario.story)
+	}
+	return untilLastAct, all
+}
+
+// The rollout runs once for each checkpoint, at which the process then dies. In a disturbed rollout, only the
+// checkpoints near the disturbance are new.
+// Case SS-33 in test/cases.
+func TestAKilledFunctionCreatesNoJobTwiceAndLeavesNone(t *testing.T) {
+	const near = 20
+	for name := range jobScenarios {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			first := 1
+			lastAct, last := playWithFault(t, name, func(*jobCluster, int) {})
+			if lastAct > 0 {
+				first, last = max(1, lastAct-near), min(last, lastAct+near)
+			}
+			for at := first; at <= last; at++ {
+				playWithFault(t, name, func(_ *jobCluster, checkpoint int) {
+					if checkpoint == at {
+						t.Logf("killed at checkpoint %d", at)
+						panic(errKilled)
+					}
+				})
+			}
+		})
+	}
+}
+
+// At every seventh checkpoint, a second process handles an event before the first goes on.
+func TestTwoFunctionsCreateNoJobTwiceAndLeaveNone(t *testing.T) {
+	const every = 7 // more than the checkpoints of one event, so that the second process is not overtaken too
+	for name := range jobScenarios {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for offset := range every {
+				playWithFault(t, name, func(c *jobCluster, checkpoint int) {
+					if checkpoint%every == offset {
+						c.send(divergedEvent())
+					}
+				})
+			}
+		})
+	}
+}
+
+func TestWithoutTheSettingsNoRequestIsAboutJobs(t *testing.T) {
+	c := newJobCluster(t)
+	c.ConfigMaps["roll"].Data["config.yaml"] = "cooldownSeconds: 0"
+	c.runUntil(nil)
+	c.wantStatus(roll.PhaseConverged, "", "", 0)
+	if slices.ContainsFunc(c.Calls, func(call string) bool { return strings.Contains(call, "job") }) {
+		t.Errorf("calls: %v", c.Calls)
+	}
+	for _, p := range c.patches {
+		if body := strings.ToLower(string(p.Body)); strings.Contains(body, "job") || strings.Contains(body, "aftereach") {
+			t.Errorf("patch %s", p.Body)
+		}
+	}
+}
+
+func TestAJobThatCannotStartBlocksUntilTheCauseIsGone(t *testing.T) {
+	always := func(err error) []error { return slices.Repeat([]error{err}, 1000) }
+	refusal := func(words string) error {
+		return apierrors.NewForbidden(batchv1.Resource("jobs"), "", errors.New(words))
+	}
+	for words, cause := range map[string]func(*jobCluster){
+		"the CronJob does not exist": func(c *jobCluster) { delete(c.cronJobs, "backup") },
+		"kubectl -n db annotate cronjob backup --overwrite etcdroll.dev/statefulset=etcd-b,etcd": func(c *jobCluster) {
+			c.cronJobs["backup"].Annotations[events.AnnotationStatefulSet] = "etcd-b"
+		},
+		"cannot start: set jobs: true": func(c *jobCluster) { c.Fails["try job"] = always(refusal(`User "fn" cannot create resource "jobs"`)) },
+		"the policy says no":           func(c *jobCluster) { c.Fails["try job"] = always(refusal("the policy says no")) },
+		"etcd-2: set jobs: true":       func(c *jobCluster) { c.Fails["list pods"] = always(forbidden("pods")) },
+	} {
+		t.Run(words, func(t *testing.T) {
+			c := newJobCluster(t)
+			cause(c)
+			c.runUntil(func() bool { return c.observed().Blocked() })
+			writes, since := len(c.patches), c.Now
+			c.runUntil(func() bool { return c.Now.Sub(since) > time.Minute })
+			c.wantStatus(roll.PhaseBlocked, roll.ReasonJobRefused, words, len(c.jobs))
+			if len(c.patches) != writes || c.newPods > 0 {
+				t.Fatalf("%d more writes and %d restarts while blocked", len(c.patches)-writes, c.newPods)
+			}
+			c.cronJobs, c.Fails = newJobCluster(t).cronJobs, nil
+			c.runUntil(nil)
+			if story := strings.Join(c.story, ", "); story != wholeRollout {
+				t.Error(story)
+			}
+		})
+	}
+}
+
+func TestAFailedRehearsalBlocksAndIsTriedAgain(t *testing.T) {
+	c := newJobCluster(t)
+	c.failing = "rehearsal"
+	c.runUntil(func() bool { return c.observed().Blocked() })
+	since := c.Now
+	c.runUntil(func() bool { return c.Now.Sub(since) > 4*time.Minute })
+	c.wantStatus(roll.PhaseBlocked, roll.ReasonRehearsalFailed, "flag provided but not defined: -x", 0)
+	c.runUntil(nil)
+	summary := c.observed().Record.Last()
+	if story := strings.Join(c.story, ", "); story != "rehearsal, "+wholeRollout || len(summary.Stops) != 1 || summary.Jobs.Rehearsals != 3 {
+		t.Errorf("%s; history %+v", story, summary)
+	}
+}
+
+func TestTheJobOfAnotherOwnerProvesNothingAndStays(t *testing.T) {
+	c := newJobCluster(t)
+	c.Fails["create job"] = []error{errors.New("connection reset")}
+	c.runUntil(func() bool { return c.Count("create job") == 1 })
+	other := &batchv1.Job{}
+	other.Name, other.UID = c.observed().Record.Jobs.Current.Name, "another"
+	c.jobs[other.Name] = other
+	c.runUntil(func() bool { return c.observed().Blocked() })
+	c.wantStatus(roll.PhaseBlocked, roll.ReasonJobRefused, "already exists", 1)
+}
+
+func TestTheJobOfAHookIsMadeFromItsCronJob(t *testing.T) {
+	c := newJobCluster(t)
+	spec := &c.cronJobs["check"].Spec.JobTemplate.Spec
+	spec.Suspend, spec.TTLSecondsAfterFinished, spec.ActiveDeadlineSeconds = new(true), new(int32(0)), new(int64(70))
+	c.runUntilJob("after-each etcd-2")
+	before, after := c.created[1], c.created[2]
+	if *before.Spec.ActiveDeadlineSeconds != 3600 || *after.Spec.ActiveDeadlineSeconds != 70 || after.Spec.Suspend != nil || *after.Spec.TTLSecondsAfterFinished != 86400 {
+		t.Errorf("specs %+v and %+v", before.Spec, after.Spec)
+	}
+	pod := after.Spec.Template
+	if after.Labels[events.LabelCronJob] != "check" || after.Annotations[events.AnnotationStatefulSet] != "etcd" || pod.Spec.Containers[0].Name != "check" ||
+		pod.Labels[events.LabelJob] != "after-each" || pod.Annotations[events.AnnotationRevision] != observetest.NewRevision {
+		t.Errorf("Job %+v", after)
+	}
+}
