@@ -81,7 +81,7 @@ func runner(etcd *corev1.Container, command podspec.Command) corev1.Container {
 	c := corev1.Container{
 		Name: "etcd-flags", Image: etcd.Image, ImagePullPolicy: etcd.ImagePullPolicy,
 		Command: []string{literal(command.Program)}, Args: []string{"--version"},
-		SecurityContext: etcd.SecurityContext.DeepCopy(), Resources: *etcd.Resources.DeepCopy(),
+		SecurityContext: etcd.SecurityContext.DeepCopy(), Resources: forVersion(etcd.Resources),
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 	}
 	for _, name := range []string{"PATH", "LD_LIBRARY_PATH", "ETCD_UNSUPPORTED_ARCH"} { // all that --version depends on

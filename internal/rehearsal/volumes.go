@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// volumes returns the volumes that show objects of the API. Any other kind may hold data.
+// volumes returns the volumes that show objects of the API, or an image. Any other kind may hold data.
 func (b *builder) volumes() (kept []corev1.Volume) {
 	containers := slices.Concat(b.template.Containers, b.template.InitContainers)
 	for _, v := range b.template.Volumes {
@@ -16,7 +16,7 @@ func (b *builder) volumes() (kept []corev1.Volume) {
 		mounted := slices.ContainsFunc(containers, func(c corev1.Container) bool { return mounts(c, v.Name) })
 		switch {
 		case replaced, v.EmptyDir != nil, v.VolumeSource == corev1.VolumeSource{}, b.usesClaimAlready(v):
-		case v.Secret == nil && v.ConfigMap == nil && v.DownwardAPI == nil && v.Projected == nil:
+		case v.Secret == nil && v.ConfigMap == nil && v.DownwardAPI == nil && v.Projected == nil && v.Image == nil:
 			b.skip("volume " + v.Name)
 		case mounted: // the kubelet ignores the others
 			if v.Projected != nil {
@@ -40,5 +40,5 @@ func (b *builder) usesClaimAlready(v corev1.Volume) bool {
 
 // isIssuedForPod is true for a token, certificates, and any source that Kubernetes adds later.
 func isIssuedForPod(s corev1.VolumeProjection) bool {
-	return s.Secret == nil && s.ConfigMap == nil && s.DownwardAPI == nil
+	return s.ServiceAccountToken != nil || s.Secret == nil && s.ConfigMap == nil && s.DownwardAPI == nil
 }

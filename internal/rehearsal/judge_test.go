@@ -1,0 +1,143 @@
+package rehearsal
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+const (
+	direct   = `{containers: [{name: etcd, command: [etcd]}]}`
+	byScript = `{containers: [{name: etcd, command: [sh, -c, etcd]}]}`
+	pulled   = `{terminated: {reason: StartError, exitCode: 128}}`
+	creating = `{waiting: {reason: ContainerCreating}}`
+)
+
+func jobOf(f Facts) *batchv1.Job {
+	job := &batchv1.Job{}
+	job.UID = "job"
+	job.Spec, _ = JobSpec(f)
+	return job
+}
+
+func podWith(t *testing.T, node, status string) []corev1.Pod {
+	return parse[[]corev1.Pod](t, `[{metadata: {uid: pod, ownerReferences: [{uid: job, controller: true}]},
+		spec: {nodeName: "`+node+`"}, status: {`+status+`}}]`)
+}
+
+func statuses(pull, flags string) string {
+	return `containerStatuses: [{name: injected, state: {running: {}}}, {name: etcd, state: ` + pull + `}, {name: etcd-flags, state: ` + flags + `}]`
+}
+
+func checkJudge(t *testing.T, job *batchv1.Job, pods []corev1.Pod, events string, want State, wantWords string) {
+	t.Helper()
+	state, words := Judge(job, pods, parse[[]corev1.Event](t, "["+events+"]"))
+	if state != want || !strings.HasSuffix(words, wantWords) || wantWords == "" && words != "" {
+		t.Errorf("%s %q, want %s and the end %q", state, words, want, wantWords)
+	}
+}
+
+func TestThePodShowsTheResult(t *testing.T) {
+	const (
+		accepted = `{terminated: {exitCode: 0}}`
+		missing  = `{terminated: {exitCode: 128, reason: StartError, message: executable file not found}}`
+		rejected = `{terminated: {exitCode: 2, message: "flag provided but not defined: -x\nUsage:\n"}}`
+		lost     = `{terminated: {exitCode: 137, reason: ContainerStatusUnknown}}`
+		noPull   = `{waiting: {reason: ImagePullBackOff, message: not found}}`
+		noMount  = `{involvedObject: {uid: pod}, reason: FailedMount, message: no Secret}`
+		thrice   = noMount + "," + noMount + "," + noMount
+	)
+	for name, c := range map[string]struct {
+		template, status, events string
+		want                     State
+		words                    string
+	}{
+		"all is well":             {direct, "phase: Failed, " + statuses(pulled, accepted), thrice, Passed, ""},
+		"CRI-O":                   {direct, statuses(`{waiting: {reason: CreateContainerError, message: "executable file x not found"}}`, accepted), "", Passed, ""},
+		"no status yet":           {direct, "", "", Running, "own"},
+		"one image is missing":    {direct, statuses(noPull, accepted), "", Stuck, "ImagePullBackOff: not found"},
+		"one image is on its way": {direct, statuses(creating, accepted), "", Running, "own"},
+		"a bad flag":              {byScript, statuses(noPull, rejected), "", Failed, "not defined: -x"},
+		"a wrong command":         {direct, statuses(pulled, missing), "", Failed, "executable file not found"},
+		"etcd needs its script":   {byScript, statuses(pulled, missing), "", Passed, "(executable file not found)"},
+		"evicted before the pull": {byScript, "phase: Failed, message: evicted, " + statuses(lost, lost), "", Failed, "evicted"},
+		"a missing Secret":        {direct, statuses(creating, creating), thrice, Stuck, "no Secret"},
+		"one failed mount":        {direct, statuses(creating, creating), noMount, Running, "own"},
+		"the Secret has come":     {direct, `conditions: [{type: PodReadyToStartContainers, status: "True"}]`, thrice, Running, "own"},
+		"events of another pod":   {direct, "", strings.ReplaceAll(thrice, "pod", "other"), Running, "own"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			checkJudge(t, jobOf(factsOf(t, c.template)), podWith(t, "own", c.status), c.events, c.want, c.words)
+		})
+	}
+}
+
+func TestOnlyAMemberThatMovesWaitsForANode(t *testing.T) {
+	pending := func(why string) []corev1.Pod {
+		return podWith(t, "", `conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: `+why+`}]`)
+	}
+	f := factsOf(t, direct)
+	checkJudge(t, jobOf(f), podWith(t, "", ""), "", Running, "not scheduled yet")
+	checkJudge(t, jobOf(f), pending("Too many pods"), "", Passed, "(Too many pods)")
+	checkJudge(t, jobOf(f), pending("untolerated taint"), "", Failed, "untolerated taint")
+	f.Node.Spec.Unschedulable = true
+	checkJudge(t, jobOf(f), pending("Insufficient cpu"), "", WaitsForNode, "Insufficient cpu")
+}
+
+func TestAJobWithoutItsPodShowsWhy(t *testing.T) {
+	refused := func(at, why string) string {
+		return `{involvedObject: {uid: job}, reason: FailedCreate, lastTimestamp: "2026-01-01T00:00:0` + at + `Z", message: "` + why + `"},`
+	}
+	job := jobOf(factsOf(t, direct))
+	foreign := podWith(t, "own", statuses(pulled, `{terminated: {exitCode: 0}}`))
+	foreign[0].OwnerReferences[0].UID = "earlier"
+	checkJudge(t, job, foreign, "", Running, "not created yet")
+	checkJudge(t, job, nil, refused("2", "violates PodSecurity")+refused("1", "no account"), Stuck, "violates PodSecurity")
+	checkJudge(t, job, nil, refused("1", "failed quota: q: must specify cpu"), Stuck, "must specify cpu")
+	checkJudge(t, job, nil, refused("1", "exceeded quota: q"), Passed, "(exceeded quota: q)")
+	checkJudge(t, job, nil, refused("1", "minimum cpu usage per Container is 1"), Passed, "is 1)")
+	checkJudge(t, job, nil, refused("1", "maximum cpu usage per Container is 1"), Stuck, "is 1")
+	job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue}}
+	checkJudge(t, job, nil, "", Failed, "before its result was read")
+}
+
+// ETCDROLL_ETCD lists the programs, as in v3.5.35=/path/to/etcd,v3.6.16=/path/to/another/etcd.
+func TestRealEtcdRejectsFlagsInItsOwnWords(t *testing.T) {
+	list, isSet := os.LookupEnv("ETCDROLL_ETCD")
+	if !isSet {
+		t.Skip("needs real etcd programs: run make test-etcd")
+	}
+	const keptByKubelet = 2048 // bytes at the end of the log
+	for entry := range strings.SplitSeq(strings.Trim(list, ","), ",") {
+		version, program, _ := strings.Cut(entry, "=")
+		for flags, words := range map[string]string{
+			"--name=a --version=false":      "",
+			"--log-level=loud":              "", // docs/rehearsal.md names this limit
+			"--bogus":                       "flag provided but not defined: -bogus",
+			"--heartbeat-interval=x":        `invalid value "x" for flag -heartbeat-interval: parse error`,
+			"--enable-pprof=x":              "for -enable-pprof: parse error",
+			"--listen-peer-urls=tcp://a:80": "tcp://a:80",
+			"--enable-pprof true":           "is not a valid flag",
+			"--name":                        "flag needs an argument: -name",
+		} {
+			t.Run(version+" "+flags, func(t *testing.T) {
+				job := jobOf(factsOf(t, `{containers: [{name: etcd, command: [sh, -c, "etcd `+flags+`"]}]}`))
+				etcd := exec.CommandContext(t.Context(), program, job.Spec.Template.Spec.Containers[1].Args...)
+				etcd.Dir = t.TempDir()
+				log, err := etcd.CombinedOutput()
+				if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
+					t.Fatal(err)
+				}
+				pods := podWith(t, "own", statuses(pulled, pulled))
+				pods[0].Status.ContainerStatuses[2].State.Terminated = &corev1.ContainerStateTerminated{
+					ExitCode: int32(etcd.ProcessState.ExitCode()), Message: string(log[max(0, len(log)-keptByKubelet):])}
+				checkJudge(t, job, pods, "", map[bool]State{true: Passed, false: Failed}[words == ""], words)
+			})
+		}
+	}
+}
