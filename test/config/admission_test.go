@@ -170,7 +170,7 @@ func checkAnswer(t *testing.T, err error, refusal string) {
 func validationMessage(t *testing.T, part string) string {
 	t.Helper()
 	var messages []string
-	for _, component := range []string{"admission", "function-changes", "repair-pods"} {
+	for _, component := range []string{"admission", "function-changes", "repair-pods", "jobs"} {
 		objects, err := overlay.Parse([]byte(read(t, "../../config/components/"+component+"/policy.yaml")))
 		must(t, err)
 		policies, err := overlay.OfKind[admissionv1.ValidatingAdmissionPolicy](objects, "ValidatingAdmissionPolicy")

@@ -29,7 +29,12 @@ const timeout = 60 * time.Second
 // eventually waits until the condition is true. After the timeout, the test fails with this text.
 func eventually(t *testing.T, failure string, condition func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(timeout); !condition(); time.Sleep(50 * time.Millisecond) {
+	eventuallyWithin(t, timeout, failure, condition)
+}
+
+func eventuallyWithin(t *testing.T, limit time.Duration, failure string, condition func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(limit); !condition(); time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal(failure)
 		}

@@ -27,6 +27,10 @@ var (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
+	if !cluster.Exists() { // the nodes have no internet access. If a download fails, only the test that needs it fails
+		_ = cluster.DownloadEtcdTools(context.Background())
+		_, _ = findPromtool(context.Background())
+	}
 	os.Exit(cluster.RunOnNodes(m, os.Stderr, *keepLogs, func(c *cluster.Cluster) { shared = c }, "helm"))
 }
 

@@ -49,8 +49,8 @@ spec:
     reason: Forbidden
   - expression: >-
       !variables.isNewRehearsal || !variables.pod.?automountServiceAccountToken.orValue(true) &&
-      !variables.pod.exists(field, field in ['hostNetwork', 'hostPID', 'hostIPC', 'nodeName', 'resourceClaims'])
-    message: a rehearsal has no ServiceAccount token and no access to its node
+      !variables.pod.exists(field, field in ['hostNetwork', 'hostPID', 'hostIPC', 'nodeName', 'resourceClaims', 'priorityClassName'])
+    message: a rehearsal has no ServiceAccount token, no access to its node and no PriorityClass
     reason: Forbidden
   - expression: >-
       !variables.isNewRehearsal || variables.pod.?volumes.orValue([]).all(volume,
@@ -58,6 +58,16 @@ spec:
       volume.?projected.?sources.orValue([]).all(source,
       source.all(field, field in ['secret', 'configMap', 'downwardAPI', 'clusterTrustBundle'])))
     message: a rehearsal has no volume with data, with files of the node or with a token
+    reason: Forbidden
+  # Labels would put the pod behind a Service, and annotations can ask a webhook to inject containers or Secrets.
+  - expression: >-
+      !variables.isNewRehearsal || variables.job.spec.template.metadata.?labels.orValue({}).all(key, key in
+      ['etcdroll.dev/job', 'job-name', 'controller-uid', 'batch.kubernetes.io/job-name', 'batch.kubernetes.io/controller-uid']) &&
+      variables.job.spec.template.metadata.?annotations.orValue({}).all(key, key.startsWith('etcdroll.dev/') ||
+      key.startsWith('container.apparmor.security.beta.kubernetes.io/') || key == 'openshift.io/required-scc' ||
+      key in ['sidecar.istio.io/inject', 'linkerd.io/inject', 'consul.hashicorp.com/connect-inject'] &&
+      variables.job.spec.template.metadata.annotations[key] in ['false', 'disabled'])
+    message: the pod of a rehearsal has no labels and annotations of other programs
     reason: Forbidden
   # The kubelet puts the value of a bad subPathExpr, which may come from a Secret, into an Event.
   - expression: >-
@@ -68,7 +78,8 @@ spec:
     reason: Forbidden
   - expression: >-
       !variables.isNewRehearsal || size(variables.running) <= 1 &&
-      variables.running.all(c, size(c.?command.orValue([])) == 1 && has(c.args) && c.args[0] == '--version')
+      variables.running.all(c, size(c.?command.orValue([])) == 1 && c.command[0].matches('(^|/)etcd$') &&
+      has(c.args) && c.args[0] == '--version')
     message: a rehearsal runs only etcd --version
     reason: Forbidden
   - expression: >-
