@@ -77,7 +77,7 @@ func playWithFault(t *testing.T, name string, fault func(c *jobCluster, checkpoi
 
 // The rollout runs once for each checkpoint, at which the process then dies. In a disturbed rollout, only the
 // checkpoints near the disturbance are new.
-// Case SS-33 in test/cases.
+// Case SS-42 in test/cases.
 func TestAKilledFunctionCreatesNoJobTwiceAndLeavesNone(t *testing.T) {
 	const near = 20
 	for name := range jobScenarios {

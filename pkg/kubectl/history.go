@@ -192,6 +192,7 @@ func (h history) rolloutLines(r roll.Summary, style terminal.Style) []string {
 		}
 		lines = append(lines, style.Wrap(first+": "+string(s.Reason)+": ", "      ", terminal.OneLine(s.Message))...)
 	}
+	lines = append(lines, jobLines(r.Jobs, style)...)
 	inOrder := func(a, b int) int { return r.Pods[a].Began.Compare(r.Pods[b].Began) }
 	for _, i := range slices.SortedFunc(maps.Keys(r.Pods), inOrder) {
 		lines = append(lines, "    "+h.set.PodName(i)+": "+replacementText(r.Pods[i], r.Attempts[i]))
@@ -206,6 +207,20 @@ func (h history) rolloutLines(r roll.Summary, style terminal.Style) []string {
 	return lines
 }
 
+// jobLines shows the rehearsals and hooks.before. A failure is among the stops.
+func jobLines(jobs roll.Jobs, style terminal.Style) (lines []string) {
+	if jobs.Rehearsals > 0 {
+		lines = append(lines, fmt.Sprintf("    rehearsals passed: %d", jobs.Rehearsals))
+	}
+	if len(jobs.NotChecked) > 0 {
+		lines = append(lines, style.Wrap("    not rehearsed: ", "      ", terminal.OneLine(strings.Join(jobs.NotChecked, "; ")))...)
+	}
+	if !jobs.Before.IsZero() {
+		lines = append(lines, "    hooks.before passed at "+timestamp(jobs.Before))
+	}
+	return lines
+}
+
 // replacementText says how long the replacement of a pod took.
 func replacementText(p roll.PodRecord, attempts int) string {
 	text := "not Ready"
@@ -214,6 +229,9 @@ func replacementText(p roll.PodRecord, attempts int) string {
 	}
 	if !p.Finished.IsZero() {
 		text += ", finished after " + elapsed(p.Began, p.Finished)
+	}
+	if !p.AfterEach.IsZero() {
+		text += ", hooks.afterEach passed after " + elapsed(p.Began, p.AfterEach)
 	}
 	if attempts > 1 {
 		text += fmt.Sprintf(", %d attempts", attempts)

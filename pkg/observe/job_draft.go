@@ -23,16 +23,16 @@ const jobTTLSeconds = 24 * 3600
 // draftJob builds the Job, and asks the API server whether it would accept it.
 func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted roll.Job) error {
 	s.Draft = &roll.JobDraft{Name: wanted.Name}
-	api, readsJobs := o.API.(JobReader)
-	if !readsJobs {
-		s.Draft.Problem = noJobReader
-		return nil
-	}
 	var job *batchv1.Job
 	var err error
-	if wanted.Kind == roll.JobRehearsal {
+	api, readsJobs := o.API.(JobReader)
+	switch {
+	case !readsJobs && !s.forPerson:
+		s.Draft.Problem = noJobReader
+	case !readsJobs: // the plugin judges a manifest
+	case wanted.Kind == roll.JobRehearsal:
 		job, err = o.draftRehearsal(ctx, api, s, wanted)
-	} else {
+	default:
 		job, err = draftHook(ctx, api, s, wanted)
 	}
 	if s.forPerson && s.Draft.Problem == "" { // a person's permissions say nothing about those of the function

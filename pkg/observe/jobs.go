@@ -44,7 +44,7 @@ func (o *Observer) readJob(ctx context.Context, s *Observation) *roll.JobStatus 
 	status := &roll.JobStatus{At: s.Now}
 	api, readsJobs := o.API.(JobReader)
 	if !readsJobs {
-		return &roll.JobStatus{At: s.Now, Denied: true, Words: noJobReader}
+		return &roll.JobStatus{At: s.Now, Denied: !s.forPerson, Words: noJobReader}
 	}
 	if err := o.judgeJob(ctx, api, s, status); err != nil {
 		status.State, status.Words = roll.JobUnknown, err.Error()

@@ -19,6 +19,7 @@
 //
 //   - Locked, and a pod is outdated. While a gate fails, etcdroll waits. If the member of the
 //     next pod leads, etcdroll moves the leadership. Then it lowers the partition.
+//   - Locked, and a Job runs: a rehearsal or a hook (rules_jobs.go). A failed rehearsal blocks, and a failed hook halts.
 //   - Unlocked, and the old pod still exists. Kubernetes deletes the pod. If this takes too
 //     long, a gate fails or the spec changes, etcdroll locks the StatefulSet again.
 //   - Unlocked, and the pod is missing. etcdroll locks the StatefulSet when the new pod exists.
@@ -93,4 +94,13 @@
 // rollout converges with at most the commands in its messages. A repair changes status.currentRevision and not the
 // partition (rules_promote.go), so neither a crash nor an apply can expose another pod, and the repaired member keeps
 // the new template if it is deleted again.
+//
+// I14, a healthy member stops only after the Jobs that the settings ask for have passed, and while no Job exists
+// (jobsBeforeMember). The rollout converges only after the last hook (view.owesAJob). Repairs and evictions wait for no Job.
+//
+// I15, no Job is created twice, and none is left behind. The record has room for one Job. A write announces its name, and
+// only the process whose write was accepted creates it, within CallWindow. If it is absent after that, the same name is
+// announced again, unless the Job was ever seen: then it has failed. Its result is written before it is deleted, and the
+// record forgets it only when it is gone and nobody may still create it (view.removeJob). If etcdroll cannot delete it,
+// or no longer manages the StatefulSet, Kubernetes deletes it a day after its end.
 package roll

@@ -20,7 +20,18 @@ var unreachableBecause = map[string]string{
 	"reason " + string(roll.ReasonNoCandidate):    "the gates CaughtUp and LinearizableRead fail before this rule",
 	"failed gate " + string(guard.ChangeSafe):     "the simulation has no pod specs to compare; pkg/observe tests it",
 	"failed gate " + string(guard.StatusCurrent):  "etcdroll waits for a new status before it checks the gates",
+
+	"rule a Job has changed":                       noJobs,
+	"rule a hook runs or is due":                   noJobs,
+	"rule a Job must pass first":                   noJobs,
+	"reason " + string(roll.ReasonRehearsing):      noJobs,
+	"reason " + string(roll.ReasonRehearsalFailed): noJobs,
+	"reason " + string(roll.ReasonRunningHook):     noJobs,
+	"reason " + string(roll.ReasonHookFailed):      noJobs,
+	"reason " + string(roll.ReasonJobRefused):      noJobs,
 }
+
+const noJobs = "the simulation has no Jobs; pkg/fn plays whole rollouts with them"
 
 // tooRare is reached by about one walk in 20,000, because a member of the simulation reaches all others or none.
 // test/e2e separates two.

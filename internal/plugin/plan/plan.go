@@ -40,6 +40,9 @@ type Plan struct {
 	PodsToReplace []string       `json:"podsToReplace"` // in this order
 	MovesToCome   *int           `json:"leaderMovesToCome,omitempty"`
 
+	Jobs       []string `json:"jobs,omitempty"`       // the rehearsal and the hooks that the settings ask for
+	NotChecked []string `json:"notChecked,omitempty"` // by the rehearsal
+
 	GatesFor      string                     `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
 	Gates         []gateResult               `json:"gates"`
 	Findings      []status.Finding           `json:"findings,omitempty"` // each cause of the gates that fail
@@ -57,7 +60,7 @@ type nextStep struct {
 	Step      string `json:"step,omitempty"`   // such as "replace"; "" if etcdroll only waits
 	Pod       string `json:"pod,omitempty"`
 	Partition *int   `json:"partition,omitempty"`
-	Call      string `json:"call,omitempty"` // the leader move or the deletion of a pod, if the step needs one
+	Call      string `json:"call,omitempty"` // the leader move, or what is created or deleted, if the step needs it
 
 	CurrentRevision string `json:"currentRevision,omitempty"` // that the step set-current-revision writes into the status
 }
@@ -188,6 +191,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status.Sta
 	}
 	p.Configuration = observed.Settings.Explain()
 	p.Notes = planNotes(observed, s)
+	p.Jobs, p.NotChecked = jobsToRun(observed), notChecked(observed, s)
 	return p
 }
 
@@ -234,6 +238,10 @@ func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep
 		n.Call = "ask member " + decision.Effect.From.String() + " to hand leadership to " + decision.Effect.To.String()
 	case roll.DeletePod:
 		n.Call = "delete pod " + observed.Set.PodName(decision.Effect.Index)
+	case roll.CreateJob:
+		n.Call = "create Job " + decision.Effect.Job
+	case roll.DeleteJob:
+		n.Call = "delete Job " + decision.Effect.Job
 	}
 	return n
 }

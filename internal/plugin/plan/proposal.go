@@ -142,6 +142,9 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 	for _, f := range forecast.Verdict.Notes() {
 		p.Notes = append(p.Notes, string(f.Gate)+": "+f.Note)
 	}
+	if jobs := jobsToRun(observed); len(jobs) > 0 && len(p.PodsToReplace) > 0 {
+		p.Notes = append(p.Notes, "the rollout runs these Jobs, which this command does not try: "+strings.Join(jobs, "; "))
+	}
 	if observed.Paused {
 		p.Notes = append(p.Notes, "the StatefulSet is paused, so no rollout begins before you resume it")
 	}

@@ -29,6 +29,12 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 	if len(p.PodsToReplace) > 0 {
 		add("still to replace", p.stepsToCome())
 	}
+	if len(p.Jobs) > 0 {
+		add("Jobs", strings.Join(p.Jobs, "; "))
+	}
+	if len(p.NotChecked) > 0 {
+		add("not rehearsed", terminal.OneLine(strings.Join(p.NotChecked, "; ")))
+	}
 	lines = append(lines, p.gateLines(style, all)...)
 	lines = append(lines, status.OverrideLines(style, p.Findings)...)
 	if all && len(p.Configuration) > 0 {

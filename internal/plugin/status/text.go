@@ -32,6 +32,12 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	if s.Step != nil && s.Phase != roll.PhaseHalted {
 		add("now", s.Step.String())
 	}
+	if s.Job != nil {
+		add("Job", s.Job.Name+", for "+s.Job.For)
+	}
+	if len(s.NotChecked) > 0 {
+		add("not rehearsed", terminal.OneLine(strings.Join(s.NotChecked, "; ")))
+	}
 	if s.Remedy != "" {
 		add("what to do", s.Remedy)
 	}

@@ -58,10 +58,13 @@ type Status struct {
 	Seconds     float64    `json:"secondsRolling,omitempty"`
 
 	Step     *stepStatus    `json:"step,omitempty"`
+	Job      *jobStatus     `json:"job,omitempty"`
 	Members  []memberStatus `json:"members,omitempty"`
 	Gates    []failedGate   `json:"blockedBy,omitempty"`
 	Findings []Finding      `json:"findings,omitempty"`
 	Notes    []string       `json:"notes,omitempty"`
+
+	NotChecked []string `json:"notChecked,omitempty"` // by the rehearsals of this rollout
 
 	age   time.Duration
 	Flags plugin.ClusterFlags `json:"-"`
@@ -111,6 +114,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		started := observed.Record.Started
 		s.Started, s.Seconds = &started, max(0, observed.Now.Sub(started).Seconds())
 		s.Step = newStepStatus(observed)
+		s.addJobs(observed)
 	}
 	if len(observed.Pods) > 0 {
 		s.countPods(observed)
