@@ -57,6 +57,9 @@ var keys = []key{
 
 	{path: "windows", about: "days and hours in which a restart may begin. Repairs and drains do not wait", read: readWindows, values: "a list, such as `" + windowExample + "`", at: func(s *Settings) any { return &s.Windows }},
 	{path: "holdBeforeLastMember", about: "the last member waits until the others have been up on the new template for this time, or until a person approves", read: readHold, values: holdValues, at: func(s *Settings) any { return &s.LastMember }},
+	{path: "rehearse", about: "before a member stops, try its new pod in a Job: admission, node, images, Secrets and the flags of etcd", at: func(s *Settings) any { return &s.Limits.Rehearse }},
+	{path: "hooks.before", about: "CronJob to run once before the first member stops. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.BeforeHook }},
+	{path: "hooks.afterEach", about: "CronJob to run after each replaced member is healthy. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.AfterEachHook }},
 
 	{path: "gates.noRecentElection.quietSeconds", about: "etcdroll waits for this time after an unplanned election of a leader", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.NoElectionFor }},
 	{path: "gates.caughtUp.maxLag", about: "if a member is at most this many entries behind the leader, etcdroll waits up to two seconds for it. If the member is further behind, the gate fails at once", max: math.MaxInt32, at: func(s *Settings) any { return &s.Limits.MaxLag }},

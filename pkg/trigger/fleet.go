@@ -51,9 +51,10 @@ func (r *rollout) update(key string, annotations map[string]string, observed rol
 	standsStill := (observed.NeedsPerson() || observed.Held() || observed.Scheduled()) && !observed.Set.Unlocked()
 	movedForEviction := observed.Record.Eviction != nil && len(observed.Record.Pods) == 0 // this begins no rollout
 	madeAStep := (observed.Record.Step != nil || len(observed.Record.Pods) > 0) && !movedForEviction
-	r.started = r.unfinished && !standsStill && observed.RecordUnfinished() && madeAStep
 	r.scheduled = observed.Scheduled()
 	r.stuck = observed.Blocked() || observed.NeedsPerson() || r.awaitsApproval || r.scheduled
+	ranAJob := observed.Record.Jobs.Begun() && !observed.Blocked() // a failed rehearsal must not hold back the others
+	r.started = r.unfinished && !standsStill && observed.RecordUnfinished() && (madeAStep || ranAJob)
 	r.updateStartAllowed(observed.Now)
 }
 
