@@ -33,7 +33,7 @@ install_packages() {
 
 check_kernel() {
   unshare --mount --net --ipc --uts --cgroup --pid --fork true ||
-    fail "make $target starts Kubernetes nodes, which needs the right to create namespaces. In a container, run it with --privileged."
+    fail "make $target starts Kubernetes nodes, which needs permission to create namespaces. In a container, run it with --privileged."
   unshare --net sh -ec 'ip link add br0 type bridge; ip link add one type veth peer name two; nft add table ip test' ||
     fail "make $target starts Kubernetes nodes, which need a kernel with bridge, veth and nf_tables. Try: modprobe -a bridge veth nf_tables"
 }

@@ -29,7 +29,7 @@ func restartCommand(c *plugin.CLI) *cobra.Command {
 away and waits until all other members are healthy. You can stop the command at any time.
 
 The command needs an installation with evictions=true. Without it, the command restarts nothing.
-You need the right to create pods/eviction.
+You need RBAC permission to create pods/eviction.
 
 Exit codes: 0 restarted, 1 error.`,
 		Example: "  kubectl etcdroll restart etcd etcd-2 -n prod",
