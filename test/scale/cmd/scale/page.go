@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/etcdroll/etcdroll/test/measure"
@@ -59,7 +60,12 @@ func table(rows map[int]row) string {
 			limit = "256 MiB"
 		}
 		r := rows[sets]
-		fmt.Fprintf(&b, "| %d | %s | %s MiB | %s %% of a core | %s ms | %s |\n", sets, limit, r["peak_scrape_mib"], r["idle_cpu_percent"], r["first_event_p50_ms"], r["machine"])
+		peak := 0.0 // the kernel's counter is not exact, so a later peak can be a little lower
+		for _, when := range []string{"start", "idle", "change", "scrape"} {
+			mib, _ := strconv.ParseFloat(r["peak_"+when+"_mib"], 64)
+			peak = max(peak, mib)
+		}
+		fmt.Fprintf(&b, "| %d | %s | %.1f MiB | %s %% of a core | %s ms | %s |\n", sets, limit, peak, r["idle_cpu_percent"], r["first_event_p50_ms"], r["machine"])
 	}
 	return b.String()
 }
