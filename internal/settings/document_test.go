@@ -71,6 +71,7 @@ var settingsGroups = []struct {
 	names []string
 }{
 	{"Speed and limits", []string{"cooldown", "readyTimeout", "healthTimeout", "autoResume", "allowDowntime"}},
+	{"Rehearsal and hooks", []string{"rehearse", "hooks."}},
 	{"Connection to the members", []string{"clientPort", "tls.", "auth.", "serviceName"}},
 	{"Gates", []string{"gates."}},
 	{"Steps", []string{"steps."}},

@@ -144,6 +144,7 @@ func TestAJobThatCannotStartBlocksUntilTheCauseIsGone(t *testing.T) {
 		},
 		"cannot start: set jobs: true": func(c *jobCluster) { c.Fails["try job"] = always(refusal(`User "fn" cannot create resource "jobs"`)) },
 		"the policy says no":           func(c *jobCluster) { c.Fails["try job"] = always(refusal("the policy says no")) },
+		"the webhook is down":          func(c *jobCluster) { c.Fails["try job"] = always(errors.New("the webhook is down")) },
 		"etcd-2: set jobs: true":       func(c *jobCluster) { c.Fails["list pods"] = always(forbidden("pods")) },
 	} {
 		t.Run(words, func(t *testing.T) {

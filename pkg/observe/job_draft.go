@@ -48,7 +48,7 @@ func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted roll.Job
 	switch {
 	case err == nil:
 		return nil
-	case !isRefusal(err):
+	case ctx.Err() != nil: // the event has run out of time. Any other error may last, so people must see it
 		return fmt.Errorf("prepare job %s/%s: %w", s.Target.Namespace, wanted.Name, err)
 	}
 	// The name changes with each write. In the message, it would cause the next write.
@@ -58,12 +58,6 @@ func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted roll.Job
 	}
 	s.Draft.Problem = safetext.OneLine(words, maxWords)
 	return nil
-}
-
-// isRefusal says that the same request would fail again. A webhook that is down causes an internal error.
-func isRefusal(err error) bool {
-	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) ||
-		apierrors.IsAlreadyExists(err) || apierrors.IsInternalError(err)
 }
 
 // asOwnJob adds what all Jobs of etcdroll have. The admission policy relies on it.

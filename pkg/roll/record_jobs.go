@@ -39,6 +39,7 @@ type Jobs struct {
 	Rehearsals int        `json:"rehearsals,omitempty"` // that have passed
 	NotChecked []string   `json:"notChecked,omitempty"` // by the rehearsals
 	Before     time.Time  `json:"before,omitzero"`      // when hooks.before has passed
+	Owed       []int      `json:"owed,omitempty"`       // pods that were outdated, and have not passed hooks.afterEach since
 	Reported   time.Time  `json:"reported,omitzero"`    // when the status last got new words about a Job
 }
 
@@ -147,6 +148,13 @@ func (r *Record) noteRehearsalOverride(o Observed) {
 	}
 }
 
+// noteOwedHooks makes hooks.afterEach follow also a pod that a person or a drain replaces.
+func (r *Record) noteOwedHooks(o Observed) {
+	if o.Limits.AfterEachHook != "" {
+		r.Jobs.Owed = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Jobs.Owed, o.Outdated()))))
+	}
+}
+
 // addNotChecked keeps each text once, and only as many as the record and the status have room for.
 func (j *Jobs) addNotChecked(texts ...string) {
 	const most, longest, more = 8, 200, "and more"
@@ -167,6 +175,6 @@ func (j *Jobs) addNotChecked(texts ...string) {
 
 // summary leaves out what only the rules need.
 func (j Jobs) summary() Jobs {
-	j.Current, j.Rehearsal, j.Reported = nil, nil, time.Time{}
+	j.Current, j.Rehearsal, j.Owed, j.Reported = nil, nil, nil, time.Time{}
 	return j
 }

@@ -36,6 +36,7 @@ func (r Record) updated(o Observed) Record {
 	r.endReplacement(o)
 	r.endPromotion(o)
 	r.noteRehearsalOverride(o)
+	r.noteOwedHooks(o)
 	return r
 }
 

@@ -3,6 +3,7 @@ package roll
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -124,6 +125,7 @@ func (v *view) jobPassed(job Job) Decision {
 	case JobBefore:
 		r.Jobs.Before = at
 	case JobAfterEach:
+		r.Jobs.Owed = slices.DeleteFunc(slices.Clone(r.Jobs.Owed), func(i int) bool { return i == job.Index })
 		if times, replaced := r.Pods[job.Index]; replaced && !times.Began.After(job.Started) {
 			times.AfterEach = at
 			r.Pods[job.Index] = times

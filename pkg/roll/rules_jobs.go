@@ -3,7 +3,6 @@ package roll
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -75,7 +74,7 @@ func (v *view) lastRehearsal(job Job) *Rehearsal {
 	return nil
 }
 
-// hasNewPod says that etcdroll's replacement of the pod has taken place.
+// hasNewPod says that the pod runs the new revision.
 func (v *view) hasNewPod(index int) bool { return v.o.Pod(index).Exists && !v.o.OutdatedAt(index) }
 
 // beforeHasPassed is true for the rest of the rollout if a member was replaced in time.
@@ -84,8 +83,9 @@ func (v *view) beforeHasPassed() bool {
 	if at.IsZero() {
 		return false
 	}
-	for i, times := range v.rec.Pods {
-		if !times.Began.Before(at) && v.hasNewPod(i) {
+	inTime := func(t time.Time) bool { return !t.Before(at) && t.Sub(at) < beforeLasts }
+	for i, pod := range v.o.Pods {
+		if v.hasNewPod(i) && (inTime(v.rec.Pods[i].Began) || inTime(pod.Created)) { // a person may have deleted the pod
 			return true
 		}
 	}
@@ -97,8 +97,9 @@ func (v *view) dueAfterEach() (job Job, due bool) {
 	if v.o.Limits.AfterEachHook == "" {
 		return Job{}, false
 	}
-	for _, i := range slices.Sorted(maps.Keys(v.rec.Pods)) {
-		if v.rec.Pods[i].AfterEach.IsZero() && v.hasNewPod(i) {
+	for i := range v.o.Set.PodCount() {
+		times, replaced := v.rec.Pods[i]
+		if (replaced && times.AfterEach.IsZero() || slices.Contains(v.rec.Jobs.Owed, i)) && v.hasNewPod(i) {
 			return Job{Kind: JobAfterEach, Index: i, CronJob: v.o.Limits.AfterEachHook}, true
 		}
 	}

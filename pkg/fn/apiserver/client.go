@@ -143,7 +143,7 @@ func get[T any, P interface {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	object := P(new(T))
-	if err := client.Get().Namespace(namespace).Resource(resource).Name(name).Do(ctx).Into(object); err != nil {
+	if err := client.Get().NamespaceIfScoped(namespace, namespace != "").Resource(resource).Name(name).Do(ctx).Into(object); err != nil {
 		return nil, addMissingPermission(err, "get", resource, namespace)
 	}
 	return object, nil

@@ -1,0 +1,39 @@
+package kubectl
+
+import (
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+func TestPlanShowsTheJobsAndCreatesNone(t *testing.T) {
+	p, code := runPlan(t, clusterWithConfig(changeTemplate, "rehearse: true\nhooks: {before: backup, afterEach: check}"))
+	if code != plugin.ExitDone || !strings.HasPrefix(p.Next.Call, "create Job etcd-rehearsal-") || len(p.Jobs) != 3 {
+		t.Errorf("exit code %d, next %+v, Jobs %q", code, p.Next, p.Jobs)
+	}
+}
+
+func TestTheCommandsShowTheJobAndWhatWasNotRehearsed(t *testing.T) {
+	backingUp := func(set *appsv1.StatefulSet) {
+		changeTemplate(set)
+		set.Annotations[events.AnnotationPhase] = "Rolling"
+		set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","started":"2026-11-30T11:54:00Z",` +
+			`"jobs":{"rehearsals":1,"notChecked":["hostPath"],"current":{"kind":"before","name":"etcd-before-1","target":"` + newRevision +
+			`","index":-1,"cronJob":"backup","seen":true}}}`
+	}
+	for command, want := range map[string]string{
+		"status":  "Job: etcd-before-1, for hooks.before (CronJob backup)",
+		"plan":    "Jobs: CronJob backup before the first member",
+		"history": "rehearsals passed: 1",
+	} {
+		cluster := clusterWithConfig(backingUp, "hooks.before: backup")
+		code, text := cluster.run(t, command, "etcd")
+		if out := cluster.out.String(); code != plugin.ExitDone || !strings.Contains(out, want) || !strings.Contains(out, "not rehearsed: hostPath") {
+			t.Errorf("%s: exit code %d %s:\n%s", command, code, text, out)
+		}
+	}
+}
