@@ -200,6 +200,9 @@ func TestTheJobOfAHookIsMadeFromItsCronJob(t *testing.T) {
 	if *before.Spec.ActiveDeadlineSeconds != 3600 || *after.Spec.ActiveDeadlineSeconds != 70 || after.Spec.Suspend != nil || *after.Spec.TTLSecondsAfterFinished != 86400 {
 		t.Errorf("specs %+v and %+v", before.Spec, after.Spec)
 	}
+	if c.created[0].Spec.ActiveDeadlineSeconds == nil {
+		t.Error("a stuck rehearsal would never end")
+	}
 	pod := after.Spec.Template
 	if after.Labels[events.LabelCronJob] != "check" || after.Annotations[events.AnnotationStatefulSet] != "etcd" || pod.Spec.Containers[0].Name != "check" ||
 		pod.Labels[events.LabelJob] != "after-each" || pod.Annotations[events.AnnotationRevision] != observetest.NewRevision {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -100,6 +101,8 @@ func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observa
 	for _, text := range notChecked {
 		s.Draft.NotChecked = append(s.Draft.NotChecked, safetext.OneLine(text, maxWords))
 	}
+	// The rules give a stuck rehearsal up earlier. This ends one that etcdroll can no longer delete, so that its TTL begins.
+	spec.ActiveDeadlineSeconds = new(int64((s.Limits.ReadyTimeout + 2*time.Hour).Seconds()))
 	return &batchv1.Job{Spec: spec}, nil
 }
 
