@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/internal/safetext"
@@ -58,7 +59,8 @@ func (b *builder) tryFlags(pod *corev1.PodTemplateSpec) {
 	for slices.ContainsFunc(pod.Spec.Containers, func(other corev1.Container) bool { return other.Name == c.Name }) {
 		c.Name += "-2"
 	}
-	if command.Direct {
+	// A program with file capabilities does not start without them.
+	if command.Direct && equality.Semantic.DeepEqual(c.SecurityContext, b.member.Etcd.Container.SecurityContext) {
 		pod.Annotations[annotationMustStart] = c.Name
 	}
 	for _, flag := range command.Flags {

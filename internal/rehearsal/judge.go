@@ -139,7 +139,7 @@ func judgeContainer(c *corev1.Container, s corev1.ContainerState, mustStart bool
 	case mustStart || flagError.MatchString(words):
 		return Failed, "etcd does not start: " + words
 	}
-	return Passed, "etcd's flags, because etcd does not run without its start script (" + words + ")"
+	return Passed, "etcd's flags, because etcd does not run without its script or privileges (" + words + ")"
 }
 
 // etcdError takes the cause out of the end of etcd's log. A usage text follows it, or a line of JSON holds it.

@@ -14,6 +14,7 @@ import (
 const (
 	direct   = `{containers: [{name: etcd, command: [etcd]}]}`
 	byScript = `{containers: [{name: etcd, command: [sh, -c, etcd]}]}`
+	withCaps = `{containers: [{name: etcd, command: [etcd], securityContext: {capabilities: {add: [IPC_LOCK]}}}]}`
 	pulled   = `{terminated: {reason: StartError, exitCode: 128}}`
 	creating = `{waiting: {reason: ContainerCreating}}`
 )
@@ -66,6 +67,7 @@ func TestThePodShowsTheResult(t *testing.T) {
 		"a bad flag":              {byScript, statuses(noPull, rejected), "", Failed, "not defined: -x"},
 		"a wrong command":         {direct, statuses(pulled, missing), "", Failed, "executable file not found"},
 		"etcd needs its script":   {byScript, statuses(pulled, missing), "", Passed, "(executable file not found)"},
+		"etcd needs capabilities": {withCaps, statuses(pulled, missing), "", Passed, "(executable file not found)"},
 		"evicted before the pull": {byScript, "phase: Failed, message: evicted, " + statuses(lost, lost), "", Failed, "evicted"},
 		"a missing Secret":        {direct, statuses(creating, creating), thrice, Stuck, "no Secret"},
 		"one failed mount":        {direct, statuses(creating, creating), noMount, Running, "own"},
