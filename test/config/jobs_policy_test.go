@@ -2,6 +2,7 @@ package config
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdroll/etcdroll/internal/rehearsal"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 )
 
@@ -199,6 +201,36 @@ func TestTheFunctionCreatesOnlyHarmlessRehearsals(t *testing.T) {
 	})
 }
 
+// The template has much that the policy refuses.
+func TestThePolicyAcceptsTheRehearsalOfADemandingTemplate(t *testing.T) {
+	j, set := installJobs(t), plainSet("etcd", 3, 3)
+	must(t, yaml.UnmarshalStrict([]byte(`
+metadata:
+  annotations: {linkerd.io/inject: enabled, example.com/inject: a, openshift.io/required-scc: privileged}
+spec:
+  hostNetwork: true
+  priorityClassName: system-node-critical
+  initContainers: [{name: init, image: a, command: [sh, -c, a], restartPolicy: Always}]
+  containers:
+  - name: etcd
+    image: etcd
+    command: [/usr/local/bin/etcd, --name=a, --data-dir=/data]
+    env: [{name: A, valueFrom: {secretKeyRef: {name: auth, key: password}}}]
+    envFrom: [{secretRef: {name: auth}}]
+    ports: [{containerPort: 2379}]
+    livenessProbe: {tcpSocket: {port: 2379}}
+    securityContext: {privileged: true, capabilities: {add: [SYS_NICE]}}
+    volumeMounts: [{name: data, mountPath: /data, subPathExpr: $(A)}, {name: certs, mountPath: /certs}]
+  volumes:
+  - {name: data, hostPath: {path: /var/lib/etcd}}
+  - {name: certs, projected: {sources: [{secret: {name: certs}}, {serviceAccountToken: {path: token}}]}}`), &set.Spec.Template))
+	spec, _ := rehearsal.JobSpec(rehearsal.Facts{Set: set})
+	if !slices.ContainsFunc(spec.Template.Spec.Containers, func(c corev1.Container) bool { return len(c.Args) > 0 }) {
+		t.Fatal("the rehearsal does not run etcd")
+	}
+	checkAnswer(t, j.tryCreate(j.job(map[string]string{"etcdroll.dev/job": "rehearsal"}, spec)), "")
+}
+
 func TestTheFunctionCreatesOnlyHooksThatCopyAListedCronJob(t *testing.T) {
 	j := installJobs(t)
 	checkExpressions(t, "etcdroll-hooks-"+j.ns)
@@ -250,6 +282,7 @@ func TestTheFunctionDeletesOnlyItsOwnJobs(t *testing.T) {
 	j := installJobs(t)
 	owner, err := shared.Client.AppsV1().StatefulSets(j.ns).Create(t.Context(), plainSet("etcd", 0, 0), metav1.CreateOptions{})
 	must(t, err)
+	options := metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}, PropagationPolicy: new(metav1.DeletePropagationBackground)}
 	for name, refusal := range map[string]string{"own": "", "no-label": refusesForeignJobs, "no-owner": refusesForeignJobs} {
 		job := j.rehearsal()
 		job.Name, job.Spec.Suspend, job.OwnerReferences[0].UID = name, new(true), owner.UID
@@ -262,7 +295,7 @@ func TestTheFunctionDeletesOnlyItsOwnJobs(t *testing.T) {
 		}
 		_, err := shared.Client.BatchV1().Jobs(j.ns).Create(t.Context(), job, metav1.CreateOptions{}) // the policy limits nobody else
 		must(t, err)
-		checkAnswer(t, j.client.BatchV1().Jobs(j.ns).Delete(t.Context(), name, metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}), refusal)
+		checkAnswer(t, j.client.BatchV1().Jobs(j.ns).Delete(t.Context(), name, options), refusal)
 	}
 }
 

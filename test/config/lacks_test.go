@@ -207,12 +207,18 @@ func manage(t *testing.T, p *product.Installation, o etcdset.Options) *etcdset.S
 	o.Namespace = p.Namespace
 	set, err := etcdset.Create(t.Context(), shared.Client, o)
 	must(t, err)
+	startManaging(t, p)
+	return set
+}
+
+// startManaging starts etcdroll, and returns its function once the StatefulSet has converged.
+func startManaging(t *testing.T, p *product.Installation) *product.Part {
 	function := startFunction(t, p)
 	trigger, err := p.StartTrigger(function.URL, "--leader-elect=false")
 	must(t, err)
 	t.Cleanup(trigger.Stop)
 	eventually(t, "etcdroll has not marked the StatefulSet as converged", func() bool { return annotations(t, p)[events.AnnotationPhase] == string(roll.PhaseConverged) })
-	return set
+	return function
 }
 
 // waitForMessage waits until the StatefulSet has this reason, and a message with these values.

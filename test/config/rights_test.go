@@ -42,12 +42,25 @@ var checksWithoutRight = map[right]func(*testing.T, *product.Installation, right
 	{"etcdroll-pod-delete", "pods", "delete"}:            checkDeleteCommandIsShown,
 
 	{"etcdroll-set-current-revision", "statefulsets/status", "patch"}: checkRepairCommandIsShown,
+
+	{"etcdroll-jobs", "jobs", "create"}:                checkJobIsRefused(withRehearsal),
+	{"etcdroll-jobs", "jobs", "get"}:                   checkJobIsRefused(withRehearsal),
+	{"etcdroll-jobs", "jobs", "delete"}:                checkJobIsLeft,
+	{"etcdroll-jobs", "cronjobs", "get"}:               checkJobIsRefused(withHook),
+	{"etcdroll-jobs", "pods", "list"}:                  checkJobIsRefused(withRehearsal),
+	{"etcdroll-jobs", "persistentvolumeclaims", "get"}: checkZoneIsNotChecked,
+}
+
+func allRights(ns string) overlay.Overlay {
+	o := overlay.Rights(ns, overlay.WithPodDelete, secretName, "etcd-auth")
+	o.Components = append(o.Components, "jobs")
+	return o
 }
 
 // For each right in turn, this installs etcdroll without it. The program that needs the
 // right must name it.
 func TestEachMissingRightIsNamed(t *testing.T) {
-	objects, err := overlay.Render(t.Context(), shared, overlay.Rights("any", overlay.WithPodDelete, secretName, "etcd-auth"))
+	objects, err := overlay.Render(t.Context(), shared, allRights("any"))
 	must(t, err)
 	roles, err := overlay.OfKind[rbacv1.Role](objects, "Role")
 	must(t, err)
@@ -83,7 +96,7 @@ func testWithout(t *testing.T, r right) {
 func installWithout(t *testing.T, r right) *product.Installation {
 	t.Helper()
 	ns := newNamespace(t)
-	objects, err := overlay.Render(t.Context(), shared, overlay.Rights(ns, overlay.WithPodDelete, secretName, "etcd-auth"))
+	objects, err := overlay.Render(t.Context(), shared, allRights(ns))
 	must(t, err)
 	for _, object := range objects {
 		if object.GetKind() == "Role" && object.GetName() == r.role {

@@ -104,8 +104,8 @@ spec:
   validationActions: [Deny]
   matchResources: {objectSelector: {}} # all Jobs. The component elsewhere adds a namespace
 ---
-# Helm keeps this policy and one binding. When the last policy with CronJobs as parameters is deleted, the API server stops
-# its cache of CronJobs, and starts it again only after its own restart. A later installation could run no new hook.
+# Helm keeps this policy and one binding. When the last binding for CronJobs as parameters is deleted, the API server stops
+# updating its cache of them until it restarts (kubernetes/kubernetes#130887). A later installation would see old CronJobs.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -143,16 +143,17 @@ func (o *adoptOptions) claimFields(ctx context.Context, c *plugin.Cluster, set *
 	return set, []check.Finding{{Severity: check.Note, Code: "FieldManagerChanged", What: "this command has moved " + moves}}, err
 }
 
-// optionalParts says what the installation lacks for a bad day.
+// optionalParts says what the installation lacks for the settings, and for a bad day.
 func optionalParts(ctx context.Context, c *plugin.Cluster, facts adoptFacts) []check.Finding {
-	switch in := facts.installation; {
-	case in.Found == guard.No:
+	in := facts.installation
+	if in.Found == guard.No {
 		return nil
-	case facts.observed.Set.Strategy == guard.OnDelete: // has no lock, and checkRights demands the right to delete pods
-		return in.OnDeleteNotes(ctx, c)
-	default:
-		return append(in.RepairNotes(ctx, c), in.LockNotes(ctx, c)...)
 	}
+	notes := in.JobNotes(ctx, c, facts.set.Name, facts.observed.Limits)
+	if facts.observed.Set.Strategy == guard.OnDelete { // has no lock, and checkRights demands the right to delete pods
+		return append(notes, in.OnDeleteNotes(ctx, c)...)
+	}
+	return append(append(notes, in.RepairNotes(ctx, c)...), in.LockNotes(ctx, c)...)
 }
 
 // adopted is the result if the StatefulSet was changed.

@@ -23,11 +23,16 @@ import (
 func (in *Installation) RepairRights(ctx context.Context, c *plugin.Cluster) (mayDelete, maySetRevision guard.Answer) {
 	deletePods := Right{Verb: "delete", Resource: "pods"}
 	setRevision := Right{Verb: "patch", Group: "apps", Resource: "statefulsets", Subresource: "status"}
-	if in.Found == guard.Yes || in.Found == guard.Unknown && in.hasObjects { // otherwise the function's ServiceAccount is not known
+	if in.knowsAccount() {
 		_ = in.checkRight(ctx, c, &deletePods)
 		_ = in.checkRight(ctx, c, &setRevision)
 	}
 	return deletePods.Allowed, setRevision.Allowed
+}
+
+// knowsAccount reports whether the function's ServiceAccount is known.
+func (in *Installation) knowsAccount() bool {
+	return in.Found == guard.Yes || in.Found == guard.Unknown && in.hasObjects
 }
 
 // RepairNotes says which repairs need a command of a person, because the function lacks a right.

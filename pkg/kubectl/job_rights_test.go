@@ -1,0 +1,36 @@
+package kubectl
+
+import (
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+func TestAdoptAndDoctorSayThatASettingLacksThePermissionForJobs(t *testing.T) {
+	usesConfig := func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{events.AnnotationConfig: "roll"} }
+	for name, c := range map[string]struct{ config, denied, want string }{
+		"a rehearsal":    {"rehearse: true", "create jobs/", "db/etcd uses rehearse,"},
+		"a first hook":   {"hooks: {before: backup}", "create jobs/", "cronJobs"},
+		"a later hook":   {"hooks: {afterEach: check}", "create jobs/", "db/etcd uses hooks,"},
+		"other settings": {"rehearse: false", "create jobs/", ""},
+		"the permission": {"rehearse: true", "", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for command, cluster := range map[string]*testCluster{
+				"adopt etcd": clusterWithEtcdroll(unmanagedStatefulSet(usesConfig)),
+				"doctor":     doctorCluster(func(o *installedObjects) { withConfigMap(o.set) }),
+			} {
+				cluster.add(t, append(mutatingLock("db"), configMap(c.config))...)
+				denyRollFn(cluster, c.denied)
+				codes, notes := notesAboutOptionalParts(t, cluster, strings.Fields(command)...)
+				if c.want == "" && codes != "" ||
+					c.want != "" && (codes != "MayNotCreateJobs" || !strings.Contains(notes[0].What+notes[0].Remedy, c.want)) {
+					t.Errorf("%s: want %q: %v", command, c.want, notes)
+				}
+			}
+		})
+	}
+}

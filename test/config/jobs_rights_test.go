@@ -1,0 +1,49 @@
+package config
+
+import (
+	"maps"
+	"strconv"
+	"testing"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
+	"github.com/etcdroll/etcdroll/test/e2e/product"
+)
+
+var (
+	withRehearsal = map[string]any{"rehearse": true}
+	withHook      = map[string]any{"hooks": map[string]any{"before": "etcd-snapshot"}}
+)
+
+func startRolloutWith(t *testing.T, p *product.Installation, settings map[string]any) {
+	config := etcdset.ShortTimeouts()
+	maps.Copy(config, settings)
+	must(t, manageOneMember(t, p, config, nil).Edit(t.Context(), etcdset.WithEnv("ROLLOUT", "1")))
+}
+
+// checkJobIsRefused returns a check that a rollout with these settings is blocked, and names the right and the chart's value.
+func checkJobIsRefused(settings map[string]any) func(*testing.T, *product.Installation, right) {
+	return func(t *testing.T, p *product.Installation, r right) {
+		startRolloutWith(t, p, settings)
+		waitForMessage(t, p, "JobRefused", "jobs: true", "cannot "+r.verb, strconv.Quote(r.resource))
+	}
+}
+
+// checkJobIsLeft checks that a Job which etcdroll cannot delete is named in the log.
+func checkJobIsLeft(t *testing.T, p *product.Installation, r right) {
+	config := etcdset.ShortTimeouts()
+	config["rehearse"], config["allowDowntime"] = true, true
+	set, err := etcdset.Create(t.Context(), shared.Client, etcdset.Options{Namespace: p.Namespace, Replicas: 1, Config: config})
+	must(t, err)
+	function := startManaging(t, p)
+	must(t, set.Edit(t.Context(), etcdset.WithEnv("ROLLOUT", "1")))
+	eventually(t, "the log does not name the right", func() bool { return lineAbout(read(t, function.Log()), r) != "" })
+}
+
+// checkZoneIsNotChecked checks that the rehearsal says what it leaves out, if it cannot find the member's volume.
+func checkZoneIsNotChecked(t *testing.T, p *product.Installation, _ right) {
+	startRolloutWith(t, p, withRehearsal)
+	eventually(t, "the rollout does not say that the zone is not checked", func() bool {
+		return containsAll(annotations(t, p)[events.AnnotationRollout], "the zone of the member's volume")
+	})
+}
