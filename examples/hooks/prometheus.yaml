@@ -32,10 +32,12 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: POD
               valueFrom: {fieldRef: {fieldPath: "metadata.annotations['etcdroll.dev/pod']"}}
-            - name: QUERY # returns a series only if all is well, so it must not use the modifier bool
+            # Returns a series only if all is well, so it must not use the modifier bool. A quotient or a quantile would be
+            # NaN while nobody writes, and fail.
+            - name: QUERY
               value: >-
-                histogram_quantile(0.99, sum by (le) (rate(
-                etcd_disk_wal_fsync_duration_seconds_bucket{namespace="$(NAMESPACE)", pod="$(POD)"}[$(WINDOW)s]))) < 0.1
+                rate(etcd_disk_wal_fsync_duration_seconds_sum{namespace="$(NAMESPACE)", pod="$(POD)"}[$(WINDOW)s]) <= 0.025 *
+                rate(etcd_disk_wal_fsync_duration_seconds_count{namespace="$(NAMESPACE)", pod="$(POD)"}[$(WINDOW)s])
             command:
             - /bin/sh
             - -ec

@@ -3,9 +3,11 @@ package config
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,6 +17,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
+	"github.com/etcdroll/etcdroll/test/e2e/writer"
 )
 
 // findPromtool may download Prometheus, which works only outside the cluster's network.
@@ -175,7 +178,7 @@ func TestTheQueryOfTheExamplePassesOrHaltsTheRollout(t *testing.T) {
 	e.kubectl("", "wait", "pod/prometheus", "--for=condition=Ready", "--timeout=2m")
 	withLimit := func(seconds string) {
 		e.apply("prometheus.yaml", "quay.io/prometheus/prometheus:v3.5.0", image, "prometheus-operated.monitoring", "prometheus",
-			`"120"`, `"8"`, "< 0.1", "< "+seconds)
+			`"120"`, `"8"`, "<= 0.025", "<= "+seconds)
 	}
 
 	withLimit("10") // the disk of a busy machine can be slower than the example allows
@@ -183,7 +186,12 @@ func TestTheQueryOfTheExamplePassesOrHaltsTheRollout(t *testing.T) {
 		t.Fatal(written)
 	}
 
-	withLimit("0")
+	withLimit("0") // fails only while somebody writes
+	endpoints, err := e.set.Endpoints(t.Context())
+	must(t, err)
+	w, err := writer.Start(slices.Collect(maps.Values(endpoints)), 5)
+	must(t, err)
+	defer func() { must(t, w.Stop(t.Context())) }()
 	written := e.rollOut("2")
 	t.Log(written[events.AnnotationMessage])
 	if written[events.AnnotationHaltID] == "" || !strings.Contains(written[events.AnnotationMessage], "etcd-check") {
