@@ -70,7 +70,7 @@ func TestJobsDecideForEachState(t *testing.T) {
 		"no Job while a gate fails":    {with(start, silent(1)), Blocked, ReasonMemberUnreachable, NoEffect, ""},
 		"the creation is under way":    {announced(start), Waiting, ReasonRehearsing, NoEffect, "being created"},
 		"read before the window ended": {with(announced(start), later(pastCallWindow)), Waiting, ReasonRehearsing, NoEffect, "being created"},
-		"the creation was lost":        {with(announced(start), later(pastCallWindow), absent), Stepped, ReasonRehearsing, CreateJob, announced(start).Record.Jobs.Current.Name},
+		"the creation was lost":        {with(announced(start), later(pastCallWindow), absent), Stepped, ReasonRehearsing, CreateJob, admitted(start).Effect.Job},
 		"a Job has vanished":           {with(backingUp, later(pastCallWindow), absent), Waiting, ReasonRunningHook, NoEffect, "was deleted before"},
 		"the Job cannot be read":       {with(rehearsing, jobIs(JobUnknown, "timeout")), Waiting, ReasonRehearsing, NoEffect, "timeout"},
 		"no node yet":                  {with(rehearsing, jobIs(JobRunning, "0/3 nodes")), Waiting, ReasonRehearsing, NoEffect, "0/3 nodes"},
