@@ -72,6 +72,7 @@ var settingsGroups = []struct {
 }{
 	{"Speed and limits", []string{"cooldown", "readyTimeout", "healthTimeout", "autoResume", "allowDowntime"}},
 	{"The time of a restart", []string{"windows", "holdBeforeLastMember"}},
+	{"Rehearsal and hooks", []string{"rehearse", "hooks."}},
 	{"Connection to the members", []string{"clientPort", "tls.", "auth.", "serviceName"}},
 	{"Gates", []string{"gates."}},
 	{"Steps", []string{"steps."}},
