@@ -22,7 +22,7 @@ const (
 // hits the leader.
 func (d day) disturb(r *upgrade.Rollout) {
 	switch d {
-	case healthy:
+	case healthy, slowPull, lateNode:
 		return
 	case cutOff:
 		r.Disturb = func(ctx context.Context, watch *observer.Observer) error { return fault.CutOff(ctx, watch.Pod(0)) }

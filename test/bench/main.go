@@ -53,6 +53,7 @@ func (o options) execute() error {
 		if saved, err = readRuns(o.docs); err != nil {
 			return err
 		}
+		saved = saved.withoutHalfPairs()
 	}
 	if cluster.Exists() {
 		cluster.RunProgram(func(ctx context.Context, c *cluster.Cluster) error {

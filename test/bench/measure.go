@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
@@ -18,7 +20,8 @@ import (
 )
 
 const (
-	namespace = "bench"
+	namespace   = "bench"
+	etcdVersion = "3.6.16"
 	// stagger keeps the rows from starting their pods at the same moment.
 	stagger = 3 * time.Second
 	// rolloutsAtOnce is what two processors can take. With more, the pauses and durations are those of the machine.
@@ -29,7 +32,9 @@ const (
 type bench struct {
 	options
 	*cluster.Cluster
-	machine string
+	machine  string
+	registry *http.ServeMux
+	nodes    atomic.Int32 // how many were started
 
 	rolling chan struct{} // has an element for each running rollout of a healthy cluster
 
@@ -51,6 +56,11 @@ func (b *bench) measure(ctx context.Context) error {
 	if err := b.install(ctx); err != nil {
 		return fmt.Errorf("install etcdroll: %w", err)
 	}
+	registry, err := b.prepareSlowDays(ctx)
+	if err != nil {
+		return fmt.Errorf("prepare the registry and the nodes: %w", err)
+	}
+	defer func() { _ = registry.Close() }()
 	b.rolling = make(chan struct{}, rolloutsAtOnce)
 	var errs []error
 	for i, group := range groups(open) {
@@ -60,12 +70,17 @@ func (b *bench) measure(ctx context.Context) error {
 }
 
 // groups returns the rows that share the machine. A row with the recommended template has it alone, because the
-// start of a neighbour's pod causes longer pauses than its target allows.
+// start of a neighbour's pod causes longer pauses than its target allows. The two rows of a slow day share it, and
+// the new nodes come last, because they keep running.
 func groups(rows []row) (alone [][]row) {
-	var good, bad []row
+	var good, bad, pulls, nodes []row
 	for _, r := range rows {
 		switch {
-		case r.day != healthy:
+		case r.day == slowPull:
+			pulls = append(pulls, r)
+		case r.day == lateNode:
+			nodes = append(nodes, r)
+		case r.day.bad():
 			bad = append(bad, r)
 		case r.method.Recommended:
 			alone = append(alone, []row{r})
@@ -73,7 +88,7 @@ func groups(rows []row) (alone [][]row) {
 			good = append(good, r)
 		}
 	}
-	return append(alone, good, bad)
+	return append(alone, good, bad, pulls, nodes)
 }
 
 // install installs etcdroll as a user does.
@@ -85,7 +100,7 @@ func (b *bench) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if out, err := b.Shell(ctx, helm+" install etcdroll deploy/charts/etcdroll --create-namespace --wait --namespace "+namespace); err != nil {
+	if out, err := b.Shell(ctx, helm+" install etcdroll deploy/charts/etcdroll --create-namespace --wait --set jobs=true --namespace "+namespace); err != nil {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
 	return nil
@@ -111,7 +126,7 @@ func (b *bench) sideBySide(ctx context.Context, prefix string, rows []row) error
 func (b *bench) measureRow(ctx context.Context, name string, row row, numbers []int) error {
 	fmt.Printf("%s: StatefulSet %s\n", row, name)
 	c, err := upgrade.Create(ctx, upgrade.Options{Client: b.Client, DNSCache: row.dnsCache, Namespace: namespace, Name: name,
-		Method: row.method, Version: "3.6.16", Megabytes: 1})
+		Method: row.method, Version: etcdVersion, Megabytes: 1, Modify: row.day.place})
 	if err != nil {
 		return err
 	}
@@ -143,7 +158,7 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 		b.rolling <- struct{}{}
 		defer func() { <-b.rolling }()
 	}
-	m, err := c.Measure(ctx, rollout)
+	m, err := b.measureRollout(ctx, c, row.day, rollout)
 	if err != nil {
 		return run{}, err
 	}
@@ -155,7 +170,8 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 	r := run{Row: row.String(), Number: number, Machine: b.machine, WritesPerSecond: b.writesPerSecond,
 		Pause: seconds(m.Writes.LongestPause.Took), Client: m.Worst, FailedWrites: m.Writes.Failed,
 		LostWatchEvents: m.Lost.WatchEvents, LostLeases: m.Lost.Leases, Elections: m.Report.Unplanned,
-		Moves: m.Report.Planned, NeedlessMoves: max(0, m.Report.Planned-neededMoves), Replaced: len(m.Report.Deletions), Took: seconds(m.Took)}
+		Moves: m.Report.Planned, NeedlessMoves: max(0, m.Report.Planned-neededMoves), Replaced: len(m.Report.Deletions), Took: seconds(m.Took),
+		MemberDown: new(seconds(m.Report.MemberDown))}
 	if m.Took == 0 {
 		r.Unfinished = stateAtTheEnd(m.Report.Final.Set)
 	}
@@ -165,8 +181,8 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 func (b *bench) save(r run) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	fmt.Printf("%s, run %d: longest pause %.2f s (%s), %d failed writes, %d unplanned elections, duration %s\n",
-		r.Row, r.Number, r.Pause, r.Client, r.FailedWrites, r.Elections, duration(runs{r}))
+	fmt.Printf("%s, run %d: longest pause %.2f s (%s), %d failed writes, %d unplanned elections, %s s with a member down, duration %s\n",
+		r.Row, r.Number, r.Pause, r.Client, r.FailedWrites, r.Elections, memberDown(runs{r}), duration(runs{r}))
 	b.saved = append(b.saved, r)
 	return publish(b.docs, b.saved)
 }

@@ -13,10 +13,18 @@ import (
 type day string
 
 const (
-	healthy day = "healthy cluster"
-	cutOff  day = "a member is cut off but Ready"
-	crashes day = "the new version crashes after 20 s"
+	healthy  day = "healthy cluster"
+	cutOff   day = "a member is cut off but Ready"
+	crashes  day = "the new version crashes after 20 s"
+	slowPull day = "the pull takes 30 s"
+	lateNode day = "each new node arrives after 60 s"
 )
+
+// bad says whether the rollout must not go on.
+func (d day) bad() bool { return d == cutOff || d == crashes }
+
+// slow says whether the cluster is healthy, but each new pod has to wait before it can start.
+func (d day) slow() bool { return d == slowPull || d == lateNode }
 
 // scenario is what the methods are compared in.
 type scenario struct {
@@ -29,7 +37,8 @@ func (s scenario) String() string {
 }
 
 // scenarios are in the order of the table.
-var scenarios = []scenario{{healthy, dnscache.CoreDNS}, {healthy, dnscache.AddOn}, {cutOff, dnscache.CoreDNS}, {crashes, dnscache.CoreDNS}}
+var scenarios = []scenario{{healthy, dnscache.CoreDNS}, {healthy, dnscache.AddOn}, {cutOff, dnscache.CoreDNS}, {crashes, dnscache.CoreDNS},
+	{slowPull, dnscache.CoreDNS}, {lateNode, dnscache.CoreDNS}}
 
 // row is a row of the table.
 type row struct {
@@ -46,6 +55,12 @@ var (
 	byDefault = upgrade.Method{Etcdroll: true, Recommended: true, Cooldown: 30}
 )
 
+// The two methods of a slow day have the same pod template.
+var (
+	unrehearsed = upgrade.Method{MinReady: upgrade.Tuned.MinReady, Recommended: true, LocalProbe: true}
+	rehearsed   = upgrade.Method{Etcdroll: true, Recommended: true, Rehearse: true}
+)
+
 func (s scenario) rows() []row {
 	switch s.day {
 	case cutOff:
@@ -54,6 +69,8 @@ func (s scenario) rows() []row {
 		return []row{{s, tuned}, {s, byDefault}}
 	case crashes:
 		return []row{{s, upgrade.Tuned}, {s, byDefault}}
+	case slowPull, lateNode:
+		return []row{{s, unrehearsed}, {s, rehearsed}}
 	}
 	return []row{{s, upgrade.Ordinary}, {s, upgrade.Tuned},
 		{s, upgrade.Method{Etcdroll: true}}, {s, upgrade.Method{Etcdroll: true, Cooldown: 30}}, {s, fastest}, {s, byDefault}}
@@ -67,7 +84,7 @@ func allRows(condition func(row) bool) (rows []row) {
 	return slices.DeleteFunc(rows, func(r row) bool { return !condition(r) })
 }
 
-// missing returns the numbers of the runs that the row still needs. A bad day has one run.
+// missing returns the numbers of the runs that the row still needs. A bad or slow day has one run.
 func (r row) missing(saved runs, perRow int) (numbers []int) {
 	if r.day != healthy {
 		perRow = min(perRow, 1)

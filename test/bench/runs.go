@@ -25,10 +25,11 @@ type run struct {
 	FailedWrites    int     // of all clients
 	LostWatchEvents int
 	LostLeases      int
-	Elections       int // unplanned ones
-	Moves           int // of the leader, by etcdroll
-	NeedlessMoves   int `json:",omitempty"`
-	Replaced        int // pods
+	Elections       int      // unplanned ones
+	Moves           int      // of the leader, by etcdroll
+	NeedlessMoves   int      `json:",omitempty"`
+	Replaced        int      // pods
+	MemberDown      *float64 `json:",omitempty"` // how long at least one member did not answer; older runs lack it
 	Took            float64
 	Unfinished      string `json:",omitempty"` // the state at the end, if the rollout did not finish; then Took is 0
 }
@@ -40,6 +41,13 @@ func (all runs) of(rows ...row) runs {
 	return slices.DeleteFunc(slices.Clone(all), func(r run) bool {
 		return !slices.ContainsFunc(rows, func(w row) bool { return w.String() == r.Row })
 	})
+}
+
+// withoutHalfPairs drops the run of a slow day whose other method has none, because the target compares two
+// rollouts that were measured together.
+func (all runs) withoutHalfPairs() runs {
+	halves := all.of(allRows(func(r row) bool { return r.day.slow() && len(all.of(r.rows()...)) < len(r.rows()) })...)
+	return slices.DeleteFunc(slices.Clone(all), func(r run) bool { return slices.Contains(halves, r) })
 }
 
 // sorted returns one value of each run, the smallest first.

@@ -9,7 +9,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/upgrade"
 )
 
-// columns are the columns between the number of runs and the duration.
+// columns are the columns between the number of runs and the time with a member down.
 var columns = []struct {
 	name, format string
 	value        func(run) float64
@@ -32,14 +32,14 @@ func table(all runs) string {
 	for _, c := range columns {
 		b.WriteString(" " + c.name + " |")
 	}
-	b.WriteString(" duration, seconds |\n" + strings.Repeat("|---", 4+len(columns)) + "|\n")
+	b.WriteString(" seconds with a member down | duration, seconds |\n" + strings.Repeat("|---", 5+len(columns)) + "|\n")
 	for _, row := range rows {
 		of := all.of(row)
 		fmt.Fprintf(&b, "| %s | %d |", row, len(of))
 		for _, c := range columns {
 			b.WriteString(" " + span(c.format, of.sorted(c.value)) + " |")
 		}
-		b.WriteString(" " + duration(of) + " |\n")
+		b.WriteString(" " + memberDown(of) + " | " + duration(of) + " |\n")
 	}
 	b.WriteString("\n")
 	for _, row := range rows {
@@ -54,11 +54,53 @@ func table(all runs) string {
 		fmt.Fprintf(&b, "With a %.0f s DNS cache and no cool-down, such a rollout took %s times as long as the %s.\n",
 			raced.dnsCache.Seconds(), span("%.2f", ratios), upgrade.Tuned)
 	}
+	for _, s := range scenarios {
+		if ratio, measured := downRatio(all, s); measured {
+			fmt.Fprintf(&b, "When %s, a member was down %.2f times as long with rehearsals as in the %s.\n", s.day, ratio, unrehearsed)
+		}
+	}
+	for _, row := range allRows(func(r row) bool { return len(all.of(r)) == 0 }) {
+		fmt.Fprintf(&b, "\nNo run is saved for: %s, %s.\n", row.scenario, row.method)
+	}
 	if missed := missedTargets(all); missed != nil {
 		fmt.Fprintf(&b, "\n- %s\n", strings.ReplaceAll(missed.Error(), "\n", "\n- "))
 	}
-	fmt.Fprintf(&b, "\nEach client wrote %d keys per second. Machine: %s.\n", all[0].WritesPerSecond, all[0].Machine)
-	return b.String()
+	return b.String() + conditions(all)
+}
+
+// conditions names the load and the machine. A benchmark can be continued on another machine: then it also names
+// the scenarios that differ from the first run.
+func conditions(all runs) string {
+	of := func(r run) string {
+		return fmt.Sprintf("client wrote %d keys per second. Machine: %s.\n", r.WritesPerSecond, r.Machine)
+	}
+	var others []string
+	where := map[string][]string{}
+	for _, s := range scenarios {
+		for _, r := range all.of(s.rows()...) {
+			text, name := of(r), `"`+s.String()+`"`
+			if text == of(all[0]) || slices.Contains(where[text], name) {
+				continue
+			}
+			if where[text] == nil {
+				others = append(others, text)
+			}
+			where[text] = append(where[text], name)
+		}
+	}
+	text := "\nEach " + of(all[0])
+	for _, other := range others {
+		text += fmt.Sprintf("\nIn runs of %s, each %s", strings.Join(where[other], " and "), other)
+	}
+	return text
+}
+
+// memberDown gives no figure unless each run has one, because the cell would claim more runs than it has.
+func memberDown(of runs) string {
+	if slices.ContainsFunc(of, func(r run) bool { return r.MemberDown == nil }) {
+		return "not measured"
+	}
+	return span("%.1f", of.sorted(func(r run) float64 { return *r.MemberDown }))
 }
 
 func duration(of runs) string {

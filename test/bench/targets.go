@@ -14,6 +14,9 @@ const (
 	maxDurationRatio = 0.75
 )
 
+// maxDownRatio is the target of a slow day: etcdroll's time with a member down, divided by the native update's.
+const maxDownRatio = 0.25
+
 // missedTargets returns an error for each target of etcdroll that the runs miss.
 func missedTargets(all runs) error {
 	var missed []error
@@ -30,7 +33,7 @@ func missedTargets(all runs) error {
 		check(r.Elections == 0, "%s: %d unplanned elections", name, r.Elections)
 		check(r.NeedlessMoves == 0, "%s: %d leader moves too many", name, r.NeedlessMoves)
 	}
-	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day != healthy })...) {
+	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day.bad() })...) {
 		check(r.Replaced <= 1, "%s: etcdroll went on, and replaced %d pods", r.Row, r.Replaced)
 	}
 	if r := recommended(all); len(r) > 0 {
@@ -41,7 +44,21 @@ func missedTargets(all runs) error {
 	for _, ratio := range durationRatios(all) {
 		check(ratio <= maxDurationRatio, "%s took %.3f times as long as the %s", fastest, ratio, upgrade.Tuned)
 	}
+	for _, s := range scenarios {
+		if ratio, measured := downRatio(all, s); measured {
+			check(ratio <= maxDownRatio, "%s: a member was down %.3f times as long as in the %s", s, ratio, unrehearsed)
+		}
+	}
 	return errors.Join(missed...)
+}
+
+// downRatio divides etcdroll's time with a member down by the native update's, on a slow day.
+func downRatio(all runs, s scenario) (ratio float64, measured bool) {
+	ours, native := all.of(row{s, rehearsed}), all.of(row{s, unrehearsed})
+	if len(ours) == 0 || len(native) == 0 || ours[0].MemberDown == nil || native[0].MemberDown == nil {
+		return 0, false
+	}
+	return *ours[0].MemberDown / *native[0].MemberDown, true
 }
 
 // recommended returns the runs with the recommended template on a healthy cluster.

@@ -13,6 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// testRegistryDir tells containerd where the registry "registry.test" is, which a test can serve.
+const testRegistryDir = "registries/registry.test"
+
 // powerOn starts a node in its own namespaces and connects it to the others. It runs inside
 // the cluster, and returns while the node is still starting.
 func (n node) powerOn() error {
@@ -69,7 +72,7 @@ func (n node) runInside() error {
 	if err := n.isolate(); err != nil {
 		return err
 	}
-	for _, dir := range []string{"cni", "containerd", "kubelet", "logs", "opt", "plugins"} {
+	for _, dir := range []string{"cni", "containerd", "kubelet", "logs", "opt", "plugins", testRegistryDir} {
 		if err := os.MkdirAll(n.Dir()+"/"+dir, 0o755); err != nil {
 			return err
 		}
@@ -81,7 +84,7 @@ func (n node) runInside() error {
 	if n.Versions.oldContainerd() {
 		config = "containerd-1.toml"
 	}
-	for name, dir := range map[string]string{"cni.conflist": "cni", config: ".", "kubelet.yaml": "."} {
+	for name, dir := range map[string]string{"cni.conflist": "cni", config: ".", "kubelet.yaml": ".", "hosts.toml": testRegistryDir} {
 		if err := writeTemplate(n.Dir()+"/"+dir, name, n); err != nil {
 			return err
 		}

@@ -16,6 +16,7 @@ type Method struct {
 	Etcdroll    bool
 	Cooldown    int  // cooldownSeconds of etcdroll
 	Recommended bool // the pods have the preStop sleep of the sample in config/etcd
+	Rehearse    bool // the setting rehearse of etcdroll, which must be installed with jobs: true
 	MinReady    int  // minReadySeconds of the StatefulSet
 	// LocalProbe gives a native update the probe of the sample, which a member passes without a quorum. Otherwise it
 	// has /readyz. etcdroll always gets the probe of the sample.
@@ -36,6 +37,9 @@ const (
 
 func (m Method) String() string {
 	switch {
+	case m.Rehearse:
+		m.Rehearse = false
+		return m.String() + ", `rehearse: true`"
 	case m.Etcdroll && m.Recommended:
 		return fmt.Sprintf("etcdroll, cool-down %d s, recommended template", m.Cooldown)
 	case m.Etcdroll:
@@ -44,6 +48,15 @@ func (m Method) String() string {
 		return "tuned native update"
 	}
 	return "ordinary native update"
+}
+
+// config returns etcdroll's config.yaml.
+func (m Method) config() map[string]any {
+	config := map[string]any{"cooldownSeconds": m.Cooldown}
+	if m.Rehearse {
+		config["rehearse"] = true
+	}
+	return config
 }
 
 // configure gives a StatefulSet the settings of the method.

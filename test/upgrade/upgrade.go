@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -32,6 +33,8 @@ type Options struct {
 	Method    Method
 	Version   string // of etcd, at first
 	Megabytes int    // of data
+	// Modify changes the StatefulSet before it is created. It can be nil.
+	Modify func(*appsv1.StatefulSet)
 }
 
 // Members is how many members each cluster has.
@@ -54,6 +57,8 @@ type Rollout struct {
 	Disturb func(context.Context, *observer.Observer) error
 	// For is how long to measure a rollout that need not finish. With 0, the measurement ends with the rollout.
 	For time.Duration
+	// Timeout is for a rollout that must finish, but needs longer than most.
+	Timeout time.Duration
 	// Began is called right before the change. It can be nil.
 	Began func(writer.Clients)
 }
@@ -84,7 +89,12 @@ func Create(ctx context.Context, o Options) (c *Cluster, err error) {
 	c = &Cluster{Options: o}
 	c.set, err = etcdset.Create(ctx, o.Client, etcdset.Options{
 		Namespace: o.Namespace, Name: o.Name, Replicas: Members, Version: o.Version, ClusterIP: true,
-		Native: !o.Method.Etcdroll, Config: map[string]any{"cooldownSeconds": o.Method.Cooldown}, Modify: o.Method.configure})
+		Native: !o.Method.Etcdroll, Config: o.Method.config(), Modify: func(s *appsv1.StatefulSet) {
+			o.Method.configure(s)
+			if o.Modify != nil {
+				o.Modify(s)
+			}
+		}})
 	if err != nil {
 		return nil, err
 	}
@@ -169,10 +179,7 @@ func (c *Cluster) roll(ctx context.Context, rollout Rollout, clients writer.Clie
 		return r, err
 	}
 	finished := func(v observer.View) bool { return v.Set.UpdateRevision != oldRevision && c.finished(v) }
-	timeout := rolloutTimeout
-	if rollout.For > 0 {
-		timeout = rollout.For
-	}
+	timeout := cmp.Or(rollout.For, rollout.Timeout, rolloutTimeout)
 	if err := c.Observer.Until(ctx, timeout, "the rollout does not finish", finished); err == nil {
 		r.Took = time.Since(r.Began)
 	} else if rollout.For == 0 || ctx.Err() != nil {

@@ -34,10 +34,11 @@ type Report struct {
 	Unplanned           int // all others; if the term rises by two, they count as two
 
 	Replaced         []Replacement
-	Deletions        map[int]int // how often each pod was deleted, by index
-	LeadersTakenDown []string    // pods that Kubernetes could replace, or that were deleted, while their member was the leader
-	MaxPodsDown      int         // how many pods were not Ready at the same time; it counts only after all pods were Ready once
-	MaxMembersDown   int         // how many members could not be reached at the same time
+	Deletions        map[int]int   // how often each pod was deleted, by index
+	LeadersTakenDown []string      // pods that Kubernetes could replace, or that were deleted, while their member was the leader
+	MaxPodsDown      int           // how many pods were not Ready at the same time; it counts only after all pods were Ready once
+	MaxMembersDown   int           // how many members could not be reached at the same time
+	MemberDown       time.Duration // how long at least one member did not answer
 
 	Partitions     []int    // every value of the partition, in order
 	Unlocks        []Unlock // every time that the StatefulSet was unlocked
@@ -105,6 +106,7 @@ func (o *Observer) Report(from Mark) (Report, error) {
 	r.findEarlyMarks(changes)
 	r.findLeadersTakenDown(changes, newLeaderHistory(samples))
 	r.MaxMembersDown = maxAbsent(findAbsences(samples, from.at))
+	r.MemberDown = timeWithAMemberDown(samples, r.From, r.To)
 	return r, nil
 }
 

@@ -16,5 +16,7 @@ enforceNodeAllocatable: []
 # All nodes share this machine's disk and memory, so one full disk would evict everything.
 imageGCHighThresholdPercent: 100
 evictionHard: {memory.available: 50Mi, nodefs.available: 1%, imagefs.available: 1%, nodefs.inodesFree: 1%}
+# Tests share the nodes, and the slow pull of one must not hold up that of another.
+serializeImagePulls: false
 syncFrequency: 5s
 nodeStatusUpdateFrequency: 5s
