@@ -44,8 +44,8 @@ func TestEachCellHasTheSmallestAndTheLargestValue(t *testing.T) {
 		{Row: tunedRow, Number: 1, Pause: 0.1, Elections: 1, Took: 70, FailedWrites: 7},
 		{Row: row{scenarios[2], byDefault}.String(), Unfinished: "not finished after 90 (Blocked, NotHealthy)"},
 	}),
-		"| healthy cluster, 5 s DNS cache | tuned native update | 2 | 0.1 to 4.2 | 7 | 1 to 2 | 0 | 0 to 1 | 70 to 80 |\n",
-		"| etcdroll, cool-down 0 s, recommended template | 2 | 0.1 | 0 to 1 | 0 | 0 | 0 | 40 |\n",
+		"| healthy cluster, 5 s DNS cache | tuned native update | 2 | 0.1 to 4.2 | 7 | 1 to 2 | 0 | 0 to 1 | not measured | 70 to 80 |\n",
+		"| etcdroll, cool-down 0 s, recommended template | 2 | 0.1 | 0 to 1 | 0 | 0 | 0 | not measured | 40 |\n",
 		"| not finished after 90 (Blocked, NotHealthy); 0 of 3 pods replaced |\n",
 		"was 0.09 s. Failed writes: 1, in 3 leader moves", "took 0.50 to 0.57 times as long")
 }
