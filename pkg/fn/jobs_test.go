@@ -144,6 +144,7 @@ func TestAJobThatCannotStartBlocksUntilTheCauseIsGone(t *testing.T) {
 		},
 		"cannot start: set jobs: true": func(c *jobCluster) { c.Fails["try job"] = always(refusal(`User "fn" cannot create resource "jobs"`)) },
 		"the policy says no":           func(c *jobCluster) { c.Fails["try job"] = always(refusal("the policy says no")) },
+		"the webhook is down":          func(c *jobCluster) { c.Fails["try job"] = always(errors.New("the webhook is down")) },
 		"etcd-2: set jobs: true":       func(c *jobCluster) { c.Fails["list pods"] = always(forbidden("pods")) },
 	} {
 		t.Run(words, func(t *testing.T) {
@@ -198,6 +199,9 @@ func TestTheJobOfAHookIsMadeFromItsCronJob(t *testing.T) {
 	before, after := c.created[1], c.created[2]
 	if *before.Spec.ActiveDeadlineSeconds != 3600 || *after.Spec.ActiveDeadlineSeconds != 70 || after.Spec.Suspend != nil || *after.Spec.TTLSecondsAfterFinished != 86400 {
 		t.Errorf("specs %+v and %+v", before.Spec, after.Spec)
+	}
+	if c.created[0].Spec.ActiveDeadlineSeconds == nil {
+		t.Error("a stuck rehearsal would never end")
 	}
 	pod := after.Spec.Template
 	if after.Labels[events.LabelCronJob] != "check" || after.Annotations[events.AnnotationStatefulSet] != "etcd" || pod.Spec.Containers[0].Name != "check" ||
