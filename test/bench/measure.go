@@ -171,7 +171,7 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 		Pause: seconds(m.Writes.LongestPause.Took), Client: m.Worst, FailedWrites: m.Writes.Failed,
 		LostWatchEvents: m.Lost.WatchEvents, LostLeases: m.Lost.Leases, Elections: m.Report.Unplanned,
 		Moves: m.Report.Planned, NeedlessMoves: max(0, m.Report.Planned-neededMoves), Replaced: len(m.Report.Deletions), Took: seconds(m.Took),
-		MemberDown: new(seconds(m.Report.MemberDown))}
+		MemberDown: new(seconds(m.Report.MemberDown)), PeerDown: new(seconds(m.Report.PeerDown))}
 	if m.Took == 0 {
 		r.Unfinished = stateAtTheEnd(m.Report.Final.Set)
 	}
@@ -182,7 +182,7 @@ func (b *bench) save(r run) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	fmt.Printf("%s, run %d: longest pause %.2f s (%s), %d failed writes, %d unplanned elections, %s s with a member down, duration %s\n",
-		r.Row, r.Number, r.Pause, r.Client, r.FailedWrites, r.Elections, memberDown(runs{r}), duration(runs{r}))
+		r.Row, r.Number, r.Pause, r.Client, r.FailedWrites, r.Elections, ifMeasured(runs{r}, memberDown), duration(runs{r}))
 	b.saved = append(b.saved, r)
 	return publish(b.docs, b.saved)
 }

@@ -30,6 +30,7 @@ type run struct {
 	NeedlessMoves   int      `json:",omitempty"`
 	Replaced        int      // pods
 	MemberDown      *float64 `json:",omitempty"` // how long at least one member did not answer; older runs lack it
+	PeerDown        *float64 `json:",omitempty"` // the same, without the time in which a stopping member still served its peers
 	Took            float64
 	Unfinished      string `json:",omitempty"` // the state at the end, if the rollout did not finish; then Took is 0
 }
@@ -66,6 +67,9 @@ func (all runs) median(value func(run) float64) float64 {
 
 func pause(r run) float64 { return r.Pause }
 func took(r run) float64  { return r.Took }
+
+func memberDown(r run) *float64 { return r.MemberDown }
+func peerDown(r run) *float64   { return r.PeerDown }
 
 const runsFile = "evidence/benchmarks.jsonl" // one line for each run
 

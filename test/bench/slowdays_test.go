@@ -53,8 +53,9 @@ func TestTheTableInventsNoFigure(t *testing.T) {
 	all := append(runs{{Row: tunedRow, Took: 80, Machine: "old"}, {Row: tunedRow, Number: 1, Took: 80, Machine: "old", MemberDown: new(9.0)}},
 		pair(slowPull, 100, 12)...)
 	all[2].Machine, all[3].Machine = "new", "new"
+	all[2].PeerDown, all[3].PeerDown = new(90.0), new(9.0)
 	checkContains(t, table(all), "| not measured | 80 |\n", "| 100.0 | 170 |\n", "| 12.0 | 180 |\n", "down 0.12 times as long",
-		"No run is saved for: "+string(lateNode), "Machine: old.",
+		"No run is saved for: "+string(lateNode), "Machine: old.", "9.0 s against 90.0 s, or 0.10 times",
 		`In runs of "the pull takes 30 s, 5 s DNS cache", each client wrote 0 keys per second. Machine: new.`)
 }
 

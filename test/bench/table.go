@@ -39,7 +39,7 @@ func table(all runs) string {
 		for _, c := range columns {
 			b.WriteString(" " + span(c.format, of.sorted(c.value)) + " |")
 		}
-		b.WriteString(" " + memberDown(of) + " | " + duration(of) + " |\n")
+		b.WriteString(" " + ifMeasured(of, memberDown) + " | " + duration(of) + " |\n")
 	}
 	b.WriteString("\n")
 	for _, row := range rows {
@@ -55,8 +55,12 @@ func table(all runs) string {
 			raced.dnsCache.Seconds(), span("%.2f", ratios), upgrade.Tuned)
 	}
 	for _, s := range scenarios {
-		if ratio, measured := downRatio(all, s); measured {
+		if ratio, measured := downRatio(all, s, memberDown); measured {
 			fmt.Fprintf(&b, "When %s, a member was down %.2f times as long with rehearsals as in the %s.\n", s.day, ratio, unrehearsed)
+		}
+		if ratio, measured := downRatio(all, s, peerDown); measured {
+			fmt.Fprintf(&b, "Without etcd's graceful stop, it was %s s against %s s, or %.2f times as long.\n",
+				ifMeasured(all.of(row{s, rehearsed}), peerDown), ifMeasured(all.of(row{s, unrehearsed}), peerDown), ratio)
 		}
 	}
 	for _, row := range allRows(func(r row) bool { return len(all.of(r)) == 0 }) {
@@ -95,12 +99,12 @@ func conditions(all runs) string {
 	return text
 }
 
-// memberDown gives no figure unless each run has one, because the cell would claim more runs than it has.
-func memberDown(of runs) string {
-	if slices.ContainsFunc(of, func(r run) bool { return r.MemberDown == nil }) {
+// ifMeasured gives no figure unless each run has one, because the cell would claim more runs than it has.
+func ifMeasured(of runs, value func(run) *float64) string {
+	if slices.ContainsFunc(of, func(r run) bool { return value(r) == nil }) {
 		return "not measured"
 	}
-	return span("%.1f", of.sorted(func(r run) float64 { return *r.MemberDown }))
+	return span("%.1f", of.sorted(func(r run) float64 { return *value(r) }))
 }
 
 func duration(of runs) string {

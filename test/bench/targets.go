@@ -45,7 +45,7 @@ func missedTargets(all runs) error {
 		check(ratio <= maxDurationRatio, "%s took %.3f times as long as the %s", fastest, ratio, upgrade.Tuned)
 	}
 	for _, s := range scenarios {
-		if ratio, measured := downRatio(all, s); measured {
+		if ratio, measured := downRatio(all, s, memberDown); measured {
 			check(ratio <= maxDownRatio, "%s: a member was down %.3f times as long as in the %s", s, ratio, unrehearsed)
 		}
 	}
@@ -53,12 +53,12 @@ func missedTargets(all runs) error {
 }
 
 // downRatio divides etcdroll's time with a member down by the native update's, on a slow day.
-func downRatio(all runs, s scenario) (ratio float64, measured bool) {
+func downRatio(all runs, s scenario, down func(run) *float64) (ratio float64, measured bool) {
 	ours, native := all.of(row{s, rehearsed}), all.of(row{s, unrehearsed})
-	if len(ours) == 0 || len(native) == 0 || ours[0].MemberDown == nil || native[0].MemberDown == nil {
+	if len(ours) == 0 || len(native) == 0 || down(ours[0]) == nil || down(native[0]) == nil {
 		return 0, false
 	}
-	return *ours[0].MemberDown / *native[0].MemberDown, true
+	return *down(ours[0]) / *down(native[0]), true
 }
 
 // recommended returns the runs with the recommended template on a healthy cluster.

@@ -2,10 +2,11 @@ package observer
 
 import "time"
 
-// timeWithAMemberDown is how long at least one member did not answer between from and to. A member counts from its
-// first request without an answer until its next answer, so the time for which a pod is Ready does not matter.
-// The samples are sorted by time.
-func timeWithAMemberDown(samples []Sample, from, to time.Time) (total time.Duration) {
+func (s Sample) servesPeers() bool { return s.Answered() || s.Stopping }
+
+// timeWithAMemberDown is how long at least one member was down between from and to. A member counts from its first
+// sample that is not up until the next one that is. The samples are sorted by time.
+func timeWithAMemberDown(samples []Sample, from, to time.Time, up func(Sample) bool) (total time.Duration) {
 	down := map[int]bool{}
 	counted := from
 	countUntil := func(at time.Time) {
@@ -19,7 +20,7 @@ func timeWithAMemberDown(samples []Sample, from, to time.Time) (total time.Durat
 	}
 	for _, s := range samples {
 		countUntil(s.At)
-		if s.Answered() {
+		if up(s) {
 			delete(down, s.Index)
 		} else {
 			down[s.Index] = true

@@ -21,9 +21,20 @@ func TestTheTimeWithAMemberDownCountsEachMomentOnce(t *testing.T) {
 		"down at the start":     {[]Sample{down(1, 0), up(12, 0)}, 2},
 		"down at the end":       {[]Sample{down(24, 0)}, 6},
 	} {
-		if got := timeWithAMemberDown(c.samples, atSecond(10), atSecond(30)); got != c.seconds*time.Second {
+		if got := timeWithAMemberDown(c.samples, atSecond(10), atSecond(30), Sample.Answered); got != c.seconds*time.Second {
 			t.Errorf("%s: %s, want %d s", name, got, c.seconds)
 		}
+	}
+}
+
+func TestAMemberThatStopsIsDownButStillServesItsPeers(t *testing.T) {
+	h := newHistory()
+	mark := h.mark()
+	h.memberDown(2)
+	h.observer.samples[len(h.observer.samples)-1].Stopping = true
+	h.memberDown(2).memberDown(2).member(2, 1, 5)
+	if r := h.report(t, mark); r.MemberDown != 3*time.Second || r.PeerDown != 2*time.Second {
+		t.Errorf("%s and %s, want 3s and 2s", r.MemberDown, r.PeerDown)
 	}
 }
 

@@ -16,15 +16,16 @@ import (
 
 // Sample is the result of one status request to one member.
 type Sample struct {
-	At      time.Time // when the member answered, or when a failed request was sent
-	Index   int
-	Down    bool   // the member cannot be reached
-	Slow    bool   // the member can be reached, but it did not answer in time or refused the request
-	ID      uint64 // of the member
-	Leader  uint64
-	Term    uint64
-	Applied uint64
-	Version string
+	At       time.Time // when the member answered, or when a failed request was sent
+	Index    int
+	Down     bool   // the member cannot be reached
+	Slow     bool   // the member can be reached, but it did not answer in time or refused the request
+	Stopping bool   // it did not answer and its pod terminates, but it still serves its peers; only with StartCheap
+	ID       uint64 // of the member
+	Leader   uint64
+	Term     uint64
+	Applied  uint64
+	Version  string
 }
 
 func (s Sample) Answered() bool { return !s.Down && !s.Slow }
@@ -62,7 +63,9 @@ func (o *Observer) poll(ctx context.Context, index int) {
 			connection, connected = dial(pod.IP, o.members), pod
 		}
 		if connection != nil {
-			o.addSample(ctx, askMember(ctx, connection, index))
+			s := askMember(ctx, connection, index)
+			s.Stopping = o.pollEvery == pollSeldom && !s.Answered() && pod.Terminating && peerAnswers(ctx, pod.IP)
+			o.addSample(ctx, s)
 		}
 	}
 }

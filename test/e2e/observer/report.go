@@ -39,6 +39,7 @@ type Report struct {
 	MaxPodsDown      int           // how many pods were not Ready at the same time; it counts only after all pods were Ready once
 	MaxMembersDown   int           // how many members could not be reached at the same time
 	MemberDown       time.Duration // how long at least one member did not answer
+	PeerDown         time.Duration // the same, without the time in which that member was Stopping
 
 	Partitions     []int    // every value of the partition, in order
 	Unlocks        []Unlock // every time that the StatefulSet was unlocked
@@ -106,7 +107,8 @@ func (o *Observer) Report(from Mark) (Report, error) {
 	r.findEarlyMarks(changes)
 	r.findLeadersTakenDown(changes, newLeaderHistory(samples))
 	r.MaxMembersDown = maxAbsent(findAbsences(samples, from.at))
-	r.MemberDown = timeWithAMemberDown(samples, r.From, r.To)
+	r.MemberDown = timeWithAMemberDown(samples, r.From, r.To, Sample.Answered)
+	r.PeerDown = timeWithAMemberDown(samples, r.From, r.To, Sample.servesPeers)
 	return r, nil
 }
 
