@@ -87,7 +87,7 @@ test-sim: test-differential ## 20,000 random simulated rollouts
 .PHONY: test-etcd
 test-etcd: ## What etcdroll asks members of etcd, with each supported version of etcd
 	list=; for v in v3.5.24 v3.5.35 v3.6.16 v3.7.3; do list+=$$v=$$($(HEARTBEAT) go run -C test/nodes . build etcd-$$v),; done; \
-	  ETCDROLL_ETCD=$$list $(HEARTBEAT) go test -count=1 -timeout 30m ./pkg/etcd/probe/
+	  ETCDROLL_ETCD=$$list $(HEARTBEAT) go test -count=1 -timeout 30m ./pkg/etcd/probe/ ./internal/rehearsal/
 
 .PHONY: nodes-programs
 nodes-programs: ## Download or build the programs of a cluster with real nodes (cached)
@@ -267,6 +267,7 @@ generate: ## Write the generated documents (gates, reasons, configuration, kubec
 	cp config/components/repair-pods/policy.yaml deploy/charts/etcdroll/files/repair-pods.yaml
 	cp config/components/evictions/webhook.yaml deploy/charts/etcdroll/files/evictions.yaml
 	cp config/components/token-review/role.yaml deploy/charts/etcdroll/files/token-review.yaml
+	cd config/components/jobs && cp nodes.yaml policy.yaml ../../../deploy/charts/etcdroll/files/jobs
 	cd config/broker && cp broker.yaml deadletters.yaml eventtypes.yaml policies.yaml triggers.yaml ../../deploy/charts/etcdroll/files/broker
 	cd config/monitoring && cp alerts.yaml dashboard.json podmonitor.yaml ../../deploy/charts/etcdroll/files/monitoring
 
