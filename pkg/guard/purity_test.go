@@ -15,7 +15,7 @@ import (
 // allowedImports are packages that only compute. They use no network, files or clock.
 var allowedImports = []string{
 	"github.com/etcdroll/etcdroll/pkg/guard", "k8s.io/apimachinery/pkg/util/sets", "k8s.io/apimachinery/pkg/util/version",
-	"cmp", "encoding/json", "errors", "fmt", "maps", "math", "slices", "sort", "strconv", "strings", "time",
+	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "slices", "sort", "strconv", "strings", "time",
 }
 
 // The packages guard and roll decide whether a pod is replaced. Their decisions must depend only on their input,

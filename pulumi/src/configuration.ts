@@ -46,7 +46,7 @@ export interface ConfigurationArgs {
   healthTimeoutSeconds?: pulumi.Input<number>;
   /** Try each new pod before its member stops. etcdroll needs the chart value `jobs`. */
   rehearse?: pulumi.Input<boolean>;
-  /** CronJobs that run before the first restart, and after each member. etcdroll needs the chart value `jobs`. */
+  /** CronJobs that run before the first restart, and after each member. etcdroll needs the chart values `jobs` and `cronJobs`. */
   hooks?: { before?: pulumi.Input<string>; afterEach?: pulumi.Input<string> };
   /** When a restart may begin. Default: at any time. */
   windows?: pulumi.Input<WindowArgs[]>;
