@@ -90,8 +90,15 @@ func (s *testbed) installRightsToRehearse() *product.Installation {
 
 func (s *testbed) overrideChangeSafe() {
 	s.Helper()
+	var revision string
+	s.waitUntil(startTimeout, "Kubernetes has not processed the new template", func() bool {
+		set, err := shared.Client.AppsV1().StatefulSets(s.namespace).Get(s.ctx, s.set.Name, getOptions)
+		s.must(err)
+		revision = set.Status.UpdateRevision
+		return set.Status.ObservedGeneration == set.Generation
+	})
 	s.kubectl("annotate", "--overwrite", "statefulset", s.set.Name, fmt.Sprintf("%s=gate=%s,revision=%s,until=%s,reason=test",
-		events.AnnotationOverride, guard.ChangeSafe, s.observer.Set().UpdateRevision, time.Now().Add(time.Hour).UTC().Format(time.RFC3339)))
+		events.AnnotationOverride, guard.ChangeSafe, revision, time.Now().Add(time.Hour).UTC().Format(time.RFC3339)))
 }
 
 func (s *testbed) checkNoRehearsalIsLeft() {
