@@ -50,6 +50,7 @@ func TestARehearsalKeepsBadTemplatesFromEveryMember(t *testing.T) {
 		s.startRollout(func(t *corev1.PodTemplateSpec) {
 			if sound == nil {
 				sound = t.DeepCopy()
+				sound.Spec.ServiceAccountName = "default" // Kubernetes keeps the last name if the field is only removed
 			}
 			*t = *sound.DeepCopy()
 			change(t)
