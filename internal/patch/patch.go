@@ -78,6 +78,9 @@ func AnnotationsFor(w *roll.Write) (map[string]any, error) {
 			annotations[name] = nil
 		}
 	}
+	if w.ClearLastMemberApproval {
+		annotations[events.AnnotationLastMemberApproved] = nil
+	}
 	if w.ClearResume {
 		annotations[events.AnnotationResume] = nil
 	}

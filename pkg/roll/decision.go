@@ -61,6 +61,8 @@ type Write struct {
 	Record                   Record
 	ClearResume              bool // remove the annotation with which the user asked to resume, because etcdroll resumes now
 	GiveUpPartitionOwnership bool // remove etcdroll from the owners of the field partition, so that other tools can apply their manifest without a conflict
+
+	ClearLastMemberApproval bool // it is about another template, and must not count when that one returns
 }
 
 // Decision is what to do now: at most one write to the StatefulSet, and then at most one call,

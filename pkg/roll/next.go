@@ -89,6 +89,7 @@ func (v *view) finish(d Decision) Decision {
 		return d
 	}
 	d.Write.Status.Unauthenticated = v.o.Unauthenticated
+	d.Write.ClearLastMemberApproval = v.o.LastMemberApproved != "" && v.o.LastMemberApproved != v.target() && v.o.Set.StatusCurrent()
 	r := &d.Write.Record
 	if len(r.BlockedBy) == 0 {
 		r.Findings = nil

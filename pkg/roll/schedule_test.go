@@ -142,3 +142,18 @@ func TestOnlyTheLastMemberOfANewTemplateIsHeld(t *testing.T) {
 		t.Errorf("a template from before the last finished rollout: %s", d)
 	}
 }
+
+func TestAnApprovalDoesNotOutliveItsTemplate(t *testing.T) {
+	o := holdingLast(LastMemberHold{Approval: true})
+	o.LastMemberApproved = o.Set.UpdateRevision
+	if Next(o).Write.ClearLastMemberApproval || !Next(with(o, newTemplate("reverted"))).Write.ClearLastMemberApproval {
+		t.Error("the approval must be removed with the first write for another template, and only then")
+	}
+}
+
+func TestAWindowThatClosesEndsARehearsal(t *testing.T) {
+	waiting := afterStep(with(jobSeen(with(outdated(3), rehearse)), windowClosed))
+	if d := Next(waiting); d.Effect.Kind != DeleteJob || d.Write.Status.Reason != ReasonWaitingForWindow {
+		t.Errorf("%s", d)
+	}
+}

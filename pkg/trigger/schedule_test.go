@@ -3,6 +3,7 @@ package trigger
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"testing"
 	"time"
 
@@ -46,5 +47,22 @@ func TestARolloutThatWaitsForAWindowGivesItsPlaceToTheNext(t *testing.T) {
 		time.Sleep(time.Minute)
 		sim.waitForWindow("prod/a", time.Hour)
 		sim.wantSendTimes(t, "prod/b", time.Minute)
+	})
+}
+
+func TestRolloutsWhoseWindowOpensTakeTurns(t *testing.T) {
+	inSimulation(t, Limits{MaxRolling: 1}, func(t *testing.T, sim *simulation) {
+		for _, key := range []string{"prod/a", "prod/b"} {
+			sim.addConverged(key)
+			sim.changeByUser(key, changeTemplate)
+			sim.waitForWindow(key, 10*time.Minute)
+		}
+		time.Sleep(10*time.Minute + 30*time.Second)
+		goesOn := func(key string) bool {
+			return slices.ContainsFunc(sim.sendTimes(key), func(at time.Duration) bool { return at >= 10*time.Minute })
+		}
+		if a, b := goesOn("prod/a"), goesOn("prod/b"); a == b {
+			t.Errorf("prod/a goes on: %t, prod/b: %t; want exactly one", a, b)
+		}
 	})
 }

@@ -49,4 +49,7 @@ windows: [{from: %q, to: %q, timeZone: Asia/Kolkata}]`, opens.Format("15:04"), o
 	s.plugin("approve", "etcd")
 	s.waitCleanRollout()
 	s.checkContains(s.plugin("history", "etcd"), string(roll.ReasonWaitingForWindow), string(roll.ReasonLastMemberHeld))
+
+	s.startRollout(etcdset.WithEnv("NOTE", "next"))
+	s.waitFor("the approval outlives its template", func(v observer.View) bool { return v.Set.Annotations[events.AnnotationLastMemberApproved] == "" })
 }
