@@ -64,7 +64,7 @@ func scheduledRestart(v *view) (Decision, bool) {
 	held, until := v.lastMemberHeld(next)
 	var d Decision
 	switch opens := v.o.Schedule.Opens; {
-	case slices.ContainsFunc(v.o.Pods, isDown) && !v.judge(guard.Plan{Pod: next}).Allows():
+	case slices.ContainsFunc(v.o.Pods, func(p guard.Pod) bool { return !p.Usable() }) && !v.judge(guard.Plan{Pod: next}).Allows():
 		return Decision{}, false // the gates report it, and an alert follows
 	case held && until.IsZero():
 		d = v.step(StepNote, ReasonLastMemberHeld, next, name+" is the last member, and waits for approval; to approve, run: "+v.approveCommand())
@@ -93,7 +93,7 @@ func scheduledRestart(v *view) (Decision, bool) {
 // the latest start of another member, so a member that crashes on the new template begins it again.
 func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
 	hold := v.o.Schedule.LastMember
-	if len(v.o.Outdated()) != 1 || v.o.LastMemberApproved == v.target() || v.goesBack() {
+	if !v.isLastMember(index) || v.o.LastMemberApproved == v.target() {
 		return false, time.Time{}
 	}
 	if hold.Approval || hold.After <= 0 {
@@ -107,14 +107,22 @@ func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
 	return v.o.Now.Before(until), until
 }
 
-// goesBack says that the template is that of the last finished rollout. The hold exists to keep this way open.
-func (v *view) goesBack() bool {
+// isLastMember says that this pod is the last outdated one, or the last one with the template of the last finished
+// rollout. These differ if the template changes again in between. Going back to that template has no last member,
+// because the hold exists to keep this way open.
+func (v *view) isLastMember(index int) bool {
+	finished := v.lastFinishedRevision()
+	stillRunIt := slices.DeleteFunc(v.o.Outdated(), func(i int) bool { return v.o.Pod(i).Revision != finished })
+	return finished != v.target() && (len(v.o.Outdated()) == 1 || slices.Equal(stillRunIt, []int{index}))
+}
+
+func (v *view) lastFinishedRevision() string {
 	for _, earlier := range slices.Backward(v.rec.History) {
 		if !earlier.Superseded {
-			return earlier.Target == v.target()
+			return earlier.Target
 		}
 	}
-	return false
+	return ""
 }
 
 func (v *view) approveCommand() string {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 func windowClosed(o *Observed) { o.Schedule.Opens = o.Now.Add(48 * time.Hour) }
@@ -86,8 +88,10 @@ func TestRepairsAndEvictionsWaitForNoSchedule(t *testing.T) {
 }
 
 func TestAnUpdatedMemberThatFailsDuringTheHoldIsReported(t *testing.T) {
-	if d := Next(with(afterStep(holdingLast(LastMemberHold{Approval: true})), crashing(1))); d.Outcome != Blocked {
-		t.Errorf("%s", d)
+	for name, fault := range map[string]func(*Observed){"it crashes": crashing(1), "it runs, but is not Ready": probeFails(1)} {
+		if d := Next(with(afterStep(holdingLast(LastMemberHold{Approval: true})), fault)); d.Outcome != Blocked {
+			t.Errorf("%s: %s", name, d)
+		}
 	}
 }
 
@@ -154,6 +158,16 @@ func TestAnApprovalDoesNotOutliveItsTemplate(t *testing.T) {
 func TestAWindowThatClosesEndsARehearsal(t *testing.T) {
 	waiting := afterStep(with(jobSeen(with(outdated(3), rehearse)), windowClosed))
 	if d := Next(waiting); d.Effect.Kind != DeleteJob || d.Write.Status.Reason != ReasonWaitingForWindow {
+		t.Errorf("%s", d)
+	}
+}
+
+func TestTheLastMemberOnTheOldTemplateIsHeldAfterASecondChange(t *testing.T) {
+	o := holdingLast(LastMemberHold{Approval: true})
+	o.Set.Strategy, o.MayDelete = guard.OnDelete, guard.Yes
+	o.Record.History = []Summary{{Target: o.Pod(0).Revision}}
+	o.Pods[2].Revision = "first-change" // it leads, so it would come last
+	if d := Next(o); d.Reason != ReasonLastMemberHeld || d.Pod != 0 {
 		t.Errorf("%s", d)
 	}
 }

@@ -112,7 +112,7 @@ func findHolds(rollouts []*rollout, limits Limits) map[string]roll.Hold {
 		case r.wave > lastOfWave.wave:
 			holds[r.key] = roll.Hold{WaitsFor: lastOfWave.key}
 			continue
-		case limits.MaxRolling > 0 && running >= limits.MaxRolling:
+		case limits.MaxRolling > 0 && running >= limits.MaxRolling && !r.scheduled: // its status must show what it waits for
 			holds[r.key] = roll.Hold{WaitsFor: ahead.key, MaxRolling: limits.MaxRolling}
 		}
 		if !r.stuck { // a stuck rollout may try, but does not hold back the others

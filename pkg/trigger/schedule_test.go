@@ -47,6 +47,10 @@ func TestARolloutThatWaitsForAWindowGivesItsPlaceToTheNext(t *testing.T) {
 		time.Sleep(time.Minute)
 		sim.waitForWindow("prod/a", time.Hour)
 		sim.wantSendTimes(t, "prod/b", time.Minute)
+		sim.startRollout("prod/b")
+		sim.changeByUser("prod/a", func(*appsv1.StatefulSet) {})
+		time.Sleep(time.Minute)
+		sim.wantHolds(t, "prod/a") // it goes on showing its window
 	})
 }
 

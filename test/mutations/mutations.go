@@ -223,7 +223,7 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/roll.scheduledRestart", First: noMatch},
 		TestPackage: rollPackage, Test: "TestNoRestartBeginsOutsideOfAWindow"},
 	{Case: "SS-41", Rule: "The last member waits for its approval.",
-		Edit:        Edit{Func: "pkg/roll.view.goesBack", First: "return true"},
+		Edit:        Edit{Func: "pkg/roll.view.isLastMember", First: "return false"},
 		TestPackage: rollPackage, Test: "TestTheLastMemberWaitsForItsApproval"},
 	{Case: "SS-29", Rule: "A rollout that waits for its wave or its turn takes no step, whichever event arrives.",
 		Edit:        Edit{Func: "pkg/roll.heldRollout", First: noMatch},
