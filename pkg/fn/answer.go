@@ -100,7 +100,7 @@ func (v *Reconciliation) response(intent roll.Intent, withEvent, withText bool, 
 		r.Text = v.Err.Error()
 	case v.mustResumeLater(intent):
 		r.Status, r.Text = http.StatusServiceUnavailable, "not resumed yet, send the event again: "+v.Decision.Message
-	case intent.Kind == roll.Resume && (withText || r.Status == http.StatusForbidden):
+	case intent.Kind == roll.Resume && v.Observation != nil && (withText || r.Status == http.StatusForbidden):
 		r.Text = v.resumeAnswer(intent.HaltID)
 	case r.Status == http.StatusForbidden:
 		r.Text = v.Decision.Message

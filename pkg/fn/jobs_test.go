@@ -101,6 +101,7 @@ func TestAKilledFunctionCreatesNoJobTwiceAndLeavesNone(t *testing.T) {
 }
 
 // At every seventh checkpoint, a second process handles an event before the first goes on.
+// Case SS-42 in test/cases.
 func TestTwoFunctionsCreateNoJobTwiceAndLeaveNone(t *testing.T) {
 	const every = 7 // more than the checkpoints of one event, so that the second process is not overtaken too
 	for name := range jobScenarios {
@@ -132,6 +133,7 @@ func TestWithoutTheSettingsNoRequestIsAboutJobs(t *testing.T) {
 	}
 }
 
+// Case SS-44 in test/cases.
 func TestAJobThatCannotStartBlocksUntilTheCauseIsGone(t *testing.T) {
 	always := func(err error) []error { return slices.Repeat([]error{err}, 1000) }
 	refusal := func(words string) error {

@@ -63,7 +63,7 @@ const ignoredResumeEvery = 10 * time.Second
 // ignoredResumeEvent returns the answer to a resume that had no effect as a Kubernetes Event, for a sender behind a
 // broker. It returns nil if the event was something else, will be retried, or names a StatefulSet that is not ours.
 func (v *Reconciliation) ignoredResumeEvent(intent roll.Intent, at time.Time, instance string) *eventsv1.Event {
-	if intent.Kind != roll.Resume || v.Err != nil || v.endedHalt() || v.mustResumeLater(intent) ||
+	if intent.Kind != roll.Resume || v.Err != nil || v.Observation == nil || v.endedHalt() || v.mustResumeLater(intent) ||
 		v.Decision.Reason == roll.ReasonNotManaged {
 		return nil
 	}

@@ -42,7 +42,7 @@ func jobEnded(o Observed, result JobState) Observed {
 	return afterStep(afterStep(with(announced(o), jobIs(result, "")), jobIs(JobAbsent, "")))
 }
 
-// Cases SS-43 and SS-44 in test/cases.
+// Cases SS-42, SS-43 and SS-44 in test/cases.
 func TestJobsDecideForEachState(t *testing.T) {
 	start := with(outdated(3), rehearse)
 	rehearsing, rehearsed := jobSeen(start), jobEnded(start, JobPassed)
@@ -144,6 +144,7 @@ func TestNewWordsAboutAJobAreWrittenButNotAtOnce(t *testing.T) {
 	}
 }
 
+// Case SS-42 in test/cases.
 func TestTheNameOfAJobIsShortAndNotThatOfAnEarlierOne(t *testing.T) {
 	o := with(outdated(3), rehearse, func(o *Observed) { o.Set.Name = strings.Repeat("a.", 30) + "a" })
 	first, afterTheRecordWasRemoved := admitted(o).Effect.Job, admitted(with(o, later(time.Minute))).Effect.Job
