@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -157,7 +158,13 @@ func TestMissingStatefulSetCountsAsAConflict(t *testing.T) {
 // The admission policy lets the function change exactly these annotations. An annotation that is
 // missing there would stop all rollouts.
 func TestTheAdmissionPolicyAllowsTheFunctionsAnnotations(t *testing.T) {
-	written, err := patch.AnnotationsFor(&roll.Write{ClearResume: true})
+	var everything roll.Write // with each switch on, also those that are added later
+	for _, field := range reflect.ValueOf(&everything).Elem().Fields() {
+		if field.Kind() == reflect.Bool {
+			field.SetBool(true)
+		}
+	}
+	written, err := patch.AnnotationsFor(&everything)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ const (
 	refusesField     = "variables.mayChange"
 	refusesUnmanaged = "labels['etcdroll.dev/managed']"
 	refusesOwner     = "managedFields"
+	refusesApproval  = "optional.none()"
 )
 
 // A thief of the token of etcdroll's function can send every request that the Role of the function
@@ -28,7 +29,7 @@ func TestTheFunctionsTokenChangesNothingElse(t *testing.T) {
 	must(t, err)
 	thief := functionClient(t, ns)
 	for _, set := range setsForAdmission() {
-		set.Annotations = map[string]string{events.AnnotationPaused: "true", events.AnnotationResume: "1"}
+		set.Annotations = map[string]string{events.AnnotationPaused: "true", events.AnnotationResume: "1", events.AnnotationLastMemberApproved: "old"}
 		_, err := shared.Client.AppsV1().StatefulSets(ns).Create(t.Context(), set, metav1.CreateOptions{FieldManager: events.FieldManager})
 		must(t, err)
 	}
@@ -38,11 +39,13 @@ func TestTheFunctionsTokenChangesNothingElse(t *testing.T) {
 		{"lock it", "unlocked", partitionTo("3"), ""},
 		{"write an annotation of the function", "locked", `{"metadata":{"annotations":{"etcdroll.dev/phase":"Rolling"}}}`, ""},
 		{"remove the annotation of a resume", "locked", `{"metadata":{"annotations":{"etcdroll.dev/resume":null}}}`, ""},
+		{"remove the approval of a last member", "locked", `{"metadata":{"annotations":{"etcdroll.dev/last-member-approved":null}}}`, ""},
 
 		{"change the template", "locked", newTemplate, refusesField},
 		{"replace several pods at the same time", "locked", `{"spec":{"updateStrategy":{"rollingUpdate":{"maxUnavailable":3}}}}`, refusesField},
 		{"change the update strategy", "locked", toOnDelete, refusesField},
 		{"continue a paused rollout", "locked", `{"metadata":{"annotations":{"etcdroll.dev/paused":null}}}`, refusesField},
+		{"approve a last member", "locked", `{"metadata":{"annotations":{"etcdroll.dev/last-member-approved":"new"}}}`, refusesApproval},
 		{"remove the label", "locked", removeLabel, refusesField},
 		{"let Flux remove spec.replicas", "locked",
 			`[{"op":"add","path":"/metadata/managedFields/-","value":{"manager":"flux","operation":"Apply","apiVersion":"apps/v1","fieldsType":"FieldsV1","fieldsV1":{"f:spec":{"f:replicas":{}}}}}]`, refusesOwner},

@@ -26,8 +26,8 @@ spec:
     expression: >-
       [['annotations', 'managedFields', 'generation'],
       ['etcdroll.dev/authentication', 'etcdroll.dev/converged', 'etcdroll.dev/converged-revision', 'etcdroll.dev/eviction-refused',
-      'etcdroll.dev/halt-id', 'etcdroll.dev/halted-revision', 'etcdroll.dev/history', 'etcdroll.dev/message', 'etcdroll.dev/phase',
-      'etcdroll.dev/reason', 'etcdroll.dev/resume', 'etcdroll.dev/rollout'],
+      'etcdroll.dev/halt-id', 'etcdroll.dev/halted-revision', 'etcdroll.dev/history', 'etcdroll.dev/last-member-approved',
+      'etcdroll.dev/message', 'etcdroll.dev/phase', 'etcdroll.dev/reason', 'etcdroll.dev/resume', 'etcdroll.dev/rollout'],
       ['updateStrategy'], ['rollingUpdate'], ['partition'], ['currentRevision']]
   validations:
   - expression: oldObject.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true'
@@ -37,6 +37,12 @@ spec:
       [0, 1, 2, 3, 4, 5].all(i, (variables.parts[0][i].map(k, k) + variables.parts[1][i].map(k, k)).all(k,
       k in variables.mayChange[i] || variables.parts[0][i][?k] == variables.parts[1][i][?k]))
     message: etcdroll changes only the partition, status.currentRevision and its own annotations
+    reason: Forbidden
+  # The function removes the approval of an earlier template. Only a person gives one.
+  - expression: >-
+      variables.parts[1][1][?'etcdroll.dev/last-member-approved'] in
+      [optional.none(), variables.parts[0][1][?'etcdroll.dev/last-member-approved']]
+    message: etcdroll does not approve a last member
     reason: Forbidden
   # When a tool such as Flux applies its manifest, Kubernetes removes the fields that the tool owned
   # and that the manifest lacks. So a tool that is made the owner of spec.replicas would scale etcd to
