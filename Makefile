@@ -178,7 +178,7 @@ knative-manifests: # the tests read them on the nodes, which have no internet ac
 	cd test/nodes/binaries/eventing && go mod download knative.dev/eventing
 
 .PHONY: test-knative
-test-knative: nodes-programs knative-manifests ## Rollouts with Knative Serving and Eventing, on real nodes (root; the first build takes 15 CPU minutes)
+test-knative: nodes-programs knative-manifests release-tool ## Rollouts with Knative Serving and Eventing, on real nodes (root; the first build takes 15 CPU minutes)
 	go test ./test/knative/install
 	$(ON_NODES) $(E2E_FLAGS) ./test/knative
 

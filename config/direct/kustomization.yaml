@@ -1,8 +1,5 @@
-# Trigger and function as Deployments, without Knative:
-#
-#   kubectl apply -k config/direct          # into the namespace "etcd"
-#
-# For another namespace, write your own kustomization. config/README.md shows how.
+# Trigger and function as Deployments, without Knative. config/README.md shows a kustomization with your namespace and
+# your registry.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: etcd

@@ -12,17 +12,7 @@ import (
 
 // The answers of doctor and of a resume depend on what the real API server accepts and sends back.
 func TestDoctorAndAResumeSayWhatIsTrue(t *testing.T) {
-	if !shared.OnNodes() {
-		t.Skip("a test cannot load images into the nodes of this cluster")
-	}
-	u := newUser(t)
-	defer func() { // other tests use the same namespace
-		if t.Failed() {
-			shared.SavePodLogs(t.Context(), readmeNamespace)
-		}
-		u.tries("helm uninstall etcdroll --namespace etcd; kubectl delete -k config/components/function-changes; kubectl delete namespace etcd --timeout=1m")
-	}()
-	installWithEvictions(u)
+	u := installWithEvictions(t)
 	watch, err := observer.Start(u.ctx, shared.Client, readmeNamespace, "etcd")
 	must(t, err)
 	defer watch.Stop()

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -29,17 +30,7 @@ var (
 // etcdroll's trigger, which is evicted too. Then a person restarts a member. An admission policy allows
 // etcdroll's function only the changes that it needs.
 func TestNodesAreDrainedUnderWrites(t *testing.T) {
-	if !shared.OnNodes() {
-		t.Skip("a test cannot load images into the nodes of this cluster")
-	}
-	u := newUser(t)
-	defer func() { // other tests use the same namespace
-		if t.Failed() {
-			shared.SavePodLogs(t.Context(), readmeNamespace)
-		}
-		u.tries("helm uninstall etcdroll --namespace etcd; kubectl delete -k config/components/function-changes; kubectl delete namespace etcd --timeout=1m")
-	}()
-	installWithEvictions(u)
+	u := installWithEvictions(t)
 
 	watch, err := observer.Start(t.Context(), shared.Client, readmeNamespace, "etcd")
 	must(t, err)
@@ -57,6 +48,7 @@ func TestNodesAreDrainedUnderWrites(t *testing.T) {
 		pauses = append(pauses, drainNodeOf(u, fmt.Sprintf("etcd-%d", (first+i)%3), watch, w))
 	}
 	restartMember(u, "etcd-1")
+	u.reads(u.typesBlock("docs/drains.md", "eviction reviewed"), "etcd/etcd-1")
 	must(t, w.Stop(t.Context()))
 	report, err := watch.Report(begin)
 	must(t, err)
@@ -88,8 +80,19 @@ func restartMember(u *user, name string) {
 
 // installWithEvictions creates the etcd of the README, and installs etcdroll in such a way that the API
 // server asks etcdroll before it evicts a pod.
-func installWithEvictions(u *user) {
-	u.Helper()
+func installWithEvictions(t *testing.T) *user {
+	t.Helper()
+	if !shared.OnNodes() {
+		t.Skip("a test cannot load images into the nodes of this cluster")
+	}
+	u := newUser(t)
+	t.Cleanup(func() { // other tests use the same namespace
+		u.ctx = context.WithoutCancel(u.ctx) // that of the test has ended
+		if t.Failed() {
+			shared.SavePodLogs(u.ctx, readmeNamespace)
+		}
+		u.tries("helm uninstall etcdroll --namespace etcd; kubectl delete -k config/components/function-changes; kubectl delete namespace etcd --timeout=1m")
+	})
 	u.types("kubectl apply -k config/components/function-changes")
 	// test/nodes has the volumes in memory, which counts as memory of the members.
 	u.types("kubectl kustomize config/etcd | sed 's/memory: 512Mi/memory: 2Gi/' | kubectl apply -f -")
@@ -104,6 +107,7 @@ func installWithEvictions(u *user) {
 	if !slices.ContainsFunc(report.Checks, func(f check.Finding) bool { return f.Check == "Evictions" && f.Severity == check.Passed }) {
 		u.Fatalf("doctor has not checked the webhook: %+v", report.Checks)
 	}
+	return u
 }
 
 // moveLeaderNextToTrigger makes the member the leader that runs on the same node as a pod of etcdroll's

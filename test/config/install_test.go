@@ -20,8 +20,6 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
-	"github.com/etcdroll/etcdroll/test/config/overlay"
-	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -415,51 +413,6 @@ func (s *session) live() *appsv1.StatefulSet {
 	set, err := shared.Client.AppsV1().StatefulSets(readmeNamespace).Get(s.ctx, "etcd", metav1.GetOptions{})
 	must(s.T, err)
 	return set
-}
-
-// This renders the kustomization.yaml that config/README.md shows, together with the lines for another registry.
-func TestTheDocumentedExampleForAnotherNamespace(t *testing.T) {
-	root, err := cluster.RepoRoot(t.Context())
-	must(t, err)
-	document, example := read(t, filepath.Join(root, "config", "README.md")), ""
-	for _, firstLine := range []string{"namespace: prod\n", "images:\n"} {
-		_, block, found := strings.Cut(document, "\n```yaml\n"+firstLine)
-		if !found {
-			t.Fatalf("config/README.md has no block that begins with %q", firstLine)
-		}
-		block, _, _ = strings.Cut(block, "```\n")
-		example += firstLine + block
-	}
-	dir := t.TempDir()
-	must(t, os.CopyFS(filepath.Join(dir, "config"), os.DirFS(filepath.Join(root, "config"))))
-	must(t, os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(example), 0o644))
-	rendered, err := shared.Kubectl(t.Context(), nil, "kustomize", dir)
-	must(t, err)
-	objects, err := overlay.Parse(rendered)
-	must(t, err)
-	for _, o := range objects {
-		isPolicy := strings.HasPrefix(o.GetKind(), "ValidatingAdmissionPolicy") // has the namespace in its name
-		if isPolicy && !strings.HasSuffix(o.GetName(), "-prod") || !isPolicy && o.GetNamespace() != "prod" {
-			t.Errorf("%s %s is in namespace %q", o.GetKind(), o.GetName(), o.GetNamespace())
-		}
-	}
-	deployments, err := overlay.OfKind[appsv1.Deployment](objects, "Deployment")
-	must(t, err)
-	var images []string
-	for _, d := range deployments {
-		images = append(images, d.Spec.Template.Spec.Containers[0].Image)
-	}
-	slices.Sort(images)
-	if want := []string{"registry.example/etcdroll/roll-fn:v0.1.0", "registry.example/etcdroll/trigger:v0.1.0"}; !slices.Equal(images, want) {
-		t.Errorf("images %v, want %v", images, want)
-	}
-	grants, err := objects.Grants()
-	must(t, err)
-	if !slices.ContainsFunc(grants, func(g overlay.Grant) bool {
-		return slices.Contains(g.Resources, "pods") && slices.Contains(g.Verbs, "delete")
-	}) {
-		t.Error("etcdroll may not delete pods, although the example has this component")
-	}
 }
 
 // checkEtcdrollPods checks that both Deployments are available, and that no container has

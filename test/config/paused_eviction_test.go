@@ -1,14 +1,12 @@
 package config
 
 import (
-	"strings"
 	"testing"
 	"time"
 
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/test/docs/blocks"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
 )
@@ -16,17 +14,7 @@ import (
 // A rollout is paused while it replaces a pod. Once all members are healthy, an eviction passes. Then a person
 // runs the commands of the runbooks that need the Deployments of etcdroll. They restart no member.
 func TestAPauseDuringAStepAllowsEvictions(t *testing.T) {
-	if !shared.OnNodes() {
-		t.Skip("a test cannot load images into the nodes of this cluster")
-	}
-	u := newUser(t)
-	defer func() { // other tests use the same namespace
-		if t.Failed() {
-			shared.SavePodLogs(t.Context(), readmeNamespace)
-		}
-		u.tries("helm uninstall etcdroll --namespace etcd; kubectl delete -k config/components/function-changes; kubectl delete namespace etcd --timeout=1m")
-	}()
-	installWithEvictions(u)
+	u := installWithEvictions(t)
 	watch, err := observer.Start(u.ctx, shared.Client, readmeNamespace, "etcd")
 	must(t, err)
 	defer watch.Stop()
@@ -76,11 +64,8 @@ func evictLikeADrain(u *user, pod string) {
 
 func followRunbooksOfEtcdroll(u *user) {
 	u.Helper()
-	const inNamespace = "kubectl() { command kubectl \"$@\" --namespace=etcd; }\n"
 	for _, text := range []string{"--tail=20", "rollout restart deployment", "namespaces={", "lockPolicy=true", "etcdroll doctor"} {
-		block, err := blocks.Find("../..", "docs/runbooks.md", text)
-		must(u.T, err)
-		u.types(inNamespace + strings.ReplaceAll(block, "team-a,team-b", readmeNamespace))
-		u.types(inNamespace + "kubectl rollout status deployment/etcdroll-trigger deployment/etcdroll-roll-fn --timeout=3m")
+		u.typesBlock("docs/runbooks.md", text)
+		u.types("kubectl -n etcd rollout status deployment/etcdroll-trigger deployment/etcdroll-roll-fn --timeout=3m")
 	}
 }

@@ -117,6 +117,15 @@ func (u *user) documentedCommands(document, section string) (list [][]string) {
 	return list
 }
 
+// typesBlock runs the block of a document that contains this text, for the namespace of the README.
+func (u *user) typesBlock(document, contains string) string {
+	u.Helper()
+	const inNamespace = "kubectl() { command kubectl \"$@\" --namespace=etcd; }\n"
+	block, err := blocks.Find("../..", document, contains)
+	must(u.T, err)
+	return u.types(inNamespace + strings.ReplaceAll(block, "team-a,team-b", readmeNamespace))
+}
+
 // unimportant are kinds of objects in which the name of etcdroll may stay. Kubernetes deletes Events
 // after an hour. It keeps the last revisions of a StatefulSet, each with a copy of the
 // annotations that the StatefulSet then had, which nothing reads. Component statuses are not

@@ -31,6 +31,7 @@ func TestTheBroker(t *testing.T) {
 		{"only documented senders are accepted", (*testbed).checkSenders},
 		{"the function gets each step's event through the broker", (*testbed).rollOut},
 		{"events without a meaning become dead letters", (*testbed).sendMalformedEvents},
+		{"the runbook shows the dead letters", (*testbed).followRunbook},
 		{"the broker repeats failed events", (*testbed).disturbEvents},
 		{"the trigger continues if all answers are lost", (*testbed).loseAnswers},
 		{"a halted rollout continues after the documented command", (*testbed).resume},
@@ -87,6 +88,15 @@ func (s *testbed) triggerLog() string {
 	return s.kubectl("logs", "deployment/etcdroll-trigger", "--since-time="+s.since.Format(time.RFC3339))
 }
 
+func (s *testbed) followRunbook() {
+	if out := s.runDocumented("docs/runbooks.md", "not delivered"); !strings.Contains(out, `"code":"403"`) {
+		s.Error("the runbook's command does not show the status of a dead letter")
+	}
+	if out := s.runDocumented("docs/runbooks.md", "describe services.serving"); !strings.Contains(out, "Conditions:") {
+		s.Error("the runbook's command does not show the conditions of the function")
+	}
+}
+
 // resume rolls out an image that does not exist, which halts the rollout. After the image is loaded,
 // the rollout stays halted until a person runs the documented command.
 func (s *testbed) resume() {
@@ -106,7 +116,7 @@ func (s *testbed) resume() {
 	if got := s.observer.Set().Annotations[events.AnnotationPhase]; got != string(roll.PhaseHalted) {
 		s.Errorf("the rollout continued without a resume: phase %s", got)
 	}
-	s.runDocumented("curl ")
+	s.runDocumented("docs/knative.md", "curl ")
 	s.waitConverged()
 	s.checkReport()
 	if n := len(ofType(s.requests(), events.TypeResume)); n != 1 {
@@ -119,7 +129,7 @@ func (s *testbed) resume() {
 func (s *testbed) turnAuthenticationOff() {
 	authenticate(s.T, false)
 	s.kubectl("wait", "--timeout=30s", "--for=condition=EventPoliciesReady=false", "broker/etcdroll")
-	s.runDocumented("delete eventpolicy")
+	s.runDocumented("docs/knative.md", "delete eventpolicy")
 	s.restartDispatcher()
 	s.waitFor("the function does not refuse events", func() bool {
 		s.send(s.brokerURL(), "", "", "{}", s.eventHeader(events.TypeDiverged, "no-token"))
@@ -138,14 +148,16 @@ func (s *testbed) turnAuthenticationOff() {
 	s.waitCleanRollout()
 }
 
-// runDocumented runs the commands in docs/knative.md that contain this text.
-func (s *testbed) runDocumented(contains string) {
+// runDocumented runs the block of a document that contains this text, in the namespace of the testbed.
+func (s *testbed) runDocumented(document, contains string) string {
 	s.Helper()
 	root, err := cluster.RepoRoot(s.ctx)
 	must(s.T, err)
-	commands, err := blocks.Find(root, "docs/knative.md", contains)
+	commands, err := blocks.Find(root, document, contains)
 	must(s.T, err)
-	out, err := shared.Shell(s.ctx, "NS="+s.namespace+" SET=etcd\n"+commands)
+	const inNamespace = `kubectl() { command kubectl --namespace="$NS" "$@"; }`
+	out, err := shared.Shell(s.ctx, "NS="+s.namespace+" SET=etcd\n"+inNamespace+"\n"+commands)
 	s.Logf("%s\n%s", commands, out)
 	must(s.T, err)
+	return out
 }

@@ -2,6 +2,10 @@ package knative
 
 import (
 	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -15,10 +19,9 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 
-// This test installs etcdroll with the commands of docs/knative.md, next to an etcd that etcdroll already
-// manages. Then it starts the first rollout.
+// This test installs etcdroll from a registry with the commands of docs/knative.md, first without a broker and then
+// with one. Then it starts the first rollout. It is not parallel, because its builds would slow other rollouts down.
 func TestTheDocumentedCommandsInstallTheBroker(t *testing.T) {
-	t.Parallel()
 	needsEventing(t)
 	s := &testbed{T: t, ctx: context.Background(), namespace: "etcd", since: time.Now()} // the commands contain this namespace
 	root, err := cluster.RepoRoot(s.ctx)
@@ -32,20 +35,31 @@ func TestTheDocumentedCommandsInstallTheBroker(t *testing.T) {
 		t.Fatalf("namespace %s is there already: %v", s.namespace, err)
 	}
 	t.Cleanup(func() { _ = shared.Client.CoreV1().Namespaces().Delete(s.ctx, s.namespace, metav1.DeleteOptions{}) })
+	registry, stop, err := shared.StartRegistry(s.ctx)
+	must(t, err)
+	t.Cleanup(stop)
+	helm, err := cluster.BuildProgram(s.ctx, "helm")
+	must(t, err)
+	bin := t.TempDir()
+	must(t, os.Symlink(helm, filepath.Join(bin, "helm")))
+	variables := fmt.Sprintf("REGISTRY=%s/etcdroll\nexport BINDIR='%s' PLATFORMS=linux/%s\n", registry, bin, runtime.GOARCH)
 	for _, command := range []string{
+		"kubectl apply -k config/etcd",
+		documented("SET=mode=knative"),
+		"kubectl -n etcd rollout status statefulset/etcd --timeout=3m",
+		"kubectl etcdroll adopt etcd --namespace etcd",
 		documented("patch configmap config-features"),
-		"kubectl apply -k config/sample",
-		documented("apply -k config/broker"),
+		documented("SET=mode=broker"),
 		"kubectl -n etcd set image statefulset/etcd etcd=quay.io/coreos/etcd:v3.7.3",
 	} {
-		out, err := shared.Shell(s.ctx, command)
+		out, err := shared.Shell(s.ctx, variables+command, bin)
 		t.Logf("$ %s\n%s", command, out)
 		must(t, err)
 	}
 	s.observer, err = observer.Start(s.ctx, shared.Client, s.namespace, "etcd")
 	must(t, err)
 	t.Cleanup(s.observer.Stop)
-	// The sample has the default cooldown of 30 s.
+	// This StatefulSet has the default cooldown of 30 s.
 	must(t, s.observer.Until(s.ctx, 5*time.Minute, "the first rollout has not converged", func(v observer.View) bool {
 		return v.Converged() && strings.HasSuffix(v.Pods[0].Image, ":v3.7.3")
 	}))

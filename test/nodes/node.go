@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"strconv"
 	"strings"
 	"syscall"
@@ -13,8 +14,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// testRegistryDir tells containerd where the registry "registry.test" is, which a test can serve.
-const testRegistryDir = "registries/registry.test"
+// These tell containerd how to reach the registry that a test can serve: as "registry.test", or by its address.
+const (
+	registryByName    = "registries/registry.test"
+	registryByAddress = "registries/" + gateway + ":5000"
+)
 
 // powerOn starts a node in its own namespaces and connects it to the others. It runs inside
 // the cluster, and returns while the node is still starting.
@@ -72,7 +76,7 @@ func (n node) runInside() error {
 	if err := n.isolate(); err != nil {
 		return err
 	}
-	for _, dir := range []string{"cni", "containerd", "kubelet", "logs", "opt", "plugins", testRegistryDir} {
+	for _, dir := range []string{"cni", "containerd", "kubelet", "logs", "opt", "plugins", registryByName, registryByAddress} {
 		if err := os.MkdirAll(n.Dir()+"/"+dir, 0o755); err != nil {
 			return err
 		}
@@ -84,8 +88,8 @@ func (n node) runInside() error {
 	if n.Versions.oldContainerd() {
 		config = "containerd-1.toml"
 	}
-	for name, dir := range map[string]string{"cni.conflist": "cni", config: ".", "kubelet.yaml": ".", "hosts.toml": testRegistryDir} {
-		if err := writeTemplate(n.Dir()+"/"+dir, name, n); err != nil {
+	for _, file := range []string{"cni/cni.conflist", config, "kubelet.yaml", registryByName + "/hosts.toml", registryByAddress + "/hosts.toml"} {
+		if err := writeTemplate(n.Dir()+"/"+path.Dir(file), path.Base(file), n); err != nil {
 			return err
 		}
 	}

@@ -16,9 +16,11 @@ type Proof struct {
 
 // These tests run several blocks.
 const (
-	plugin   = "test/e2e/plugin_test.go: TestThePluginShowsPausesAndResumesARollout"
-	install  = "test/config/install_test.go: TestTheReadmesCommands"
-	checksum = "test/e2e/checksum_test.go: TestAChecksumRestartsTheMembersWhenTheirSettingsChange"
+	plugin    = "test/e2e/plugin_test.go: TestThePluginShowsPausesAndResumesARollout"
+	install   = "test/config/install_test.go: TestTheReadmesCommands"
+	kustomize = "test/config/kustomize_test.go: TestTheKustomizeCommandsInstallFromARegistry"
+	knative   = "test/knative/commands_test.go: TestTheDocumentedCommandsInstallTheBroker"
+	checksum  = "test/e2e/checksum_test.go: TestAChecksumRestartsTheMembersWhenTheirSettingsChange"
 )
 
 // Many blocks of the runbooks are the same command.
@@ -31,9 +33,6 @@ var (
 func runs(test, text string) Proof {
 	return Proof{Test: test, MustContain: []string{`"` + text + `"`}}
 }
-
-// showsLog is why no test runs the commands that search the log of etcdroll.
-const showsLog = "only shows the log of the trigger"
 
 // Registry has the proof of every block, by its name.
 var Registry = map[string]Proof{
@@ -50,8 +49,9 @@ var Registry = map[string]Proof{
 	"docs/tutorial.md | 4. Upgrade etcd | kubectl etcdroll history etcd --namespace etcd":                                      {Test: install, MustContain: []string{"s.follows"}},
 	"docs/tutorial.md | 5. Remove everything | kubectl etcdroll remove --all --namespace etcd":                                 {Test: install, MustContain: []string{"s.removes[0]", "s.removes[1]"}},
 
-	"config/README.md | Install | kubectl apply -k .":                           {WhyUntested: "test/config renders this kustomization.yaml, and installs the same folder in another way"},
-	"config/README.md | Install | kubectl etcdroll adopt NAME --namespace prod": {Test: install, MustContain: []string{"s.adopts[0]"}},
+	"config/README.md | Install | VERSION=$(git describe --tags --always)":              {Test: kustomize, MustContain: []string{"steps[0]"}},
+	"config/README.md | Install | cat > kustomization.yaml <<EOF":                       {Test: kustomize, MustContain: []string{"steps[1]"}},
+	`config/README.md | Install | kubectl etcdroll adopt NAME --namespace "$NAMESPACE"`: {Test: kustomize, MustContain: []string{"steps[2]"}},
 	"config/README.md | Let only etcdroll unlock the StatefulSet | kubectl apply -k config/components/admission": {
 		Test: "test/config/admission_test.go: TestAdmissionPolicy", MustContain: []string{`"admission"`}},
 	"config/README.md | Let only etcdroll unlock the StatefulSet | kubectl apply -k config/components/lock-policy": {
@@ -69,7 +69,7 @@ var Registry = map[string]Proof{
 	"docs/evidence.md | How are the recipes for Argo CD, Flux and others tested? | make test-gitops test-pulumi test-knative": {WhyUntested: "these are tests"},
 
 	"docs/events.md | Resume a halted rollout by an event | kubectl -n etcd port-forward service/etcdroll-roll-fn 8080:80": {
-		WhyUntested: "the test of the next commands reaches the function without it"},
+		Test: "test/config/answers_test.go: TestDoctorAndAResumeSayWhatIsTrue", MustContain: []string{"kubectl -n etcd port-forward service/etcdroll-roll-fn :80"}},
 	"docs/events.md | Resume a halted rollout by an event | SET=etcd NS=etcd HOME_NS=etcd FUNCTION=http://localhost:8080": {
 		WhyUntested: "the test of the next commands sets these variables itself"},
 	"docs/events.md | Resume a halted rollout by an event | HALT=$(kubectl -n \"$NS\" get statefulset \"$SET\" -o jsonpath='{.metadata.annotations.etcdroll\\.dev/halt-id}')": {
@@ -81,16 +81,14 @@ var Registry = map[string]Proof{
 	"docs/configuration.md | Credentials belong to the StatefulSet | kubectl annotate secret etcd-auth --field-manager=etcdroll-plugin etcdroll.dev/statefulset=etcd": {
 		Test: "test/e2e/credentials_test.go: TestAnEditorOfTheConfigMapGetsNoPassword", MustContain: []string{`"annotate secret payroll"`, `strings.Cut(message, "kubectl ")`}},
 
-	"docs/knative.md | Install without a broker | kubectl apply -k config/knative": {
-		Test: "test/knative/scale_test.go: TestARolloutStartsAndStopsTheFunction", MustContain: []string{`newTestbed(t, "knative")`}},
-	"docs/knative.md | Install with a broker | kubectl -n knative-eventing patch configmap config-features --type=merge -p '{\"data\":{\"authentication-oidc\":\"enabled\"}}'": {
-		Test: "test/knative/commands_test.go: TestTheDocumentedCommandsInstallTheBroker", MustContain: []string{`documented("patch configmap config-features")`}},
-	"docs/knative.md | Install with a broker | kubectl apply -k config/broker": {
-		Test: "test/knative/commands_test.go: TestTheDocumentedCommandsInstallTheBroker", MustContain: []string{`documented("apply -k config/broker")`}},
+	`docs/knative.md | Install without a broker | make install REGISTRY="$REGISTRY" SET=mode=knative`: runs(knative, "SET=mode=knative"),
+	`docs/knative.md | Install with a broker | make install REGISTRY="$REGISTRY" SET=mode=broker`:     runs(knative, "SET=mode=broker"),
+	`docs/knative.md | Install with a broker | kubectl -n knative-eventing patch configmap config-features --type=merge -p '{"data":{"authentication-oidc":"enabled"}}'`: runs(
+		knative, "patch configmap config-features"),
 	"docs/knative.md | Resume a halted rollout by an event | HALT=$(kubectl -n \"$NS\" get statefulset \"$SET\" -o jsonpath='{.metadata.annotations.etcdroll\\.dev/halt-id}')": {
-		Test: "test/knative/broker_test.go: TestTheBroker", MustContain: []string{`s.runDocumented("curl ")`}},
+		Test: "test/knative/broker_test.go: TestTheBroker", MustContain: []string{`"docs/knative.md", "curl "`}},
 	"docs/knative.md | Without authentication | kubectl -n \"$NS\" delete eventpolicy --ignore-not-found etcdroll etcdroll-resumer etcdroll-ep-etcdroll-kne-trigger": {
-		Test: "test/knative/broker_test.go: TestTheBroker", MustContain: []string{`s.runDocumented("delete eventpolicy")`}},
+		Test: "test/knative/broker_test.go: TestTheBroker", MustContain: []string{`"docs/knative.md", "delete eventpolicy"`}},
 
 	"docs/kubectl.md | Install | go build -o ~/bin/kubectl-etcdroll ./cmd/kubectl-etcdroll": {Test: install},
 	"docs/kubectl.md | adopt | helm template etcd ./chart | kubectl etcdroll adopt -f - -o json": {
@@ -99,8 +97,6 @@ var Registry = map[string]Proof{
 		Test: "pkg/kubectl/plan_files_test.go: TestPlanJudgesAManifestWithoutApplyingIt", MustContain: []string{"propose(t, "}},
 	"docs/security.md | If the function's token is stolen | kubectl apply -k config/components/function-changes": {
 		Test: "test/config/function_changes_test.go: TestTheFunctionsTokenChangesNothingElse", MustContain: []string{`"function-changes"`}},
-	"docs/security.md | Check what you install | cosign verify ghcr.io/etcdroll/roll-fn:v0.1.0 \\": {
-		WhyUntested: "only the release workflow can make the signatures"},
 	".github/ISSUE_TEMPLATE/problem.md |  | kubectl etcdroll status NAME":     {Run: true},
 	"docs/pulumi.md | When it does not finish | kubectl etcdroll status etcd": {Run: true},
 	"docs/pulumi.md | When it does not finish | pulumi cancel --yes --stack=dev": {
@@ -141,7 +137,8 @@ var Registry = map[string]Proof{
 
 	"docs/drains.md | Prepare your cluster | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set evictions=true --wait": {
 		Test: "test/config/evictions_test.go: TestNodesAreDrainedUnderWrites", MustContain: []string{"deploy/charts/etcdroll --namespace etcd --set evictions=true --wait"}},
-	"docs/drains.md | If a drain does not continue | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'eviction reviewed'": {WhyUntested: showsLog},
+	"docs/drains.md | If a drain does not continue | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'eviction reviewed'": runs(
+		"test/config/evictions_test.go: TestNodesAreDrainedUnderWrites", "eviction reviewed"),
 
 	"docs/gates.md | Override a gate | kubectl annotate statefulset NAME --field-manager=etcdroll-plugin --overwrite etcdroll.dev/override=\"gate=DisruptionAllowed,revision=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}'),until=$(date -u +%FT23:59:59Z),reason=TEXT\"": {Run: true},
 
@@ -158,10 +155,10 @@ var Registry = map[string]Proof{
 	"docs/runbooks.md | EtcdrollSinkFails | kubectl etcdroll doctor":                                                                                                   runsDoctor,
 	"docs/runbooks.md | EtcdrollSinkFails | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=20":                                                 runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "--tail=20"),
 	"docs/runbooks.md | EtcdrollEvictionNotReviewed | kubectl etcdroll doctor":                                                                                         runsDoctor,
-	"docs/runbooks.md | EtcdrollEventRefused | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep refused":                               {WhyUntested: showsLog},
+	"docs/runbooks.md | EtcdrollEventRefused | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep refused":                               {WhyUntested: "only shows the log of the trigger"},
 	"docs/runbooks.md | EtcdrollEventRefused | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set 'namespaces={team-a,team-b}' --wait": runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "namespaces={"),
-	"docs/runbooks.md | EtcdrollDeadLetter | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'not delivered'":                         {WhyUntested: showsLog},
-	"docs/runbooks.md | EtcdrollDeadLetter | kubectl describe services.serving.knative.dev etcdroll-roll-fn":                                                           {WhyUntested: "only shows an object of Knative"},
+	"docs/runbooks.md | EtcdrollDeadLetter | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'not delivered'":                         runs("test/knative/broker_test.go: TestTheBroker", "not delivered"),
+	"docs/runbooks.md | EtcdrollDeadLetter | kubectl describe services.serving.knative.dev etcdroll-roll-fn":                                                           runs("test/knative/broker_test.go: TestTheBroker", "describe services.serving"),
 	"docs/runbooks.md | Without the plugin | kubectl describe statefulset NAME":                                                                                        {Run: true},
 	"docs/runbooks.md | Without the plugin | kubectl annotate statefulset NAME --field-manager=etcdroll-plugin --overwrite etcdroll.dev/resume=\"$(kubectl get statefulset NAME -o jsonpath='{.metadata.annotations.etcdroll\\.dev/halt-id}')\"": {Run: true},
 
