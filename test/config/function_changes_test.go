@@ -17,7 +17,7 @@ const (
 	refusesField     = "variables.mayChange"
 	refusesUnmanaged = "labels['etcdroll.dev/managed']"
 	refusesOwner     = "managedFields"
-	refusesApproval  = "optional.none()"
+	refusesApproval  = "last-member-approved"
 )
 
 // A thief of the token of etcdroll's function can send every request that the Role of the function

@@ -40,8 +40,8 @@ spec:
     reason: Forbidden
   # The function removes the approval of an earlier template. Only a person gives one.
   - expression: >-
-      variables.parts[1][1][?'etcdroll.dev/last-member-approved'] in
-      [optional.none(), variables.parts[0][1][?'etcdroll.dev/last-member-approved']]
+      !object.metadata.?annotations['etcdroll.dev/last-member-approved'].hasValue() ||
+      object.metadata.?annotations['etcdroll.dev/last-member-approved'] == oldObject.metadata.?annotations['etcdroll.dev/last-member-approved']
     message: etcdroll does not approve a last member
     reason: Forbidden
   # When a tool such as Flux applies its manifest, Kubernetes removes the fields that the tool owned
