@@ -55,7 +55,7 @@ spec:
         description: Another tool has dropped the lock of the StatefulSet. The chart value lockPolicy prevents this.
         runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrollunguardedrestart
     - alert: EtcdrollNoProgress
-      # Rollouts that wait for a known reason have other alerts, or need none.
+      # Rollouts that wait for a known reason have other alerts, or need none. A hook ends at its own deadline.
       expr: |
         (time() - etcdroll_set_last_progress_timestamp_seconds > 1800)
           and on (namespace, name) (etcdroll_set_diverged_seconds > 1800)
@@ -63,6 +63,7 @@ spec:
           unless on (namespace, name) (etcdroll_set_blocked == 1)
           unless on (namespace, name) (etcdroll_set_waiting == 1)
           unless on (namespace, name) (etcdroll_set_phase{phase="Paused"} == 1)
+          unless on (namespace, name) (etcdroll_set_reason{reason="RunningHook"} == 1)
       for: 1m
       labels: {severity: warning}
       annotations:

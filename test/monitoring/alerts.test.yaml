@@ -72,7 +72,7 @@ tests:
         summary: Kubernetes has restarted a member of db/a without the gates
         description: Another tool has dropped the lock of the StatefulSet. The chart value lockPolicy prevents this.
         runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrollunguardedrestart
-- name: of five StatefulSets without progress, only the one without a reason causes an alert
+- name: of six StatefulSets without progress, only the one without a reason causes an alert
   interval: 1m
   input_series:
   - {series: 'etcdroll_set_last_progress_timestamp_seconds{namespace="db",name="still"}', values: '0x60'}
@@ -86,6 +86,9 @@ tests:
   - {series: 'etcdroll_set_last_progress_timestamp_seconds{namespace="db",name="waiting"}', values: '0x60'}
   - {series: 'etcdroll_set_diverged_seconds{namespace="db",name="waiting"}', values: '0+60x60'}
   - {series: 'etcdroll_set_waiting{namespace="db",name="waiting"}', values: '1x60'}
+  - {series: 'etcdroll_set_last_progress_timestamp_seconds{namespace="db",name="hook"}', values: '0x60'}
+  - {series: 'etcdroll_set_diverged_seconds{namespace="db",name="hook"}', values: '0+60x60'}
+  - {series: 'etcdroll_set_reason{namespace="db",name="hook",reason="RunningHook"}', values: '1x60'}
   - {series: 'etcdroll_set_last_progress_timestamp_seconds{namespace="db",name="idle"}', values: '0x60'}
   - {series: 'etcdroll_set_diverged_seconds{namespace="db",name="idle"}', values: '0x60'}
   alert_rule_test:
