@@ -84,6 +84,9 @@ func explanations() []explanation {
 		}
 		list = append(list, explanation{string(g.Gate), string(g.Gate), "gate", "passes when " + g.Passes + ".", remedy})
 	}
+	rehearsal := string(roll.RehearsalGate) // an override names it like a gate
+	list = append(list, explanation{rehearsal, rehearsal, "gate", "passes when a Job has tried the next pod, if the setting rehearse asks for this.",
+		roll.Explain(roll.ReasonRehearsalFailed).Remedy})
 	for _, c := range guard.Causes() {
 		list = append(list, explanation{string(c.Code), string(c.Code), "finding", c.Meaning + " (gate " + string(c.Gate) + ").", c.SafeWay + "."})
 	}

@@ -35,8 +35,11 @@ func TestEveryReasonAndGateIsExplained(t *testing.T) {
 			t.Errorf("%s: %s", c.Code, out)
 		}
 	}
+	if out, failure := runExplain(t, string(roll.RehearsalGate)); !strings.Contains(out, "Rehearsal (gate)") || !strings.Contains(out, "rehearse: false") {
+		t.Errorf("the gate of an override: %s%s", out, failure)
+	}
 	list, failure := runExplain(t)
-	if n := strings.Count(list, "\n"); n != len(roll.Reasons)+len(guard.Gates())+len(guard.Causes()) {
+	if n := strings.Count(list, "\n"); n != len(roll.Reasons)+len(guard.Gates())+1+len(guard.Causes()) {
 		t.Errorf("the list of all names has %d lines: %s", n, failure)
 	}
 }
