@@ -60,10 +60,14 @@ func readFigures(docs string) ([]figure, error) {
 // table returns the table in Markdown.
 func table(list []figure) string {
 	var b strings.Builder
-	b.WriteString("| the function | measured |\n|---|---|\n")
+	b.WriteString("| the function | measured | target |\n|---|---|---|\n")
 	for _, what := range inDocument {
 		if i := slices.IndexFunc(list, func(f figure) bool { return f.what == what }); i >= 0 {
-			fmt.Fprintf(&b, "| %s | %s |\n", what, list[i].measured)
+			target := list[i].target
+			if target != "" {
+				target += ": " + list[i].result()
+			}
+			fmt.Fprintf(&b, "| %s | %s | %s |\n", what, list[i].measured, target)
 		}
 	}
 	return b.String()

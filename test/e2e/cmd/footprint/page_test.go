@@ -40,7 +40,7 @@ func TestEachFigureIsSavedAndSomeAreInTheDocument(t *testing.T) {
 	if got, err := readFigures(docs); err != nil || !slices.Equal(got, want) {
 		t.Errorf("%+v, %v", got, err)
 	}
-	rows := "|---|---|\n| " + peakOfThree + " | 31.0 MiB |\n| " + medianStep + " | 12.0 ms |\n\n"
+	rows := "|---|---|\n| " + peakOfThree + " | 31.0 MiB | < 30 MiB: missed |\n| " + medianStep + " | 12.0 ms | < 50 ms: met |\n\n"
 	if text, err := os.ReadFile(document); err != nil || !strings.Contains(string(text), rows) {
 		t.Errorf("%s, %v", text, err)
 	}
