@@ -120,7 +120,7 @@ test-e2e: nodes-programs release-tool ## All rollouts of real etcd, and the inst
 	ETCDROLL_E2E_FEATURE_GATES=MaxUnavailableStatefulSet=false $(ON_NODES) $(E2E_FLAGS) ./test/e2e -run 'TestABrokenTemplateUnderParallel|TestMaxUnavailableTwo'
 
 .PHONY: test-upgrade
-test-upgrade: nodes-programs release-tool ## A released version of etcdroll begins a rollout, and this one finishes it (root)
+test-upgrade: nodes-programs release-tool ## An earlier commit of etcdroll begins a rollout, and this one finishes it (root)
 	$(ON_NODES) ./test/config -run TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt -args -upgrade
 
 .PHONY: test-charts

@@ -52,13 +52,13 @@ var keys = []key{
 	{path: "tls.secretName", about: "Secret with the client certificate for etcdroll, instead of tls.caFile, tls.certFile and tls.keyFile", at: func(s *Settings) any { return &s.TLSSecret }},
 	{path: "tls.serverName", derived: "the host in `--advertise-client-urls`", about: "name in the members' certificates. It can contain {pod}, {service} and {namespace}", at: func(s *Settings) any { return &s.ServerName }},
 	{path: "auth.secretName", derived: "the Secret of `ETCD_ROOT_PASSWORD` or `ETCD_ROOT_PASSWORD_FILE`", about: "Secret with the password of an etcd user", at: func(s *Settings) any { return &s.AuthSecret }},
-	{path: "autoResume", about: "end a halt for a passing cause (no node, slow pull, slow start, node away) once all gates pass, without waiting for a person", at: func(s *Settings) any { return &s.Limits.AutoResume }},
+	{path: "autoResume", about: "end a halt for a transient cause (no node, slow pull, slow start, node away) once all gates pass, without waiting for a person", at: func(s *Settings) any { return &s.Limits.AutoResume }},
 	{path: "allowDowntime", about: "update clusters with one or two members, although this interrupts etcd", at: func(s *Settings) any { return &s.Limits.AllowDowntime }},
 
 	{path: "windows", about: "days and hours in which a restart may begin. Repairs and drains do not wait", read: readWindows, values: "a list, such as `" + windowExample + "`", at: func(s *Settings) any { return &s.Windows }},
 	{path: "holdBeforeLastMember", about: "the last member waits until the others have been up on the new template for this time, or until a person approves", read: readHold, values: holdValues, at: func(s *Settings) any { return &s.LastMember }},
 	{path: "rehearse", about: "before a member stops, try its new pod in a Job: admission, node, images, Secrets and the flags of etcd", at: func(s *Settings) any { return &s.Limits.Rehearse }},
-	{path: "hooks.before", about: "CronJob to run once before the first member stops. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.BeforeHook }},
+	{path: "hooks.before", about: "CronJob to run before the first member stops. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.BeforeHook }},
 	{path: "hooks.afterEach", about: "CronJob to run after each replaced member is healthy. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.AfterEachHook }},
 
 	{path: "gates.noRecentElection.quietSeconds", about: "etcdroll waits for this time after an unplanned election of a leader", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.NoElectionFor }},

@@ -24,7 +24,7 @@ import (
 
 func restartCommand(c *plugin.CLI) *cobra.Command {
 	return &cobra.Command{
-		Use: "restart NAME [POD...]", Short: "Restart members one after the other, for example for a new certificate",
+		Use: "restart NAME [POD...]", Short: "Restart members one after the other, for example for a new CA",
 		Long: `Restarts all members, or only the named pods. Before each restart, etcdroll moves the leader
 away and waits until all other members are healthy. You can stop the command at any time.
 

@@ -69,7 +69,8 @@
 // that does not pass.
 //
 // I6, missing or worse data can block a step, but never allow one. Package guard names
-// the exceptions. One more is the alarm NOSPACE, which explains why pods are not Ready.
+// the exceptions. One more is the alarm NOSPACE, which explains why pods are not Ready. A rehearsal is no gate of
+// that package, and passes with a note for what it cannot try.
 //
 // I7, the same state always gives the same decision. The order of lists and maps does not
 // matter.
@@ -99,7 +100,8 @@
 // I14, a healthy member stops only after the Jobs that the settings ask for have passed, and while no Job exists
 // (jobsBeforeMember). The rollout converges only after the last hook (view.owesAJob). Repairs and evictions wait for no Job.
 //
-// I15, no Job is created twice, and none is left behind. The record has room for one Job. A write announces its name, and
+// I15, neither a crash nor a second function duplicates a Job or leaves one behind.
+// The record has room for one Job. A write announces its name, and
 // only the process whose write was accepted creates it, within CallWindow. If it is absent after that, the same name is
 // announced again, unless the Job was ever seen: then it has failed. Its result is written before it is deleted, and the
 // record forgets it only when it is gone and nobody may still create it (view.removeJob). If etcdroll cannot delete it,

@@ -64,7 +64,7 @@ func (in *Installation) OnDeleteNotes(ctx context.Context, c *plugin.Cluster) []
 		return nil
 	}
 	return []check.Finding{{Severity: check.Note, Code: "MayDeleteOnlyBrokenPods",
-		What:   "etcdroll may delete only pods that are not Ready. With the update strategy OnDelete, each rollout halts until you delete the next pod",
+		What:   "etcdroll may delete only pods that are not Ready. With the update strategy OnDelete, each rollout is blocked until you delete the next pod",
 		Remedy: in.Change("set deletePods=true", "replace the component repair-pods by pod-delete in your kustomization")}}
 }
 

@@ -52,7 +52,7 @@ func TestTheTablesCountAllRows(t *testing.T) {
 		t.Error(s)
 	}
 	tables := Tables(got)
-	for _, line := range []string{"| rounds | 3 |", "| seeds | 2 |", "| rounds with a broken guarantee | 1 |", "| lost writes | 1 |",
+	for _, line := range []string{"| rounds | 3 |", "| number of seeds | 2 |", "| rounds with a broken guarantee | 1 |", "| lost writes | 1 |",
 		"| unplanned elections without an explanation | 1 |", "| acknowledged writes | 750 |", "| 3 RollingUpdate TLS | 3 |", "| freeze-member | 3 |", "| cut-member | 0 |", "| mean duration of a round | 12.5s |",
 		"| 1 | 1 | 3 RollingUpdate TLS | Elections, Writes |"} {
 		if !strings.Contains(tables, line) {

@@ -86,7 +86,7 @@ func totalsTable(rows []Row) string {
 		name  string
 		value any
 	}{
-		{"rounds", len(rows)}, {"seeds", len(seeds)}, {"rounds with a broken guarantee", failed}, {"faults", faults},
+		{"rounds", len(rows)}, {"number of seeds", len(seeds)}, {"rounds with a broken guarantee", failed}, {"faults", faults},
 		{"leader moves", sum.Planned}, {"unplanned elections that a fault explains", sum.Explained}, {"unplanned elections without an explanation", sum.Unplanned},
 		{"halts", sum.Halts}, {"acknowledged writes", sum.Acked}, {"lost writes", sum.Lost},
 		{"mean duration of a round", mean.Round(100 * time.Millisecond)}, {"longest duration of a round", longest.Round(100 * time.Millisecond)},
