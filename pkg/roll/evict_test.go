@@ -341,3 +341,16 @@ func TestAnOldApprovalDoesNotHideAnEvictedPodThatIsDown(t *testing.T) {
 		t.Errorf("want a report about the pod, and a rollout that stays finished: %s", d)
 	}
 }
+
+// A member reports a new term only after it has applied the first entry of that term.
+func TestALaggingMemberHidesNoElectionFromItsEviction(t *testing.T) {
+	lags := func(o *Observed) { o.Members[1].Term-- }
+	watched := outdated(3)
+	watched.Record = Record{UID: watched.Set.UID, Seq: 1, Target: newRev, Term: watched.Members[0].Term}
+	if d := Next(with(watched, lags, evict(1))); d.Step != StepEvict {
+		t.Errorf("without an election, a member that lags may leave its node: %s", d)
+	}
+	if d := Next(with(watched, elected(2), lags, evict(1))); d.Outcome != Blocked || !strings.Contains(d.Message, string(guard.NoRecentElection)) {
+		t.Errorf("right after an election: %s", d)
+	}
+}

@@ -40,7 +40,8 @@ func checkNext(t *rapid.T) {
 	if again := Next(o); !reflect.DeepEqual(d, again) {
 		t.Fatalf("two decisions on one observation: %s and %s", d, again)
 	}
-	if w := d.Write; w != nil && w.SetPartition && (w.Partition < 0 || w.Partition > o.Set.Replicas) {
+	valid := o.Set.Replicas >= 0 // the API server stores no other StatefulSet
+	if w := d.Write; valid && w != nil && w.SetPartition && (w.Partition < 0 || w.Partition > o.Set.Replicas) {
 		t.Fatalf("partition %d of %d replicas: %s", w.Partition, o.Set.Replicas, d)
 	}
 	if d.Disruption() > InterruptsNothing {
@@ -83,7 +84,7 @@ func checkDisruption(t *rapid.T, o Observed, d Decision) {
 		}
 		if o.Pod(i).Usable() && m.Reached && m.Read == guard.Yes {
 			healthy++
-		} else if i != d.Pod && !bothAreDown(o, i, d.Pod) {
+		} else if i != d.Pod && !bothAreDown(o, i, d.Pod) && !waitsForItsOnlyPeer(o, i, d.Pod) {
 			t.Fatalf("member %d is not healthy: %s", i, d)
 		}
 	}

@@ -170,7 +170,7 @@ func TestEverythingElseIsUpWhenAPodIsTakenDown(t *testing.T) {
 			return
 		}
 		for i := range o.Set.Replicas {
-			if i == d.Pod || bothAreDown(o, i, d.Pod) {
+			if i == d.Pod || bothAreDown(o, i, d.Pod) || waitsForItsOnlyPeer(o, i, d.Pod) {
 				continue
 			}
 			if m := o.Members[i]; !o.Pods[i].Usable() || !m.Reached || m.Read != guard.Yes || m.Last.Applied < o.Commit {
@@ -189,6 +189,17 @@ func TestEverythingElseIsUpWhenAPodIsTakenDown(t *testing.T) {
 // bothAreDown says that the deletion of one of the pods costs no voter, so that the other need not be up.
 func bothAreDown(o Observed, i, j int) bool {
 	return !o.Pod(i).Ready && !o.Member(i).Reached && !o.Pod(j).Ready && !o.Member(j).Reached
+}
+
+// isDownWithoutQuorum says that this one of at most two members is down, and that the user accepts interruptions. Only
+// a new pod can end the interruption, so it may be evicted.
+func isDownWithoutQuorum(o Observed, i int) bool {
+	return o.Set.Replicas <= 2 && o.Limits.AllowDowntime && !o.Pod(i).Ready && !o.Member(i).Reached
+}
+
+// waitsForItsOnlyPeer says that member i runs, but can neither read nor catch up, because the other of two is down.
+func waitsForItsOnlyPeer(o Observed, i, peer int) bool {
+	return isDownWithoutQuorum(o, peer) && o.Pod(i).Usable() && o.Member(i).Reached
 }
 
 // The fixtures have the answers of the members from the start, but the function asks only when Next needs them. A rule
@@ -232,11 +243,26 @@ func TestMissingDataNeverAllowsAStep(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := anyObservation(t)
 		before := Next(o)
-		after := Next(worsen(t, o))
-		if after.Disruption() > before.Disruption() {
+		worse := worsen(t, o)
+		after := Next(worse)
+		if after.Disruption() > before.Disruption() && !silenceCountsAsDown(o, worse, after) {
 			t.Fatalf("the step interrupts more after one reading got worse:\n%s (rule %q)\n%s (rule %q)", before, before.Rule, after, after.Rule)
 		}
 	})
+}
+
+// silenceCountsAsDown says that the step is one of the exceptions of I1, which take only a member that is down. An
+// unready member that stops answering can make them apply.
+func silenceCountsAsDown(o, worse Observed, d Decision) bool {
+	for i := range o.Set.Replicas {
+		fellSilent := o.Member(i).Reached && !worse.Member(i).Reached
+		repaired := d.Step == StepRecover && i != d.Pod && bothAreDown(worse, i, d.Pod)
+		evicted := d.Step == StepEvict && i == d.Pod && isDownWithoutQuorum(worse, i)
+		if fellSilent && (repaired || evicted) {
+			return true
+		}
+	}
+	return false
 }
 
 // worsen makes etcdroll know less, or spoils one reading. It never changes a reading that decides

@@ -16,6 +16,10 @@ func (r *Record) countElections(s guard.Snapshot) {
 		r.FirstTerm, r.Term = term, term
 	}
 	r.endMove(s, term)
+	if moving := r.Step != nil && r.Step.Kind == StepMove; term == 0 && r.Term > 0 && !moving {
+		// A member that lags reports an old term. It may be evicted although it disagrees, so it must not hide an election.
+		term = s.Member(s.LeaderIndex()).Term
+	}
 	if r.UnconfirmedMove != nil && !r.confirmMove(s, term) {
 		return // a new term may be that of the move, and the gate LeaderAgreed blocks until this is known
 	}
