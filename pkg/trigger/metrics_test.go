@@ -49,7 +49,7 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 		sim.answer = func(events.Request, event.Event) (events.Response, error) {
 			return events.Response{}, errConnectionRefused
 		}
-		for _, key := range []string{etcdSet, "prod/blocked", "prod/strange", "prod/idle"} {
+		for _, key := range []string{etcdSet, "prod/blocked", "prod/strange", "prod/idle", "prod/unapproved"} {
 			sim.addConverged(key)
 		}
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
@@ -62,6 +62,11 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 		sim.changeByUser("prod/blocked", func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
 			setPhaseAndRecord(set, roll.PhaseBlocked, `{"uid":"prod/blocked","seq":3,"target":"template2","blockedBy":["CaughtUp","ReadyLongEnough"]}`)
+		})
+		sim.changeByUser("prod/unapproved", func(set *appsv1.StatefulSet) {
+			changeTemplate(set)
+			setPhaseAndRecord(set, roll.PhasePaused, `{"uid":"prod/unapproved","seq":3,"target":"template2"}`)
+			set.Annotations[events.AnnotationApproved], set.Annotations[events.AnnotationReason] = "none", string(roll.ReasonNotApproved)
 		})
 		sim.changeByUser("prod/strange", func(set *appsv1.StatefulSet) { setPhaseAndRecord(set, "not a phase\n", `{}`) })
 		time.Sleep(90 * time.Second)
@@ -81,6 +86,7 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 			{"etcdroll_set_halted", []string{"etcd"}, 1},
 			{"etcdroll_set_blocked", []string{"blocked"}, 1},
 			{"etcdroll_set_waiting", []string{"blocked"}, 0},
+			{"etcdroll_set_waiting", []string{"unapproved"}, 1},
 			{"etcdroll_set_unplanned_elections", []string{"etcd"}, 1},
 			{"etcdroll_set_unguarded_restart_timestamp_seconds", []string{"etcd"}, 60},
 			{"etcdroll_set_unguarded_restart_timestamp_seconds", []string{"idle"}, noSuchMetric},
