@@ -334,3 +334,15 @@ func TestAKnativeServiceThatTheUserMayNotReadIsUnknown(t *testing.T) {
 	_, findings := findingsOf(t, cluster, "doctor")
 	wantFinding(t, findings, "NoFunctionDeployment")
 }
+
+func TestDoctorNoticesAFunctionThatRefusesTheNamespace(t *testing.T) {
+	for list, refused := range map[string]bool{"": false, "db": false, "a, db": false, "*": false, "other": true, "db2,adb": true} {
+		_, findings := findingsOf(t, doctorCluster(func(installed *installedObjects) {
+			container := &installed.function.Spec.Template.Spec.Containers[0]
+			container.Env = append(container.Env, corev1.EnvVar{Name: "ETCDROLL_NAMESPACES", Value: list})
+		}), "doctor")
+		if found := ofCheck(findings, "Sink")[0]; (found.Code == "NamespaceRefused") != refused || (found.Severity == check.Stop) != refused {
+			t.Errorf("the function has the list %q: %+v", list, found)
+		}
+	}
+}

@@ -58,8 +58,14 @@ func (f doctorFacts) readBroker(ctx context.Context, c *plugin.Cluster) ([]broke
 }
 
 // checkSink reports an address to which the trigger sends its events, if they do not reach the function from there.
+// It also reports a function that refuses them.
 func checkSink(facts doctorFacts) []check.Finding {
 	in := facts.installation
+	if in.FunctionRefuses(facts.namespace) {
+		return []check.Finding{{Severity: check.Stop, Code: "NamespaceRefused",
+			What:   "the trigger watches namespace " + facts.namespace + ", but the function refuses its events, so no rollout begins",
+			Remedy: "give the function the same ETCDROLL_NAMESPACES as the trigger: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrolleventrefused"}}
+	}
 	// The host is SERVICE, SERVICE.NAMESPACE or SERVICE.NAMESPACE.svc.cluster.local. Knative routes by the name of the
 	// host, and does not know the first form.
 	service, rest, _ := strings.Cut(facts.sink().Hostname(), ".")

@@ -37,6 +37,7 @@ type Installation struct {
 	Rights    []Right
 
 	unavailable      []string // Deployments without an available pod
+	functionSettings Settings
 	installer        installer
 	hasObjects       bool // at least one object of an installation exists
 	hasHiddenObjects bool // the user may not look for all of them
@@ -141,7 +142,10 @@ func (in *Installation) findParts(ctx context.Context, c *plugin.Cluster) error 
 	default:
 		return plugin.WithRemedy("look for etcdroll in namespace "+in.Namespace, err)
 	}
-	in.Settings, err = readSettings(ctx, c, in)
+	if in.Settings, err = readSettings(ctx, c, in, TriggerName); err != nil {
+		return err
+	}
+	in.functionSettings, err = readSettings(ctx, c, in, FunctionName)
 	return err
 }
 

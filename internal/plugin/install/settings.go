@@ -1,6 +1,7 @@
 package install
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -13,16 +14,16 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// Settings has the environment variables and the flags of the trigger, such as ETCDROLL_SINK and --sink.
+// Settings has the environment variables and the flags of a program, such as ETCDROLL_SINK and --sink.
 type Settings map[string]string
 
 // Unreadable is the value of a setting that the user cannot read.
 const Unreadable = "?"
 
-// readSettings reads the settings of the trigger from its Deployment.
-func readSettings(ctx context.Context, c *plugin.Cluster, in *Installation) (Settings, error) {
+// readSettings reads the settings of the trigger or the function from its pod template.
+func readSettings(ctx context.Context, c *plugin.Cluster, in *Installation, program string) (Settings, error) {
 	s := Settings{}
-	for _, container := range in.Pods[TriggerName].Containers {
+	for _, container := range in.Pods[program].Containers {
 		for _, variable := range container.Env {
 			value, err := readVariable(ctx, c, in.Namespace, variable)
 			if err != nil {
@@ -53,7 +54,7 @@ func readVariable(ctx context.Context, c *plugin.Cluster, namespace string, vari
 			return configMap.Data[from.ConfigMapKeyRef.Key], nil
 		}
 		if !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
-			return "", plugin.WithRemedy("read the settings of the trigger", err)
+			return "", plugin.WithRemedy("read the settings of etcdroll", err)
 		}
 	}
 	return Unreadable, nil
@@ -87,6 +88,16 @@ func (s Settings) Watches(namespace string) guard.Answer {
 		return guard.Yes
 	}
 	return guard.No
+}
+
+// FunctionRefuses reports whether the function is known to refuse the events about a namespace that the trigger watches.
+// Unlike the trigger, the function takes an empty list for its own namespace.
+func (in *Installation) FunctionRefuses(namespace string) bool {
+	list := cmp.Or(in.functionSettings.first("--namespaces", "ETCDROLL_NAMESPACES"), in.Namespace)
+	allowed := strings.Split(strings.ReplaceAll(list, " ", ""), ",")
+	_, wasRead := in.Pods[FunctionName]
+	return wasRead && list != Unreadable && in.Settings.Watches(namespace) == guard.Yes &&
+		!slices.Contains(allowed, namespace) && !slices.Contains(allowed, "*")
 }
 
 // Sink returns the address to which the trigger sends its events.
