@@ -1,6 +1,7 @@
 package config
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -36,6 +37,7 @@ func TestAPauseDuringAStepAllowsEvictions(t *testing.T) {
 	until("etcd-1 does not come back", func(v observer.View) bool { return v.Pods[1].UID != evicted && v.AllUp() })
 
 	followRunbooksOfEtcdroll(u)
+	followRunbookOfRefusedEvents(u)
 	must(t, w.Stop(u.ctx))
 	report, err := watch.Report(begin)
 	must(t, err)
@@ -64,8 +66,25 @@ func evictLikeADrain(u *user, pod string) {
 
 func followRunbooksOfEtcdroll(u *user) {
 	u.Helper()
-	for _, text := range []string{"--tail=20", "rollout restart deployment", "namespaces={", "lockPolicy=true", "etcdroll doctor"} {
-		u.typesBlock("docs/runbooks.md", text)
+	for _, text := range []string{"--tail=20", "rollout restart deployment", "lockPolicy=true", "etcdroll doctor"} {
+		u.types(u.block("docs/runbooks.md", text))
 		u.types("kubectl -n etcd rollout status deployment/etcdroll-trigger deployment/etcdroll-roll-fn --timeout=3m")
 	}
+}
+
+// The release names its namespaces, so the edit takes a field from Helm. The rollout is paused, so a new template causes
+// events and no restart.
+func followRunbookOfRefusedEvents(u *user) {
+	u.Helper()
+	const functionRuns = "kubectl -n etcd rollout status deployment/etcdroll-roll-fn --timeout=3m"
+	u.types("helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set 'namespaces={etcd}' --wait")
+	u.types("kubectl -n etcd set env deployment/etcdroll-roll-fn ETCDROLL_NAMESPACES=other && " + functionRuns)
+	u.reads(u.typesAndGets(exitStop, doctorAsJSON), "NamespaceRefused")
+	eventually(u.T, "the runbook's command shows no refused event", func() bool {
+		u.types(`kubectl -n etcd set env statefulset/etcd TRY="$(date +%s%N)"`) // the old function may still answer the first ones
+		out, _ := u.tries(u.block("docs/runbooks.md", "event sent"))
+		return strings.Contains(out, "not among --namespaces")
+	})
+	u.types(u.block("docs/runbooks.md", "ETCDROLL_NAMESPACES-") + " && " + functionRuns)
+	u.types(doctorAsJSON)
 }

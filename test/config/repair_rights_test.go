@@ -18,7 +18,7 @@ import (
 
 // The validations of the policy of repair-pods, each by a part of its expression.
 const (
-	refusesOtherPods = "ownerReferences"
+	refusesOtherPods = "owner.kind == 'StatefulSet'"
 	refusesReadyPods = "c.type == 'Ready'"
 )
 

@@ -117,13 +117,13 @@ func (u *user) documentedCommands(document, section string) (list [][]string) {
 	return list
 }
 
-// typesBlock runs the block of a document that contains this text, for the namespace of the README.
-func (u *user) typesBlock(document, contains string) string {
+// block returns the block of a document that contains this text, for the namespace of the README.
+func (u *user) block(document, contains string) string {
 	u.Helper()
 	const inNamespace = "kubectl() { command kubectl \"$@\" --namespace=etcd; }\n"
 	block, err := blocks.Find("../..", document, contains)
 	must(u.T, err)
-	return u.types(inNamespace + strings.ReplaceAll(block, "team-a,team-b", readmeNamespace))
+	return inNamespace + block
 }
 
 // unimportant are kinds of objects in which the name of etcdroll may stay. Kubernetes deletes Events
