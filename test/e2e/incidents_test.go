@@ -194,7 +194,17 @@ func TestNewOrdinalsGetTheNewTemplate(t *testing.T) {
 				t.Errorf("an old member was down while the quorum needed all three: deletions %v", r.Deletions)
 			}
 			s.startObserver() // of five members
-			checkDeletions(t, s.waitSafeEnd(), map[int]int{0: 1, 1: 1, 2: 1})
+			began := s.reportFrom
+			// A pod can be Ready before its etcd serves. Until then, the two new members would count as down.
+			for _, index := range []int{3, 4} {
+				s.waitFor("a new member does not answer", func(observer.View) bool {
+					return slices.ContainsFunc(s.observer.History().Samples, func(m observer.Sample) bool { return m.Index == index && m.Answered() })
+				})
+			}
+			s.reportFrom = s.observer.Mark()
+			s.waitSafeEnd()
+			s.reportFrom = began // the first deletion may be before the second mark
+			checkDeletions(t, s.report(), map[int]int{0: 1, 1: 1, 2: 1})
 		})
 	}
 }
