@@ -53,12 +53,7 @@ func (s *documentTestbed) wantKeys(after, want string) {
 // Git has neither the label nor a partition. The function does not run, so nothing repairs what Flux undoes.
 func TestFluxDoesNotUndoPauseAndAdopt(t *testing.T) {
 	t.Parallel()
-	s := newDocumentTestbed(t)
-	built, err := programs()
-	must(t, err)
-	_, err = product.Install(s.ctx, shared, built, s.namespace, false)
-	must(t, err)
-	must(t, product.CreatePlaceholders(s.ctx, shared, s.namespace))
+	s := newTestbedToAdopt(t)
 	git := toMap(t, s.manifestInGit(func(set *appsv1.StatefulSet) { set.Spec.UpdateStrategy.RollingUpdate = nil }))
 	s.reconcile(git)
 	// The creator gives up its fields, because a second owner would keep what Flux removes.
@@ -97,8 +92,7 @@ func TestFluxDoesNotUndoPauseAndAdopt(t *testing.T) {
 
 func TestFluxDoesNotUndoThePrintedCommandForASecret(t *testing.T) {
 	t.Parallel()
-	s := newDocumentTestbed(t)
-	must(t, product.CreatePlaceholders(s.ctx, shared, s.namespace))
+	s := newTestbedToAdopt(t)
 	git := map[string]any{"apiVersion": "v1", "kind": "Secret", "metadata": map[string]any{"namespace": s.namespace, "name": "user"},
 		"stringData": map[string]any{"username": "root", "password": "secret"}}
 	s.reconcile(git)
@@ -110,4 +104,16 @@ func TestFluxDoesNotUndoThePrintedCommandForASecret(t *testing.T) {
 	if got := secret.Annotations[events.AnnotationStatefulSet]; got != "etcd" {
 		t.Errorf("the Secret names %q", got)
 	}
+}
+
+// newTestbedToAdopt has the objects that adopt takes for an installation. No program of etcdroll runs.
+func newTestbedToAdopt(t *testing.T) *documentTestbed {
+	t.Helper()
+	s := newDocumentTestbed(t)
+	built, err := programs()
+	must(t, err)
+	_, err = product.Install(s.ctx, shared, built, s.namespace, false)
+	must(t, err)
+	must(t, product.CreatePlaceholders(s.ctx, shared, s.namespace))
+	return s
 }
