@@ -93,11 +93,16 @@ func (s Settings) Watches(namespace string) guard.Answer {
 // FunctionRefuses reports whether the function is known to refuse the events about a namespace that the trigger watches.
 // Unlike the trigger, the function takes an empty list for its own namespace.
 func (in *Installation) FunctionRefuses(namespace string) bool {
-	list := cmp.Or(in.functionSettings.first("--namespaces", "ETCDROLL_NAMESPACES"), in.Namespace)
-	allowed := strings.Split(strings.ReplaceAll(list, " ", ""), ",")
-	_, wasRead := in.Pods[FunctionName]
-	return wasRead && list != Unreadable && in.Settings.Watches(namespace) == guard.Yes &&
-		!slices.Contains(allowed, namespace) && !slices.Contains(allowed, "*")
+	list := in.functionSettings.first("--namespaces", "ETCDROLL_NAMESPACES")
+	pod, wasRead := in.Pods[FunctionName]
+	flag, hasFlag := in.functionSettings["--namespaces"]
+	hasEnvFrom := slices.ContainsFunc(pod.Containers, func(c corev1.Container) bool { return len(c.EnvFrom) > 0 })
+	setElsewhere := hasFlag && flag == "" || list == "" && hasEnvFrom || strings.Contains(list, "$(")
+	if !wasRead || list == Unreadable || setElsewhere {
+		return false
+	}
+	allowed := strings.Split(strings.ReplaceAll(cmp.Or(list, in.Namespace), " ", ""), ",")
+	return in.Settings.Watches(namespace) == guard.Yes && !slices.Contains(allowed, namespace) && !slices.Contains(allowed, "*")
 }
 
 // Sink returns the address to which the trigger sends its events.
