@@ -100,10 +100,9 @@
 // I14, a healthy member stops only after the Jobs that the settings ask for have passed, and while no Job exists
 // (jobsBeforeMember). The rollout converges only after the last hook (view.owesAJob). Repairs and evictions wait for no Job.
 //
-// I15, neither a crash nor a second function duplicates a Job or leaves one behind.
-// The record has room for one Job. A write announces its name, and
-// only the process whose write was accepted creates it, within CallWindow. If it is absent after that, the same name is
-// announced again, unless the Job was ever seen: then it has failed. Its result is written before it is deleted, and the
-// record forgets it only when it is gone and nobody may still create it (view.removeJob). If etcdroll cannot delete it,
-// or no longer manages the StatefulSet, Kubernetes deletes it a day after its end.
+// I15, neither a crash nor a second function duplicates a Job or leaves one behind. The record has room for one Job. A
+// write announces its name, and only the process whose write was accepted creates it, within CallWindow. If it is absent
+// after that, the same name is announced again, unless the Job was ever seen: then it has failed. Its result is written
+// before it is deleted, and the record forgets it only when it is gone and nobody may still create it (view.removeJob).
+// If etcdroll cannot delete it, or no longer manages the StatefulSet, Kubernetes deletes it a day after its end.
 package roll

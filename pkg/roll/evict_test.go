@@ -343,6 +343,7 @@ func TestAnOldApprovalDoesNotHideAnEvictedPodThatIsDown(t *testing.T) {
 }
 
 // A member reports a new term only after it has applied the first entry of that term.
+// Case ET-20 in test/cases.
 func TestALaggingMemberHidesNoElectionFromItsEviction(t *testing.T) {
 	lags := func(o *Observed) { o.Members[1].Term-- }
 	watched := outdated(3)

@@ -17,8 +17,7 @@ func (r *Record) countElections(s guard.Snapshot) {
 	}
 	r.endMove(s, term)
 	if moving := r.Step != nil && r.Step.Kind == StepMove; term == 0 && r.Term > 0 && !moving {
-		// A member that lags reports an old term. It may be evicted although it disagrees, so it must not hide an election.
-		term = s.Member(s.LeaderIndex()).Term
+		term = leadersTerm(s)
 	}
 	if r.UnconfirmedMove != nil && !r.confirmMove(s, term) {
 		return // a new term may be that of the move, and the gate LeaderAgreed blocks until this is known
@@ -31,6 +30,10 @@ func (r *Record) countElections(s guard.Snapshot) {
 		r.UnwatchedSince = time.Time{}
 	}
 }
+
+// leadersTerm counts when the members report different terms. A member that lags reports an old one. It may be evicted
+// although it disagrees, so it must not hide an election.
+func leadersTerm(s guard.Snapshot) uint64 { return s.Member(s.LeaderIndex()).Term }
 
 // electionTime is when an election happened that etcdroll notices now. etcd does not say it. During a halt or a
 // pause nobody has asked, so the election gets the earliest time that is possible. Like an election before a rollout,

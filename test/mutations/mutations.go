@@ -180,6 +180,9 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/roll.view.gateReason", First: "return ReasonGatesFailed"},
 		TestPackage: rollPackage, Test: stateTest + "ET-07 a member that never started blocks"},
 
+	{Case: "ET-20", Rule: "An election counts although a member that lags still reports the old term.",
+		Edit:        Edit{Func: "pkg/roll.leadersTerm", First: "return 0"},
+		TestPackage: rollPackage, Test: "TestALaggingMemberHidesNoElectionFromItsEviction"},
 	{Case: "ET-21", Rule: "The pod to replace is asked last before the write.",
 		Edit:        Edit{Func: "pkg/observe.Observation.MayNeedLeaderMove", First: "return false"},
 		TestPackage: fnPackage, Test: "TestPodIsReplacedOnlyIfItsMemberSaysThatItDoesNotLead"},
@@ -283,4 +286,4 @@ var All = []Mutation{
 
 // Cases are the most important cases: etcdroll would do the most harm if it failed in them. Each of them
 // must have a mutation.
-var Cases = []string{"SS-01", "SS-02", "SS-04", "SS-05", "SS-06", "SS-07", "SS-16", "SS-23", "SS-27", "ET-01", "ET-03", "ET-07", "ET-21", "ET-40", "ET-41", "ET-42", "ET-43", "ET-44", "ET-45", "ET-46", "KN-04", "CG-02"}
+var Cases = []string{"SS-01", "SS-02", "SS-04", "SS-05", "SS-06", "SS-07", "SS-16", "SS-23", "SS-27", "ET-01", "ET-03", "ET-07", "ET-20", "ET-21", "ET-40", "ET-41", "ET-42", "ET-43", "ET-44", "ET-45", "ET-46", "KN-04", "CG-02"}
