@@ -1,0 +1,41 @@
+// Package story tests pkg/roll with stories: short sequences of faults and of things that people do. Each story happens
+// twice, at the same times: to a StatefulSet with etcdroll, and to its twin on plain Kubernetes, with RollingUpdate and
+// minReadySeconds 30. Time jumps to the next moment at which anything happens, and all limits are the defaults. An event
+// takes no time and is never lost; package sim has the races.
+//
+// # The properties
+//
+//   - P1: if the twin ends healthy on the last template, so does etcdroll, and it reports Converged. For this, all waits
+//     end, and a person runs the commands that etcdroll prints.
+//   - P2: etcdroll never stops a member that the quorum needs at that moment.
+//   - P3: no pod is created from a revision that has failed or is below the cluster version, while another member runs
+//     one that works and etcdroll has had time to act. This is not promised under OnDelete, without the permission to
+//     patch the status, or after a resume.
+//   - P4: a rollout that cannot go on does a bounded amount of work in a day, and stays in one phase.
+//   - P5: a pod that needs no repair gets the new template from etcdroll only after everything that it must wait for:
+//     pause, approval, other StatefulSets, window, last member, rehearsal and hooks.before. As the manual says, NOSPACE
+//     waits for no other StatefulSet, window or hold. A pod that others delete gets the new template under OnDelete, and
+//     once a real repair has needed it.
+//   - P6: pods that wake from 0 replicas get the last template. If the manifest has a partition, a way out is printed.
+//
+// oracle.go and ending.go judge them by the truth of the world. [Exceptions] lists where they cannot hold.
+//
+// # Which stories are told
+//
+// actions.go lists what can happen, and config.go the installations. The enumeration tells every pair of actions, and
+// every three of the core actions. Walks are long random stories. A story of the enumeration ends early when it reaches
+// a state that another has been in (key.go), so its counts of failures and lost quorums are lower bounds.
+//
+// # How to run it
+//
+//	go test ./test/sim/story -short -v           a seeded slice
+//	go test ./test/sim/story -v -timeout 30m     the enumeration, and 20,000 walks
+//
+// STORY_CONFIG='rolling parallel all-rights:' limits the enumeration to the configurations that contain this text.
+// STORY_ALL=1 takes every three of all actions, which needs minutes for each configuration. STORY_WALKS is the number of
+// walks. Each kind of failure is printed with its shortest story. To read a story with all decisions, run:
+//
+//	STORY='rolling parallel window: apply-minor settle drain-20s-2' go test ./test/sim/story -run TestReplay -v
+//
+// Between two actions, +20s lets time pass, and settle waits until nothing changes any more.
+package story

@@ -1,0 +1,135 @@
+package story
+
+import (
+	"fmt"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// mostWork is what a rollout that cannot go on may do in a day. It has room for one retry of a rehearsal in each hour,
+// and for one last deadline that changes the phase.
+var mostWork = work{writes: 200, jobs: 30, backups: 1, restarts: 3, phases: 1}
+
+// end judges a story that has settled.
+func (s *story) end() {
+	w := &s.ours
+	w.judgeWayOut()
+	w.watchForADay()
+	s.twin.runUntil(w.now)
+	if s.twin.alarm && s.twin.templates[s.twin.update].quota > s.twin.fullQuota {
+		s.twin.disarmIfUpdated()
+	}
+	if w.replicas > 0 && s.twin.healthy() {
+		w.transcript.say(w, "> the twin is healthy; all waits and passing faults end")
+		w.finishWithHelp()
+	} else {
+		w.transcript.say(w, "> P1 demands nothing, because the twin ends as %s", s.twin.describe())
+	}
+}
+
+// disarmIfUpdated is what the owner of the twin does once every member has the higher quota.
+func (w *world) disarmIfUpdated() {
+	for i := range w.replicas {
+		if w.slots[i].revision != w.update {
+			return
+		}
+	}
+	w.alarm = false
+	w.kubernetes()
+}
+
+// judgeWayOut is P6 for a manifest with a partition.
+func (w *world) judgeWayOut() {
+	for i := range w.replicas {
+		if w.has(pinned) && w.fates[i].wokeStale && w.status.Phase != roll.PhaseHalted && w.printedCommand() == "" {
+			w.violate(wakesUpToDate, i, "a pod keeps the old template that it woke with, and no way out is printed")
+		}
+	}
+}
+
+func (w *world) converged() bool {
+	return w.status.Phase == roll.PhaseConverged && w.status.ConvergedRevision == revisionNames[w.update]
+}
+
+// watchForADay is P4.
+func (w *world) watchForADay() {
+	w.transcript.say(w, "> a day passes")
+	if w.jobsSlow { // the rollout may still be going on
+		w.runUntil(w.now + 4*hour)
+	}
+	w.work = work{}
+	excess := ""
+	for end := w.now + day; w.now < end && excess == ""; {
+		w.runUntil(w.now + hour)
+		switch did := w.work; {
+		case did.restarts > mostWork.restarts:
+			excess = "restarts pods without end"
+		case did.backups > mostWork.backups:
+			excess = "repeats hooks.before"
+		case did.phases > mostWork.phases:
+			excess = "keeps changing its phase"
+		case did.jobs > mostWork.jobs:
+			excess = "creates Jobs without end"
+		case did.writes > mostWork.writes:
+			excess = "writes without end"
+		}
+	}
+	if excess != "" && !w.converged() {
+		w.violate(boundedWork, nobody, "a rollout that cannot go on "+excess)
+	}
+}
+
+// finishWithHelp is P1.
+func (w *world) finishWithHelp() {
+	const patience = 3 // how often the person runs the same command
+	if w.paused || w.otherFirst || w.templateAwaitsApproval() {
+		w.paused, w.otherFirst, w.approved = false, false, pick(w.has(approval), w.update, 0)
+		w.changed()
+	}
+	w.jobsFail, w.jobsSlow = false, false
+	w.runUntil(max(w.now, w.opens))
+	tries, waited := map[string]int{}, false
+	for w.settle(nil); !w.healthy() || !w.converged(); w.settle(nil) {
+		command := w.printedCommand()
+		switch {
+		case command != "" && tries[command] < patience:
+			tries[command]++
+			w.runCommand(command)
+			waited = false
+		case !waited: // a retry may be far away
+			w.runUntil(w.now + day)
+			waited = true
+		default:
+			w.violate(endsAsWell, nobody, fmt.Sprintf("ends %s/%s with %s, and %s", w.status.Phase, w.status.Reason,
+				w.worstFault(), pick(command == "", "prints no way out", "the printed command does not help")))
+			return
+		}
+	}
+}
+
+// worstFault tells apart the ways in which P1 fails.
+func (w *world) worstFault() string {
+	some := func(is func(i int) bool) bool {
+		for i := range w.replicas {
+			if w.alive(i) && is(i) {
+				return true
+			}
+		}
+		return false
+	}
+	switch {
+	case !w.quorum:
+		return "no quorum"
+	case w.alarm:
+		return "NOSPACE"
+	case some(func(i int) bool { return w.slots[i].cutOff }):
+		return "a member cut off"
+	case some(func(i int) bool { return !w.votes(i) }):
+		return "a member down"
+	case some(w.sidecarFails):
+		return "an unready sidecar"
+	case w.cluster > 0:
+		return "a restored cluster"
+	}
+	return "healthy members"
+}

@@ -1,0 +1,44 @@
+package story
+
+// Exception is a situation in which no program could hold a property.
+type Exception struct {
+	Name, Property, Reason string
+
+	applies func(w *world, index int) bool // index is that of the pod, if the violation is about one
+}
+
+// Exceptions lists all of them. None may cover a whole feature, or an incident in testdata/found.txt.
+var Exceptions = []Exception{
+	{
+		"the hook rejects the last template", endsAsWell,
+		"The twin runs no hooks.afterEach. Stopping such a template is the purpose of the hook.",
+		func(w *world, _ int) bool { return w.has(hookAfter) && w.templates[w.update].flaw == failsHook },
+	},
+	{
+		"the revert comes after the upgrade", endsAsWell,
+		"The twin was stuck, so its cluster version never rose. Where the upgrade has finished, etcd cannot run the old version.",
+		func(w *world, _ int) bool { return w.templates[w.update].minor < w.clusterMinor },
+	},
+	{
+		"a pod is cut off on the last template", endsAsWell,
+		"Only a new pod ends this fault. The twin had still to replace that pod, and here it was up to date.",
+		func(w *world, _ int) bool {
+			for i := range w.replicas {
+				if w.slots[i].cutOff && w.slots[i].revision == w.update {
+					return true
+				}
+			}
+			return false
+		},
+	},
+	{
+		"the owner wakes the set with a failed template", noFailedRevision,
+		"P6 demands the last template, and no member runs that another revision would protect.",
+		func(w *world, i int) bool { return w.fates[i].waking },
+	},
+	{
+		"the owner adds replicas", noFailedRevision,
+		"The new pods are above the partition, and Kubernetes creates them before etcdroll hears of the change.",
+		func(w *world, i int) bool { return w.fates[i].revision == 0 && i >= w.partition && w.now == w.scaledAt },
+	},
+}

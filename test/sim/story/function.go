@@ -1,0 +1,141 @@
+package story
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// function is pkg/fn for the simulated world. An event takes no time; package sim has the races.
+func (w *world) function(intent roll.Intent) roll.Decision {
+	o := w.observe(intent)
+	d := roll.Next(o)
+	for reads := 0; d.Needs != ""; reads++ {
+		if reads == 10 {
+			w.violate(boundedWork, nobody, "asks for ever for "+string(d.Needs))
+			return roll.Decision{}
+		}
+		w.read(&o, &d)
+		d = roll.Next(o)
+	}
+	declined := d.Disruption() == roll.InterruptsMember && !w.safeToReplace(&d)
+	w.transcript.decision(w, &d, declined)
+	if declined {
+		return roll.Decision{}
+	}
+	if d.Write != nil {
+		w.write(d.Write)
+	}
+	w.call(d.Effect)
+	if d.Write != nil || d.Effect.Kind != roll.NoEffect {
+		w.kubernetes()
+	}
+	return d
+}
+
+// safeToReplace is the last check of the function before it interrupts a member.
+func (w *world) safeToReplace(d *roll.Decision) bool {
+	for i := range w.replicas {
+		if i != d.Pod && !w.slots[i].ready && !slices.Contains(d.Unready, i) {
+			return false
+		}
+	}
+	return d.Pod == nobody || w.leader != d.Pod
+}
+
+func (w *world) write(write *roll.Write) {
+	w.judgeWrite(write)
+	w.record, w.status = write.Record, write.Status
+	if write.SetPartition && !w.onDelete && write.Partition != w.partition {
+		w.partition, w.ownsPartition, w.manifestOwns = write.Partition, true, false
+		w.generation++
+	}
+	if write.CurrentRevision != "" && w.maySetRevision() {
+		w.setCurrent(revisionNamed(write.CurrentRevision))
+	}
+	w.ownsPartition = w.ownsPartition && !write.GiveUpPartitionOwnership
+	w.resume = pick(write.ClearResume, "", w.resume)
+	w.lastApproved = pick(write.ClearLastMemberApproval, 0, w.lastApproved)
+	w.changed()
+}
+
+func (w *world) call(e roll.Effect) {
+	switch e.Kind {
+	case roll.MoveLeader:
+		for i := range w.slots {
+			if w.memberID(i) == e.To && w.serves(i) && w.leader == e.Index {
+				w.elect(i)
+			}
+		}
+	case roll.DeletePod:
+		if p := &w.slots[e.Index]; uidName(p.uid) == e.PodUID && w.mayDelete(p.ready) {
+			w.stop(e.Index, byDelete)
+		}
+	case roll.CreateJob:
+		w.createJob(w.record.Jobs.Current)
+	case roll.DeleteJob:
+		w.job = job{}
+	}
+}
+
+func (w *world) askWebhook(i int) (allowed bool) {
+	uid := uidName(w.slots[i].uid)
+	w.function(roll.Intent{Kind: roll.Evict, PodUID: uid, Request: "request"})
+	e := w.record.Eviction
+	return e != nil && e.PodUID == uid && e.AllowedRequest != "" && secondsAt(e.At) == w.now
+}
+
+// job is the Job of a rehearsal or a hook. The zero value is none.
+type job struct {
+	kind            roll.JobKind
+	name            string
+	index, revision int
+	ends            seconds
+	fails           bool
+}
+
+func (w *world) createJob(j *roll.Job) {
+	if j == nil || j.Name == w.job.name {
+		return
+	}
+	revision := revisionNamed(j.Target)
+	f := w.templates[revision].flaw
+	w.job = job{kind: j.Kind, name: j.Name, index: j.Index, revision: revision, ends: w.now + 10, fails: w.jobsFail}
+	switch j.Kind {
+	case roll.JobRehearsal:
+		w.job.fails = w.job.fails || f == crashes || f == unpullable
+	case roll.JobAfterEach:
+		w.job.fails = w.job.fails || f == failsHook
+	case roll.JobBefore:
+		w.work.backups++
+	}
+	if w.jobsSlow {
+		w.job.ends = w.now + pick(j.Kind == roll.JobRehearsal, 6*minute, 35*minute)
+	}
+	w.work.jobs++
+}
+
+func (w *world) endJob() {
+	switch j := w.job; {
+	case j.fails:
+	case j.kind == roll.JobRehearsal:
+		w.fates[j.index].rehearsed = j.revision
+	case j.kind == roll.JobBefore:
+		w.backedUp = j.revision
+	}
+	w.unwatchedChange()
+}
+
+func (w *world) observeJob() *roll.JobStatus {
+	s, j := &roll.JobStatus{At: w.now.time(), State: roll.JobAbsent}, w.job
+	switch current := w.record.Jobs.Current; {
+	case current == nil || current.Name != j.name:
+	case w.now < j.ends:
+		s.UID, s.State = j.name, roll.JobRunning
+	case j.fails:
+		s.UID, s.State, s.Finished, s.Words = j.name, roll.JobFailed, j.ends.time(), "exit code 1"
+	default:
+		s.UID, s.State, s.Finished = j.name, roll.JobPassed, j.ends.time()
+	}
+	return s
+}

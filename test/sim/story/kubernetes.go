@@ -1,0 +1,179 @@
+package story
+
+import (
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/test/sim/statefulset"
+)
+
+const (
+	startTakes    seconds = 5
+	stopTakes     seconds = 2
+	recreateTakes seconds = 1 // so that etcdroll can see a missing pod
+)
+
+func (w *world) minReady() seconds { return pick[seconds](w.twin, 30, 0) }
+
+// kubernetes lets the kubelets, etcd and the StatefulSet controller catch up with the present moment.
+func (w *world) kubernetes() {
+	for again := true; again; again = w.controller() {
+		for i := range w.slots {
+			w.kubelet(i)
+		}
+		w.raft()
+		for i := range w.slots {
+			if p, ready := &w.slots[i], w.passesProbes(i); p.ready != ready {
+				p.ready, p.readyChanged = ready, w.now
+				w.podStatusChanged()
+			}
+		}
+	}
+	w.watchTemplates()
+	w.transcript.state(w)
+}
+
+func (w *world) kubelet(i int) {
+	switch p := &w.slots[i]; {
+	case p.gone > 0 && w.now >= p.gone+recreateTakes:
+		p.pod = pod{}
+		w.changed()
+	case p.exists && p.gone > 0 && w.now >= p.gone:
+		p.exists = false
+		w.changed()
+	case w.alive(i) && (w.now == p.starts || w.now == p.scheduled):
+		p.hasRun = p.hasRun || w.now == p.starts
+		w.podStatusChanged()
+	}
+}
+
+func (w *world) alive(i int) bool { return w.slots[i].exists && w.slots[i].gone == 0 }
+
+func (w *world) templateOf(i int) template { return w.templates[w.slots[i].revision] }
+
+func (w *world) sidecarFails(i int) bool { return w.slots[i].revision <= w.slots[i].badSidecar }
+
+// passesProbes needs a quorum only under Parallel. Under OrderedReady such a probe would never let the second pod start.
+func (w *world) passesProbes(i int) bool {
+	if !w.runs(i) || w.sidecarFails(i) || w.slots[i].cutOff {
+		return false
+	}
+	return w.templateOf(i).flaw == neverJoins || (w.quorum || !w.parallel) && (!w.alarm || !w.alarmUnready)
+}
+
+func (w *world) trouble(i int) guard.Trouble {
+	switch p := &w.slots[i]; {
+	case w.now < p.scheduled:
+		return guard.Unschedulable
+	case !p.hasRun:
+		return guard.NoTrouble
+	case w.templateOf(i).flaw == unpullable:
+		return guard.ImageTrouble
+	case w.cannotRun(i), w.sidecarFails(i) && p.sidecarCrashes:
+		return guard.CrashLoop
+	}
+	return guard.NoTrouble
+}
+
+// controller makes one sync, and says whether it has created or deleted a pod.
+func (w *world) controller() (acted bool) {
+	in := statefulset.Input{
+		Replicas: w.replicas, Partition: w.partition, MinReady: w.minReady().duration(),
+		OnDelete: w.onDelete, Parallel: w.parallel, Template: w.update, Current: w.current,
+	}
+	condemned := nobody // the highest pod above the replicas
+	for i := range w.slots {
+		if p := &w.slots[i]; p.uid != 0 {
+			in.Pods[i] = statefulset.Pod{
+				Phase: statefulset.Running, Terminating: p.gone > 0, Revision: p.revision,
+				Ready: p.ready, ReadyFor: (w.now - p.readyChanged).duration(),
+			}
+			condemned = pick(i >= w.replicas, i, condemned)
+		}
+	}
+	plan := statefulset.Decide(&in)
+	for i := range w.replicas {
+		switch {
+		case plan.Creates[i] != statefulset.Unset:
+			w.create(i, plan.Creates[i])
+			acted = true
+		case plan.Deletes[i] != 0 && (w.parallel || condemned == nobody):
+			w.stop(i, byUnlock)
+			acted = true
+		}
+	}
+	if condemned != nobody {
+		return w.scaleDown(condemned) || acted
+	}
+	if w.current != plan.Status.CurrentRevision {
+		w.current, w.currentByEtcdroll = plan.Status.CurrentRevision, false
+		w.changed()
+	}
+	return acted
+}
+
+// scaleDown deletes the pods above the replicas. Under OrderedReady it takes one at a time, and only while all pods that
+// stay are Ready.
+func (w *world) scaleDown(highest int) (acted bool) {
+	if !w.parallel && w.readyPods() < w.replicas {
+		return false
+	}
+	for i := pick(w.parallel, w.replicas, highest); i <= highest; i++ {
+		if w.alive(i) {
+			w.stop(i, byScaling)
+			acted = true
+		}
+	}
+	return acted
+}
+
+func (w *world) readyPods() (n int) {
+	for i := range w.replicas {
+		if w.slots[i].ready {
+			n++
+		}
+	}
+	return n
+}
+
+func (w *world) create(i, revision int) {
+	w.judgeCreation(i, revision)
+	w.uids++
+	scheduled := max(w.now, w.slots[i].noNodeUntil)
+	w.slots[i].pod = pod{
+		uid: w.uids, revision: revision, exists: true,
+		created: w.now, readyChanged: w.now, scheduled: scheduled, starts: scheduled + startTakes,
+	}
+	w.changed()
+}
+
+func (w *world) stop(i int, by cause) {
+	if w.alive(i) {
+		w.judgeStop(i, by)
+		w.slots[i].gone = w.now + stopTakes
+		w.changed()
+	}
+}
+
+// drain is a tool that asks for the eviction of one pod until it succeeds or times out.
+type drain struct {
+	index, uid        int
+	next, gap, noNode seconds
+}
+
+func (w *world) tryEviction() {
+	d := w.drain
+	w.drain = drain{}
+	p := &w.slots[d.index]
+	if p.uid != d.uid || !w.alive(d.index) {
+		return
+	}
+	// The PodDisruptionBudget has maxUnavailable 1. An unready pod may leave if it is the only one.
+	allowed := !w.has(webhook) || w.askWebhook(d.index)
+	if allowed && w.readyPods() >= w.replicas-pick(p.ready, 0, 1) {
+		p.noNodeUntil = w.now + d.noNode
+		w.stop(d.index, pick(w.has(webhook), byEviction, byOthers))
+	} else if d.gap < 2*minute {
+		d.next, d.gap = w.now+d.gap, 2*d.gap
+		w.drain = d
+	}
+	w.kubernetes()
+}

@@ -1,0 +1,166 @@
+package story
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// This file is pkg/observe for the simulated world.
+
+var (
+	revisionNames = [maxTemplates + 1]string{"", "r1", "r2", "r3", "r4", "r5", "r6", "r7", "r8", "r9", "r10"}
+	versions      = []string{"3.6.16", "3.7.3"}
+)
+
+func revisionNamed(name string) int { return slices.Index(revisionNames[:], name) }
+func uidName(uid int) string        { return "uid-" + strconv.Itoa(uid) }
+func quotaBytes(quota int) int64    { return guard.DefaultQuota << quota }
+
+func (w *world) memberID(i int) guard.ID { return guard.ID(0x100*(w.cluster+1) + 0xa0 + i) }
+
+// observeMetadata reads what the trigger knows: no settings, and not the status of the pods.
+func (w *world) observeMetadata() roll.Observed {
+	o := roll.Observed{
+		Record: w.record, Status: w.status, Paused: w.paused, ResumeToken: w.resume, OnlyMetadata: true,
+		Approved: revisionNames[w.approved], LastMemberApproved: revisionNames[w.lastApproved],
+		OwnsPartitionField: w.ownsPartition,
+	}
+	if w.manifestOwns {
+		o.OtherManagers = []string{"helm"}
+	}
+	o.Now, o.Limits = w.now.time(), guard.DefaultLimits()
+	o.Set = guard.Set{
+		Namespace: "db", Name: "etcd", UID: "set", Managed: true,
+		Generation: w.generation, ObservedGeneration: w.generation,
+		Strategy:   pick(w.onDelete, guard.OnDelete, guard.RollingUpdate),
+		Management: pick(w.parallel, guard.Parallel, guard.OrderedReady), MaxUnavailable: 1,
+		Replicas: w.replicas, Partition: w.partition,
+		CurrentRevision: revisionNames[w.current], UpdateRevision: revisionNames[w.update],
+	}
+	o.Pods = make([]guard.Pod, w.replicas)
+	for i := range w.slots {
+		p := &w.slots[i]
+		o.Set.StatusReplicas += pick(p.exists, 1, 0)
+		if p.exists && i < w.replicas {
+			o.Pods[i] = guard.Pod{
+				Exists: true, Owned: true, UID: uidName(p.uid), Revision: revisionNames[p.revision], Terminating: p.gone > 0,
+			}
+		}
+	}
+	return o
+}
+
+// observe reads what the function knows before it asks any member.
+func (w *world) observe(intent roll.Intent) roll.Observed {
+	o := w.observeMetadata()
+	o.OnlyMetadata, o.Intent, o.Template = false, intent, w.observeTemplate(w.update)
+	for i := range o.Pods {
+		if p, seen := &w.slots[i], &o.Pods[i]; p.exists {
+			seen.Ready, seen.Trouble = p.ready, w.trouble(i)
+			seen.Created, seen.ReadyChanged = p.created.time(), p.readyChanged.time()
+			if w.runs(i) {
+				seen.Started = p.starts.time()
+			}
+			seen.NodeDrained = intent.Kind == roll.Evict && seen.UID == intent.PodUID
+		}
+	}
+	o.Limits.AutoResume, o.Limits.Rehearse = w.has(autoResume), w.has(rehearsal)
+	o.Limits.BeforeHook = pick(w.has(hookBefore), "backup", "")
+	o.Limits.AfterEachHook = pick(w.has(hookAfter), "check", "")
+	o.Schedule.LastMember.Approval = w.has(holdApproval)
+	o.Schedule.LastMember.After = pick(w.has(holdTime), longWait.duration(), 0)
+	if w.now < w.opens {
+		o.Schedule.Opens = w.opens.time()
+	}
+	return o
+}
+
+func (w *world) observeTemplate(revision int) guard.Template {
+	t := w.templates[revision]
+	return guard.Template{
+		Data: guard.Persistent, Grace: 30 * time.Second, Version: versions[t.minor], QuotaBytes: quotaBytes(t.quota),
+	}
+}
+
+// read adds the data that the decision needs.
+func (w *world) read(o *roll.Observed, d *roll.Decision) {
+	switch d.Needs {
+	case roll.Members:
+		w.askMembers(o)
+		w.compareSuccessors(o)
+	case roll.RightToDelete:
+		o.MayDelete = pick(w.mayDelete(o.Pod(d.Pod).Ready), guard.Yes, guard.No)
+		o.MaySetRevision = pick(w.maySetRevision(), guard.Yes, guard.No)
+	case roll.WhyNotCreated:
+		o.WhyNotCreated = "Kubernetes gives no reason"
+	case roll.JobProgress:
+		o.Job = w.observeJob()
+	case roll.JobAdmission:
+		o.Draft = &roll.JobDraft{Name: d.Job.Name}
+	}
+}
+
+func (w *world) mayDelete(ready bool) bool {
+	return w.rights == allRights || w.rights == repairRights && !ready
+}
+
+func (w *world) maySetRevision() bool { return w.rights != noRights && !w.onDelete }
+
+func (w *world) askMembers(o *roll.Observed) {
+	const index = 1000 // nobody writes, so nobody lags
+	o.Probed, o.Auth, o.AlarmsRead, o.Members = true, guard.No, guard.Unknown, make([]guard.Member, w.replicas)
+	o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "etcd", Allowed: pick(w.readyPods() == w.replicas, 1, 0)}
+	peers, voting := make([]guard.Peer, 0, maxPods), make([]guard.ID, 0, maxPods)
+	for i := range w.slots {
+		if w.slots[i].member {
+			peers = append(peers, guard.Peer{ID: w.memberID(i), Name: "etcd"})
+		}
+		if w.votes(i) {
+			voting = append(voting, w.memberID(i))
+		}
+	}
+	for i := range o.Members {
+		m, t := &o.Members[i], w.templateOf(i)
+		if !w.runs(i) || t.flaw == neverJoins {
+			m.Problem = pick(w.runs(i), guard.TimedOut, guard.Unreachable)
+			continue
+		}
+		sample := guard.Sample{Applied: index, Revision: index}
+		*m = guard.Member{
+			Reached: true, ID: w.memberID(i), Cluster: guard.ID(0xc0 + w.cluster), Term: uint64(w.term),
+			Version: versions[t.minor], First: sample, Last: sample, Read: guard.No,
+			Peers: peers, ActivePeers: pick(w.votes(i), voting, voting[:0]), DBSize: 1 << 20, Quota: quotaBytes(t.quota),
+		}
+		if w.fullQuota != nobody {
+			m.DBSize = quotaBytes(w.fullQuota)
+		}
+		if w.serves(i) {
+			m.Leader, m.Read, o.Commit, o.AlarmsRead = w.memberID(w.leader), guard.Yes, index, guard.Yes
+		}
+	}
+	if w.alarm && o.AlarmsRead == guard.Yes {
+		o.Alarms = []guard.Alarm{{Member: w.memberID(0), Kind: guard.AlarmNoSpace, Text: "NOSPACE"}}
+	}
+}
+
+func (w *world) compareSuccessors(o *roll.Observed) {
+	successor := func(i, revision int) (s guard.Successor) {
+		if quota := w.templates[revision].quota; w.slots[i].exists && quota > w.templateOf(i).quota {
+			s.HigherQuota = quotaBytes(quota)
+		}
+		return s
+	}
+	runsCurrent := slices.ContainsFunc(o.Pods, func(p guard.Pod) bool { return p.Revision == o.Set.CurrentRevision })
+	o.Successors = make([]guard.Successor, w.replicas)
+	for i, p := range o.Pods {
+		o.Successors[i] = successor(i, w.update)
+		evicted := p.UID == o.Intent.PodUID || o.Record.Eviction != nil && p.UID == o.Record.Eviction.PodUID
+		if p.Exists && evicted && runsCurrent && !o.RecreatesWithNewTemplate() {
+			o.Returning = &roll.Returning{Index: i, Template: w.observeTemplate(w.current), Successor: successor(i, w.current)}
+		}
+	}
+}

@@ -1,0 +1,248 @@
+package story
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// This file judges what happens during a story: P2, P3, P5 and P6. ending.go has P1 and P4. Both use the truth of the
+// world and what etcdroll shows to people, never its rules.
+
+// The properties. doc.go states them.
+const (
+	endsAsWell       = "P1"
+	keepsQuorum      = "P2"
+	noFailedRevision = "P3"
+	boundedWork      = "P4"
+	respectsWaits    = "P5"
+	wakesUpToDate    = "P6"
+)
+
+// timeToAct is how long etcdroll may take to react to something that it can see.
+const timeToAct seconds = 10
+
+// cause is why a pod stops.
+type cause uint8
+
+const (
+	byOthers cause = iota
+	byScaling
+	byEviction // that etcdroll has allowed
+	byUnlock
+	byDelete
+)
+
+func (c cause) String() string {
+	return [...]string{"a deletion by others", "scaling", "an allowed eviction", "an unlock", "a delete"}[c]
+}
+
+// oracle is what the properties remember.
+type oracle struct {
+	fates   [maxPods]fate
+	records [maxTemplates + 1]trackRecord
+
+	finished          int     // the revision that etcdroll last reported as converged
+	backedUp          int     // the revision for which hooks.before has passed
+	currentByEtcdroll bool    // it has written the current revision, or has printed the command for that
+	repairedWith      int     // the revision that became current for a pod that was really broken
+	upgradedAt        seconds // when the cluster version rose
+	emptySince        seconds // since when there is no pod at 0 replicas; 0 otherwise
+	wokeWith          int     // the template at the last wake from 0 replicas
+	scaledAt          seconds
+
+	lostQuorum bool
+	work       work
+	violations []string // each begins with its property, and is the same for stories that fail in the same way
+}
+
+// fate is what the next pod at one index is judged by.
+type fate struct {
+	revision  int // of the pod before it; 0 if scaling adds it
+	by        cause
+	innocent  string // why that pod needed no repair; "" if it did
+	barrier   string // what had to be waited for when it stopped
+	waking    bool   // the StatefulSet comes back from 0 replicas
+	wokeStale bool   // the present pod woke with an old template
+	rehearsed int    // the revision whose rehearsal has passed
+}
+
+// trackRecord is what is known about a revision.
+type trackRecord struct {
+	tried    bool    // a pod has shown its flaw
+	failedAt seconds // 0 unless it counts as failed
+	resumed  bool
+}
+
+type work struct{ writes, jobs, backups, restarts, phases int }
+
+func (w *world) violate(property string, index int, how string) {
+	excused := func(e Exception) bool { return e.Property == property && e.applies(w, index) }
+	if n := slices.IndexFunc(Exceptions, excused); n >= 0 {
+		w.transcript.say(w, "excused by %q: %s %s", Exceptions[n].Name, property, how)
+	} else if kind := property + " " + how; !slices.Contains(w.violations, kind) {
+		w.violations = append(slices.Clip(w.violations), kind)
+		w.transcript.say(w, "VIOLATION %s", kind)
+	}
+}
+
+// innocence says why the pod needs no repair; "" if it is really broken.
+func (w *world) innocence(i int) string {
+	switch p := &w.slots[i]; {
+	case w.cannotRun(i), p.cutOff, w.templateOf(i).flaw == neverJoins:
+		return ""
+	case w.runs(i):
+		return pick(p.ready, "a healthy member", "a member in an unready pod")
+	case p.hasRun || w.now-p.created < readyTimeout:
+		return "a pod that waits for its start"
+	}
+	return ""
+}
+
+// barrier says what the pod must wait for before it gets the new template; "" if nothing.
+func (w *world) barrier(i int) string {
+	switch {
+	case w.paused:
+		return "a pause"
+	case w.has(approval) && w.approved != w.update:
+		return "the approval"
+	case w.otherFirst && !w.alarm:
+		return "another StatefulSet"
+	case w.now < w.opens && !w.alarm:
+		return "the window"
+	case w.heldAsLast(i) && !w.alarm:
+		return "the last member's hold"
+	case w.has(rehearsal) && w.fates[i].rehearsed != w.update:
+		return "the rehearsal"
+	case w.has(hookBefore) && w.backedUp != w.update:
+		return "hooks.before"
+	}
+	return ""
+}
+
+func (w *world) heldAsLast(index int) bool {
+	if !w.has(holdTime|holdApproval) || w.lastApproved == w.update || w.finished == w.update {
+		return false
+	}
+	latestStart := seconds(0)
+	for i := range w.replicas {
+		if i != index && w.slots[i].revision != w.update {
+			return false
+		} else if i != index {
+			latestStart = max(latestStart, w.slots[i].starts)
+		}
+	}
+	return w.has(holdApproval) || w.now < latestStart+longWait
+}
+
+func (w *world) judgeStop(i int, by cause) {
+	if w.twin {
+		return
+	}
+	if by >= byEviction && w.serves(i) && !w.hasQuorumWithout(i) {
+		w.violate(keepsQuorum, i, by.String()+" costs the quorum")
+	}
+	f := &w.fates[i]
+	f.revision, f.by, f.innocent, f.barrier = w.slots[i].revision, by, w.innocence(i), w.barrier(i)
+	f.revision, f.wokeStale = pick(by == byScaling, 0, f.revision), false
+	w.work.restarts += pick(by >= byUnlock, 1, 0)
+}
+
+func (w *world) judgeCreation(i, revision int) {
+	if w.twin {
+		return
+	}
+	f := w.fates[i]
+	stale := f.waking && revision != w.wokeWith && revision != w.update
+	if stale && !w.has(pinned) {
+		w.violate(wakesUpToDate, i, "a pod wakes with an old template")
+	}
+	if why := w.knownToFail(revision); why != "" && w.maySetRevision() && w.knowsWorkingRevision(i) {
+		w.violate(noFailedRevision, i, "a pod is created from "+why)
+	}
+	if revision == w.update && f.revision != 0 && f.revision != revision && f.innocent != "" && !w.onDelete {
+		w.judgeUpdate(i)
+	}
+	w.fates[i] = fate{wokeStale: stale}
+}
+
+// judgeUpdate is about a pod that needed no repair, and gets the new template.
+func (w *world) judgeUpdate(i int) {
+	f, now := w.fates[i], w.barrier(i)
+	switch {
+	case f.by >= byUnlock && f.barrier != "":
+		w.violate(respectsWaits, i, f.innocent+" is replaced despite "+f.barrier)
+	case f.by >= byUnlock, now == "", f.barrier == "":
+	case w.update == w.finished, w.update == w.repairedWith: // the way back, and the template of a real repair
+	case w.currentByEtcdroll && w.current == w.update, i >= w.partition && w.ownsPartition:
+		w.violate(respectsWaits, i, "a pod that others have stopped is updated despite "+now)
+	}
+}
+
+func (w *world) knownToFail(revision int) string {
+	r := w.records[revision]
+	switch {
+	case w.templates[revision].minor < w.clusterMinor && w.now-w.upgradedAt >= timeToAct:
+		return "a revision below the cluster version"
+	case r.failedAt == 0 || r.resumed || w.now-r.failedAt < timeToAct:
+		return ""
+	}
+	return pick(revision == w.update, "a halted", "an abandoned") + " revision that " +
+		[...]string{"", "crashes", "cannot be pulled", "never joins", "fails its hook"}[w.templates[revision].flaw]
+}
+
+func (w *world) flawed(revision int) bool {
+	f := w.templates[revision].flaw
+	return f != flawless && (f != failsHook || w.has(hookAfter))
+}
+
+// knowsWorkingRevision says that another member runs a revision that would work at this index.
+func (w *world) knowsWorkingRevision(index int) bool {
+	for i := range w.replicas {
+		if r := w.slots[i].revision; w.votes(i) && !w.flawed(r) && r > w.slots[index].tooSmall {
+			return true
+		}
+	}
+	return false
+}
+
+// watchTemplates notes which revisions have failed, and since when the StatefulSet is empty.
+func (w *world) watchTemplates() {
+	empty := w.replicas == 0
+	for i := range w.slots {
+		p := &w.slots[i]
+		empty = empty && p.uid == 0
+		if w.alive(i) && w.now == p.starts && w.flawed(p.revision) && w.templateOf(i).flaw != failsHook {
+			w.records[p.revision].tried = true
+		}
+	}
+	if j := w.job; j.kind == roll.JobAfterEach && w.now >= j.ends && w.templates[j.revision].flaw == failsHook {
+		w.records[j.revision].tried = true
+	}
+	for revision := 1; revision <= w.newest; revision++ {
+		halted := w.status.HaltID != "" && w.status.HaltedRevision == revisionNames[revision]
+		if r := &w.records[revision]; r.tried && r.failedAt == 0 && (halted || revision != w.update) {
+			r.failedAt = w.now
+		}
+	}
+	if !empty || w.emptySince == 0 {
+		w.emptySince = pick(empty, w.now, 0)
+	}
+}
+
+func (w *world) judgeWrite(write *roll.Write) {
+	w.work.writes++
+	w.work.phases += pick(write.Status.Phase != w.status.Phase, 1, 0)
+	if write.Status.Phase == roll.PhaseConverged {
+		w.finished = revisionNamed(write.Status.ConvergedRevision)
+	}
+}
+
+func (w *world) setCurrent(revision int) {
+	w.current, w.currentByEtcdroll = revision, true
+	for i := range w.replicas {
+		if p := &w.slots[i]; p.uid != 0 && p.revision != revision && p.gone == 0 && w.innocence(i) == "" || w.alarm {
+			w.repairedWith = revision
+		}
+	}
+}

@@ -1,0 +1,84 @@
+package story
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// This file has a person who knows nothing but what etcdroll prints.
+
+func (w *world) templateAwaitsApproval() bool { return w.has(approval) && w.approved != w.update }
+
+func (w *world) awaitsApproval() bool {
+	return w.templateAwaitsApproval() && w.previous != 0 || w.status.Reason == roll.ReasonLastMemberHeld
+}
+
+// approve is kubectl etcdroll approve.
+func (w *world) approve() {
+	if w.templateAwaitsApproval() {
+		w.approved = w.update
+	} else {
+		w.lastApproved = w.update
+	}
+	w.changed()
+}
+
+// commands are those that change something. The argument is the group of the pattern, if it has one.
+var commands = []struct {
+	pattern *regexp.Regexp
+	run     func(w *world, argument int)
+}{
+	{regexp.MustCompile(`^kubectl .*patch .*"currentRevision":"r(\d+)"`), (*world).setCurrent},
+	{regexp.MustCompile(`^kubectl .*patch .*"partition":(\d+)`), func(w *world, n int) { w.partition = n; w.generation++ }},
+	{regexp.MustCompile(`^kubectl .*delete pod etcd-([0-4])`), func(w *world, i int) { w.stop(i, byOthers) }},
+	{regexp.MustCompile(`^kubectl .*scale .*--replicas=([0-5])`), (*world).scaleByCommand},
+	{regexp.MustCompile(`^kubectl .*wait .*--for=delete`), func(w *world, _ int) { w.runUntil(w.now + minute) }},
+	{regexp.MustCompile(`^kubectl .*annotate .*etcdroll.dev/rollout-`), func(w *world, _ int) { w.removeRecord() }},
+	{regexp.MustCompile(`^kubectl etcdroll disarm`), func(w *world, _ int) { w.alarm = w.alarm && !w.quorum }},
+	{regexp.MustCompile(`^kubectl etcdroll resume`), func(w *world, _ int) { w.resumeRollout() }},
+	{regexp.MustCompile(`^kubectl etcdroll approve`), func(w *world, _ int) { w.approve() }},
+}
+
+func (w *world) removeRecord() { w.record = roll.Record{History: w.record.History} }
+
+// scaleByCommand applies no manifest, so it leaves the partition alone. The person waits until the pods are gone.
+func (w *world) scaleByCommand(replicas int) {
+	features := w.features
+	w.features &^= pinned
+	w.scale(replicas)
+	w.features = features
+	w.kubernetes()
+	w.runUntil(w.now + pick(replicas == 0, minute, 0))
+}
+
+// printedCommand returns the first printed command that changes something, or "".
+func (w *world) printedCommand() string {
+	parts := strings.Split(w.status.Message, "run: ")
+	inMessage := parts[len(parts)-1]
+	advice := w.observe(roll.Intent{}).Advice(w.status.Reason)
+	for _, line := range []string{inMessage, w.record.Command, advice.Command} {
+		for _, c := range commands {
+			if c.pattern.MatchString(line) {
+				return line
+			}
+		}
+	}
+	return ""
+}
+
+func (w *world) runCommand(line string) {
+	w.transcript.say(w, "> a person runs: %s", line)
+	for part := range strings.SplitSeq(line, "&&") {
+		for _, c := range commands {
+			if match := c.pattern.FindStringSubmatch(strings.TrimSpace(part)); match != nil {
+				argument, _ := strconv.Atoi(match[len(match)-1]) // 0 if the pattern has no group
+				c.run(w, argument)
+				w.changed()
+				w.kubernetes()
+			}
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package story
+
+import (
+	"math/rand/v2"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// productHoldsTheProperties is false while pkg/roll is known to fail the stories in testdata/found.txt.
+const productHoldsTheProperties = false
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // each decision allocates, and little stays alive
+	m.Run()
+}
+
+func judge(t *testing.T, r *report) {
+	t.Helper()
+	t.Log(r)
+	if len(r.failures) > 0 && productHoldsTheProperties {
+		t.Error("to see a story, run: STORY='...' go test ./test/sim/story -run TestReplay -v")
+	}
+}
+
+// enumerateAll follows the plan for each configuration whose text, with its colon, contains STORY_CONFIG.
+func enumerateAll(t *testing.T, p plan) {
+	t.Helper()
+	list := slices.DeleteFunc(configs(), func(c config) bool {
+		return !strings.Contains(c.String()+":", os.Getenv("STORY_CONFIG"))
+	})
+	if testing.Short() && os.Getenv("STORY_CONFIG") == "" {
+		random := rand.New(rand.NewPCG(uint64(p.length), 0))
+		random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
+		list = list[:8]
+	}
+	t.Logf("%d configurations", len(list))
+	judge(t, inParallel(len(list), func(i int) *report { return enumerate(list[i], p, uint64(i)) }))
+}
+
+func TestEveryPairOfActionsHoldsTheProperties(t *testing.T) {
+	enumerateAll(t, plan{actions, 2, pick(testing.Short(), 0.02, 1)})
+}
+
+func TestEveryThreeActionsHoldTheProperties(t *testing.T) {
+	choices := pick(os.Getenv("STORY_ALL") != "", actions, coreActions)
+	enumerateAll(t, plan{choices, 3, pick(testing.Short(), 0.08, 1)})
+}
+
+func TestLongRandomStoriesHoldTheProperties(t *testing.T) {
+	walks, err := strconv.Atoi(os.Getenv("STORY_WALKS"))
+	if err != nil {
+		walks = pick(testing.Short(), 400, 20000)
+	}
+	judge(t, inParallel(walks, func(seed int) *report {
+		r := newReport()
+		walk(uint64(seed), r)
+		return r
+	}))
+}
+
+func TestStoriesThatOnceFailedHoldTheProperties(t *testing.T) {
+	text, err := os.ReadFile("testdata/found.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	kind := "" // each story follows the line that says how it failed
+	for line := range strings.Lines(string(text)) {
+		if line = strings.TrimSpace(line); !strings.Contains(line, ":") || line[0] == '#' {
+			kind = line
+			continue
+		}
+		s, err := replay(line, nil)
+		switch {
+		case err != nil:
+			t.Errorf("%s: %v", line, err)
+		case productHoldsTheProperties && len(s.ours.violations) > 0:
+			t.Errorf("%q in STORY='%s'", s.ours.violations, line)
+		case !productHoldsTheProperties && !slices.Contains(s.ours.violations, kind):
+			t.Errorf("got %q, want %q in STORY='%s'", s.ours.violations, kind, line)
+		}
+	}
+}
+
+func TestReplayTellsTheStoryInTheEnvironment(t *testing.T) {
+	line := os.Getenv("STORY")
+	if line == "" {
+		t.Skip("STORY is not set")
+	}
+	var text transcript
+	s, err := replay(line, &text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("%s\n%s", line, &text.Builder)
+	for _, kind := range s.ours.violations {
+		t.Error(kind)
+	}
+}

@@ -1,0 +1,101 @@
+package story
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// transcript tells a story to a person. A nil transcript does nothing.
+type transcript struct {
+	strings.Builder
+	start                   seconds
+	lastState, lastDecision string
+}
+
+const legend = `A pod is INDEX=REVISION:STATE, and * marks the leader. "serves" is a healthy member in an unready pod.
+">" is an action, "=" the world, and [the rule] precedes each decision; "!" marks one that writes or calls.
+`
+
+func (t *transcript) follow(s *story) {
+	if t != nil {
+		t.start, s.ours.transcript = s.ours.now, t
+		t.WriteString(legend)
+		t.state(&s.ours)
+	}
+}
+
+func (t *transcript) say(w *world, format string, args ...any) {
+	if t != nil {
+		t.WriteString(fmt.Sprintf("%10s ", (w.now-t.start).duration()) + fmt.Sprintf(format, args...) + "\n")
+	}
+}
+
+func (t *transcript) state(w *world) {
+	if t == nil {
+		return
+	}
+	if state := w.describe(); state != t.lastState {
+		t.lastState = state
+		t.say(w, "= %s", state)
+	}
+}
+
+// decision leaves out polls that end in the same way as the one before.
+func (t *transcript) decision(w *world, d *roll.Decision, declined bool) {
+	if t == nil {
+		return
+	}
+	acts, gist := d.Write != nil || d.Effect.Kind != roll.NoEffect, d.Rule+string(d.Reason)
+	if acts && !declined || gist != t.lastDecision {
+		t.say(w, "  %s [%s] %s%s", pick(acts, "!", " "), d.Rule, d, pick(declined, "; DECLINED by the last check", ""))
+	}
+	t.lastDecision = gist
+}
+
+func (w *world) describe() string {
+	var words []string
+	add := func(condition bool, format string, args ...any) {
+		if condition {
+			words = append(words, fmt.Sprintf(format, args...))
+		}
+	}
+	for i := range w.slots {
+		p := &w.slots[i]
+		add(p.exists, "%d=r%d:%s%s", i, p.revision, w.describePod(i), pick(w.leader == i, "*", ""))
+		add(!p.exists && i < w.replicas, "%d=missing", i)
+	}
+	add(true, "| current r%d update r%d", w.current, w.update)
+	add(!w.onDelete, "partition %d/%d", w.partition, w.replicas)
+	add(!w.twin, "| %s/%s", w.status.Phase, w.status.Reason)
+	add(!w.quorum, "NO-QUORUM")
+	add(w.alarm, "NOSPACE")
+	add(w.clusterMinor > 0, "cluster-3.7")
+	add(w.paused, "paused")
+	add(w.now < w.opens, "window-closed")
+	add(w.otherFirst, "other-first")
+	add(w.job.name != "", "job:%s", w.job.kind)
+	return strings.Join(words, " ")
+}
+
+func (w *world) describePod(i int) string {
+	switch p := &w.slots[i]; {
+	case p.gone > 0:
+		return "stopping"
+	case w.trouble(i) == guard.Unschedulable:
+		return "no-node"
+	case w.now < p.starts:
+		return "starting"
+	case !w.runs(i):
+		return pick(w.trouble(i) == guard.ImageTrouble, "no-image", "crashing")
+	case p.cutOff:
+		return "cut-off"
+	case !w.votes(i):
+		return pick(p.ready, "ready-not-joined", "not-joined")
+	case !p.ready:
+		return pick(w.quorum, "serves", "unready")
+	}
+	return "up"
+}

@@ -1,0 +1,77 @@
+package story
+
+import "github.com/etcdroll/etcdroll/pkg/roll"
+
+// trigger is pkg/trigger for the simulated world. It sends an event at once after each change. While nothing changes, it
+// polls less often than the real one: after 10, 30, 70, 150 and 310 seconds, just past the default deadlines, and so on.
+type trigger struct {
+	due, gap seconds // when it looks next, and how long it waits after that
+	lastSent seconds
+	unseen   bool // the function has got no event since the last change
+}
+
+const firstGap seconds = 10
+
+// changed is called after each change of the StatefulSet, or of the metadata of a pod.
+func (w *world) changed() {
+	w.lastChange = w.now
+	if !w.twin {
+		w.due, w.gap, w.unseen = max(w.now, w.lastSent+1), firstGap, true
+	}
+}
+
+func (w *world) podStatusChanged() {
+	if w.status.Phase != roll.PhaseConverged {
+		w.changed()
+	}
+	w.unwatchedChange()
+}
+
+// unwatchedChange causes no event. But if the trigger is polling, the real one would find the change soon.
+func (w *world) unwatchedChange() {
+	w.lastChange = w.now
+	if w.due != never {
+		w.due, w.gap = max(w.now, w.lastSent+1), firstGap
+	}
+}
+
+func (w *world) runTrigger() {
+	o := w.observeMetadata()
+	w.unseen = w.unseen || o.Scheduled() && w.now-w.lastSent >= hour
+	needsEvent := func(hold roll.Hold) bool {
+		o.Intent.Hold = &hold
+		d := roll.Next(o)
+		return !d.NothingToDo() || d.WatchesPods && w.unseen
+	}
+	hold := roll.Hold{RequireApproval: w.has(approval)}
+	send := needsEvent(hold)
+	if send && w.otherFirst && waitsToStart(&o) && (w.has(wave) || !o.Scheduled()) {
+		hold.WaitsFor, hold.MaxRolling = "db/other", pick(w.has(wave), 0, 1)
+		send = needsEvent(hold) && (hold.MaxRolling == 0 || !o.Blocked() || o.Set.Unlocked())
+	}
+	w.due, w.gap = w.now+w.gap, min(2*w.gap, day)
+	switch {
+	case send:
+		w.unseen, w.lastSent = false, w.now
+		if d := w.function(roll.Intent{Kind: roll.Check, Hold: &hold}); d.Write == nil && w.lastChange < w.now {
+			w.due = max(w.due, w.now+seconds(d.After.Seconds()))
+		}
+	case o.Scheduled():
+		w.due = max(w.due, w.lastSent+hour)
+	default:
+		w.due = never
+	}
+	if until := secondsAt(w.record.WaitsUntil); o.Scheduled() && until > w.now {
+		w.due = min(w.due, until)
+	}
+}
+
+// waitsToStart follows rollout.update in pkg/trigger/fleet.go: only a rollout that has not started gets a hold.
+func waitsToStart(o *roll.Observed) bool {
+	r := &o.Record
+	standsStill := (o.NeedsPerson() || o.Held() || o.Status.WaitsForSchedule()) && !o.Set.Unlocked()
+	madeAStep := len(r.Pods) > 0 || r.Step != nil && r.Eviction == nil
+	ranAJob := r.Jobs.Begun() && !o.Blocked()
+	started := !o.Converged() && !standsStill && o.RecordUnfinished() && (madeAStep || ranAJob)
+	return len(o.Outdated()) > 0 && !started
+}
