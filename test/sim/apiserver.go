@@ -19,6 +19,9 @@ func (w *world) acceptWrite(f *rollFn, d roll.Decision) bool {
 	if write.ClearResume {
 		s.resume = ""
 	}
+	if write.ClearLastMemberApproval {
+		s.lastMemberApproved = ""
+	}
 	if write.GiveUpPartitionOwnership {
 		s.claimsPartition = false
 	}

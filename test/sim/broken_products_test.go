@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -189,6 +190,51 @@ func drainedNodes(p *profile) {
 	p.rates = [faultKinds]float64{drainNode: 0.05, changeTemplate: 0.02, pauseFunction: 0.1}
 }
 
+// manyWaits makes walks with windows, holds and hints.
+func manyWaits(p *profile) {
+	p.features = features{windows: true, otherSets: true, hints: true, requireApproval: p.admissionPolicy, lastMember: roll.LastMemberHold{Approval: true}}
+	if p.wholeSeconds {
+		p.lastMember = roll.LastMemberHold{After: 12 * time.Second}
+	}
+}
+
+// manyJobs makes walks with every kind of Job, in which the function is often paused and the template changes often.
+func manyJobs(p *profile) {
+	p.noFaults, p.functions, p.limits.RevisionsPerHour = false, 3, 100
+	p.features = features{rehearsal: true, beforeHook: true, afterEachHook: true, jobFaults: true}
+	p.rates = [faultKinds]float64{pauseFunction: 0.2, killFunction: 0.02, doubleEvent: 0.15, changeTemplate: 0.01}
+}
+
+// jobsAndClocks adds clocks that differ, and more reasons to give a Job up.
+func jobsAndClocks(p *profile) {
+	manyJobs(p)
+	p.clocksDiffer, p.wholeSeconds = true, true
+	p.rates[changeTemplate], p.rates[togglePause] = 0.03, 0.01
+}
+
+// overlooking makes a product that does not see a part of the observation, in walks with these settings.
+func overlooking(settings func(*profile), hide func(*roll.Observed)) product {
+	return product{changeProfile: settings, nextDecision: func(o roll.Observed) roll.Decision {
+		hide(&o)
+		return roll.Next(o)
+	}}
+}
+
+func takeHintForCheck(o *roll.Observed) {
+	if o.Intent.Kind == roll.Hint {
+		o.Intent.Kind = roll.Check
+	}
+}
+
+func misreadJob(state, as roll.JobState) func(*roll.Observed) {
+	return func(o *roll.Observed) {
+		if o.Job != nil && o.Job.State == state {
+			o.Job = new(*o.Job)
+			o.Job.State = as
+		}
+	}
+}
+
 var brokenProducts = []brokenProduct{
 	{name: "locks while a pod is being replaced",
 		product: changeDecision(lockTooEarly), violates: []string{noLockDuringReplace}, walks: 200},
@@ -227,6 +273,28 @@ var brokenProducts = []brokenProduct{
 		product: product{nextDecision: forgetEviction, changeProfile: drainedNodes}, violates: []string{oneMemberDown}, walks: 2000},
 	{name: "forgets earlier rollouts",
 		product: changeDecision(forgetHistory), violates: []string{haltsInHistory}, walks: 100},
+	{name: "ignores the window",
+		product: overlooking(manyWaits, func(o *roll.Observed) { o.Schedule.Opens = time.Time{} }), violates: []string{restartsWait}, walks: 100},
+	{name: "does not hold the last member",
+		product: overlooking(manyWaits, func(o *roll.Observed) { o.Schedule.LastMember = roll.LastMemberHold{} }), violates: []string{restartsWait}, walks: 200},
+	{name: "ignores the hold in an event",
+		product: overlooking(manyWaits, func(o *roll.Observed) { o.Intent.Hold = nil }), violates: []string{restartsWait}, walks: 100},
+	{name: "forgets the hold between two events",
+		product: overlooking(manyWaits, func(o *roll.Observed) { o.Record.Hold = roll.Hold{} }).withoutChecking(rolloutEnds), violates: []string{restartsWait}, walks: 200},
+	{name: "starts a rollout on a hint",
+		product: overlooking(manyWaits, takeHintForCheck), violates: []string{restartsWait}, walks: 200},
+	{name: "skips the rehearsal",
+		product: overlooking(manyJobs, func(o *roll.Observed) { o.Limits.Rehearse = false }), violates: []string{jobsComeFirst}, walks: 50},
+	{name: "skips hooks.before",
+		product: overlooking(manyJobs, func(o *roll.Observed) { o.Limits.BeforeHook = "" }), violates: []string{jobsComeFirst}, walks: 50},
+	{name: "skips hooks.afterEach",
+		product: overlooking(manyJobs, func(o *roll.Observed) { o.Limits.AfterEachHook = "" }), violates: []string{jobsComeFirst}, walks: 50},
+	{name: "takes a failed Job for a passed one",
+		product: overlooking(manyJobs, misreadJob(roll.JobFailed, roll.JobPassed)), violates: []string{jobsComeFirst}, walks: 200},
+	{name: "forgets a Job that it cannot read",
+		product: overlooking(manyJobs, misreadJob(roll.JobUnknown, roll.JobAbsent)), violates: []string{noStrayJobs}, walks: 200},
+	{name: "creates a Job after its call window is over",
+		product: product{nextDecision: roll.Next, ignoresCallWindow: true, changeProfile: manyJobs}, violates: []string{noStrayJobs}, walks: 150},
 }
 
 // TestTheSimulationFindsEachBrokenRule removes one rule after the other. If the simulation
@@ -263,6 +331,15 @@ func TestTheRealProductIsSafeInTheSameWorlds(t *testing.T) {
 	}
 }
 
+func TestTheRealProductIsSafeWithManyWaitsAndJobs(t *testing.T) {
+	for name, settings := range map[string]func(*profile){"many waits": manyWaits, "many Jobs": manyJobs, "Jobs and clocks": jobsAndClocks} {
+		_, failures := batch{firstSeed: 1, walks: 250, maxFailures: 3}.run(product{nextDecision: roll.Next, changeProfile: settings})
+		for _, f := range failures {
+			t.Errorf("%s, seed %d violates %s: %s", name, f.seed, f.violation.invariant, f.violation.text)
+		}
+	}
+}
+
 // After the last pod is replaced, etcdroll could leave the StatefulSet unlocked until
 // Kubernetes has finished its own update. This test shows why it locks at once: without the
 // admission policy, a new template would replace more pods without any check.
@@ -271,7 +348,7 @@ func TestLockingAtOnceIsSaferThanStayingOpen(t *testing.T) {
 	run := func(p product) (uncheckedPods, failedWalks int) {
 		p.changeProfile = func(p *profile) {
 			p.admissionPolicy, p.strategy, p.management, p.replicas = false, guard.RollingUpdate, guard.OrderedReady, 3
-			p.noFaults, p.slowness = false, 3
+			p.noFaults, p.slowness, p.features = false, 3, features{}
 			p.rates[changeTemplate], p.rates[unlockByOthers] = 0.04, 0
 		}
 		seen, failures := batch{firstSeed: 1, walks: walks, maxFailures: walks}.run(p)

@@ -92,11 +92,11 @@ func (w *world) triggerTurn() {
 	unfinished := w.isUnfinished()
 	switch {
 	case t.changed && (unfinished || w.tick%4 == 0):
-		w.send(roll.Intent{}, w.between(0, 2))
-	case unfinished && w.tick >= t.nextEvent:
-		w.send(roll.Intent{}, w.between(0, 2))
+		w.send(w.triggerIntent(), w.between(0, 2))
+	case unfinished && w.tick >= t.nextEvent && !w.triggerSleeps():
+		w.send(w.triggerIntent(), w.between(0, 2))
 	case w.tick >= t.nextSweep:
-		w.send(roll.Intent{}, 0)
+		w.send(w.triggerIntent(), 0)
 	default:
 		return
 	}

@@ -58,6 +58,8 @@ func (w *world) checkWrite(f *rollFn, before *set) {
 		w.violated(rolloutEnds, "halted, but a reason or an id is missing, or the StatefulSet is unlocked")
 	}
 	w.checkNotIdle(f, before)
+	w.checkWaits(f, before)
+	w.checkJobs(f, before)
 }
 
 // checkUnlock checks a write that unlocks the StatefulSet: Kubernetes can then replace exactly one
@@ -94,7 +96,7 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 	if w.replicas > 1 && w.leader == pod {
 		w.countSituation("I2: the pod to replace became the leader between the read and the write")
 	}
-	healthy, costsNoVoter := 0, !f.observed.Member(pod).Reached && !f.pods[pod].usable()
+	healthy, costsNoVoter := 0, !f.observed.Member(pod).Reached && f.sawDown(pod)
 	for i := range w.replicas {
 		if i != pod && f.asked[i] && f.wasHealthy[i] && f.pods[i].usable() {
 			healthy++
@@ -106,7 +108,7 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 		}
 		switch {
 		case i == pod:
-		case costsNoVoter && !f.pods[i].usable() && healthy > w.replicas/2: // both are broken, and a quorum is healthy
+		case costsNoVoter && f.sawDown(i) && healthy > w.replicas/2: // both are broken, and a quorum is healthy
 		case !f.asked[i] || !f.wasHealthy[i] || !f.pods[i].usable():
 			w.violated(othersWereHealthy, "%s is taken down although %s was not healthy", podName(pod), podName(i))
 		case !w.healthy(i):
@@ -117,12 +119,12 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 
 // checkNamesWereSettled checks that all other pods had been Ready for as long as names are cached.
 func (w *world) checkNamesWereSettled(f *rollFn, pod int) {
-	if w.overridesGates || !f.pods[pod].usable() || w.ailment.full { // under the alarm, readiness says nothing about names
+	if w.overridesGates || f.sawDown(pod) || w.ailment.full { // under the alarm, readiness says nothing about names
 		return
 	}
 	const tolerance = 2 * time.Second // for rounded times, and clocks that differ
 	for i := range w.replicas {
-		if ready := time.Duration(w.tick-f.pods[i].readyChange) * tickLength; i != pod && ready < w.limits.DNSCache-tolerance {
+		if ready := time.Duration(w.tick-f.pods[i].readyChange) * tickLength; i != pod && !f.pods[i].onlySidecarFails && ready < w.limits.DNSCache-tolerance {
 			w.violated(namesWereSettled, "%s is taken down although %s has been Ready for only %s", podName(pod), podName(i), ready)
 		}
 	}

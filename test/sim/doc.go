@@ -21,6 +21,18 @@
 //   - function.go runs up to three copies of etcdroll's function. Each can be paused or killed
 //     between any two of its requests. It can read old objects, and lose the answer to a write.
 //
+// Half of the walks also have some of these features (features.go):
+//
+//   - schedule.go closes the window for restarts, and lets the trigger sleep while a rollout waits for its time.
+//   - holds.go lets other StatefulSets come first, and sends hints. A person approves the template and the last member.
+//   - jobs.go runs rehearsals and hooks. A Job can be refused, slow, stuck, failed, unreadable or deleted by a person.
+//     The calls that create and delete it can be lost or late.
+//   - sidecars.go makes pods unready while their members are healthy. The checks count such a member as up.
+//   - scheduler.go lets new pods wait for a node.
+//
+// After the last fault, the window opens, the other StatefulSets finish, sidecars recover, pods get their nodes, and a
+// person gives each approval that the status asks for. Scaling and restores are not part of these walks.
+//
 // # The checks
 //
 // The simulation knows the true state of everything. It checks the invariants with this
@@ -43,6 +55,12 @@
 //   - I10: etcdroll writes nothing to an idle StatefulSet.
 //   - I11: when a Ready pod is taken down, no DNS cache can have the old address of another pod.
 //   - I13: a repair keeps the quorum, needs at most the printed commands, and is not undone by a deletion.
+//   - I14: a Ready member that serves stops only after its rehearsal, hooks.before and the earlier hooks.afterEach
+//     have passed, and while no Job exists. The rollout converges only after the last hook.
+//   - I15: the record names each Job that exists, and no Job is created again after etcdroll has deleted it. A Job may
+//     stay if a tool has deleted the record, or after five attempts to delete it.
+//   - etcdroll begins no restart of a Ready member that serves while it sees a closed window, a hold, a pause or a
+//     missing approval, except under the alarm NOSPACE. A hint starts no rollout.
 //   - The history of rollouts has the reason of each halt.
 //
 // I4 says that events can be lost or repeated. All walks run under this condition.
@@ -63,6 +81,7 @@
 //   - Right before the write, it asks the pod to replace whether it is the leader.
 //   - It writes and moves the leader only within the call window, which begins when it has
 //     read the StatefulSet.
+//   - Its calls for a Job arrive at least a second before the end of the call window, or never.
 //   - It deletes a pod only if the pod still has the same UID and readiness.
 //
 // The clocks of the API servers must differ by less than half of the call window.

@@ -31,7 +31,7 @@ func (w *world) write(f *rollFn) {
 	switch d.Effect.Kind {
 	case roll.DeletePod:
 		f.phase = checkNotLeader // again, right before the delete
-	case roll.MoveLeader:
+	case roll.MoveLeader, roll.CreateJob, roll.DeleteJob:
 		f.phase = callingEffect
 	default:
 		f.phase = answering
@@ -48,7 +48,7 @@ func (w *world) retryRun(f *rollFn) {
 	*f = rollFn{phase: readSet, intent: f.intent, wakeAt: w.tick, retries: f.retries + 1}
 }
 
-// callEffect deletes the pod or moves the leader, as the decision says.
+// callEffect deletes the pod, moves the leader, or creates or deletes a Job, as the decision says.
 func (w *world) callEffect(f *rollFn) {
 	f.phase = answering
 	if w.callWindowOver(f) && !w.ignoresCallWindow {
@@ -62,6 +62,8 @@ func (w *world) callEffect(f *rollFn) {
 	case roll.MoveLeader:
 		w.checkMoveWasAnnounced()
 		w.moveLeader(indexOf(e.From), indexOf(e.To))
+	case roll.CreateJob, roll.DeleteJob:
+		w.callForJob(f)
 	}
 }
 
@@ -81,6 +83,9 @@ func (w *world) deleteByFunction(f *rollFn, e roll.Effect) {
 		w.logf("function deletes %s (%s)", podName(e.Index), uidName(p.uid))
 	}
 	w.checkOthersWereHealthy(f, e.Index)
+	if excusesUnreadyAsDown && seen.onlySidecarFails && !f.observed.Member(e.Index).Reached {
+		w.members[e.Index].downBecause = byOthers
+	}
 	w.deletePod(e.Index, byEtcdroll)
 }
 

@@ -16,6 +16,8 @@ const (
 	deciding
 	askMembers
 	askOtherMembers // the second half of the members, a bit later
+	readJob
+	tryJob
 	checkNotLeader
 	readPodAgain
 	writing
@@ -39,6 +41,8 @@ type rollFn struct {
 	podsAt     int  // from which tick the pods are
 	upToDate   bool // false if the API server gave it old objects
 	observed   roll.Observed
+
+	windowClosed bool // when it read the settings
 
 	// What the simulation knows about member i at the moment when etcdroll asked it.
 	asked       [maxMembers]bool // whether etcdroll asked it at all
@@ -108,6 +112,10 @@ func (w *world) runPhase(f *rollFn) {
 		w.decide(f)
 	case askMembers, askOtherMembers:
 		w.askMembers(f)
+	case readJob:
+		w.readJob(f)
+	case tryJob:
+		w.tryJob(f)
 	case checkNotLeader:
 		w.checkNotLeader(f)
 	case readPodAgain:
@@ -128,6 +136,10 @@ func (w *world) decide(f *rollFn) {
 	switch f.decision.Needs {
 	case roll.Members:
 		f.phase = askMembers
+	case roll.JobProgress:
+		f.phase = readJob
+	case roll.JobAdmission:
+		f.phase = tryJob
 	case roll.RightToDelete:
 		f.observed.MayDelete, f.observed.MaySetRevision = answer(w.mayDelete), answer(w.maySetRevision)
 	case roll.WhyNotCreated:
@@ -215,6 +227,9 @@ func (w *world) podReplacedSinceRead(f *rollFn, i int) bool {
 func (w *world) sendNextEvent(f *rollFn) {
 	d := f.decision
 	f.phase = idle
+	if f.intent.Kind == roll.Hint {
+		return // the next event could start a rollout
+	}
 	switch d.Outcome {
 	case roll.Stepped, roll.Waiting, roll.Blocked:
 		w.send(roll.Intent{Kind: roll.Continue, Seq: f.seq}, max(1, ticksOf(d.After)))

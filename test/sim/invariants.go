@@ -22,6 +22,9 @@ const (
 	noIdleWrites        = "I10"               // etcdroll writes nothing to an idle StatefulSet
 	namesWereSettled    = "I11"               // when etcdroll takes a Ready pod down, DNS caches have the addresses of all others
 	repairsAreSafe      = "I13"               // a repair keeps the quorum, and the repaired member keeps the new template
+	jobsComeFirst       = "I14"               // no healthy member stops, and no rollout converges, while a Job is due or exists
+	noStrayJobs         = "I15"               // no Job is duplicated or left behind
+	restartsWait        = "windows and holds" // no restart of a Ready member that serves begins while etcdroll sees one of them
 	haltsInHistory      = "history"           // the history of rollouts has the reason of each halt
 )
 
@@ -42,6 +45,9 @@ type invariantState struct {
 	moveCalls      int // leader moves that etcdroll has requested from etcd
 	writes         int
 	halts          []roll.Reason // of all rollouts since a tool has last deleted the annotations
+
+	waits    waitState
+	restarts [maxMembers]restart
 
 	firstLeader int // at the start of the walk
 	firstTerm   uint64

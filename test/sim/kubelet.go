@@ -16,6 +16,7 @@ func (w *world) createPod(i, revision int) {
 	if w.behaviorOf(i, revision) == startsLate {
 		p.runAt += w.between(20, 140)
 	}
+	w.planNode(&p)
 	w.planStart(i, &p, p.runAt)
 	w.pods[i] = p
 	w.members[i].running = false
@@ -68,12 +69,14 @@ func (w *world) kubeletTurn() {
 // visible returns only what the API server shows about the pod: not its plans for the future.
 func (p pod) visible() pod {
 	p.runAt, p.joinAt, p.readyAt, p.stopAt, p.deletedAt = 0, 0, 0, 0, 0
+	p.nodeAt, p.onlySidecarFails = 0, false
 	return p
 }
 
 // podOnLostNode sets the pod to not Ready, because Kubernetes notices after some time that the node is
 // lost.
 func (w *world) podOnLostNode(i int, p *pod) {
+	p.onlySidecarFails = false
 	lostSince := w.nodeReturnsAt[i] - lostFor // or later
 	if p.ready && w.tick > lostSince+12 {
 		p.ready, p.readyChange = false, w.tick
@@ -101,6 +104,9 @@ func (w *world) terminatePod(i int, p *pod) {
 
 // startContainer starts the container of a pod, if its node, its image and its time allow that.
 func (w *world) startContainer(i int, p *pod) {
+	if w.waitsForNode(p) {
+		return
+	}
 	if w.draining(i) && w.drains[i].volumeIsLocal && p.uid != w.drains[i].podUID {
 		p.trouble = guard.Unschedulable // the new pod needs the volume on the drained node
 		return
@@ -141,7 +147,8 @@ func (w *world) runContainer(i int, p *pod) {
 		w.joinMember(i)
 	}
 	p.alarmed = w.probeFails(p.revision)
-	if ready := w.tick >= p.readyAt && !p.alarmed; ready && !p.ready || p.alarmed && p.ready {
+	unready := w.runSidecar(i, p) || p.alarmed
+	if ready := w.tick >= p.readyAt && !unready; ready && !p.ready || unready && p.ready {
 		p.ready, p.readyChange = ready, w.tick
 	}
 	if w.happens(containerRestart) {
@@ -156,6 +163,7 @@ func (w *world) restartContainer(i int, p *pod) {
 	}
 	w.stopMember(i)
 	p.ready, p.readyChange, p.started = false, w.tick, w.tick+1
+	p.onlySidecarFails = false
 	w.planStart(i, p, w.tick+1)
 }
 

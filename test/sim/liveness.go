@@ -14,11 +14,11 @@ func maxReconciliationsWithoutFaults(n int) int { return 310 + 160*n }
 // checkReconciliations checks how many events etcdroll has handled. The limit is twice as high if the
 // channel still repeats some of them.
 func (w *world) checkReconciliations(reconciliations int, when string) {
-	n, limit := w.replicas, maxReconciliationsWithoutFaults(w.replicas)
+	n, limit := w.replicas, maxReconciliationsWithoutFaults(w.replicas)+w.allowance().reconciliations
 	if w.badChannel() {
 		limit *= 2
 	} else {
-		w.coverage.maxReconciliations[n] = max(w.coverage.maxReconciliations[n], reconciliations)
+		w.coverage.maxReconciliations[n] = max(w.coverage.maxReconciliations[n], reconciliations-w.allowance().reconciliations)
 	}
 	if reconciliations > limit {
 		w.violated(rolloutEnds, "%d reconciliations %s, with %d replicas", reconciliations, when, n)

@@ -43,6 +43,9 @@ type set struct {
 	status          roll.Status
 	record          *roll.Record // etcdroll's notes about the rollout; never changed after it was stored
 
+	lastMemberApproved string // a revision
+	skipsRehearsal     string // the revision for which a person has overridden the rehearsal
+
 	currentUnlock *unlock // nil while the StatefulSet is locked
 }
 
@@ -82,6 +85,9 @@ type pod struct {
 
 	alarmed bool // runs, and its probe fails because etcd is out of space; only its member shows whether it is up
 
+	onlySidecarFails bool // it would be Ready otherwise
+	nodeAt           int  // when it gets a node; 0 if it waits for none
+
 	uid, resourceVersion          int
 	revision                      int
 	created, started, readyChange int // ticks
@@ -91,7 +97,9 @@ type pod struct {
 	stopAt, deletedAt      int // when the member ends, and the object is deleted
 }
 
-func (p *pod) usable() bool { return p.exists && !p.terminating && (p.ready || p.alarmed) }
+func (p *pod) usable() bool {
+	return p.exists && !p.terminating && (p.ready || p.alarmed || p.onlySidecarFails && p.running)
+}
 
 // cause says why a member is down.
 type cause uint8

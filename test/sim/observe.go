@@ -65,6 +65,7 @@ func (w *world) observe(f *rollFn) {
 	if w.overridesGates {
 		o.Overrides = overridesOfSoftGates(o.Set.UpdateRevision)
 	}
+	w.observeFeatures(f)
 	if w.strategy == guard.OnDelete {
 		o.Set.Partition = 0 // such a StatefulSet has no partition
 	}

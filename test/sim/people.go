@@ -37,6 +37,7 @@ func (w *world) peopleTurn() {
 	if w.happens(loseRecord) && w.set.record != nil {
 		w.log("a tool deletes the annotations of etcdroll")
 		w.set.record, w.set.status = nil, roll.Status{}
+		w.abandonJobs()
 		w.invariants.halts = nil // the history of the rollouts was in the annotations
 		w.set.resourceVersion++
 	}

@@ -95,6 +95,7 @@ type profile struct {
 	limits            guard.Limits
 	faultTicks        int // how many ticks have faults, before the part without faults
 	rates             [faultKinds]float64
+	features
 }
 
 // simulatedLimits are about a tenth of the default limits, so that a walk of a few minutes

@@ -12,30 +12,11 @@ import (
 
 // unreachableBecause lists reasons and gates that no walk can reach, and why.
 var unreachableBecause = map[string]string{
-	"reason " + string(roll.ReasonWaitingForWave):   "there is only one StatefulSet",
-	"reason " + string(roll.ReasonWaitingForTurn):   "there is only one StatefulSet",
-	"reason " + string(roll.ReasonWaitingForWindow): "the walks have no schedule; pkg/roll tests it",
-	"reason " + string(roll.ReasonLastMemberHeld):   "the walks have no schedule",
-	"rule the schedule says when":                   "the walks have no schedule",
-	"rule the record shows a wait for the schedule": "the walks have no schedule",
-	"rule other StatefulSets come first":            "there is only one StatefulSet",
-	"rule the event may not start a rollout":        "there is no ApiServerSource",
-	"reason " + string(roll.ReasonLeaderUnknown):    "the gate LeaderAgreed fails before this rule",
-	"reason " + string(roll.ReasonNoCandidate):      "the gates CaughtUp and LinearizableRead fail before this rule",
-	"failed gate " + string(guard.ChangeSafe):       "the simulation has no pod specs to compare; pkg/observe tests it",
-	"failed gate " + string(guard.StatusCurrent):    "etcdroll waits for a new status before it checks the gates",
-
-	"rule a Job has changed":                       noJobs,
-	"rule a hook runs or is due":                   noJobs,
-	"rule a Job must pass first":                   noJobs,
-	"reason " + string(roll.ReasonRehearsing):      noJobs,
-	"reason " + string(roll.ReasonRehearsalFailed): noJobs,
-	"reason " + string(roll.ReasonRunningHook):     noJobs,
-	"reason " + string(roll.ReasonHookFailed):      noJobs,
-	"reason " + string(roll.ReasonJobRefused):      noJobs,
+	"reason " + string(roll.ReasonLeaderUnknown): "the gate LeaderAgreed fails before this rule",
+	"reason " + string(roll.ReasonNoCandidate):   "the gates CaughtUp and LinearizableRead fail before this rule",
+	"failed gate " + string(guard.ChangeSafe):    "the simulation has no pod specs to compare; pkg/observe tests it",
+	"failed gate " + string(guard.StatusCurrent): "etcdroll waits for a new status before it checks the gates",
 }
-
-const noJobs = "the simulation has no Jobs; pkg/fn plays whole rollouts with them"
 
 // tooRare is reached by about one walk in 20,000, because a member of the simulation reaches all others or none.
 // test/e2e separates two.

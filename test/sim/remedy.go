@@ -19,6 +19,10 @@ func (w *world) followRemedy(try int) {
 	if reason == roll.ReasonDeleteNeeded {
 		w.runShownCommand()
 	}
+	if reason == roll.ReasonRehearsalFailed {
+		w.answerRehearsal()
+		return
+	}
 	if reason == roll.ReasonOutOfSpace {
 		w.runShownCommand()
 		return

@@ -25,6 +25,7 @@ func newRepair(seed uint64, p product, change func(*profile)) *repair {
 	p.changeProfile = func(p *profile) {
 		p.start, p.replicas, p.noFaults, p.overridesGates = convergedSet, max(3, p.replicas), false, false
 		p.limits.AllowDowntime = false
+		p.jobFaults, p.sidecars, p.scarceNodes = false, false, false // no template cures these
 		for _, f := range []fault{
 			evictPod, failPod, loseNode, containerRestart, driftLeader, failMove, lateMove, loseMemberAnswer, stopController,
 			changeTemplate, togglePause, approveTemplate, unlockByOthers, loseRecord, changeCondition, drainNode,
@@ -119,7 +120,7 @@ func TestATemplateThatCuresEveryFaultConvergesWithAtMostThePrintedCommands(t *te
 
 // Each tick of a repair is tried once: all functions die for ten seconds, and a GitOps tool applies the manifest.
 func TestARepairSurvivesACrashAndAnApplyAtEveryStep(t *testing.T) {
-	quiet := func(p *profile) { withBothRights(p); p.rates = [faultKinds]float64{} }
+	quiet := func(p *profile) { withBothRights(p); p.rates, p.features = [faultKinds]float64{}, features{} }
 	repairs := 24
 	if testing.Short() {
 		repairs = 6

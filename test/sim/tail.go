@@ -14,10 +14,11 @@ func maxWritesWithoutFaults(n int) int { return 12 + 6*n }
 
 // maxTicks is twice as long if the channel still disturbs events.
 func (w *world) maxTicks() int {
+	limit := maxTicksWithoutFaults(w.replicas) + w.allowance().ticks
 	if w.badChannel() {
-		return 2 * maxTicksWithoutFaults(w.replicas)
+		return 2 * limit
 	}
-	return maxTicksWithoutFaults(w.replicas)
+	return limit
 }
 
 // convergeWithoutFaults ends all faults. The rollout must converge, or stop with a reason.
@@ -59,12 +60,12 @@ func (w *world) runUntilStable(when string) string {
 		return "broken"
 	}
 	if !w.badChannel() {
-		w.coverage.maxTicks[n] = max(w.coverage.maxTicks[n], w.tick-start)
+		w.coverage.maxTicks[n] = max(w.coverage.maxTicks[n], w.tick-start-w.allowance().ticks)
 	}
 	writes := w.invariants.writes - writesBefore
-	w.coverage.maxWrites[n] = max(w.coverage.maxWrites[n], writes)
+	w.coverage.maxWrites[n] = max(w.coverage.maxWrites[n], writes-w.allowance().writes)
 	w.checkReconciliations(watch.reconciliations, when)
-	if writes > maxWritesWithoutFaults(n) {
+	if writes > maxWritesWithoutFaults(n)+w.allowance().writes {
 		w.violated(rolloutEnds, "%d writes %s, with %d replicas", writes, when, n)
 	}
 	return w.nameStableState(stable, when)
@@ -119,7 +120,7 @@ func (w *world) nameStableState(stable bool, when string) string {
 		return "converged"
 	case w.halted() && !w.noFaults:
 		return "halted: " + string(s.Reason)
-	case s.Phase == roll.PhaseBlocked && (w.hasBrokenPod() || s.Reason == roll.ReasonDeleteNeeded) && !w.set.unlocked(): // only a person can help
+	case s.Phase == roll.PhaseBlocked && (w.hasBrokenPod() || w.rehearsalObjects() || s.Reason == roll.ReasonDeleteNeeded) && !w.set.unlocked(): // only a person can help
 		return "blocked: " + string(s.Reason)
 	default:
 		w.violated(rolloutEnds, "stopped %s with phase %s (%s): %s", when, s.Phase, s.Reason, w.state())

@@ -52,6 +52,11 @@ func eventName(i roll.Intent) string {
 		return fmt.Sprintf("continue %d", i.Seq)
 	case roll.Resume:
 		return "resume " + i.HaltID
+	case roll.Hint:
+		return "hint"
+	}
+	if i.Hold != nil && *i.Hold != (roll.Hold{}) {
+		return fmt.Sprintf("check %+v", *i.Hold)
 	}
 	return "check"
 }
@@ -90,6 +95,8 @@ func podState(p *pod) string {
 		return fmt.Sprintf("r%d failed", p.revision)
 	case p.ready:
 		return fmt.Sprintf("r%d ready", p.revision)
+	case p.onlySidecarFails:
+		return fmt.Sprintf("r%d sidecar fails", p.revision)
 	case p.running:
 		return fmt.Sprintf("r%d running", p.revision)
 	}
@@ -101,6 +108,6 @@ func (p profile) String() string {
 	strategies := [...]string{guard.RollingUpdate: "RollingUpdate", guard.OnDelete: "OnDelete"}
 	managements := [...]string{guard.OrderedReady: "OrderedReady", guard.Parallel: "Parallel"}
 	starts := [...]string{convergedSet: "converged", newLocked: "new and locked", newUnlocked: "new and unlocked", halfUpdated: "half updated", withoutPods: "without pods"}
-	return fmt.Sprintf("%d replicas, %s, %s, starts %s; controller counts unavailable pods %v, admission policy %v, right to delete %v, %d functions, no faults %v",
-		p.replicas, strategies[p.strategy], managements[p.management], starts[p.start], p.countsUnavailable, p.admissionPolicy, p.mayDelete, p.functions, p.noFaults)
+	return fmt.Sprintf("%d replicas, %s, %s, starts %s; controller counts unavailable pods %v, admission policy %v, right to delete %v, %d functions, no faults %v; %+v",
+		p.replicas, strategies[p.strategy], managements[p.management], starts[p.start], p.countsUnavailable, p.admissionPolicy, p.mayDelete, p.functions, p.noFaults, p.features)
 }

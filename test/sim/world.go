@@ -52,6 +52,10 @@ type world struct {
 	evictionRequests int // how many there were until now
 	condition        currentCondition
 	ailment          ailment
+	windowOpensAt    int // tick
+	rivals           rivals
+	jobs             jobAPI
+	failedSidecars   [maxMembers]sidecar
 	control          controller
 	functions        [3]rollFn
 	channel          channel
@@ -79,6 +83,7 @@ func realProduct() product { return product{nextDecision: roll.Next} }
 func newWorld(seed uint64, p product) *world {
 	w := &world{dice: newDice(seed), seed: seed, product: p, coverage: newCoverage()}
 	w.profile = newProfile(w.dice)
+	w.features = drawFeatures(seed)
 	if p.changeProfile != nil {
 		p.changeProfile(&w.profile)
 	}
@@ -87,6 +92,7 @@ func newWorld(seed uint64, p product) *world {
 	w.createSet()
 	w.createPods()
 	w.invariants.firstLeader, w.invariants.firstTerm = w.leader, w.term
+	w.invariants.waits.finished = w.set.status.ConvergedRevision
 	w.saveSnapshot()
 	return w
 }
@@ -158,6 +164,7 @@ var changers = [...]func(*world){(*world).controllerTurn, (*world).functionTurns
 func (w *world) advance() {
 	w.tick++
 	w.environmentTurn()
+	w.featuresTurn()
 	w.drainTurn()
 	w.kubeletTurn()
 	w.etcdTurn()

@@ -1,0 +1,82 @@
+package sim
+
+import (
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// waitState is what the check of windows and holds must remember. It does not trust the record with this.
+type waitState struct {
+	hold     roll.Hold // of the latest event of the trigger that led to a write
+	finished string    // the revision that has converged last
+}
+
+// beginsRestart says that the decision takes a pod down to replace it. An eviction is the wish of another program.
+func (f *rollFn) beginsRestart() bool {
+	return f.decision.Disruption() == roll.InterruptsMember && f.intent.Kind != roll.Evict
+}
+
+// restartsServingMember tells a routine restart from a repair.
+func (f *rollFn) restartsServingMember() bool {
+	i := f.decision.Pod
+	return f.beginsRestart() && f.pods[i].ready && f.pods[i].usable() && f.wasHealthy[i]
+}
+
+// checkWaits checks an accepted write against the windows and holds that the function has seen.
+func (w *world) checkWaits(f *rollFn, before *set) {
+	s := &w.invariants.waits
+	if before.record == nil {
+		s.hold = roll.Hold{} // a tool has deleted the annotations
+	}
+	if f.intent.Hold != nil {
+		s.hold = *f.intent.Hold
+	}
+	if f.restartsServingMember() && !f.observed.OutOfSpace() {
+		if why := w.reasonToWait(f, before); why != "" {
+			w.violated(restartsWait, "%s is restarted although %s", podName(f.decision.Pod), why)
+		}
+	}
+	if f.decision.Outcome == roll.Converged {
+		*s = waitState{finished: revisionName(w.set.template)}
+	}
+}
+
+func (w *world) reasonToWait(f *rollFn, before *set) string {
+	hold := w.invariants.waits.hold
+	switch {
+	case f.windowClosed:
+		return "the window is closed"
+	case hold.WaitsFor != "":
+		return hold.WaitsFor + " comes first"
+	case before.paused:
+		return "the rollout is paused"
+	case (hold.RequireApproval || before.approved != "") && before.approved != revisionName(before.template):
+		return "the template is not approved"
+	case f.intent.Kind == roll.Hint && (before.record == nil || len(before.record.Pods) == 0):
+		return "a hint must not start a rollout"
+	case w.lastMemberMustWait(f, before):
+		return "it is the last member"
+	}
+	return ""
+}
+
+// lastMemberMustWait says that the hold applies to the pod. It does not on the way back to the last finished template.
+func (w *world) lastMemberMustWait(f *rollFn, before *set) bool {
+	target := revisionName(before.template)
+	if before.lastMemberApproved == target || w.invariants.waits.finished == target {
+		return false
+	}
+	const tolerance = 2 * time.Second // for rounded times, and clocks that differ
+	waits := w.lastMember.Approval
+	for i := range w.replicas {
+		if i == f.decision.Pod {
+			continue
+		}
+		if f.pods[i].revision != before.template {
+			return false
+		}
+		waits = waits || w.lastMember.After > 0 && time.Duration(w.tick-f.pods[i].started)*tickLength < w.lastMember.After-tolerance
+	}
+	return waits
+}
