@@ -94,7 +94,8 @@ var admissionCases = []admissionCase{
 	{"the template changes and the StatefulSet is unlocked", anotherUser, "locked", templateWith("2"), refusesUnlocking},
 	{"the template changes with a scale-up", anotherUser, "locked", scaleWith("5", "3"), ""},
 	{"the template changes with a scale-up of an unlocked StatefulSet", anotherUser, "unlocked", scaleWith("5", "2"), refusesTemplate},
-	{"the template changes with a scale-up from zero", anotherUser, "stopped", scaleWith("3", "0"), refusesTemplate},
+	{"the template changes with a scale-up from zero", anotherUser, "stopped", scaleWith("3", "0"), ""},
+	{"the template changes with a locked scale-up from zero", anotherUser, "stopped", scaleWith("3", "3"), ""},
 	{"the template changes and the label is added", anotherUser, "unmanaged-unlocked", labelWithTemplate, refusesTemplate},
 
 	{"a StatefulSet without the label is unlocked", anotherUser, "unmanaged", partitionTo("0"), ""},

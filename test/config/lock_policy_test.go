@@ -144,6 +144,7 @@ func createSetsForAdmission(t *testing.T, ns string) {
 		_, err := shared.Client.AppsV1().StatefulSets(ns).Create(t.Context(), set, metav1.CreateOptions{})
 		must(t, err)
 	}
+	newManifest(t, ns, "stopped").waitForStatus(0)
 }
 
 // With lockPolicy, the chart installs the policy that the cluster supports, for the namespaces of its release only.
@@ -184,6 +185,7 @@ func TestTheMutatingLockPolicy(t *testing.T) {
 	for name, apply := range map[string]string{"client-side": "apply", "server-side": "apply --server-side --force-conflicts"} {
 		t.Run(name, func(t *testing.T) { checkApply(newManifest(t, ns, name), apply, function) })
 	}
+	t.Run("wakes", func(t *testing.T) { checkPartitionsOfWakes(t, ns) })
 	t.Run("ownership", func(t *testing.T) {
 		m := newManifest(t, ns, "owned")
 		m.send("apply --server-side", 3)
@@ -221,7 +223,9 @@ func checkPartitionsAfterPatches(t *testing.T, ns string, function kubernetes.In
 		{"scale-up with a high partition", "high", scaleUp, 3},
 		{"scale-up with a new template during a step", "unlocked", scaleWith("5", "2"), 3},
 		{"scale-down", "locked", scaleWith("1", "0"), 1},
-		{"scale-up from zero", "stopped", scaleWith("3", "0"), 3},
+		{"scale-up from zero", "stopped", scaleWith("3", "0"), 0},
+		{"scale-up from zero with a partition", "stopped", scaleWith("3", "3"), 0},
+		{"a new template at zero", "stopped", templateWith("3"), 0},
 		{"to OnDelete", "locked", toOnDelete, 0},
 		{"a new template with OnDelete", "on-delete", newTemplate, 0},
 		{"back from OnDelete", "on-delete", toUnlocked, 3},
@@ -323,6 +327,7 @@ func TestTheValidatingLockPolicyWithKubectl(t *testing.T) {
 		m.waitForPods(0)
 		refused(m, "replace", refusesUnlocking)
 	})
+	t.Run("wakes", func(t *testing.T) { checkAnswersToWakes(t, ns) })
 	// docs/gitops.md: Remove partition from your manifest
 	for name, apply := range map[string]string{"client-side": "apply", "server-side": "apply --server-side"} {
 		t.Run(name, func(t *testing.T) {

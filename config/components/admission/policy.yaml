@@ -27,10 +27,21 @@ spec:
     expression: >-
       oldObject.spec.updateStrategy.type == 'OnDelete' ? object.spec.replicas :
       oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0)
+  # Scaled to zero, and the last pod is gone; the status also counts terminating pods. It says nothing until the
+  # controller has seen the StatefulSet, which may find orphaned pods. An outdated status can miss the pods of a short
+  # scale-up, so it counts only if the partition is 0 already: then no lock is lost, and a wake may directly follow
+  # a change of the template.
+  - name: asleep
+    expression: >-
+      !variables.created && oldObject.spec.replicas == 0 && oldObject.?status.?replicas.orValue(0) == 0 &&
+      oldObject.?status.?observedGeneration.orValue(0) > 0 &&
+      (oldObject.status.observedGeneration == oldObject.metadata.generation ||
+      oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) == 0)
   # The pods that may exist already. Those that a scale-up adds need the new template, and so no lock. A new
-  # StatefulSet may find orphaned pods. One that was scaled to zero still has its members, in their volumes.
+  # StatefulSet may find orphaned pods, and one that is still scaling to zero may have any of its pods.
   - name: existing
     expression: >-
+      variables.asleep ? 0 :
       variables.created || oldObject.spec.replicas == 0 ? object.spec.replicas :
       [[oldObject.spec.replicas, oldObject.?status.?replicas.orValue(0)].max(), object.spec.replicas].min()
   - name: locked

@@ -54,10 +54,21 @@ spec:
 
   - name: asked
     expression: object.spec.updateStrategy.?rollingUpdate.?partition.orValue(0)
-  # The pods that may exist already. A new StatefulSet may find orphaned pods. A StatefulSet that was scaled to
-  # zero still has its members, in their volumes.
+  # Scaled to zero, and the last pod is gone; the status also counts terminating pods. It says nothing until the
+  # controller has seen the StatefulSet, which may find orphaned pods. An outdated status can miss the pods of a short
+  # scale-up, so it counts only if the partition is 0 already: then no lock is lost, and a wake may directly follow
+  # a change of the template.
+  - name: asleep
+    expression: >-
+      !variables.created && oldObject.spec.replicas == 0 && oldObject.?status.?replicas.orValue(0) == 0 &&
+      oldObject.?status.?observedGeneration.orValue(0) > 0 &&
+      (oldObject.status.observedGeneration == oldObject.metadata.generation ||
+      oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) == 0)
+  # The pods that may exist already. A new StatefulSet may find orphaned pods, and one that is still scaling to zero
+  # may have any of its pods.
   - name: existing
     expression: >-
+      variables.asleep ? 0 :
       variables.created || oldObject.spec.replicas == 0 ? object.spec.replicas :
       [[oldObject.spec.replicas, oldObject.?status.?replicas.orValue(0)].max(), object.spec.replicas].min()
   # etcdroll has lowered the partition for one template. Another template has not passed its checks.
@@ -66,8 +77,10 @@ spec:
       variables.created || oldObject.spec.updateStrategy.type != 'RollingUpdate' || object.spec.template != oldObject.spec.template ?
       variables.existing : [oldObject.spec.updateStrategy.?rollingUpdate.?partition.orValue(0), variables.existing].min()
   # Everybody may raise the partition, but not above the pods that a scale-up adds: they need the new template.
+  # Without pods it stays 0, because this policy does not see a wake by `kubectl scale`.
   - name: partition
     expression: >-
+      variables.asleep ? 0 :
       variables.existing < object.spec.replicas && variables.asked > variables.existing ? variables.existing :
       [variables.asked, variables.lowest].max()
   mutations:
