@@ -54,9 +54,8 @@ func (w *world) converged() bool {
 // watchForADay is P4.
 func (w *world) watchForADay() {
 	w.transcript.say(w, "> a day passes")
-	if w.jobsSlow { // the rollout may still be going on
-		w.runUntil(w.now + 4*hour)
-	}
+	// A rollout that waits for its time hears of some faults only within the hour. One with slow Jobs may still go on.
+	w.runUntil(w.now + pick(w.jobsSlow, 4*hour, hour))
 	w.work = work{}
 	excess := ""
 	for end := w.now + day; w.now < end && excess == ""; {

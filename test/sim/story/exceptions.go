@@ -16,7 +16,7 @@ var Exceptions = []Exception{
 	},
 	{
 		"the revert comes after the upgrade", endsAsWell,
-		"The twin was stuck, so its cluster version never rose. Where the upgrade has finished, etcd cannot run the old version.",
+		"The twin was stuck, so its cluster version never rose. Here it rose, and etcd cannot go back.",
 		func(w *world, _ int) bool { return w.templates[w.update].minor < w.clusterMinor },
 	},
 	{

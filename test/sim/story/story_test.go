@@ -35,7 +35,7 @@ func enumerateAll(t *testing.T, p plan) {
 	if testing.Short() && os.Getenv("STORY_CONFIG") == "" {
 		random := rand.New(rand.NewPCG(uint64(p.length), 0))
 		random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
-		list = list[:8]
+		list = list[:6]
 	}
 	t.Logf("%d configurations", len(list))
 	judge(t, inParallel(len(list), func(i int) *report { return enumerate(list[i], p, uint64(i)) }))
@@ -81,6 +81,30 @@ func TestStoriesThatOnceFailedHoldTheProperties(t *testing.T) {
 			t.Errorf("%q in STORY='%s'", s.ours.violations, line)
 		case !productHoldsTheProperties && !slices.Contains(s.ours.violations, kind):
 			t.Errorf("got %q, want %q in STORY='%s'", s.ours.violations, kind, line)
+		}
+	}
+}
+
+func TestWithoutFaultsBothSidesFinishInEveryConfiguration(t *testing.T) {
+	for _, c := range configs() {
+		if c.rights != allRights && c.onDelete && !productHoldsTheProperties {
+			continue
+		}
+		s, err := replay(c.String()+": apply-minor", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !s.twin.healthy() || !s.ours.healthy() || !s.ours.converged() || s.ours.lostQuorum || len(s.ours.violations) > 0 {
+			t.Errorf("%s: %s %q; the twin: %s", c, s.ours.describe(), s.ours.violations, s.twin.describe())
+		}
+	}
+}
+
+func TestStoppingASecondMemberViolatesP2(t *testing.T) {
+	w := newWorld(config{}, false)
+	for i := range 2 {
+		if w.stop(i, byDelete); len(w.violations) != i {
+			t.Errorf("after %d members have stopped: %q", i+1, w.violations)
 		}
 	}
 }
