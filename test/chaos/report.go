@@ -30,7 +30,7 @@ func (t *runner) report(p plan.Round, r judge.Record, v judge.Verdict, err error
 		}
 	}
 	fmt.Printf("round %d %s: %.1f s, %d faults, %d leader moves, %d unplanned elections, %d halts, %d writes (%s)\n", p.Number, verdict(v), row.Took.Seconds(),
-		len(r.Incidents), v.Moves, len(v.Explained)+row.Unplanned, len(r.Halts), r.Acked, p.Shape)
+		len(r.Incidents), v.Moves, len(v.Explained)+row.Unplanned, len(r.Halts), r.Acked, strings.Join(append([]string{p.Shape.String()}, row.Features...), ", "))
 	text := t.describe(p, r, v)
 	file := filepath.Join(t.Cluster.Dir, fmt.Sprintf("seed-%d-round-%d.txt", p.Seed, p.Number))
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {

@@ -85,6 +85,9 @@ func (c *chaos) searchOne(ctx context.Context, s sabotage.Sabotage) (result stri
 	fmt.Printf("\nRemoved this rule from etcdroll: %s\n", s.Rule)
 	// A trouble changes the order of the steps, so its rollout may not need the rule.
 	plans := c.choosePlans(func(p plan.Round) bool { return p.Trouble().Kind == "" && s.Applies(p) })
+	for n := range plans {
+		plans[n].Features = plan.Features{} // their waits could stand in for the rule
+	}
 	runAll(plans, c.parallel, func(seat *round.Seat) { t.runRound(ctx, seat) })
 	return t.search.result(), t.search.found != ""
 }

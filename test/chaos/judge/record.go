@@ -52,6 +52,9 @@ type Record struct {
 	Halts   []Halt
 	Resumed int // how often the rollout was resumed
 
+	Window    Window
+	Approvals []Approval
+
 	AfterEnd Aftermath
 
 	Alarmed bool // etcd has an alarm at the end; asked only in rounds with a full database
@@ -76,7 +79,7 @@ type Aftermath struct {
 
 // Finding is a broken invariant.
 type Finding struct {
-	Invariant string // I1 to I10, Evictions, Elections, Repairs or Writes
+	Invariant string // I1 to I10, Evictions, Elections, Repairs, Windows, Holds, Jobs or Writes
 	At        time.Time
 	Text      string
 }
@@ -109,6 +112,8 @@ func Judge(r Record) Verdict {
 	c.checkPausedDrains(&v)
 	c.checkRepairs(&v)
 	c.checkAlarm(&v)
+	c.checkSchedule(&v)
+	c.checkJobs(&v)
 	c.checkUnlocks(&v)
 	c.checkElections(&v)
 	c.checkMoves(&v)

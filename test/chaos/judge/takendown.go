@@ -24,6 +24,7 @@ const (
 
 // takenDownPod is a pod that etcdroll has taken down.
 type takenDownPod struct {
+	cause   change
 	at      time.Time
 	index   int
 	how     string
@@ -44,14 +45,14 @@ func (c *analysis) takenDownPods() []takenDownPod {
 		case e.set != nil && !e.set.Locked() && e.set.Partition != e.setBefore.Partition:
 			for i := max(0, e.set.Partition); i < e.set.Replicas; i++ {
 				if p := e.podsBefore[i]; isRunning(p) && p.Revision != e.set.UpdateRevision {
-					found = append(found, takenDownPod{at: e.at(), index: i, how: "unlocked", outages: e.outages, pods: e.podsBefore})
+					found = append(found, takenDownPod{cause: e, at: e.at(), index: i, how: "unlocked", outages: e.outages, pods: e.podsBefore})
 				}
 			}
 		case e.set != nil && e.set.Record().Eviction.Allowed != e.setBefore.Record().Eviction.Allowed && e.set.Record().Eviction.Allowed != "":
-			found = append(found, takenDownPod{at: e.at(), index: e.set.Record().Eviction.Index, how: "allowed to be evicted", outages: e.outages, pods: e.podsBefore})
+			found = append(found, takenDownPod{cause: e, at: e.at(), index: e.set.Record().Eviction.Index, how: "allowed to be evicted", outages: e.outages, pods: e.podsBefore})
 		case e.pod != nil && wasDeleted(e.podsBefore[e.pod.Index], *e.pod) && !c.evictedWithoutReview(*e.pod):
 			unlocked := !e.setBefore.Locked() && e.pod.Index >= e.setBefore.Partition
-			found = append(found, takenDownPod{at: e.at(), index: e.pod.Index, how: "deleted", outages: e.outages, pods: e.podsBefore, decided: unlocked || e.pod.Evicted})
+			found = append(found, takenDownPod{cause: e, at: e.at(), index: e.pod.Index, how: "deleted", outages: e.outages, pods: e.podsBefore, decided: unlocked || e.pod.Evicted})
 		}
 	}
 	return found

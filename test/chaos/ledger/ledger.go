@@ -31,12 +31,13 @@ type Row struct {
 	Lost      int      // acknowledged writes that are lost
 	Broken    []string // broken invariants
 	When      time.Time
+	Features  []string
 }
 
 // NewRow summarizes a round.
 func NewRow(r judge.Record, v judge.Verdict) Row {
 	row := Row{Seed: r.Plan.Seed, Round: r.Plan.Number, Shape: r.Plan.Shape.String(), Planned: v.Moves, Explained: len(v.Explained),
-		Took: r.Report.To.Sub(r.Started), Halts: len(r.Halts), Acked: r.Acked, When: time.Now().UTC()}
+		Took: r.Report.To.Sub(r.Started), Halts: len(r.Halts), Acked: r.Acked, When: time.Now().UTC(), Features: r.Plan.Features.Names()}
 	for _, i := range r.Incidents {
 		row.Faults = append(row.Faults, string(i.Fault.Kind))
 	}
@@ -52,12 +53,12 @@ func NewRow(r judge.Record, v judge.Verdict) Row {
 	return row
 }
 
-var columns = []string{"seed", "round", "shape", "faults", "seconds", "moves", "elections explained", "elections unexplained", "halts", "acknowledged", "lost", "broken", "at"}
+var columns = []string{"seed", "round", "shape", "faults", "seconds", "moves", "elections explained", "elections unexplained", "halts", "acknowledged", "lost", "broken", "at", "features"}
 
 func (r Row) cells() []string {
 	return []string{strconv.FormatInt(r.Seed, 10), strconv.Itoa(r.Round), r.Shape, strings.Join(r.Faults, " "), fmt.Sprintf("%.1f", r.Took.Seconds()),
 		strconv.Itoa(r.Planned), strconv.Itoa(r.Explained), strconv.Itoa(r.Unplanned), strconv.Itoa(r.Halts), strconv.Itoa(r.Acked), strconv.Itoa(r.Lost),
-		strings.Join(r.Broken, " "), r.When.Format(time.RFC3339)}
+		strings.Join(r.Broken, " "), r.When.Format(time.RFC3339), strings.Join(r.Features, " ")}
 }
 
 // Append adds the row to the file. A new file gets the names of the columns first.
@@ -118,6 +119,9 @@ func parse(c []string) (Row, error) {
 	r := Row{Seed: seed, Round: number(c[1]), Shape: c[2], Faults: strings.Fields(c[3]), Took: time.Duration(seconds * float64(time.Second)),
 		Planned: number(c[5]), Explained: number(c[6]), Unplanned: number(c[7]), Halts: number(c[8]), Acked: number(c[9]), Lost: number(c[10]),
 		Broken: strings.Fields(c[11]), When: when}
+	if len(c) > 13 { // older files lack this column
+		r.Features = strings.Fields(c[13])
+	}
 	return r, errors.Join(errs...)
 }
 

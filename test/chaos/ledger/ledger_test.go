@@ -29,7 +29,7 @@ func TestTheDocumentsHaveTheFiguresOfAllRounds(t *testing.T) {
 
 func row(seed int64, round int) Row {
 	return Row{Seed: seed, Round: round, Shape: "3 RollingUpdate TLS", Faults: []string{string(plan.Freeze), string(plan.Lose)}, Took: 12500 * time.Millisecond,
-		Planned: 2, Explained: 1, Acked: 250, Broken: []string{}, When: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
+		Planned: 2, Explained: 1, Acked: 250, Broken: []string{}, Features: []string{"window", "rehearsal"}, When: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 }
 
 func TestTheTablesCountAllRows(t *testing.T) {
@@ -53,7 +53,7 @@ func TestTheTablesCountAllRows(t *testing.T) {
 	}
 	tables := Tables(got)
 	for _, line := range []string{"| rounds | 3 |", "| number of seeds | 2 |", "| rounds with a broken guarantee | 1 |", "| lost writes | 1 |",
-		"| unplanned elections without an explanation | 1 |", "| acknowledged writes | 750 |", "| 3 RollingUpdate TLS | 3 |", "| freeze-member | 3 |", "| cut-member | 0 |", "| mean duration of a round | 12.5s |",
+		"| unplanned elections without an explanation | 1 |", "| acknowledged writes | 750 |", "| 3 RollingUpdate TLS | 3 |", "| freeze-member | 3 |", "| cut-member | 0 |", "| window | 3 |", "| hold-time | 0 |", "| mean duration of a round | 12.5s |",
 		"| 1 | 1 | 3 RollingUpdate TLS | Elections, Writes |"} {
 		if !strings.Contains(tables, line) {
 			t.Errorf("no %q in\n%s", line, tables)

@@ -13,8 +13,8 @@ import (
 // Summary returns the most important results in one line.
 func Summary(rows []Row) string {
 	sum, faults, failed := total(rows)
-	return fmt.Sprintf("The latest run had %d rollouts with %d faults. Rollouts with a broken guarantee: %d. Lost writes: %d of %d.\n",
-		len(rows), faults, failed, sum.Lost, sum.Acked)
+	return fmt.Sprintf("The latest run had %d rollouts with %d faults. Rollouts with a broken guarantee: %d. Lost writes: %d of %d.%s\n",
+		len(rows), faults, failed, sum.Lost, sum.Acked, featuresSentence(rows))
 }
 
 // Tables returns all results as tables in Markdown.
@@ -29,6 +29,7 @@ func Tables(rows []Row) string {
 	for _, s := range slices.Sorted(maps.Keys(shapes)) {
 		fmt.Fprintf(&b, "| %s | %d |\n", s, shapes[s])
 	}
+	b.WriteString(featuresTable(rows))
 	b.WriteString(brokenTable(rows))
 	b.WriteString("\n| fault | times |\n|---|---|\n")
 	kinds := Kinds(rows)

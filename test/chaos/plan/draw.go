@@ -23,6 +23,7 @@ func New(seed int64, number int) Round {
 	for range 2 + random.IntN(4) {
 		r.add(randomFault(random, r.Shape, own))
 	}
+	r.drawFeatures(random)
 	return r
 }
 

@@ -22,6 +22,8 @@ type Round struct {
 	Shape  Shape
 	Leader int // index of the leader at the start
 	Faults []Fault
+
+	Features Features
 }
 
 // Kind is a kind of fault.

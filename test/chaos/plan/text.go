@@ -24,6 +24,9 @@ func (s Shape) String() string {
 // String is the plan in one line.
 func (r Round) String() string {
 	text := fmt.Sprintf("seed %d round %d: %s, leader %d", r.Seed, r.Number, r.Shape, r.Leader)
+	if features := r.Features.String(); features != "" {
+		text += ", with " + features
+	}
 	for _, f := range r.Faults {
 		text += "; " + f.String()
 	}

@@ -38,6 +38,7 @@ func (r *Round) waitForEnd(ctx context.Context) {
 		if r.trouble != nil {
 			r.trouble.FollowAdvice(ctx, v.Set)
 		}
+		r.followSchedule(ctx, v.Set)
 		needsPerson := isHalted(v) && !r.record.Plan.AutoResume()
 		switch {
 		case !over:

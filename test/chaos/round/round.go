@@ -41,13 +41,14 @@ type Round struct {
 	reportFrom   observer.Mark  // right before the template changes; the observer's report begins there
 	writer       writer.Clients
 	resumedHalts map[string]bool // ids of the halts that the round has resumed, as a person would
+	schedule     schedule
 }
 
 // Run makes a rollout on a new testbed. An error means that the round could not run. Errors
 // of etcdroll are in the record.
 func Run(ctx context.Context, s *testbed.Testbed, seat *Seat) (judge.Record, error) {
 	p := seat.Plan
-	r := &Round{Testbed: s, seat: seat, resumedHalts: map[string]bool{}, record: judge.Record{Plan: p, MaxDuration: MaxDuration(p.Shape.Members)}}
+	r := &Round{Testbed: s, seat: seat, resumedHalts: map[string]bool{}, record: judge.Record{Plan: p, MaxDuration: MaxDuration(p.Shape.Members) + p.Features.Delay(p.Shape.Members)}}
 	if err := r.start(ctx); err != nil {
 		if r.writer != nil {
 			_ = r.writer.Stop(ctx)

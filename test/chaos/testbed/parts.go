@@ -35,7 +35,7 @@ func (s *Testbed) install(ctx context.Context) error {
 	if s.Shape.TLS {
 		secrets = append(secrets, secretName)
 	}
-	installation, err := product.Install(ctx, s.Cluster, s.Programs, s.Namespace, true, secrets...)
+	installation, err := product.InstallOverlay(ctx, s.Cluster, s.Programs, s.rights(secrets))
 	if err != nil {
 		return err
 	}

@@ -36,6 +36,7 @@ type Testbed struct {
 	Namespace string
 	Shape     plan.Shape
 	Trouble   plan.Fault // empty if the round has none
+	Features  plan.Features
 	Set       *etcdset.Set
 	Observer  *observer.Observer
 
@@ -66,12 +67,12 @@ var starting = make(chan struct{}, 3)
 func New(ctx context.Context, g *Shared, p plan.Round) (*Testbed, error) {
 	starting <- struct{}{}
 	defer func() { <-starting }()
-	s := &Testbed{Shared: g, Shape: p.Shape, Trouble: p.Trouble()}
+	s := &Testbed{Shared: g, Shape: p.Shape, Trouble: p.Trouble(), Features: p.Features}
 	var err error
 	if s.Namespace, s.remove, err = g.Cluster.Namespace(ctx, "chaos"); err != nil {
 		return nil, err
 	}
-	for _, start := range []func(context.Context) error{s.create, s.observe, s.allowRepairs, s.install, s.startEtcdroll, s.waitConverged} {
+	for _, start := range []func(context.Context) error{s.create, s.createHooks, s.observe, s.allowRepairs, s.install, s.startEtcdroll, s.waitConverged} {
 		if err := start(ctx); err != nil {
 			s.Close()
 			return nil, fmt.Errorf("set up %s: %w", p.Shape, err)
@@ -103,6 +104,7 @@ func (s *Testbed) create(ctx context.Context) error {
 		// others would then elect a new leader. The heartbeat interval stays a tenth of the election timeout.
 		MoreArgs: []string{etcdset.LongElectionTimeout, "--heartbeat-interval=300"}}
 	s.prepareForTrouble(&o)
+	s.addFeatures(o.Config)
 	if s.Shape.TLS {
 		if err := s.createCertificates(ctx, &o); err != nil {
 			return err

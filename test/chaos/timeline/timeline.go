@@ -40,6 +40,7 @@ func Text(r judge.Record, v judge.Verdict) string {
 	for _, f := range v.Findings {
 		add(f.At, "BROKEN "+f.Invariant, "%s", f.Text)
 	}
+	addFeatures(r, add)
 	addSets(r.History.Sets, add)
 	addPods(r.History.Pods, add)
 	addMembers(r.History.Samples, add)

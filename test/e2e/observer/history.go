@@ -6,6 +6,7 @@ import "slices"
 type History struct {
 	Sets    []SetState
 	Pods    []PodState
+	Jobs    []JobState
 	Samples []Sample // by time
 }
 
@@ -13,7 +14,7 @@ type History struct {
 func (o *Observer) History() History {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	h := History{Sets: slices.Clone(o.sets), Pods: slices.Clone(o.pods), Samples: slices.Clone(o.samples)}
+	h := History{Sets: slices.Clone(o.sets), Pods: slices.Clone(o.pods), Jobs: slices.Clone(o.jobs), Samples: slices.Clone(o.samples)}
 	slices.SortStableFunc(h.Samples, func(a, b Sample) int { return a.At.Compare(b.At) })
 	return h
 }

@@ -10,11 +10,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 )
 
@@ -42,7 +44,7 @@ func (r *ControlPlaneEtcd) StartObserver(ctx context.Context, namespace, name st
 	ctx, cancel := context.WithCancel(ctx)
 	o := &Observer{namespace: namespace, name: name, members: members, pollEvery: pollAmongMany, changed: make(chan struct{}), cancel: cancel}
 	sets, pods := "/registry/statefulsets/"+namespace+"/"+name, "/registry/pods/"+namespace+"/"+name+"-"
-	for _, prefix := range []string{sets, pods} {
+	for _, prefix := range []string{sets, pods, "/registry/jobs/" + namespace + "/"} {
 		if err := r.watchPrefix(ctx, o, prefix); err != nil {
 			o.Stop()
 			return nil, fmt.Errorf("observe %s: %w", prefix, err)
@@ -106,7 +108,13 @@ func (o *Observer) addStored(event watch.EventType, value []byte, revision int64
 	switch stored := object.(type) {
 	case *appsv1.StatefulSet:
 		o.addSet(event, stored)
+	case *batchv1.Job:
+		o.addJob(event, stored)
 	case *corev1.Pod:
-		o.addPod(event, stored)
+		if stored.Labels[events.LabelJob] != "" {
+			o.addJobPod(event, stored)
+		} else {
+			o.addPod(event, stored)
+		}
 	}
 }

@@ -29,6 +29,7 @@ type Observer struct {
 	changed chan struct{} // closed and replaced at every change
 	sets    []SetState
 	pods    []PodState
+	jobs    []JobState
 	samples []Sample
 	failure error
 
