@@ -22,7 +22,7 @@ WITH_NPM := $(CURDIR)/test/with.sh npm
 
 # Packages and modules are discovered: test-unit runs each one that needs no cluster, and test-e2e the others.
 # These are left out, because they have a target of their own.
-OWN_TARGET := $(addprefix ./test/,charts differential gitops knative knative/install mutations nodes pulumi scale sim) ./tools/release
+OWN_TARGET := $(addprefix ./test/,charts differential gitops knative knative/install mutations nodes pulumi scale sim sim/story) ./tools/release
 
 .PHONY: help
 help: ## Show this list
@@ -63,7 +63,7 @@ test-all: lint test-unit test-mutations test-race test-sim test-nodes test-e2e t
 test-unit: ## Unit and property tests, and a short simulation
 	$(HEARTBEAT) go vet ./...
 	packages=$$(test/packages.sh unit $(OWN_TARGET)); $(HEARTBEAT) go test -timeout 30m $$packages
-	$(HEARTBEAT) go test -short ./test/sim/
+	$(HEARTBEAT) go test -short ./test/sim/ ./test/sim/story/
 	$(WITH_NPM) test/docs/schemas/asyncapi-schema.sh > /dev/null # without the schema, its test would be skipped
 	modules=$$(test/packages.sh modules $(OWN_TARGET)); for m in $$modules; do $(HEARTBEAT) go test -C $$m ./...; done
 	$(MAKE) test-release
@@ -81,8 +81,9 @@ test-differential: ## Compare the simulation's StatefulSet controller with the r
 	go test -C test/differential -timeout 20m ./...
 
 .PHONY: test-sim
-test-sim: test-differential ## 20,000 random simulated rollouts
-	go test -timeout 30m ./test/sim/
+test-sim: test-differential ## 20,000 random simulated rollouts, and all short stories beside plain Kubernetes
+	$(HEARTBEAT) go test -timeout 30m ./test/sim/
+	$(HEARTBEAT) go test -timeout 30m -count=1 -v ./test/sim/story/
 
 .PHONY: test-etcd
 test-etcd: ## What etcdroll asks members of etcd, with each supported version of etcd
@@ -259,7 +260,7 @@ generate: ## Write the generated documents (gates, reasons, configuration, kubec
 	UPDATE_GOLDEN=1 go test ./internal/settings/ -run TestDocument -count=1
 	UPDATE_GOLDEN=1 go test ./pkg/guard/ ./pkg/kubectl/ -count=1
 	go test ./test/cases/ -count=1 -args -update
-	go test -p 1 ./test/bench/ ./test/chaos/ledger/ ./test/e2e/cmd/footprint/ ./test/mutations/ ./test/scale/cmd/scale/ -run TestTheDocument -count=1 -args -update
+	go test -p 1 ./test/bench/ ./test/chaos/ledger/ ./test/e2e/cmd/footprint/ ./test/mutations/ ./test/scale/cmd/scale/ ./test/sim/story/ -run TestTheDocument -count=1 -args -update
 	cp config/network-policy/policies.yaml deploy/charts/etcdroll/files/network-policy.yaml
 	cp config/components/function-changes/policy.yaml deploy/charts/etcdroll/files/function-changes.yaml
 	cp config/components/admission/policy.yaml deploy/charts/etcdroll/files/admission.yaml

@@ -167,3 +167,13 @@ func ReleaseProblem(name string) *roll.ConfigProblem {
 	return settings.Invalid("annotation %s: %s contains \"=\", a line break or more than %d characters; use a plain name such as v42 or a commit hash",
 		events.AnnotationRelease, safetext.Quoted(name), maxLength)
 }
+
+// CompleteFromHistory gives its Base to the record of a rollout that an earlier version has begun. That version looked
+// the revision up in the history.
+func CompleteFromHistory(r *roll.Record) {
+	for _, earlier := range slices.Backward(r.History) {
+		if r.Base == "" && r.UID != "" && !r.Done && !earlier.Superseded {
+			r.Base = earlier.Target
+		}
+	}
+}

@@ -47,7 +47,7 @@ func podsReady(s Snapshot, p Plan) Finding {
 	}
 	var problems []fault
 	for i := range s.Set.PodCount() {
-		if problem := podProblem(s.Pod(i)); problem != "" && !p.mayBeDown(i) {
+		if problem := podProblem(s.Pod(i)); problem != "" && !p.mayBeDown(i) && !s.Up(i) {
 			problems = append(problems, fault{s.Set.PodName(i) + " " + problem, podSet(i)})
 		}
 	}
@@ -88,7 +88,7 @@ func readyLongEnough(s Snapshot, p Plan) Finding {
 		return pass("no other pod", threshold)
 	}
 	measured := fmt.Sprintf("%s Ready for %s", s.Set.PodName(newest), shortest.Truncate(time.Second))
-	if !s.Pod(newest).Usable() || shortest < need {
+	if !s.Up(newest) || shortest < need {
 		return failWith([]fault{{measured, podSet(newest)}}, threshold)
 	}
 	return pass(measured, threshold)
@@ -99,7 +99,7 @@ func readyLongEnough(s Snapshot, p Plan) Finding {
 // differ, a pod may seem to have become Ready in the future. That counts as 0.
 func ReadyFor(s Snapshot, i int) time.Duration {
 	p := s.Pod(i)
-	if !p.Usable() || p.UpSince().IsZero() {
+	if !s.Up(i) || p.UpSince().IsZero() {
 		return 0
 	}
 	return max(0, s.Now.Sub(p.UpSince()))
@@ -120,8 +120,9 @@ func disruptionAllowed(s Snapshot, p Plan) Finding {
 		return f
 	case !b.Found:
 		return pass("no budget selects the pods", threshold)
-	case p.PodBroken || b.Allowed >= 1:
-		// Deleting a pod that is already down uses up no more of the budget.
+	case p.PodBroken || b.Allowed >= 1 || len(s.Serving) > 0:
+		// Deleting a pod that is already down uses up no more of the budget. Unready pods whose members serve have
+		// used it up, and only the rollout gives it back.
 		return pass(measured, threshold)
 	}
 	return fail(measured, threshold)

@@ -213,7 +213,7 @@ func leaderAgreed(s Snapshot, p Plan) Finding {
 		}
 		return ""
 	})
-	if len(problems) == 0 && s.Probed && s.LeaderIndex() < 0 {
+	if len(problems) == 0 && s.Probed && s.LeaderDespite(p) < 0 {
 		problems = append(problems, fault{text: fmt.Sprintf("leader %s does not run in exactly one pod", leader)})
 	}
 	return failIfAny(s, problems, fmt.Sprintf("%s in term %d", leader, term), "all members name the same leader and term")
@@ -243,7 +243,7 @@ func quorumRemains(s Snapshot, p Plan) Finding {
 	for i := range s.Set.PodCount() {
 		m := s.Member(i)
 		voters = max(voters, votersIn(m.Peers))
-		if i != p.Pod && s.Pod(i).Usable() && m.Reached && m.Read == Yes && !m.Learner {
+		if i != p.Pod && s.Up(i) && m.Reached && m.Read == Yes && !m.Learner {
 			healthy++
 		}
 	}

@@ -107,12 +107,12 @@ type obstacle struct {
 // pods that are down and members that do not answer, because hard gates report them.
 func othersReachable(s Snapshot, p Plan) Finding {
 	const threshold = "clients and peers have found the members that stay"
-	if p.PodBroken && !s.Pod(p.Pod).Ready { // waiting would only delay the repair
+	if p.PodBroken && !s.Pod(p.Pod).Ready && s.Member(p.Pod).Read != Yes { // waiting would only delay the repair
 		return pass("the pod is down already", threshold)
 	}
 	var staying []int
 	for i := range s.Set.PodCount() {
-		if i != p.Pod && s.Pod(i).Usable() {
+		if i != p.Pod && s.Up(i) {
 			staying = append(staying, i)
 		}
 	}

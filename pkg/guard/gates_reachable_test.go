@@ -116,6 +116,10 @@ func TestOnlyAPodThatIsDownNeedNotWaitForClients(t *testing.T) {
 		t.Errorf("a Ready pod: %+v", f)
 	}
 	s.Pods[1].Ready = false
+	if f := JudgeGate(OthersReachable, s, Plan{Pod: 1, PodBroken: true}); f.Passed {
+		t.Errorf("an unready pod whose member serves: %+v", f)
+	}
+	s.Members[1] = Member{}
 	if f := JudgeGate(OthersReachable, s, Plan{Pod: 1, PodBroken: true}); !f.Passed {
 		t.Errorf("a pod that is down: %+v", f)
 	}

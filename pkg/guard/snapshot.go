@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"slices"
 	"strconv"
 	"time"
 )
@@ -119,6 +120,9 @@ type Pod struct {
 	NodeDrained  bool // a tool drains the node now, or will soon; read only for evictions
 	NodeSilent   bool // not Ready only because its node does not report
 
+	SidecarFails bool // something else keeps the pod unready, and the etcd container has no trouble of its own
+	FirstRun     bool // the running etcd container has never been restarted
+
 	Trouble Trouble
 	Detail  string // what Kubernetes says about the trouble
 }
@@ -217,6 +221,7 @@ type Snapshot struct {
 	Members []Member // by index
 	Commit  uint64   // the leader's commit index, read before Member.Last; 0 when unknown
 	DNS     DNS
+	Serving []int // pods that are not Ready, and count as up because their members serve
 
 	AlarmsRead Answer
 	Alarms     []Alarm
@@ -237,6 +242,9 @@ func (s Snapshot) Pod(i int) Pod {
 	return s.Pods[i]
 }
 
+// Up says that clients and peers can count on pod i: it is usable, or among Serving.
+func (s Snapshot) Up(i int) bool { return s.Pod(i).Usable() || slices.Contains(s.Serving, i) }
+
 // Member gives the member at index i, or the zero Member when it was not read.
 func (s Snapshot) Member(i int) Member {
 	if i < 0 || i >= len(s.Members) {
@@ -248,10 +256,14 @@ func (s Snapshot) Member(i int) Member {
 // LeaderIndex is the index of the pod whose member leads; -1 when it is not known. Every
 // member that answered must name the same leader, and exactly one pod must answer as that
 // leader.
-func (s Snapshot) LeaderIndex() int {
+func (s Snapshot) LeaderIndex() int { return s.LeaderDespite(HealthOnly) }
+
+// LeaderDespite is LeaderIndex without the members that have lost their peers, if the plan lets them be down. Such a
+// member cannot know who leads, and does not lead.
+func (s Snapshot) LeaderDespite(p Plan) int {
 	leader, found := ID(0), -1
 	for i, m := range s.Members {
-		if !m.Reached {
+		if !m.Reached || p.mayBeDown(i) && m.Leader == 0 && m.Read != Yes {
 			continue
 		}
 		if m.Leader == 0 || (leader != 0 && m.Leader != leader) {

@@ -21,9 +21,9 @@ func resumeCommand(c *plugin.CLI) *cobra.Command {
 		Use: "resume NAME", Short: "Continue a rollout that is halted or paused",
 		Long: `Lets etcdroll continue, and shows what it does next. If the rollout is halted, repair the
 cause first. Otherwise it halts again. A rollout that waits for a window or before its last
-member only reads its settings again.
+member only reads its settings again. One whose rehearsal has failed runs it again.
 
-Exit codes: 0 resumed; 1 error, or neither halted, paused nor waiting for its time.`,
+Exit codes: 0 resumed; 1 error, or nothing to resume.`,
 		Example: "  kubectl etcdroll resume etcd -n prod",
 		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
@@ -78,6 +78,10 @@ func resumeChanges(s status.Status, haltID string, now time.Time) (changes map[s
 		// Any change of the StatefulSet causes an event. This value names no halt.
 		changes[events.AnnotationResume] = fmt.Sprint("settings-", now.UnixMilli())
 		lines = append(lines, name+" waits for its time, which a resume does not end. etcdroll now reads its settings again")
+	}
+	if len(changes) == 0 && s.Reason == roll.ReasonRehearsalFailed {
+		changes[events.AnnotationResume] = fmt.Sprint("rehearse-", now.UnixMilli())
+		lines = append(lines, name+" is blocked by its rehearsal. etcdroll runs it again, unless one is running")
 	}
 	if len(changes) == 0 && s.Reason == roll.ReasonNotApproved {
 		return nil, nil, fmt.Errorf("%s waits for the approval of its template. %s", name, s.Remedy)

@@ -68,6 +68,16 @@ func TestResumeEndsAPause(t *testing.T) {
 	}
 }
 
+func TestResumeRepeatsAFailedRehearsal(t *testing.T) {
+	cluster := newTestCluster(withPods(newStatefulSet(changeTemplateAndPause, func(s *appsv1.StatefulSet) {
+		delete(s.Annotations, events.AnnotationPaused)
+		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = "Blocked", "RehearsalFailed"
+	}), oldRevision)...)
+	if code, text := cluster.run(t, "resume", "etcd"); code != plugin.ExitDone || cluster.getStatefulSet(t).Annotations[events.AnnotationResume] == "" {
+		t.Error(text)
+	}
+}
+
 func TestResumeFailsIfThereIsNothingToResume(t *testing.T) {
 	for name, c := range map[string]struct {
 		set  *appsv1.StatefulSet

@@ -140,6 +140,7 @@ func (o *Observer) copyMetadata(s *Observation) {
 	if len(history) > 0 { // otherwise a record of format version 1 may have brought its last rollout
 		s.Record.History = history
 	}
+	stored.CompleteFromHistory(&s.Record)
 	if err != nil {
 		o.Log.Warn("the history of rollouts is unreadable; the next step replaces it", "set", s.Target.String(), "error", safetext.OneLine(err.Error(), 300))
 	}

@@ -41,9 +41,11 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 		}
 	}
 	if etcd := podspec.OfPod(pod, podspec.NoConfigMaps).Etcd(); etcd.Container != nil {
-		if s := statusOf(pod, etcd.Container.Name); s != nil && s.State.Running != nil {
-			p.Started = s.State.Running.StartedAt.Time
+		s := statusOf(pod, etcd.Container.Name)
+		if s != nil && s.State.Running != nil {
+			p.Started, p.FirstRun = s.State.Running.StartedAt.Time, s.RestartCount == 0
 		}
+		p.SidecarFails = s != nil && !p.Ready && sidecarFails(pod, *s)
 	}
 	if !p.Ready {
 		p.Trouble, p.Detail = trouble(pod)
@@ -52,6 +54,15 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 		p.NodeSilent = containers != nil && containers.Status == corev1.ConditionTrue && len(pod.Spec.ReadinessGates) == 0
 	}
 	return p
+}
+
+// sidecarFails reports whether the pod would be unready whatever etcd does, so that this says nothing about its member.
+func sidecarFails(pod *corev1.Pod, etcd corev1.ContainerStatus) bool {
+	own, _ := containerTrouble(etcd)
+	hasStarted := etcd.State.Waiting == nil || etcd.RestartCount > 0
+	otherUnready := func(s corev1.ContainerStatus) bool { return s.Name != etcd.Name && !s.Ready }
+	return own == guard.NoTrouble && hasStarted &&
+		(etcd.Ready && len(pod.Spec.ReadinessGates) > 0 || slices.ContainsFunc(slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses), otherUnready))
 }
 
 // ownedBy reports whether the pod belongs to the StatefulSet with this UID. A deleted StatefulSet
@@ -133,6 +144,9 @@ func trouble(pod *corev1.Pod) (guard.Trouble, string) {
 // detailLength limits the text about one pod in a message, in characters.
 const detailLength = 300
 
+// crashesForgottenAfter is how long a container must run until the kubelet no longer counts its earlier crashes.
+const crashesForgottenAfter = 10 * time.Minute
+
 // containerTrouble returns the trouble of one container. A container that has ended for the
 // first time is not in trouble yet, because Kubernetes restarts it at once, which often
 // helps.
@@ -148,7 +162,7 @@ func containerTrouble(s corev1.ContainerStatus) (guard.Trouble, string) {
 	case s.State.Terminated != nil && s.State.Terminated.ExitCode != 0:
 		t := s.State.Terminated
 		kind := guard.NoTrouble
-		if s.RestartCount > 0 {
+		if s.RestartCount > 0 && t.FinishedAt.Sub(t.StartedAt.Time) < crashesForgottenAfter {
 			kind = guard.CrashLoop
 		}
 		return kind, fmt.Sprintf("container %s ended with exit code %d (%s) %s", s.Name, t.ExitCode, t.Reason, t.Message)

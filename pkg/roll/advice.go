@@ -22,7 +22,7 @@ func (o Observed) Advice(r Reason) guard.Advice {
 		subject.Gate = guard.Gate(gates[0])
 	}
 	if r == o.Status.Reason && o.CauseGone() {
-		return guard.Say("The cause is gone.").Run("To resume the rollout", "kubectl etcdroll resume NAME").For(subject)
+		return guard.Say("The cause is gone.").Run("To resume the rollout", resume).For(subject)
 	}
 	return Explain(r).Advice.For(subject)
 }

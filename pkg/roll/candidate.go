@@ -17,7 +17,7 @@ func (v *view) needsLeaderMove(i int) bool {
 	if v.o.Set.Replicas == 1 {
 		return false
 	}
-	leader := v.o.LeaderIndex()
+	leader := v.o.LeaderDespite(guard.Plan{Pod: i, PodBroken: true}.Despite(v.o.awaitingRepair(i)...))
 	return leader < 0 || leader == i && !v.o.Member(i).CannotMoveLeadership()
 }
 
@@ -51,7 +51,6 @@ func (v *view) moveLeader(index int) Decision {
 	r := &d.Write.Record
 	r.rememberMembers(v.o.Snapshot)
 	r.Step = &Step{Kind: StepMove, Index: index, Target: v.target(), Started: v.o.Now, From: from, To: v.o.Member(to).ID, ToIndex: to}
-	r.BlockedBy = nil
 	d.Effect = Effect{Kind: MoveLeader, Index: leader, From: from, To: v.o.Member(to).ID}
 	return d
 }
@@ -75,7 +74,7 @@ func (v *view) candidates(index int) []int {
 // canLead says that the member at index i is a healthy voter and has applied every entry.
 func (v *view) canLead(i int) bool {
 	m := v.o.Member(i)
-	return v.o.Pod(i).Usable() && m.Reached && !m.Learner && m.ID != 0 && m.Read == guard.Yes && guard.Lag(v.o.Snapshot, m) == 0
+	return v.o.Up(i) && serves(m) && !m.Learner && m.ID != 0 && guard.Lag(v.o.Snapshot, m) == 0
 }
 
 // followersReach says whether every follower that answers is connected to the member at index i. Otherwise this member
@@ -99,6 +98,8 @@ func (v *view) followersReach(i int) guard.Answer {
 // prefer compares two candidates for the leadership by their indexes. The better one comes
 // first. Each line decides only if all lines above it find no difference.
 func (v *view) prefer(a, b int) int {
+	upForLong := func(i int) bool { return guard.ReadyFor(v.o.Snapshot, i) >= v.o.Limits.CandidateUp }
+	readsFast := func(i int) bool { return v.o.Member(i).ReadTook <= v.o.Limits.SlowRead }
 	return cmp.Or(
 		// A member comes last if the leadership did not move to it in MoveTries tries.
 		trueFirst(v.failedMoves(a) < v.o.Limits.MoveTries, v.failedMoves(b) < v.o.Limits.MoveTries),
@@ -110,17 +111,11 @@ func (v *view) prefer(a, b int) int {
 		trueFirst(!v.o.OutdatedAt(a), !v.o.OutdatedAt(b)),
 		// A single failed move counts only between members that are equal so far.
 		cmp.Compare(v.failedMoves(a), v.failedMoves(b)),
-		trueFirst(v.upForLong(a), v.upForLong(b)),
-		trueFirst(v.readsFast(a), v.readsFast(b)),
+		trueFirst(upForLong(a), upForLong(b)),
+		trueFirst(readsFast(a), readsFast(b)),
 		v.compareIndexes(a, b),
 	)
 }
-
-func (v *view) upForLong(i int) bool {
-	return guard.ReadyFor(v.o.Snapshot, i) >= v.o.Limits.CandidateUp
-}
-
-func (v *view) readsFast(i int) bool { return v.o.Member(i).ReadTook <= v.o.Limits.SlowRead }
 
 // compareIndexes finds the better new leader if both pods are outdated, or both are updated. Pods
 // are replaced from the highest index down. So among outdated pods the lowest index is better,

@@ -1,108 +1,88 @@
-// Package roll decides the next step of a rolling restart of an etcd cluster that runs
-// as a StatefulSet. The function Next turns one observation of the cluster into one
-// decision. It only computes: it has no context, clock, logger, client or randomness.
-// Other packages read the cluster and carry out the decision.
+// Package roll decides the next step of a rolling restart of an etcd cluster that runs as a StatefulSet. Next turns one
+// observation into one decision. It only computes; other packages read the cluster and carry the decision out. It updates
+// the record of the rollout (record_update.go), and then takes the first rule of next.go that applies. A rule that needs
+// more data says so, and the caller reads it and calls Next again.
 //
-// Next first updates the record of the rollout with the observation (record_update.go).
-// Then it tries the rules of next.go from top to bottom and takes the first decision.
-// Rules change nothing. A rule that needs more data, such as the answers of the members,
-// returns a decision that says so. The caller reads the data and calls Next again.
+// The StatefulSet is locked while its partition is not below its replicas. Kubernetes then replaces no pod, and creates
+// a missing one from status.currentRevision. Before anything else, etcdroll locks it, unless a missing pod would then
+// get the old template. At 0 replicas it sets the partition to 0 and forgets the members. Next, it finishes what is
+// under way: an eviction, a leader move, or a step, which lasts until the new pod is Ready, all members are healthy and
+// the cool-down is over. A step that misses its deadline halts the rollout. Otherwise it classifies, permits and acts.
 //
-// # The states
+// # Classify (pod_state.go)
 //
-// The StatefulSet is locked when its partition is not below its replicas: Kubernetes
-// then replaces no pod by itself. To replace one pod, etcdroll lowers the partition to
-// the index of that pod. The StatefulSet is then unlocked. Messages and metrics call this
-// open.
+// A member serves if it answers linearizable reads. Trouble is a crash loop, or no node, image or Secret. Each pod is:
 //
-// A rollout is in one of these states:
+//   - ready: Ready, and its member serves.
+//   - serving: its member serves, and it is unready with trouble, under NOSPACE, or for HealthTimeout. It counts as up.
+//   - silent: its member does not serve, but it is Ready, or something else explains why not. Only a person replaces it.
+//   - broken: its member does not serve, and etcd is in a crash loop, or the owner has reverted its template, or it has
+//     been unready for HealthTimeout and is older than ReadyTimeout, or it has been missing for ReadyTimeout.
+//   - stalled: not broken yet, but with trouble, unready for HealthTimeout, or missing for ReplaceWindow.
+//   - waiting: anything else, such as starting, terminating, or on a silent node. The gates block meanwhile.
 //
-//   - Locked, and a pod is outdated. While a gate fails, etcdroll waits. If the member of the
-//     next pod leads, etcdroll moves the leadership. Then it lowers the partition.
-//   - Locked, and a Job runs: a rehearsal or a hook (rules_jobs.go). A failed rehearsal blocks, and a failed hook halts.
-//   - Unlocked, and the old pod still exists. Kubernetes deletes the pod. If this takes too
-//     long, a gate fails or the spec changes, etcdroll locks the StatefulSet again.
-//   - Unlocked, and the pod is missing. etcdroll locks the StatefulSet when the new pod exists.
-//     If there is none after a deadline, etcdroll also halts the rollout.
-//   - Locked, and an outdated pod is broken. etcdroll makes the new revision the current one, and deletes the pod.
-//   - Halted, and locked. A person resumes the rollout or changes the template, or autoResume does (rules_halt.go).
-//   - Paused or held, and locked. A person or the trigger lets the rollout go on (rules_hold.go).
-//   - Waiting for a window or before the last member, and locked (rules_schedule.go). Repairs and evictions do not wait.
-//   - Converged, and locked. Every pod is updated, healthy, and has been Ready long enough.
+// # Permit (table.go)
+//
+// Of the outdated pods, the lowest broken one is next, with the cause repair. A stalled one is next only if it has to
+// wait for nothing. Then come serving pods, and then the highest. Their cause is routine, or space under NOSPACE. The
+// table says what each cause waits for. A wait for a person shows as Halted or Paused. Other waits show as Pending, or
+// as Blocked while a pod is not Ready. Then the gates must pass (else Blocked), then the Jobs, and a leader hands over.
+//
+// # Act (way.go)
+//
+// While all pods are Ready, etcdroll lowers the partition for the next pod, and locks as soon as the new one exists.
+// Otherwise Kubernetes would not act, so etcdroll makes the new revision the current one, and then deletes the pod. Under
+// OnDelete it only deletes. Without a permission or a quorum, it blocks and prints the command (way_out.go).
+//
+// The current revision goes back to one that works as soon as the new pod exists (rules_revision.go). The new one
+// returns when it is proven: a step has finished, its hook included. It is withheld again after a halt about the
+// template and while the last member waits, unless no member is left on an older revision.
 //
 // # Invariants, and why they hold
 //
-// I1, at most one voter is down because of etcdroll. Only view.takeDown takes a pod
-// down, after all gates have passed: every other pod is Ready, every other member has
-// caught up, and a quorum remains without the pod to replace. The StatefulSet is locked at
-// that moment, so Kubernetes replaces no other pod. If two functions decide at the same
-// time, the resourceVersion lets only one of them write. Right before the write, the caller
-// reads the other pods again and drops the decision if one was evicted. While the
-// StatefulSet is unlocked, etcdroll only waits, locks, or repeats the delete of the same
-// pod. The same holds for view.allowEviction, which lets another program evict a pod. Until
-// the new pod is Ready, etcdroll takes no other step (evictingPod). A pod whose member is down already may be
-// deleted while others are broken too, because this costs no voter (view.repairPlan). Under the alarm NOSPACE, a
-// running pod counts as Ready if its member serves linearizable reads (rules_space.go).
+// I1, at most one voter is down because of etcdroll. Only takeDown and allowEviction let a pod stop, while the
+// StatefulSet is locked, and after the gates have passed: every other pod is up, every other member has caught up, and a
+// quorum remains. A pod that is down already costs no voter, so others may be down too (planFor). The resourceVersion lets
+// only one of two functions write, and the caller reads the other pods again right before. No other step follows until
+// the new pod is up.
 //
-// I2, etcdroll never takes down a leader that has another member to hand over to.
-// takeDown is reached only when the leader is known and does not run in the pod to replace
-// (view.needsLeaderMove). Who leads is the last thing read before the write. If the member of
-// this pod becomes the leader before Kubernetes replaces the pod, the next decision locks the
-// StatefulSet (notYetReplaced). etcd before 3.3 has no call to move the leadership. A leader
-// of such a version hands over by itself when it stops, so its pod is replaced without a
-// move. Of two members, one that is down may be evicted if the user allows downtime: then none leads.
+// I2, etcdroll never takes down a leader that has another member to hand over to (needsLeaderMove). Who leads is the last
+// thing read before the write. If the member wins an election before Kubernetes replaces its pod, etcdroll locks again.
+// A leader before etcd 3.3 hands over by itself. With allowDowntime, one of two members may be evicted while it is down.
 //
-// I3, Kubernetes can replace only one pod while the StatefulSet is unlocked. (At the end of a
-// rollout, allowEviction also unlocks it, so that an evicted pod keeps its revision. Then all pods
-// are updated, and Kubernetes can replace none by itself.) The pod to replace
-// has the highest outdated index, so no other outdated pod is at or above the partition.
-// etcdroll locks as soon as the new pod exists. Until then only a template change could
-// cost a second pod. The admission policy in config/components prevents that.
+// I3, Kubernetes can replace only one pod while the StatefulSet is unlocked, because that is the highest outdated one.
+// Until etcdroll locks, only a template change could cost a second pod. The admission policy prevents that.
 //
-// I4, events may be lost, late, repeated or in any order. An event only makes etcdroll
-// check the cluster. Each write raises the sequence number, and events with an older
-// number are ignored. A late event of the trigger can bring back an old hold, until the trigger
-// sees this and sends the present one.
+// I4, events may be lost, late, repeated or in any order. An event only makes etcdroll check the cluster. Each write
+// raises the sequence number, and events with an older one are ignored. A late event of the trigger can bring back an
+// old hold, until the trigger sends the present one.
 //
-// I5, once all faults are gone, the rollout converges or halts with a reason. Each step
-// replaces an outdated pod, uses up an attempt, waits with a deadline, or reports a gate
-// that does not pass.
+// I5, once all faults are gone, the rollout converges or stops with a reason. Each step replaces an outdated pod, uses
+// up an attempt, waits with a deadline, or reports what it waits for.
 //
-// I6, missing or worse data can block a step, but never allow one. Package guard names
-// the exceptions. One more is the alarm NOSPACE, which explains why pods are not Ready. A rehearsal is no gate of
-// that package, and passes with a note for what it cannot try.
+// I6, missing or worse data can block a step, but never allow one. Package guard names the exceptions. A rehearsal
+// passes with a note for what it cannot try.
 //
-// I7, the same state always gives the same decision. The order of lists and maps does not
-// matter.
+// I7, the same state always gives the same decision. The order of lists and maps does not matter.
 //
-// I8, only markConverged writes that the rollout has converged. It is reached only when
-// the StatefulSet is locked (unlockedStatefulSet comes first) and every health gate passes.
+// I8, only markConverged writes that the rollout has converged: locked, healthy, and after the last hook.
 //
-// I9, etcdroll moves the leader as rarely as possible: only away from a pod that is replaced
-// next, and to a pod on the new revision if there is one. That pod never has to hand over
-// again.
+// I9, etcdroll moves the leader only away from the next pod, and to one on the new revision if there is one.
 //
-// I10, an idle StatefulSet costs nothing: alreadyConverged asks no member and writes
-// nothing.
+// I10, an idle StatefulSet costs nothing: alreadyConverged asks no member and writes nothing.
 //
-// I11, clients and peers can use the members that stay. A healthy member is taken down only after the gate
-// OthersReachable has passed, whatever the cool-down is, and the leadership moves only to a member that every
-// follower is connected to (view.followersReach). If etcd was wrong about that, strandedFollower moves it back.
+// I11, clients and peers can use the members that stay (the gate OthersReachable). The leadership moves only to a member
+// that every follower is connected to. If etcd was wrong about that, strandedFollower moves it back.
 //
-// I12, a member stops only for a pod that fits its stored state. The gate ChangeSafe judges the new template, and for
-// an eviction the revision that the pod will get (view.afterEviction).
+// I12, a member stops only for a pod that fits its stored state. The gate ChangeSafe judges the revision that it will get.
 //
 // I13, the lock never stands in the way of a repair. If a quorum exists and the new template cures every fault, the
-// rollout converges with at most the commands in its messages. A repair changes status.currentRevision and not the
-// partition (rules_promote.go), so neither a crash nor an apply can expose another pod, and the repaired member keeps
-// the new template if it is deleted again.
+// rollout converges with at most the commands in its messages.
 //
-// I14, a healthy member stops only after the Jobs that the settings ask for have passed, and while no Job exists
-// (jobsBeforeMember). The rollout converges only after the last hook (view.owesAJob). Repairs and evictions wait for no Job.
+// I14, a member that serves stops only after its Jobs have passed, and while none exists. An eviction waits for no Job.
 //
-// I15, neither a crash nor a second function duplicates a Job or leaves one behind. The record has room for one Job. A
-// write announces its name, and only the process whose write was accepted creates it, within CallWindow. If it is absent
-// after that, the same name is announced again, unless the Job was ever seen: then it has failed. Its result is written
-// before it is deleted, and the record forgets it only when it is gone and nobody may still create it (view.removeJob).
-// If etcdroll cannot delete it, or no longer manages the StatefulSet, Kubernetes deletes it a day after its end.
+// I15, neither a crash nor a second function duplicates a Job or leaves one behind. A write announces its name, and only
+// the process whose write was accepted creates it, within CallWindow. If it is absent after that and was never seen, the
+// same name is announced again. Its result is written before it is deleted, and the record forgets it only when it is
+// gone and nobody may still create it. Kubernetes deletes one that etcdroll cannot, a day after its end.
 package roll

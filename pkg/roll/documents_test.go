@@ -17,9 +17,9 @@ import (
 // These lines are around the generated part of a document.
 const beginOfTable, endOfTable = "<!-- table: written by `make generate`, do not edit -->\n\n", "\n<!-- end of table -->\n"
 
-// The tables in docs/gates.md and docs/runbooks.md must match the lists in the code.
+// The tables in docs/gates.md, docs/runbooks.md and docs/concepts.md must match the lists in the code.
 func TestDocumentsAreGeneratedFromTheLists(t *testing.T) {
-	for name, table := range map[string]string{"gates.md": gatesTable(), "runbooks.md": reasonsTables()} {
+	for name, table := range map[string]string{"gates.md": gatesTable(), "runbooks.md": reasonsTables(), "concepts.md": waitsTable()} {
 		path := filepath.Join("..", "..", "docs", name)
 		old, err := os.ReadFile(path)
 		if err != nil {
@@ -39,6 +39,23 @@ func TestDocumentsAreGeneratedFromTheLists(t *testing.T) {
 			t.Errorf("docs/%s is not what the code says; run make generate", name)
 		}
 	}
+}
+
+// waitsTable has a row for each cause.
+func waitsTable() string {
+	causes := [...]string{
+		routine: "routine: the member serves, or its pod may still start", space: "space: etcd has the alarm NOSPACE",
+		repair: "repair: the pod is broken", eviction: "eviction: Kubernetes would give it the new template",
+	}
+	text := "| cause | halt | pause | approval | wave | limit | last member | window | Jobs |\n|---|---|---|---|---|---|---|---|---|\n"
+	for c, row := range table {
+		text += "| " + causes[c] + " |"
+		for w := forHalt; w <= forJobs; w++ {
+			text += map[bool]string{true: " waits |", false: " |"}[slices.Contains(row, w)]
+		}
+		text += "\n"
+	}
+	return text
 }
 
 // gatesTable has a row for each gate.

@@ -19,15 +19,12 @@ type Forecast struct {
 // about that step, and what follows if nothing goes wrong.
 func Predict(o Observed) Forecast {
 	v := newView(o)
-	plan := guard.Plan{Pod: v.nextPod()} // the pod is -1 when no pod is outdated
-	if broken := v.firstBroken(); broken >= 0 {
-		plan = v.repairPlan(broken)
-	}
+	plan := v.o.planFor(v.next.pod)
 	order, leaderMoves := simulate(v.o)
 	f := Forecast{Plan: plan, Verdict: v.judge(plan), Order: order, Moves: leaderMoves}
-	if plan.Pod >= 0 && !plan.PodBroken {
-		if d, applies := scheduledRestart(v); applies && d.Outcome == Done {
-			f.Waits = d.Message
+	for _, w := range []wait{forWindow, forLastMember} { // also during a pause, which a person may be about to end
+		if plan.Pod != noPod && slices.Contains(table[v.next.cause], w) && v.applies(w, plan.Pod) {
+			_, _, f.Waits, _ = v.describe(w, plan.Pod)
 		}
 	}
 	return f
@@ -54,17 +51,16 @@ func simulate(o Observed) (order []int, moves int) {
 	leaderKnown := o.LeaderIndex() >= 0
 	for range o.Set.PodCount() {
 		v := newView(o)
-		next := v.firstBroken()
-		if next < 0 {
-			next = v.nextPod()
-		}
+		next := v.next.pod
 		if next < 0 {
 			break
 		}
 		order = append(order, next)
-		if leaderKnown && v.needsLeaderMove(next) {
-			moves++
-			leaderKnown = v.simulateMove(next)
+		if candidates := v.candidates(next); leaderKnown && v.needsLeaderMove(next) {
+			moves, leaderKnown = moves+1, len(candidates) > 0
+			for i := 0; leaderKnown && i < len(o.Members); i++ {
+				o.Members[i].Leader = o.Member(candidates[0]).ID
+			}
 		}
 		pod := &o.Pods[next]
 		pod.Exists, pod.Owned, pod.Terminating, pod.Ready = true, true, false, true
@@ -74,18 +70,4 @@ func simulate(o Observed) (order []int, moves int) {
 		moves = -1
 	}
 	return order, moves
-}
-
-// simulateMove makes the forecast go on as if the leadership had moved away from the next pod to
-// replace. It is false when no other member can take over.
-func (v *view) simulateMove(next int) bool {
-	candidates := v.candidates(next)
-	if len(candidates) == 0 {
-		return false
-	}
-	leader := v.o.Member(candidates[0]).ID
-	for i := range v.o.Members { // the forecast continues with this slice
-		v.o.Members[i].Leader = leader
-	}
-	return true
 }

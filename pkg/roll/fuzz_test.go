@@ -82,7 +82,7 @@ func checkDisruption(t *rapid.T, o Observed, d Decision) {
 			}
 			continue
 		}
-		if o.Pod(i).Usable() && m.Reached && m.Read == guard.Yes {
+		if countsAsUp(o, i, d) && m.Reached && m.Read == guard.Yes {
 			healthy++
 		} else if i != d.Pod && !bothAreDown(o, i, d.Pod) && !waitsForItsOnlyPeer(o, i, d.Pod) {
 			t.Fatalf("member %d is not healthy: %s", i, d)

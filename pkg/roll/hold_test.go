@@ -74,7 +74,7 @@ func TestARequiredApprovalCountsAtEveryStep(t *testing.T) {
 }
 
 func TestAResumeKeepsTheHoldOfItsEvent(t *testing.T) {
-	o := afterStep(with(newPodNotReady(), later(time.Hour)), func(o *Observed) { o.ResumeToken = o.Status.HaltID })
+	o := afterStep(with(newPodNotReady(), later(time.Hour)), recovered(2), func(o *Observed) { o.ResumeToken = o.Status.HaltID })
 	o = afterStep(with(o, triggerSays(Hold{WaitsFor: "db/other", MaxRolling: 1})), continued)
 	if d := Next(o); o.Halted() || d.Reason != ReasonWaitingForTurn {
 		t.Errorf("halted: %t; %s", o.Halted(), d)

@@ -95,7 +95,7 @@ func TestJobsDecideForEachState(t *testing.T) {
 			o.Limits.BeforeHook, o.ConfigProblem = "", &ConfigProblem{Reason: ReasonConfigInvalid}
 		}), Blocked, ReasonConfigInvalid, NoEffect, ""},
 		"a Job may still appear":        {reverted, Waiting, ReasonRehearsing, NoEffect, "being deleted"},
-		"it can no longer appear":       {with(reverted, later(pastCallWindow), absent), Waiting, ReasonRehearsing, NoEffect, "is gone"},
+		"it can no longer appear":       {with(reverted, later(2*pastCallWindow), absent), Waiting, ReasonRehearsing, NoEffect, "is gone"},
 		"a failed hook halts":           {hookFailed, Halted, ReasonHookFailed, NoEffect, "no space; to see its log, run: kubectl -n db logs job/etcd-before-"},
 		"a repair waits for no Job":     {with(backingUp, rehearse, broken), Stepped, ReasonRecovered, DeletePod, ""},
 		"nor for a failed one":          {with(hookFailed, broken), Stepped, ReasonRecovered, DeletePod, ""},

@@ -47,6 +47,7 @@ var faults = []func(*rapid.T, *Observed, int){
 	func(_ *rapid.T, o *Observed, i int) { o.Pods[i].Revision = "etcd-c" },
 	func(_ *rapid.T, o *Observed, i int) { o.Pods[i].Ready, o.Pods[i].Trouble = false, guard.CrashLoop },
 	func(_ *rapid.T, o *Observed, i int) { down(i)(o) },
+	func(_ *rapid.T, o *Observed, i int) { crashing(i)(o) },
 	func(t *rapid.T, o *Observed, i int) {
 		down(i)(o)
 		o.Pods[i].ReadyChanged = noon.Add(-time.Duration(rapid.IntRange(0, 200).Draw(t, "downFor")) * time.Second)
@@ -173,7 +174,7 @@ func TestEverythingElseIsUpWhenAPodIsTakenDown(t *testing.T) {
 			if i == d.Pod || bothAreDown(o, i, d.Pod) || waitsForItsOnlyPeer(o, i, d.Pod) {
 				continue
 			}
-			if m := o.Members[i]; !o.Pods[i].Usable() || !m.Reached || m.Read != guard.Yes || m.Last.Applied < o.Commit {
+			if m := o.Members[i]; !countsAsUp(o, i, d) || !m.Reached || m.Read != guard.Yes || m.Last.Applied < o.Commit {
 				t.Fatalf("member %d is not up: %s", i, d)
 			}
 		}
@@ -186,9 +187,17 @@ func TestEverythingElseIsUpWhenAPodIsTakenDown(t *testing.T) {
 	})
 }
 
+// countsAsUp says that pod i is Ready. It need not be if the decision is about a pod that is not Ready either, or if etcd
+// is out of space.
+func countsAsUp(o Observed, i int, d Decision) bool {
+	p := o.Pod(i)
+	excused := o.OutOfSpace() || o.OutdatedAt(i) && !o.Pod(d.Pod).Ready
+	return p.Usable() || p.Exists && !p.Terminating && excused && d.Reason != ReasonEvicting
+}
+
 // bothAreDown says that the deletion of one of the pods costs no voter, so that the other need not be up.
 func bothAreDown(o Observed, i, j int) bool {
-	return !o.Pod(i).Ready && !o.Member(i).Reached && !o.Pod(j).Ready && !o.Member(j).Reached
+	return !o.Pod(i).Ready && !serves(o.Member(i)) && !o.Pod(j).Ready && !serves(o.Member(j))
 }
 
 // isDownWithoutQuorum says that this one of at most two members is down, and that the user accepts interruptions. Only

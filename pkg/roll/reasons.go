@@ -83,6 +83,7 @@ func because(r Reason, meaning string, advice guard.Advice) Explanation {
 
 const (
 	nothing           = "Nothing to do."
+	resume            = "kubectl etcdroll resume NAME"
 	waitForKubernetes = "Wait. If this takes minutes, check whether kube-controller-manager runs."
 	waitForLeader     = "Wait a minute. If this does not end, check the network between the members."
 	useNewTemplate    = "follow https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#pods-that-need-the-new-template"
@@ -112,7 +113,7 @@ var Reasons = []Explanation{
 		guard.Say("Wait, because etcdroll tries again. If this happens several times, check whether kube-controller-manager runs.")),
 	because(ReasonRecovered, "etcdroll has deleted a broken pod, and Kubernetes creates it again.",
 		guard.Say(nothing)),
-	because(ReasonCurrentRevisionSet, "A pod needs the new template, so etcdroll has made it the one from which Kubernetes creates missing pods.",
+	because(ReasonCurrentRevisionSet, "etcdroll has chosen the template from which Kubernetes creates missing pods.",
 		guard.Say(nothing)),
 	because(ReasonMovingLeader, "The leadership moves to another member. After that, etcdroll waits for 5 seconds, so that clients can reconnect.",
 		guard.Say(nothing)),
@@ -131,7 +132,7 @@ var Reasons = []Explanation{
 	because(ReasonResumed, "The rollout continues after a halt, or after it has waited for other StatefulSets or for its time. etcdroll checks all members again.",
 		guard.Say(nothing)),
 	because(ReasonPaused, "A person has paused the rollout.",
-		guard.Say("").Run("To continue", "kubectl etcdroll resume NAME")),
+		guard.Say("").Run("To continue", resume)),
 	because(ReasonNotApproved, "The present pod template is not approved.",
 		guard.Say("").Run("To approve it", "kubectl etcdroll approve NAME")),
 	because(ReasonWaitingForWave, "A StatefulSet with a lower wave has not finished its rollout.",
@@ -139,17 +140,17 @@ var Reasons = []Explanation{
 	because(ReasonWaitingForTurn, "The trigger limits how many rollouts run at the same time, and others come first.",
 		guard.Say("Wait.").Run("To see the rollout before this one", "kubectl etcdroll status OTHER")),
 	because(ReasonWaitingForWindow, "The setting windows allows no restart now.",
-		guard.Say("Wait, or change the setting.").Run("To let etcdroll read a changed setting at once", "kubectl etcdroll resume NAME")),
+		guard.Say("Wait, or change the setting.").Run("To let etcdroll read a changed setting at once", resume)),
 	because(ReasonLastMemberHeld, "All members but one run the new template, and the setting holdBeforeLastMember holds the last one.",
 		guard.Say("Check your clients. To go back, revert the template.").Run("To update the last member", "kubectl etcdroll approve NAME")),
 	because(ReasonRehearsing, "A Job tries the new template while the member still runs.",
 		guard.Say(nothing)),
 	because(ReasonRehearsalFailed, "The rehearsal shows that the next pod would not start. Its member keeps running.",
-		guard.Say("Correct the template, or supply the image, Secret or node that it lacks. etcdroll retries by itself. If the rehearsal is wrong, override the gate Rehearsal, or set rehearse: false.")),
+		guard.Say("Correct the template, or supply the image, Secret or node that it lacks. etcdroll retries by itself, ever more rarely. If the rehearsal is wrong, override the gate Rehearsal, or set rehearse: false.").Run("To retry at once", resume)),
 	because(ReasonRunningHook, "The Job of hooks.before or hooks.afterEach runs.",
 		guard.Say(nothing)),
 	because(ReasonHookFailed, "The Job of a hook has failed. It stays for a day, or until you resume the rollout or change the template.",
-		guard.Say("Read the log of the Job that the message names, and repair the cause. To go on without the hook, remove its setting first.").Run("To resume, which runs the hook again", "kubectl etcdroll resume NAME")),
+		guard.Say("Read the log of the Job that the message names, and repair the cause. To go on without the hook, remove its setting first.").Run("To resume, which runs the hook again", resume)),
 	because(ReasonJobRefused, "etcdroll cannot create or read the Job of a rehearsal or a hook.",
 		guard.Say("Set jobs: true in the values of the Helm chart. For a hook, also list its CronJob in cronJobs, and annotate it with etcdroll.dev/statefulset. If the message names another cause, such as a quota, remove that. The rollout then continues by itself.")),
 	because(ReasonStatefulSetUnsupported, "etcdroll cannot replace the pods of this StatefulSet one by one.",

@@ -3,7 +3,6 @@ package roll
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -157,6 +156,7 @@ type Record struct {
 	Seq        int64     `json:"seq"`                  // sequence number; every write of etcdroll to the StatefulSet raises it by one
 	FirstSeq   int64     `json:"firstSeq,omitempty"`   // Seq before the first write of this rollout
 	Target     string    `json:"target,omitempty"`     // the update revision that is rolled out
+	Base       string    `json:"base,omitempty"`       // the revision of the last finished rollout, or the current one at the first
 	Generation int64     `json:"generation,omitempty"` // of the StatefulSet, after the last write of etcdroll
 	Started    time.Time `json:"started,omitzero"`
 	Done       bool      `json:"done,omitempty"`     // the rollout is finished
@@ -205,6 +205,11 @@ type Record struct {
 
 	FoundUnlockedAt time.Time `json:"foundUnlockedAt,omitzero"` // when etcdroll last saw a partition that another tool had lowered
 
+	MissingSince time.Time `json:"missingSince,omitzero"` // of a pod that Kubernetes should create from the old template
+	OldVersion   string    `json:"oldVersion,omitempty"`  // minor version of etcd in the current revision, while that is outdated
+	Asleep       bool      `json:"asleep,omitempty"`      // etcdroll has seen the StatefulSet without replicas and pods
+	Woke         bool      `json:"woke,omitempty"`        // this rollout has begun with the return from there
+
 	// History has the summaries of earlier rollouts, the oldest first. It is stored in an
 	// annotation of its own, because the trigger does not need it.
 	History []Summary `json:"-"`
@@ -230,7 +235,7 @@ func (r Record) clone() Record {
 
 // begin records a step that replaces a pod.
 func (r *Record) begin(step *Step) {
-	r.Step, r.BlockedBy = step, nil
+	r.Step = step
 	r.Attempts[step.Index]++
 	r.Pods[step.Index] = PodRecord{Began: step.Started}
 }
@@ -279,21 +284,21 @@ func (r Summary) replacedNothing() bool { return r.Superseded && len(r.Pods)+len
 
 // noteStop records when the rollout stops, and when it goes on. s is the new status.
 func (r *Record) noteStop(now time.Time, s Status) {
-	n := len(r.Stops)
-	if n > 0 && r.Stops[n-1].Until.IsZero() {
-		last := &r.Stops[n-1]
-		if last.Phase == s.Phase && last.Reason == s.Reason {
-			return // the same stop still lasts
-		}
-		last.Until = now
+	switch open := r.openStop(); {
+	case open.Phase == s.Phase && open.Reason == s.Reason:
+		return // the same stop still lasts
+	case open.Phase != "":
+		r.Stops[len(r.Stops)-1].Until = now
 	}
 	if s.Phase == PhaseBlocked || s.Phase == PhaseHalted || s.Phase == PhasePaused || s.Phase == PhasePending {
 		r.Stops = append(r.Stops, Stop{Phase: s.Phase, Reason: s.Reason, Message: s.Message, From: now})
 	}
 }
 
-// haltID names one halt, so that a late request to resume cannot end a newer halt. It consists of the halted
-// revision and the sequence number of the write that halts the rollout.
-func (r Record) haltID(revision string) string {
-	return revision + "-" + strconv.FormatInt(r.Seq, 10)
+// openStop is the stop that still lasts; the zero value if there is none.
+func (r Record) openStop() Stop {
+	if n := len(r.Stops); n > 0 && r.Stops[n-1].Until.IsZero() {
+		return r.Stops[n-1]
+	}
+	return Stop{}
 }

@@ -12,7 +12,8 @@ import (
 // election.
 func (r *Record) countElections(s guard.Snapshot) {
 	term := s.AgreedTerm()
-	if r.Term == 0 {
+	restored := term > 0 && term < r.Term && r.openMove().To == 0 && serves(s.Member(s.LeaderIndex())) // a term never falls
+	if r.Term == 0 || restored {
 		r.FirstTerm, r.Term = term, term
 	}
 	r.endMove(s, term)
@@ -48,15 +49,11 @@ func (r *Record) electionTime(s guard.Snapshot) time.Time {
 	return r.UnwatchedSince
 }
 
-// noteUnwatched records when etcdroll stops asking the members. s is the new status.
-func (r *Record) noteUnwatched(now time.Time, s Status) {
-	if r.stopsWatching(s) && r.Term > 0 && r.UnwatchedSince.IsZero() {
-		r.UnwatchedSince = now
+// noteUnwatched records when etcdroll stops asking the members. o has the new status.
+func (r *Record) noteUnwatched(o Observed) {
+	if o.StandsStill() && r.Term > 0 && r.UnwatchedSince.IsZero() {
+		r.UnwatchedSince = o.Now
 	}
-}
-
-func (r Record) stopsWatching(s Status) bool {
-	return s.Phase == PhaseHalted || s.Phase == PhasePaused || r.Hold.WaitsFor != "" || s.WaitsForSchedule()
 }
 
 // endMove ends the recorded leader move once its result is known. Only the members show the

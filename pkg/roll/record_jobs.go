@@ -39,6 +39,8 @@ type Jobs struct {
 	Rehearsals int        `json:"rehearsals,omitempty"` // that have passed
 	NotChecked []string   `json:"notChecked,omitempty"` // by the rehearsals
 	Before     time.Time  `json:"before,omitzero"`      // when hooks.before has passed
+	BeforeRuns int        `json:"beforeRuns,omitempty"` // how often
+	BeforeFor  time.Time  `json:"beforeFor,omitzero"`   // the opening of a window in which its result still counts
 	Owed       []int      `json:"owed,omitempty"`       // pods that were outdated, and have not passed hooks.afterEach since
 	Reported   time.Time  `json:"reported,omitzero"`    // when the status last got new words about a Job
 }
@@ -68,7 +70,12 @@ type Rehearsal struct {
 	PodUID  string    `json:"podUID"`
 	At      time.Time `json:"at"`
 	Failure string    `json:"failure,omitempty"` // empty if it has passed
+	Retries int       `json:"retries,omitempty"` // that have failed too
 }
+
+// lasts is how long the result counts. Each failure doubles it, so that a bad template does not cost a Job every five
+// minutes for days.
+func (r Rehearsal) lasts() time.Duration { return rehearsalLasts << min(max(0, r.Retries), 6) }
 
 // JobState is how far a Job has come.
 type JobState uint8
@@ -122,14 +129,6 @@ func (v *view) jobName(kind JobKind) string {
 	return strings.TrimRight(set[:min(len(set), maxLength-len(suffix))], "-.") + suffix
 }
 
-// releaseFailedHook lets the Job of a failed hook be deleted. The hook is then due again.
-func (r *Record) releaseFailedHook() {
-	if job := r.Jobs.Current; job != nil && job.Failure != "" {
-		r.Jobs.Current = new(*job)
-		r.Jobs.Current.Over = true
-	}
-}
-
 // rehearsalOverride is the reason for which a person has overridden the rehearsal, or "".
 func (o Observed) rehearsalOverride() string {
 	for _, override := range o.Overrides {
@@ -155,6 +154,14 @@ func (r *Record) noteOwedHooks(o Observed) {
 	}
 }
 
+// carryBackup lets hooks.before count for the next window if it has used up a window for the second time. Otherwise a
+// hook that is longer than the window would run in each one, and no member would ever restart.
+func (r *Record) carryBackup(o Observed) {
+	if opens := o.Schedule.Opens; !opens.IsZero() && r.Jobs.BeforeRuns > 1 && o.Now.Sub(r.Jobs.Before) < beforeLasts {
+		r.Jobs.BeforeFor = opens.UTC()
+	}
+}
+
 // addNotChecked keeps each text once, and only as many as the record and the status have room for.
 func (j *Jobs) addNotChecked(texts ...string) {
 	const most, longest, more = 8, 200, "and more"
@@ -176,5 +183,13 @@ func (j *Jobs) addNotChecked(texts ...string) {
 // summary leaves out what only the rules need.
 func (j Jobs) summary() Jobs {
 	j.Current, j.Rehearsal, j.Owed, j.Reported = nil, nil, nil, time.Time{}
+	j.BeforeRuns, j.BeforeFor = 0, time.Time{}
 	return j
+}
+
+func (j Job) reason() Reason {
+	if j.Kind == JobRehearsal {
+		return ReasonRehearsing
+	}
+	return ReasonRunningHook
 }

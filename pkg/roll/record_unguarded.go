@@ -67,7 +67,7 @@ func (r *Record) noteUnguardedRestarts(o Observed) {
 		if !pod.Missing() {
 			revisions[i] = pod.Revision
 		}
-		if o.broken(i) { // whoever replaces it restarts no member
+		if o.OutdatedAt(i) && o.state(i).down() { // whoever replaces it restarts no member
 			revisions[i] = ""
 		}
 	}

@@ -23,18 +23,22 @@ func (r Record) updated(o Observed) Record {
 	}
 	r.noteUnguardedRestarts(o)
 	r.endEviction(o)
+	r.noteMissingPod(o)
 	if r.Done {
 		return r // elections between two rollouts are not counted
 	}
 	r.forgetRemovedPods(o.Set)
-	r.endWaitForMissingPod(o.Set)
 	r.countPartitionChange(o.Set)
 	r.noteReadyPods(o.Snapshot)
 	r.countElections(o.Snapshot)
 	r.noteLag(o.Snapshot)
 	r.DNSCacheSeconds = cmp.Or(int(o.DNS.CacheTime.Seconds()), r.DNSCacheSeconds)
 	r.endReplacement(o)
-	r.endPromotion(o)
+	r.noteOldVersion(o)
+	if r.Asleep && o.Set.Replicas > 0 && o.Set.StatusCurrent() {
+		r.Asleep, r.Woke = false, true
+	}
+	r.carryBackup(o)
 	r.noteRehearsalOverride(o)
 	r.noteOwedHooks(o)
 	return r
@@ -64,6 +68,10 @@ func (r Record) newRollout(o Observed) Record {
 	target := o.Set.UpdateRevision
 	next := Record{UID: o.Set.UID, Seq: r.Seq, FirstSeq: r.Seq, Target: target, Started: o.Now, EverConverged: r.EverConverged, History: r.History, Eviction: r.Eviction}.clone()
 	next.BrokenLink, next.Starts = r.BrokenLink, r.Starts
+	next.Base, next.OldVersion, next.Asleep = o.base(), r.OldVersion, r.Asleep
+	if next.Base == "" && o.Set.CurrentRevision != target {
+		next.Base = o.Set.CurrentRevision
+	}
 	next.Jobs.Current = r.Jobs.Current // it must still be deleted
 	next.Revisions, next.FoundUnlockedAt, next.Promotion = r.lastRevisions(), r.FoundUnlockedAt, r.Promotion
 	if !r.Done {
@@ -72,7 +80,8 @@ func (r Record) newRollout(o Observed) Record {
 			summary.Ended, summary.Superseded = o.Now, true
 			next.addToHistory(summary)
 		}
-		next.Step, next.RecentRevisions = r.Step, ofLastHour(r.RecentRevisions, o.Now)
+		old := func(s SeenRevision) bool { return o.Now.Sub(s.At) > time.Hour }
+		next.Step, next.RecentRevisions = r.Step, slices.DeleteFunc(slices.Clone(r.RecentRevisions), old)
 		next.Cluster, next.Members = r.Cluster, r.Members
 		next.FirstTerm, next.Term, next.UnplannedAt = r.Term, r.Term, r.UnplannedAt
 		next.UnconfirmedMove, next.UnwatchedSince = r.UnconfirmedMove, r.UnwatchedSince
@@ -80,10 +89,6 @@ func (r Record) newRollout(o Observed) Record {
 	enoughToHalt := max(0, o.Limits.RevisionsPerHour) + 1 // the record need not remember more
 	next.RecentRevisions = latest(enoughToHalt, append(next.RecentRevisions, SeenRevision{target, o.Now}))
 	return next
-}
-
-func ofLastHour(seen []SeenRevision, now time.Time) []SeenRevision {
-	return slices.DeleteFunc(slices.Clone(seen), func(s SeenRevision) bool { return now.Sub(s.At) > time.Hour })
 }
 
 // latest keeps only the last revisions, at most count. Otherwise the record would grow without end if a
@@ -97,19 +102,11 @@ func (r Record) scaled(set guard.Set) bool {
 }
 
 // forgetRemovedPods forgets the members that scaling down has removed, and a step that
-// waits for such a pod. Otherwise that step would be past its deadline when the
-// StatefulSet is scaled up again.
+// waits for such a pod or for a lock that is there. Otherwise that step would be past its
+// deadline when the StatefulSet is scaled up again.
 func (r *Record) forgetRemovedPods(set guard.Set) {
 	maps.DeleteFunc(r.Members, func(i int, _ guard.ID) bool { return i >= set.Replicas })
-	if r.Step.replaces() && r.Step.Index >= set.Replicas {
-		r.Step = nil
-	}
-}
-
-// endWaitForMissingPod ends this wait if the StatefulSet is locked already. etcdroll has waited only to lock it
-// later, because a lock could bring back the old revision of a missing pod.
-func (r *Record) endWaitForMissingPod(set guard.Set) {
-	if r.Step != nil && r.Step.Kind == StepAwaitMissingPod && !set.Unlocked() {
+	if step := r.Step; step.replaces() && step.Index >= set.Replicas || step != nil && step.Kind == StepAwaitMissingPod && !set.Unlocked() {
 		r.Step = nil
 	}
 }
@@ -135,7 +132,7 @@ func (r *Record) endEviction(o Observed) {
 	evicted := e.hasBegun(o.Snapshot)
 	removedByScaling := e.Index >= o.Set.Replicas
 	notUsed := !evicted && o.Now.Sub(e.At) >= o.Limits.EvictWindow // the request to evict the pod has certainly ended
-	newPodReady := evicted && o.Pod(e.Index).Usable()
+	newPodReady := evicted && o.Up(e.Index)
 	if newPodReady {
 		delete(r.Attempts, e.Index) // the drain is why this pod must be replaced again, not a failure
 	}
@@ -148,7 +145,7 @@ func (r *Record) endEviction(o Observed) {
 func (r *Record) noteReadyPods(s guard.Snapshot) {
 	for i, times := range r.Pods {
 		pod := s.Pod(i)
-		if times.Ready.IsZero() && pod.Usable() && pod.Revision == r.Target {
+		if times.Ready.IsZero() && s.Up(i) && pod.Revision == r.Target {
 			times.Ready = pod.ReadyChanged
 			r.Pods[i] = times
 		}
@@ -165,7 +162,7 @@ func (r Record) baseline() guard.Baseline {
 // a member. Before the first such step, a person may still replace members by hand.
 func (r *Record) rememberMembers(s guard.Snapshot) {
 	s.Baseline = r.baseline()
-	if !guard.JudgeGate(guard.MembershipMatches, s, guard.HealthOnly).Passed {
+	if !membershipMatches(s) {
 		return
 	}
 	r.Members = map[int]guard.ID{}
@@ -187,18 +184,17 @@ func (r *Record) noteLag(s guard.Snapshot) {
 // for. The rules then choose the next pod, which may be the same one again.
 func (r *Record) endReplacement(o Observed) {
 	step := r.Step
-	if !step.replaces() || o.Set.Unlocked() || !o.Set.StatusCurrent() || o.Pod(step.Index).Missing() {
+	if !step.replaces() || o.Set.Unlocked() || !o.Set.StatusCurrent() {
 		return
 	}
 	pod, elapsed := o.Pod(step.Index), o.Now.Sub(step.Started)
 	switch {
+	case o.behindARepair(step.Index):
+	case pod.Missing(), step.isOldPod(pod) && step.Kind == StepDelete && elapsed < o.Limits.CallWindow: // the delete may be under way
+		return
 	case step.isOldPod(pod):
-		deleteUnderWay := step.Kind == StepDelete && elapsed < o.Limits.CallWindow
-		if deleteUnderWay {
-			return
-		}
 	case o.Set.Outdated(pod): // the StatefulSet was locked too early, or the template changed
-		mayStillStart := !pod.Ready && pod.Trouble == guard.NoTrouble && elapsed < o.Limits.ReadyTimeout
+		mayStillStart := !pod.Ready && o.state(step.Index) == podWaiting && elapsed < o.Limits.ReadyTimeout
 		if mayStillStart {
 			return
 		}

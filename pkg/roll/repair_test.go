@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -124,17 +125,29 @@ func TestWithoutAQuorumAPersonDeletesThePod(t *testing.T) {
 
 // Case SS-32 in test/cases.
 func TestANewTemplateThatFailsTooIsNotLeftForTheOtherMembers(t *testing.T) {
-	halted := afterStep(with(beingRepaired(), crashing(0), later(pastReadyTimeout)))
-	restored := afterStep(halted)
-	if !restored.Halted() || restored.Set.CurrentRevision != oldRev || restored.Status.HaltID != halted.Status.HaltID {
-		t.Fatalf("current revision %s, status %+v", restored.Set.CurrentRevision, restored.Status)
+	starting := afterStep(beingRepaired())
+	halted := afterStep(with(starting, crashing(0), later(pastReadyTimeout)))
+	recoveredAlone := afterStep(afterStep(with(halted, recovered(0), later(time.Hour))))
+	resumed := afterStep(with(recoveredAlone, func(o *Observed) { o.ResumeToken = o.Status.HaltID }))
+	for name, c := range map[string]struct {
+		o    Observed
+		want string
+	}{
+		"while the new pod starts":         {starting, oldRev},
+		"while it is deleted again":        {afterStep(with(starting, terminating(0))), newRev},
+		"while it cools down":              {afterStep(with(starting, recovered(0))), oldRev},
+		"after the cool-down":              {afterStep(with(starting, recovered(0), later(pastCooldown))), newRev},
+		"in the halt":                      {afterStep(halted), oldRev},
+		"after a revert":                   {afterStep(afterStep(with(beingRepaired(), crashing(0), newTemplate(oldRev)))), oldRev},
+		"in the halt, with a healthy pod":  {recoveredAlone, oldRev},
+		"after a resume, with healthy pod": {afterStep(resumed), newRev},
+	} {
+		if got := c.o.Set.CurrentRevision; got != c.want {
+			t.Errorf("%s, the current revision is %s", name, got)
+		}
 	}
-	if reverted := afterStep(afterStep(with(beingRepaired(), crashing(0), newTemplate(oldRev)))); reverted.Set.CurrentRevision != oldRev {
-		t.Errorf("after a revert, the current revision is %s", reverted.Set.CurrentRevision)
-	}
-	worksAfterAll := afterStep(afterStep(with(restored, recovered(0))), missing(0))
-	if o := afterStep(worksAfterAll); o.Set.CurrentRevision != newRev {
-		t.Errorf("the pod has run the new template, and would be created from %s", o.Set.CurrentRevision)
+	if !recoveredAlone.Halted() || recoveredAlone.Status.HaltID != halted.Status.HaltID {
+		t.Errorf("status %+v", recoveredAlone.Status)
 	}
 }
 

@@ -7,41 +7,28 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// evictingPod answers a request to evict a pod. While a pod is being evicted, it also makes
-// all other events wait. Otherwise a second member could be taken down at the same time.
+// evictingPod answers a request to evict a pod. While a pod is being evicted, it also makes all other events wait.
+// Otherwise a second member could be taken down at the same time. Only a resume passes: it takes no pod down, and its
+// event would not be repeated.
 func evictingPod(v *view) (Decision, bool) {
-	if v.o.Intent.Kind == Evict {
-		return answerEviction(v), true
-	}
-	return waitForEviction(v)
-}
-
-// waitForEviction waits while a pod is being evicted. Only a resume is carried out at once. It
-// takes no pod down, and its event would not be repeated.
-func waitForEviction(v *view) (Decision, bool) {
-	running := v.rec.Eviction
-	if running == nil {
+	switch e := v.rec.Eviction; {
+	case v.o.Intent.Kind == Evict:
+		return v.answerEviction(), true
+	case e == nil || v.o.Intent.Kind == Resume:
 		return Decision{}, false
-	}
-	if running.hasBegun(v.o.Snapshot) && v.newPodIsLate(*running) {
+	case e.hasBegun(v.o.Snapshot) && (v.since(e.At) >= v.o.Limits.ReadyTimeout || v.o.Pod(e.Index).Trouble != guard.NoTrouble):
 		return Decision{}, false // other rules report why the new pod is not Ready
+	case (v.rec.openMove().From != 0 || runsUnready(v.o.Pod(e.Index))) && !v.o.Probed:
+		return v.readFirst(Members), true // for the result of a move, or to see whether an unready pod is back
+	default:
+		return v.wait(ReasonEvicting, e.Index, inASecond, v.o.Set.PodName(e.Index)+" is being evicted"), true
 	}
-	if v.o.Intent.Kind == Resume {
-		if resumed, halted := haltedRollout(v); halted {
-			return resumed, true
-		}
-	}
-	// strandedFollower needs the result of a move, and under the alarm NOSPACE only its member shows that the pod is back.
-	if (v.rec.openMove().From != 0 || mayBeAlarmed(v.o.Pod(running.Index))) && !v.o.Probed {
-		return v.readFirst(Members), true
-	}
-	return v.wait(ReasonEvicting, running.Index, inASecond, v.o.Set.PodName(running.Index)+" is being evicted"), true
 }
 
 // answerEviction allows the eviction of a pod, moves the leadership to another member first,
 // or refuses. It never starts or continues a rollout, because the trigger decides when a
 // rollout may start.
-func answerEviction(v *view) Decision {
+func (v *view) answerEviction() Decision {
 	running := v.rec.Eviction
 	if v.rec.Done {
 		// The leader may have to move first, and a finished record does not track whether that
@@ -51,17 +38,24 @@ func answerEviction(v *view) Decision {
 		v = newView(o)
 	}
 	index := slices.IndexFunc(v.o.Pods, func(p guard.Pod) bool { return p.UID != "" && p.UID == v.o.Intent.PodUID })
-	if index < 0 || v.o.Pod(index).Missing() {
+	switch pod, step := v.o.Pod(index), v.rec.Step; {
+	case pod.Missing():
 		return v.done(ReasonGone, "the pod to evict is gone")
-	}
-	if running != nil && running.Index != index && !running.hasBegun(v.o.Snapshot) {
+	case running != nil && running.Index != index && !running.hasBegun(v.o.Snapshot):
 		return v.refuse(ReasonEvicting, index, v.o.Set.PodName(running.Index)+" is being evicted")
-	}
-	if refusal, refused := v.refuseWithoutMembers(index); refused {
-		return refusal
-	}
-	if !v.o.Probed {
+	case v.o.ConfigProblem != nil:
+		return v.refuse(v.o.ConfigProblem.Reason, index, v.o.ConfigProblem.Message)
+	case v.o.Limits.EvictWindow <= 0: // the limits could not be read
+		return v.refuse(ReasonConfigInvalid, index, "the limits are unknown")
+	case v.wouldGetUnusedRevision() && len(v.o.Outdated()) > 0: // the template has changed again
+		return v.refuse(ReasonRevisionNotCurrent, index, fmt.Sprintf("Kubernetes would create the pod from revision %s, "+
+			"which no pod runs any more; it can be evicted when the rollout has finished", v.o.Set.CurrentRevision))
+	case !v.o.Probed: // only the members show whether a step is over
 		return v.readFirst(Members)
+	case step != nil && step.Kind == StepMove:
+		return v.refuse(ReasonMovingLeader, index, "leadership is moving to "+v.o.Set.PodName(step.ToIndex))
+	case step.replaces() && (step.Index != index || pod.Ready): // a new pod that does not start may leave its node
+		return v.refuse(ReasonReplacing, index, v.o.Set.PodName(step.Index)+" is being replaced")
 	}
 	verdict := v.judgeEviction(index)
 	if !verdict.Allows() {
@@ -74,58 +68,40 @@ func answerEviction(v *view) Decision {
 	return v.prepareEviction(index, verdict)
 }
 
-// prepareEviction is called when all gates pass for the eviction of this pod. If the member leads,
-// it moves the leadership away, and the tool that wants to evict the pod must ask again.
+// prepareEviction is called when all gates pass for the eviction of this pod. If the pod would lose its template, or its
+// member leads, etcdroll changes that first, and the tool that wants to evict the pod must ask again.
 // Otherwise it allows the eviction.
 func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
+	getsTarget := v.o.RecreatesWithNewTemplate() && v.o.OutdatedAt(index) && serves(v.o.Member(index))
+	canKeep := getsTarget && v.o.Set.Strategy == guard.RollingUpdate && v.o.Pod(index).Revision == v.rec.Base
 	var d Decision
-	if v.needsLeaderMove(index) && !v.alreadyInterrupted(index) {
-		d = v.moveLeader(index)
-		if d.Outcome != Stepped {
+	switch w := v.waitOf(task{index, eviction}); {
+	case canKeep && v.o.MayDelete == guard.Unknown:
+		return v.readRights(noPod)
+	case canKeep && v.o.MaySetRevision == guard.Yes:
+		d = v.setCurrentRevision(v.rec.Base, index, v.o.Set.PodName(index)+" keeps its template, so Kubernetes now creates missing pods from it")
+	case getsTarget && w != noWait:
+		_, reason, why, _ := v.describe(w, index)
+		return v.refuse(reason, index, "it would get the new template, but "+why)
+	case v.needsLeaderMove(index) && !v.alreadyInterrupted(index):
+		if d = v.moveLeader(index); d.Outcome != Stepped {
 			return v.refuse(d.Reason, index, d.Message)
 		}
-		d.Write.Record.Eviction = &Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now}
-	} else {
-		if wait, justMoved := waitAfterMove(v); justMoved {
+	default:
+		if wait, justMoved := v.waitAfterMove(); justMoved {
 			return v.refuse(wait.Reason, index, wait.Message)
 		}
 		d = v.allowEviction(index, verdict)
+		d.Verdict = verdict
+		return v.withSameStatus(d) // an eviction is no rollout, so nothing changes for tools that wait for one
 	}
-	d.Verdict = verdict
-	d.Write.Status = v.o.Status // an eviction is no rollout, so nothing changes for tools that wait for one
-	return d
-}
-
-// newPodIsLate says that the pod that follows the evicted one should be Ready by now, or has a
-// problem. etcdroll must then report this instead of waiting any longer.
-func (v *view) newPodIsLate(e Eviction) bool {
-	return v.since(e.At) >= v.o.Limits.ReadyTimeout || v.o.Pod(e.Index).Trouble != guard.NoTrouble
+	d.Verdict, d.Write.Record.Eviction = verdict, &Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now}
+	return v.withSameStatus(d)
 }
 
 // refuse does not allow an eviction now. It writes nothing, because the tool asks again.
 func (v *view) refuse(r Reason, index int, why string) Decision {
 	return Decision{Outcome: Blocked, Reason: r, Message: v.o.Set.PodName(index) + " cannot be evicted yet: " + why, Pod: index}
-}
-
-// refuseWithoutMembers refuses an eviction for reasons that do not depend on the answers of
-// the members.
-func (v *view) refuseWithoutMembers(index int) (Decision, bool) {
-	pod, step := v.o.Pod(index), v.rec.Step
-	switch {
-	case v.o.ConfigProblem != nil:
-		return v.refuse(v.o.ConfigProblem.Reason, index, v.o.ConfigProblem.Message), true
-	case v.o.Limits.EvictWindow <= 0: // the limits could not be read
-		return v.refuse(ReasonConfigInvalid, index, "the limits are unknown"), true
-	case v.wouldGetUnusedRevision() && len(v.o.Outdated()) > 0: // the template has changed again
-		return v.refuse(ReasonRevisionNotCurrent, index, fmt.Sprintf("Kubernetes would create the pod from revision %s, which no pod runs any more; it can be evicted when the rollout has finished", v.o.Set.CurrentRevision)), true
-	case step != nil && step.Kind == StepMove && v.o.Probed: // before the members are asked, it is not known whether the move is over
-		return v.refuse(ReasonMovingLeader, index, "leadership is moving to "+v.o.Set.PodName(step.ToIndex)), true
-	case step.replaces() && !v.o.Probed && v.o.Pod(step.Index).Usable(): // only the members show whether the step is over
-		return v.readFirst(Members), true
-	case step.replaces() && (step.Index != index || pod.Ready): // a new pod that does not start may leave its node
-		return v.refuse(ReasonReplacing, index, v.o.Set.PodName(step.Index)+" is being replaced"), true
-	}
-	return Decision{}, false
 }
 
 // wouldGetUnusedRevision says that Kubernetes would create the evicted pod from a template that no pod

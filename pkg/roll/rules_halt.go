@@ -1,7 +1,6 @@
 package roll
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -32,45 +31,46 @@ func (o Observed) CauseGone() bool {
 	return !slices.ContainsFunc(o.Pods, isDown)
 }
 
-// isDown says that the pod is down whatever its member would answer.
-func isDown(p guard.Pod) bool { return !p.Usable() && !mayBeAlarmed(p) }
-
-// haltedRollout takes no step until a person resumes the halt by its id, or the setting autoResume does.
-func haltedRollout(v *view) (Decision, bool) {
-	if !v.o.Halted() {
-		return Decision{}, false
-	}
-	resumedByEvent := v.o.Intent.Kind == Resume && v.o.Intent.HaltID == v.o.Status.HaltID
-	if !v.o.ResumedByAnnotation() && !resumedByEvent {
-		return v.watchHalt(), true
+// halted takes no step until a person resumes the halt by its id, or the setting autoResume does.
+func (v *view) halted() Decision {
+	if v.o.Intent.Kind != Resume && !v.o.ResumedByAnnotation() { // staleEvent has checked the id of the event
+		return v.watchHalt()
 	}
 	d := v.resume("; etcdroll checks all gates again")
 	r := &d.Write.Record // all limits count from 0 again
 	r.Attempts, r.MoveTries, r.Contention, r.RecentRevisions = nil, nil, 0, nil
 	r.Cluster, r.Members, r.BrokenLink = 0, nil, nil // a person may have replaced a member, or repaired the network
-	return d, true
+	if p := r.Promotion; p != nil {
+		r.Promotion = &Promotion{From: p.From, To: p.To}
+	}
+	return d
 }
 
 func (v *view) resume(why string) Decision {
 	d := v.step(StepResume, ReasonResumed, noPod, "the rollout continues after halt "+v.o.Status.HaltID+why)
 	r := &d.Write.Record
 	r.Step, r.Recovery, r.PassingHalt = nil, nil, false
-	r.releaseFailedHook()
+	if job := r.Jobs.Current; job != nil && job.Failure != "" { // once its Job is deleted, the hook is due again
+		r.Jobs.Current = new(*job)
+		r.Jobs.Current.Over = true
+	}
 	d.Write.ClearResume = v.o.ResumeToken != ""
 	return d
 }
 
-func (v *view) resumeCommand() string {
-	return fmt.Sprintf("kubectl etcdroll resume %s -n %s", v.o.Set.Name, v.o.Set.Namespace)
-}
+var (
+	// haltsAboutAPod are the halts of which the pods and the members show whether their cause lasts.
+	haltsAboutAPod = []Reason{
+		ReasonNotReady, ReasonPodBroken, ReasonUnschedulable, ReasonNotHealthy, ReasonPodStuckTerminating, ReasonPodNotRecreated, ReasonDeleteNeeded,
+	}
+	// haltsAboutTheTemplate are the halts after a pod has tried the new template in vain.
+	haltsAboutTheTemplate = []Reason{
+		ReasonNotReady, ReasonPodBroken, ReasonUnschedulable, ReasonNotHealthy, ReasonPodNotRecreated, ReasonHookFailed,
+	}
+)
 
-// haltsAboutAPod are the halts of which the pods and the members show whether their cause lasts.
-var haltsAboutAPod = []Reason{
-	ReasonNotReady, ReasonPodBroken, ReasonUnschedulable, ReasonNotHealthy, ReasonPodStuckTerminating, ReasonPodNotRecreated, ReasonDeleteNeeded,
-}
-
-func (v *view) haltedAboutAPod() bool {
-	return v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason)
+func (v *view) templateHalted() bool {
+	return v.o.Halted() && slices.Contains(haltsAboutTheTemplate, v.o.Status.Reason)
 }
 
 // watchHalt keeps the message of a halt true. It asks the members only if all pods run.
@@ -81,18 +81,18 @@ func (v *view) watchHalt() Decision {
 		return v.readFirst(Members)
 	case v.o.OnlyMetadata:
 		return v.reportRecovery(stored)
-	case !v.haltedAboutAPod() || slices.ContainsFunc(v.o.Pods, isDown):
+	case !slices.Contains(haltsAboutAPod, v.o.Status.Reason) || slices.ContainsFunc(v.o.Pods, isDown):
 		return v.reportRecovery(nil)
 	case !v.o.Probed:
 		return v.readFirst(Members)
-	case !v.o.OutOfSpace() && slices.ContainsFunc(v.o.Pods, mayBeAlarmed): // the pod itself will show when it is Ready
+	case !guard.JudgeGate(guard.PodsReady, v.o.Snapshot, guard.HealthOnly).Passed: // the pod itself will show when it is Ready
 		return v.reportRecovery(nil)
 	}
 	now := Recovery{HaltMessage: v.o.Status.Message}
 	if stored != nil {
 		now.HaltMessage = stored.HaltMessage
 	}
-	verdict := v.withoutStaleAlarm(v.judge(guard.Plan{Pod: v.nextPod()}))
+	verdict := v.withoutStaleAlarm(v.judge(guard.Plan{Pod: v.next.pod}))
 	now.Healthy = verdict.For(guard.ForHealth).Allows()
 	now.CauseGone = now.Healthy && v.podOfHaltRecovered()
 	now.AutoResume = now.CauseGone && v.rec.PassingHalt && v.o.Limits.AutoResume && !v.o.Paused && v.o.ConfigProblem == nil
@@ -121,7 +121,7 @@ func (v *view) reportRecovery(now *Recovery) Decision {
 	if now != nil && now.AutoResume { // the gates may pass at any time, and the trigger's own events become rare
 		d.Outcome, d.After = Waiting, 2*time.Second
 	}
-	resume, status := v.resumeCommand(), v.o.Status
+	command, status := v.pluginCommand("resume"), v.o.Status
 	switch {
 	case now == stored, now != nil && stored != nil && *now == *stored:
 		return d
@@ -132,9 +132,9 @@ func (v *view) reportRecovery(now *Recovery) Decision {
 	case now.AutoResume:
 		status.Message = "the cause is gone, and all members are healthy; the rollout resumes by itself when all gates pass"
 	case now.CauseGone:
-		status.Message = "the cause is gone, and all members are healthy; to resume, run: " + resume
+		status.Message = "the cause is gone, and all members are healthy; to resume, run: " + command
 	default:
-		status.Message = "all members are healthy again, but the new template has not worked (" + now.HaltMessage + "); change it, or to try it again, run: " + resume
+		status.Message = "all members are healthy again, but the new template has not worked (" + now.HaltMessage + "); change it, or to try it again, run: " + command
 	}
 	d.Step, d.Message, d.Write = StepNote, status.Message, &Write{Record: v.rec.clone(), Status: status}
 	d.Write.Record.Recovery = now

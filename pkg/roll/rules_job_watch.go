@@ -37,7 +37,7 @@ func watchJob(v *view) (Decision, bool) {
 		return v.jobFailed(job, status.Words), true
 	case status.State == JobAbsent && job.Seen:
 		return v.jobFailed(job, "the Job was deleted before etcdroll saw its result"), true
-	case status.State == JobAbsent && v.standsStill() && !v.callUnderWay(job):
+	case status.State == JobAbsent && v.o.StandsStill() && !v.callUnderWay(job):
 		return v.removeJob(job)
 	case job.Kind == JobRehearsal && job.Seen && v.since(job.Started) >= v.o.Limits.ReadyTimeout+time.Hour:
 		return v.jobFailed(job, cmp.Or(status.Words, "it has not ended")), true
@@ -46,8 +46,6 @@ func watchJob(v *view) (Decision, bool) {
 	}
 	return Decision{}, false
 }
-
-func (v *view) standsStill() bool { return v.o.NeedsPerson() || v.o.Held() || v.o.Scheduled() }
 
 // callUnderWay says that the process that has announced a call for the Job could still make it when the
 // Job was read. Now may be later, because the members are asked afterwards.
@@ -62,7 +60,7 @@ func (v *view) unwanted(job Job) bool {
 	case job.Target != v.target(), job.Index >= v.o.Set.Replicas:
 		return true
 	case job.Kind == JobRehearsal:
-		return v.standsStill() || v.o.Pod(job.Index).UID != job.PodUID || settingsKnown && !v.rehearses()
+		return v.o.StandsStill() || v.o.Pod(job.Index).UID != job.PodUID || settingsKnown && !v.rehearses()
 	case job.Kind == JobBefore:
 		return settingsKnown && job.CronJob != v.o.Limits.BeforeHook
 	}
@@ -72,7 +70,7 @@ func (v *view) unwanted(job Job) bool {
 // removeJob deletes the Job, and forgets it when it is gone and no process may still create it.
 func (v *view) removeJob(job Job) (Decision, bool) {
 	status := v.o.Job
-	mayAppear := !job.Seen && v.callUnderWay(job)
+	mayAppear := !job.Seen && status.At.Sub(job.Announced) < v.o.Limits.CallWindow*3/2 // clocks may differ by half of it
 	switch {
 	case status.State == JobAbsent && !mayAppear:
 		return v.noteJob(nil, "Job "+job.Name+" is gone"), true
@@ -100,17 +98,10 @@ func (v *view) endJob(job Job, message string) Decision {
 func (v *view) noteJob(job *Job, message string) Decision {
 	d := v.step(StepNote, v.rec.Jobs.Current.reason(), noPod, message)
 	d.Outcome, d.Write.Record.Jobs.Current = Waiting, job
-	if v.rec.Target == v.o.Record.Target || v.standsStill() && v.o.Status.Phase != PhaseHalted {
+	if v.rec.Target == v.o.Record.Target || v.o.StandsStill() && v.o.Status.Phase != PhaseHalted {
 		d.Write.Status = v.o.Status
 	}
 	return d
-}
-
-func (j Job) reason() Reason {
-	if j.Kind == JobRehearsal {
-		return ReasonRehearsing
-	}
-	return ReasonRunningHook
 }
 
 func (v *view) jobPassed(job Job) Decision {
@@ -120,10 +111,11 @@ func (v *view) jobPassed(job Job) Decision {
 	case JobRehearsal:
 		r.Jobs.Rehearsal = &Rehearsal{PodUID: job.PodUID, At: v.o.Now}
 		r.Jobs.Rehearsals++
-		r.Jobs.addNotChecked(v.o.Job.Words)
-		d.Message += notChecked(r.Jobs.NotChecked)
+		if r.Jobs.addNotChecked(v.o.Job.Words); len(r.Jobs.NotChecked) > 0 {
+			d.Message += "; not checked: " + strings.Join(r.Jobs.NotChecked, "; ")
+		}
 	case JobBefore:
-		r.Jobs.Before = at
+		r.Jobs.Before, r.Jobs.BeforeRuns = at, r.Jobs.BeforeRuns+1
 	case JobAfterEach:
 		r.Jobs.Owed = slices.DeleteFunc(slices.Clone(r.Jobs.Owed), func(i int) bool { return i == job.Index })
 		if times, replaced := r.Pods[job.Index]; replaced && !times.Began.After(job.Started) {
@@ -131,17 +123,10 @@ func (v *view) jobPassed(job Job) Decision {
 			r.Pods[job.Index] = times
 		}
 	}
-	if !v.standsStill() {
-		d.Write.Status, r.BlockedBy = Status{Phase: PhaseRolling, Reason: d.Reason, Message: d.Message}, nil
+	if !v.o.StandsStill() {
+		d.Write.Status = Status{Phase: PhaseRolling, Reason: d.Reason, Message: d.Message}
 	}
 	return d
-}
-
-func notChecked(list []string) string {
-	if len(list) == 0 {
-		return ""
-	}
-	return "; not checked: " + strings.Join(list, "; ")
 }
 
 // jobFailed only records the failure. It is reported by the rules that wait for the Job, which come after the repairs.
@@ -153,6 +138,10 @@ func (v *view) jobFailed(job Job, words string) Decision {
 		return v.noteJob(&job, message)
 	}
 	d := v.endJob(job, message)
-	d.Write.Record.Jobs.Rehearsal = &Rehearsal{PodUID: job.PodUID, At: v.o.Now, Failure: words}
+	result := &Rehearsal{PodUID: job.PodUID, At: v.o.Now, Failure: words}
+	if v.retries(job) {
+		result.Retries = v.lastRehearsal(job).Retries + 1
+	}
+	d.Write.Record.Jobs.Rehearsal = result
 	return d
 }

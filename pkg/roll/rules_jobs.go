@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // hookAfterMember waits for a hook that runs, and starts hooks.afterEach once the cluster is healthy. Unlike the Jobs
@@ -15,48 +13,47 @@ func hookAfterMember(v *view) (Decision, bool) {
 	current := v.rec.Jobs.Current
 	job, due := v.dueAfterEach()
 	switch {
-	case v.firstBroken() >= 0: // a repair waits for no Job
+	case !slices.Contains(table[v.next.cause], forJobs):
 		return Decision{}, false
 	case current != nil && (current.Kind != JobRehearsal || len(v.o.Outdated()) == 0):
 		return v.awaitJob(*current), true
 	case !due:
 		return Decision{}, false
-	case !v.o.Probed:
-		return v.readFirst(Members), true
 	}
-	verdict := v.judge(guard.HealthOnly)
-	if !verdict.For(guard.ForHealth).Allows() || len(v.alarmed) > 0 {
-		return Decision{}, false // a later rule reports this
+	return v.onceSettled(job.Index, v.runJob(job))
+}
+
+// jobsBeforeMember lets no healthy member stop while a Job is due or exists. All gates pass at this point.
+func jobsBeforeMember(v *view) (Decision, bool) {
+	if v.waitOf(v.next) != forJobs {
+		return Decision{}, false
 	}
-	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
-		return v.wait(ReasonCoolingDown, job.Index, v.cooldownLeft(), cooldown.Measured), true
+	job, _ := v.dueJob(v.next.pod) // if none is due, one exists
+	result, askedAgain, current := v.lastRehearsal(job), v.o.ResumeToken != "", v.rec.Jobs.Current
+	if v.retries(job) && v.since(result.At) < result.lasts() && !askedAgain && (current == nil || current.Over) {
+		return v.blockRehearsal(job, result.Failure), true
 	}
 	return v.runJob(job), true
 }
 
-// jobsBeforeMember lets no healthy member stop while a Job is due or exists. All gates pass at this point. The rehearsal
-// comes before hooks.before, so that a bad template costs no backup, and the backup is recent.
-func jobsBeforeMember(v *view) (Decision, bool) {
+// dueJob returns the Job that must pass before this pod stops. The rehearsal comes before hooks.before, so that a bad
+// template costs no backup, and the backup is recent.
+func (v *view) dueJob(index int) (job Job, due bool) {
 	if job, due := v.dueAfterEach(); due {
-		return v.runJob(job), true
+		return job, true
 	}
-	next := v.nextPod()
-	if v.rehearses() {
-		job := Job{Kind: JobRehearsal, Index: next, PodUID: v.o.Pod(next).UID}
-		switch result := v.lastRehearsal(job); {
-		case result == nil || v.since(result.At) >= rehearsalLasts:
-			return v.runJob(job), true
-		case result.Failure != "":
-			return v.blockRehearsal(job, result.Failure), true
-		}
+	job = Job{Kind: JobRehearsal, Index: index, PodUID: v.o.Pod(index).UID}
+	if result := v.lastRehearsal(job); v.rehearses() && (result == nil || result.Failure != "" || !v.counts(result.At, rehearsalLasts)) {
+		return job, true
 	}
-	if v.o.Limits.BeforeHook != "" && !v.beforeHasPassed() {
-		return v.runJob(Job{Kind: JobBefore, Index: noPod, CronJob: v.o.Limits.BeforeHook}), true
-	}
-	if current := v.rec.Jobs.Current; current != nil {
-		return v.makeRoom(*current), true
-	}
-	return Decision{}, false
+	return Job{Kind: JobBefore, Index: noPod, CronJob: v.o.Limits.BeforeHook}, v.o.Limits.BeforeHook != "" && !v.beforeHasPassed()
+}
+
+// counts says that the result of a Job is still good. It does not expire while only a person can take the step, who may
+// come in a minute or in a week.
+func (v *view) counts(at time.Time, lasts time.Duration) bool {
+	couldAct := v.mayDelete() && (v.o.RecreatesWithNewTemplate() || v.mayPromote())
+	return v.since(at) < lasts || v.o.Blocked() && v.o.Status.Reason == ReasonDeleteNeeded && !couldAct
 }
 
 // owesAJob says that the rollout must not be reported as finished yet.
@@ -83,13 +80,17 @@ func (v *view) beforeHasPassed() bool {
 	if at.IsZero() {
 		return false
 	}
-	inTime := func(t time.Time) bool { return !t.Before(at) && t.Sub(at) < beforeLasts }
+	lasts := beforeLasts
+	if opens := v.rec.Jobs.BeforeFor; opens.After(at) {
+		lasts += opens.Sub(at)
+	}
+	inTime := func(t time.Time) bool { return !t.Before(at) && t.Sub(at) < lasts }
 	for i, pod := range v.o.Pods {
 		if v.hasNewPod(i) && (inTime(v.rec.Pods[i].Began) || inTime(pod.Created)) { // a person may have deleted the pod
 			return true
 		}
 	}
-	return v.since(at) < beforeLasts
+	return v.counts(at, lasts)
 }
 
 // dueAfterEach returns the hook for a pod that this rollout has replaced, and that has not passed it yet.
@@ -106,25 +107,17 @@ func (v *view) dueAfterEach() (job Job, due bool) {
 	return Job{}, false
 }
 
-// runJob starts the Job, or waits for it.
+// runJob starts the Job, or waits for the one that exists. It ends a rehearsal that is not the one needed now.
 func (v *view) runJob(job Job) Decision {
 	switch current := v.rec.Jobs.Current; {
 	case current == nil:
 		job.Name, job.Target, job.Started = v.jobName(job.Kind), v.target(), v.o.Now
 		return v.createJob(job)
-	case current.Kind == job.Kind && current.Index == job.Index:
-		return v.awaitJob(*current)
+	case current.Kind == JobRehearsal && !current.Over && (job.Kind != JobRehearsal || job.Index != current.Index):
+		return v.endJob(*current, "Job "+current.Name+" is no longer needed")
 	default:
-		return v.makeRoom(*current)
+		return v.awaitJob(*current)
 	}
-}
-
-// makeRoom ends a rehearsal that is not the one needed now.
-func (v *view) makeRoom(current Job) Decision {
-	if current.Kind == JobRehearsal && !current.Over {
-		return v.endJob(current, "Job "+current.Name+" is no longer needed")
-	}
-	return v.awaitJob(current)
 }
 
 // createJob announces the creation. The answer to the call is not recorded, so a dry run finds a refusal first.
@@ -142,10 +135,10 @@ func (v *view) createJob(job Job) Decision {
 	d := v.step(StepCreateJob, job.reason(), job.Index, v.running(job))
 	d.Effect = Effect{Kind: CreateJob, Job: job.Name}
 	r := &d.Write.Record
-	r.Jobs.Current, r.BlockedBy = &job, nil
+	r.Jobs.Current = &job
 	r.Jobs.addNotChecked(draft.NotChecked...)
 	if v.retries(job) && v.o.Status.Reason == ReasonRehearsalFailed {
-		d.Write.Status = v.o.Status
+		d.Write.Status, d.Write.ClearResume = v.o.Status, v.o.ResumeToken != ""
 	}
 	return d
 }
@@ -188,9 +181,7 @@ func (v *view) awaitJob(job Job) Decision {
 	if status.Words != "" {
 		message += ": " + status.Words
 	}
-	d := v.step(StepNote, job.reason(), job.Index, message)
-	d.Outcome, d.After, d.Write.Record.BlockedBy, d.Write.Record.About = Waiting, inASecond, nil, v.about(d.Reason, job.Index, nil)
-	return v.withLatestWords(d)
+	return v.withLatestWords(v.waitVisibly(job.reason(), job.Index, inASecond, message))
 }
 
 func (v *view) blockRehearsal(job Job, words string) Decision {

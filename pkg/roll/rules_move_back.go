@@ -21,7 +21,7 @@ func strandedFollower(v *view) (Decision, bool) {
 	follows := func(i int) bool {
 		return i >= 0 && v.o.Member(i).Leader == move.To && v.o.Member(i).Term == v.rec.Term+1
 	}
-	if !follows(to) || !follows(from) || !v.o.Pod(from).Usable() {
+	if !follows(to) || !follows(from) || !v.o.Up(from) {
 		return Decision{}, false
 	}
 	for i := range v.o.Set.PodCount() {
@@ -37,12 +37,7 @@ func strandedFollower(v *view) (Decision, bool) {
 
 // indexOf is the index of the pod in which this member answers; -1 when there is none.
 func (v *view) indexOf(id guard.ID) int {
-	for i, m := range v.o.Members {
-		if m.Reached && m.ID == id && id != 0 {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(v.o.Members, func(m guard.Member) bool { return m.Reached && m.ID == id && id != 0 })
 }
 
 // moveBack undoes the move, and halts a rollout.
@@ -51,8 +46,7 @@ func (v *view) moveBack(move UnconfirmedMove, from, to, stranded int) Decision {
 	message := fmt.Sprintf("%s does not reach the new leader %s, so the leadership moves back to %s; check the network between %[1]s and %[2]s", name(stranded), name(to), name(from))
 	d := v.halt(ReasonLeaderMoveFailed, from, message)
 	if v.lastRolloutStaysFinished() || v.o.Halted() { // the move was for an eviction
-		d = v.step(StepNote, ReasonLeaderMoveFailed, from, message)
-		d.Write.Status = v.o.Status
+		d = v.withSameStatus(v.step(StepNote, ReasonLeaderMoveFailed, from, message))
 	}
 	r := &d.Write.Record
 	r.countMove(move.Started)

@@ -1,10 +1,8 @@
 package roll
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -27,116 +25,68 @@ func membersNotAsked(v *view) (Decision, bool) {
 	return v.readFirst(Members), true
 }
 
+// nothingOutdated waits until an unhealthy cluster is healthy again. etcdroll has nothing to replace: the cluster is
+// starting for the first time, or has lost a pod for another reason. It reports a block once waiting will not help.
+func nothingOutdated(v *view) (Decision, bool) {
+	if v.next.pod != noPod {
+		return Decision{}, false
+	}
+	verdict := v.judge(guard.HealthOnly).For(guard.ForHealth)
+	changedLately := func(p guard.Pod) bool { return v.since(p.UpSince()) < v.o.Limits.ReadyTimeout }
+	switch {
+	case slices.ContainsFunc(v.o.Pods, changedLately) && !slices.ContainsFunc(v.o.Pods, v.cannotStart) && !v.membersWereExchanged():
+		return v.wait(ReasonForming, noPod, inASecond, explain(verdict)), true
+	case v.gateReason(verdict) == ReasonNeverBootstrapped:
+		return v.blockWithWayOut(ReasonNeverBootstrapped, verdict, "no pod has become Ready and no member answers: "+explain(verdict)), true
+	}
+	return v.blockWithWayOut(ReasonForming, verdict, explain(verdict)), true
+}
+
+// cannotStart says that the pod will not start by waiting. In a new cluster, members exit because their peers have no DNS
+// names yet, and pods wait for their volumes. These problems count only after HealthTimeout.
+func (v *view) cannotStart(pod guard.Pod) bool {
+	normalAtFirst := pod.Trouble == guard.CrashLoop || pod.Trouble == guard.Unschedulable
+	return pod.Trouble != guard.NoTrouble && (v.o.HasFormed() || !normalAtFirst || v.since(pod.Created) >= v.o.Limits.HealthTimeout)
+}
+
 // failedGates reports every gate that does not pass. If only the cool-down is not over
 // yet, or clients and peers are still reconnecting, it waits.
 func failedGates(v *view) (Decision, bool) {
-	next := v.nextPod()
-	verdict := v.judge(guard.Plan{Pod: next})
+	next := v.next.pod
+	verdict := v.judge(v.o.planFor(next))
 	if verdict.Allows() {
 		return Decision{}, false
 	}
 	needsMoreThanTime := func(f guard.Finding) bool { return !f.Temporary }
 	if slices.ContainsFunc(verdict.Without(guard.ReadyLongEnough).Objections(), needsMoreThanTime) {
-		return v.withRepairForAPerson(v.report(v.gateReason(verdict), next, verdict, explain(verdict))), true
+		return v.blockWithWayOut(v.gateReason(verdict), verdict, explain(verdict)), true
 	}
 	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
 		return v.wait(ReasonCoolingDown, next, v.cooldownLeft(), cooldown.Measured), true
 	}
-	return v.reconnecting(next, verdict), true
-}
-
-// reconnecting waits for clients and peers. It says so once on the StatefulSet, because no setting explains this wait.
-func (v *view) reconnecting(next int, verdict guard.Verdict) Decision {
-	message := verdict.Get(guard.OthersReachable).Measured
-	d := v.step(StepNote, ReasonReconnecting, next, message)
-	d.Outcome, d.After, d.Verdict = Waiting, v.waitingTime(inASecond), verdict
-	d.Write.Record.BlockedBy, d.Write.Record.About = nil, v.about(ReasonReconnecting, next, verdict)
-	return v.unlessReported(d)
+	// No setting explains the wait for clients and peers, so the status says it once.
+	d := v.waitVisibly(ReasonReconnecting, next, v.waitingTime(inASecond), verdict.Get(guard.OthersReachable).Measured)
+	d.Verdict, d.Write.Record.About = verdict, v.about(ReasonReconnecting, next, verdict)
+	return v.unlessReported(d), true
 }
 
 // moveLeaderFirst moves the leadership to another member before the leader's pod is
 // replaced.
 func moveLeaderFirst(v *view) (Decision, bool) {
-	next := v.nextPod()
-	if !v.needsLeaderMove(next) {
-		return Decision{}, false
+	if v.needsLeaderMove(v.next.pod) {
+		return v.moveLeader(v.next.pod), true
 	}
-	return v.moveLeader(next), true
+	return v.waitAfterMove()
 }
 
 // waitAfterMove gives clients time to reconnect after a leader move, before the next interruption.
-func waitAfterMove(v *view) (Decision, bool) {
-	neverMoved := v.rec.MovedAt.IsZero()
+func (v *view) waitAfterMove() (Decision, bool) {
 	cooldown := v.o.Limits.MoveCooldown()
 	left := cooldown - v.since(v.rec.MovedAt)
-	if neverMoved || left <= 0 {
+	if v.rec.MovedAt.IsZero() || left <= 0 {
 		return Decision{}, false
 	}
-	return v.wait(ReasonMovingLeader, v.nextPod(), v.waitingTime(left), fmt.Sprintf("waiting %s after moving the leader, so that clients can reconnect", cooldown)), true
-}
-
-// replaceNextPod replaces the next pod. It is the last rule, so all gates pass, and the
-// member of this pod does not lead.
-func replaceNextPod(v *view) (Decision, bool) {
-	next := v.nextPod()
-	if d, tooOften := v.outOfAttempts(next); tooOften {
-		return d, true
-	}
-	verdict := v.judge(guard.Plan{Pod: next})
-	name := v.o.Set.PodName(next)
-	switch {
-	case v.o.Set.Strategy != guard.OnDelete && len(v.alarmed) == 0: // Kubernetes replaces no pod while one is not Ready
-		return v.takeDown(StepReplace, ReasonReplacing, next, verdict, "Kubernetes may now replace "+name), true
-	case v.o.MayDelete == guard.Unknown:
-		return v.readRights(next), true
-	case !v.o.RecreatesWithNewTemplate() && v.mayPromote():
-		return v.promote(next), true
-	case !v.o.RecreatesWithNewTemplate():
-		return v.withCommand(v.report(ReasonDeleteNeeded, next, nil, name+" is next and etcdroll may not patch statefulsets/status"), "run", v.repairCommand(next)), true
-	case !v.mayDelete():
-		// Blocked, not halted: the rollout goes on when a person deletes the pod.
-		return v.withCommand(v.report(ReasonDeleteNeeded, next, nil, name+" is next and etcdroll may not delete pods"), "run", v.repairCommand(next)), true
-	}
-	return v.takeDown(StepDelete, ReasonReplacing, next, verdict, name+" is deleted"), true
-}
-
-// takeDown is the only function that takes a pod down. Its callers have checked that all gates pass for this pod,
-// that its member does not lead, and that the StatefulSet is locked (or uses OnDelete).
-func (v *view) takeDown(kind StepKind, reason Reason, index int, verdict guard.Verdict, message string) Decision {
-	d := v.step(kind, reason, index, message)
-	d.Verdict, d.Unready = verdict, slices.Concat(v.alarmed, v.o.awaitingRepair(index))
-	pod := v.o.Pod(index)
-	step := &Step{Kind: kind, Index: index, PodUID: pod.UID, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now}
-	if step.loweredPartition() {
-		d.Write.Partition, d.Write.SetPartition, step.Partition = index, true, index
-	}
-	if kind != StepReplace { // for StepReplace, Kubernetes deletes the pod
-		d.Effect = Effect{Kind: DeletePod, Index: index, PodUID: pod.UID}
-	}
-	r := &d.Write.Record
-	r.rememberMembers(v.o.Snapshot)
-	r.begin(step)
-	for _, f := range verdict.Overridden() {
-		line := string(f.Gate) + ": " + f.Override
-		if !slices.Contains(r.Overrides, line) {
-			r.Overrides = append(r.Overrides, line)
-		}
-	}
-	return d
-}
-
-// outOfAttempts halts when this pod was tried too often for this revision.
-func (v *view) outOfAttempts(index int) (Decision, bool) {
-	n := v.rec.Attempts[index]
-	if n < v.o.Limits.Attempts {
-		return Decision{}, false
-	}
-	name := v.o.Set.PodName(index)
-	if v.rec.Contention > 0 {
-		tool := cmp.Or(strings.Join(v.o.OtherManagers, ", "), "another tool")
-		return v.halt(ReasonPartitionContention, index, fmt.Sprintf("%s sets partition during the rollout (%d times); Kubernetes created %s on the old revision again", tool, v.rec.Contention, name)), true
-	}
-	return v.halt(ReasonAttemptsExhausted, index, fmt.Sprintf("etcdroll has tried %d times to replace %s", n, name)), true
+	return v.wait(ReasonMovingLeader, v.next.pod, v.waitingTime(left), fmt.Sprintf("waiting %s after moving the leader, so that clients can reconnect", cooldown)), true
 }
 
 // gateReason finds the reason to report when gates fail. One fault can make many gates fail, so
@@ -160,6 +110,8 @@ func (v *view) gateReason(verdict guard.Verdict) Reason {
 	switch {
 	case answering == 0 && anyReady:
 		return ReasonNoMemberAnswers
+	case answering == 0 && !v.o.HasFormed():
+		return ReasonNeverBootstrapped
 	case answering < quorum:
 		return ReasonNoQuorum
 	case len(leaders) > 1:

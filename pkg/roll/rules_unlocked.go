@@ -8,22 +8,14 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// unlockedStatefulSet decides while the partition lets Kubernetes replace pods. Normally
-// etcdroll has lowered the partition to replace one pod. Now it waits for the new pod, and
-// then locks the StatefulSet, which means that it raises the partition again:
-//
-//   - While the old pod exists, etcdroll locks when Kubernetes takes too long, a gate no
-//     longer passes, or Kubernetes could replace another pod instead.
-//   - While the pod is missing or terminating, it waits, because Kubernetes would create
-//     the pod on the old revision if the StatefulSet was locked. It locks anyway when
-//     Kubernetes could replace a second pod. After ReadyTimeout it locks and halts.
-//   - When the new pod exists, it locks at once. The pod keeps its revision.
+// unlockedStatefulSet decides while the partition lets Kubernetes replace pods. Normally etcdroll has lowered it to replace
+// one pod. It then waits for the new pod, and locks as soon as that exists, so that the pod keeps its revision.
 func unlockedStatefulSet(v *view) (Decision, bool) {
 	if !v.o.Set.Unlocked() {
 		return Decision{}, false
 	}
-	step := v.unlockingStep()
-	if step == nil {
+	step := v.rec.Step
+	if !step.loweredPartition() || step.PartitionChanged { // another tool or a person has set the present partition
 		return v.foundUnlocked(), true
 	}
 	pod := v.o.Pod(step.Index)
@@ -36,38 +28,21 @@ func unlockedStatefulSet(v *view) (Decision, bool) {
 	return v.notYetReplaced(*step), true
 }
 
-// unlockingStep is the running step that lowered the partition to its present value; nil
-// when another tool or a person set this value.
-func (v *view) unlockingStep() *Step {
-	s := v.rec.Step
-	if s.loweredPartition() && !s.PartitionChanged && s.Partition == v.o.Set.Partition {
-		return s
-	}
-	return nil
-}
-
-// unlockedPods lists the indexes of the pods that Kubernetes may replace by itself: those at
-// or above the partition.
-func (v *view) unlockedPods() []int {
-	var list []int
+// anyUnlocked says whether this is true for one of the pods that Kubernetes may replace by itself.
+func (v *view) anyUnlocked(is func(i int) bool) (found bool) {
 	for i := max(0, v.o.Set.Partition); i < v.o.Set.PodCount(); i++ {
-		list = append(list, i)
+		found = found || is(i)
 	}
-	return list
+	return found
 }
 
-// canLock says that the StatefulSet may be locked now. If a pod is missing when etcdroll
-// locks, Kubernetes creates that pod on the old revision. This is acceptable in two
-// cases:
-//
-//   - Scaling up has just added the pod, and there is only one revision. If the template has
-//     changed too, the new member may start only with the new one.
-//   - Kubernetes could replace a second pod if the StatefulSet stayed unlocked, which is
-//     worse.
+// canLock says that the StatefulSet may be locked now. If a pod is missing when etcdroll locks, Kubernetes creates that
+// pod on the old revision. This is acceptable if there is none, as in a new StatefulSet without a status, if the new
+// one has failed, or if Kubernetes could replace a second pod otherwise, which is worse.
 func (v *view) canLock() bool {
-	oneRevision := v.o.Set.StatusCurrent() && v.o.RecreatesWithNewTemplate()
-	wouldMissUpdate := func(i int) bool { return v.o.Pod(i).Missing() && (!v.addedByScaling(i) || !oneRevision) }
-	return !slices.ContainsFunc(v.unlockedPods(), wouldMissUpdate) || v.anotherPodAtRisk()
+	oneRevision := v.o.Set.ObservedGeneration == 0 || v.o.Set.StatusCurrent() && v.o.RecreatesWithNewTemplate()
+	missing := func(i int) bool { return v.o.Pod(i).Missing() && !v.o.behindARepair(i) }
+	return oneRevision || v.templateHalted() || !v.anyUnlocked(missing) || v.anotherPodAtRisk()
 }
 
 // anotherPodAtRisk says that Kubernetes may replace another pod while one is missing. Then etcdroll must lock the
@@ -79,15 +54,7 @@ func (v *view) anotherPodAtRisk() bool {
 	}
 	oneByOne := set.Management == guard.OrderedReady && set.MaxUnavailable == 1 // Kubernetes waits for the missing pod
 	replaceable := func(i int) bool { return v.o.OutdatedAt(i) && !v.o.Pod(i).Missing() }
-	return !oneByOne && slices.ContainsFunc(v.unlockedPods(), replaceable)
-}
-
-// addedByScaling says that the last rollout had no member at index i, so the pod is missing only
-// because it is new. It reads the stored record, because v.rec may already be the record of the next
-// rollout, which has no members yet.
-func (v *view) addedByScaling(i int) bool {
-	r := v.o.Record
-	return r.UID == v.o.Set.UID && len(r.Members) > 0 && r.Members[i] == 0
+	return !oneByOne && v.anyUnlocked(replaceable)
 }
 
 // foundUnlocked locks a StatefulSet whose partition etcdroll did not lower. The StatefulSet
@@ -95,7 +62,7 @@ func (v *view) addedByScaling(i int) bool {
 // bring back its old revision. So foundUnlocked first waits for the pod, but not longer than
 // ReadyTimeout. StepAwaitMissingPod records when this wait began.
 func (v *view) foundUnlocked() Decision {
-	if v.canLock() || v.hasOnlyFirstRevision() {
+	if v.canLock() {
 		return v.lock(ReasonFoundUnlocked, noPod, fmt.Sprintf("the StatefulSet was unlocked, with partition %d", v.o.Set.Partition))
 	}
 	step := v.rec.Step
@@ -110,22 +77,10 @@ func (v *view) foundUnlocked() Decision {
 	return v.wait(ReasonPodMissing, noPod, inASecond, "waiting for the missing pod before locking")
 }
 
-// hasOnlyFirstRevision says that the pods are being created for the first time. Then a lock is
-// harmless: there is no older revision on which Kubernetes could create the missing pods. The
-// controller may not have set the status yet.
-func (v *view) hasOnlyFirstRevision() bool {
-	s := v.o.Set
-	noStatus := s.ObservedGeneration == 0
-	oneRevision := s.StatusCurrent() && s.CurrentRevision != "" && s.CurrentRevision == s.UpdateRevision
-	return !v.o.HasFormed() && (noStatus || oneRevision)
-}
-
-// keepStatus keeps the status of a halted, finished or paused rollout in a decision that only
-// locks the StatefulSet. Tools and people still need to see the halt, or that the rollout is
-// finished.
+// keepStatus is for a decision that only locks. Tools and people must still see a halt, a pause, or the end of the rollout.
 func (v *view) keepStatus(d Decision) Decision {
 	if v.o.NeedsPerson() || v.rec.Done {
-		d.Write.Status = v.o.Status
+		return v.withSameStatus(d)
 	}
 	return d
 }
@@ -133,8 +88,8 @@ func (v *view) keepStatus(d Decision) Decision {
 // beingReplaced waits for the new pod. If Kubernetes could replace a second pod meanwhile,
 // it locks the StatefulSet instead.
 func (v *view) beingReplaced(step Step) Decision {
-	if v.anotherPodAtRisk() {
-		return v.lock(ReasonRelocked, step.Index, "Kubernetes could replace another pod too, so the StatefulSet is locked")
+	if v.anotherPodAtRisk() || v.o.behindARepair(step.Index) {
+		return v.lock(ReasonRelocked, step.Index, "Kubernetes could replace another pod too, or waits for a broken one, so the StatefulSet is locked")
 	}
 	return v.waitForPod(step, soon)
 }
@@ -146,7 +101,7 @@ func (v *view) late(step Step) bool { return v.since(step.Started) >= v.o.Limits
 func (v *view) waitForPod(step Step, checkAgainAfter time.Duration) Decision {
 	name, pod := v.o.Set.PodName(step.Index), v.o.Pod(step.Index)
 	switch {
-	case !pod.Exists && !v.o.Probed && v.o.heldBack(step.Index) && slices.ContainsFunc(v.o.Pods, mayBeAlarmed):
+	case !pod.Exists && !v.o.Probed && v.o.heldBack(step.Index) && slices.ContainsFunc(v.o.Pods, runsUnready):
 		return v.readFirst(Members)
 	case !pod.Exists && v.heldBackByAlarm(step.Index) && !(v.late(step) && v.o.Set.Unlocked()):
 		return v.reportHeldBack(step.Index)
@@ -181,21 +136,22 @@ func (v *view) notYetReplaced(step Step) Decision {
 		return v.lockUnreplaced(step, fmt.Sprintf("%s was not replaced within %s", name, v.o.Limits.ReplaceWindow))
 	case v.specChangedSince(step):
 		return v.lockUnreplaced(step, "the spec changed before "+name+" was replaced")
-	case slices.ContainsFunc(v.unlockedPods(), alsoReplaceable):
+	case v.anyUnlocked(alsoReplaceable):
 		return v.lockUnreplaced(step, "Kubernetes could replace another pod than "+name)
 	case !v.o.Probed:
 		return v.readFirst(Members)
 	}
-	verdict := v.judgeAgain(step)
+	verdict, d := v.judgeAgain(step), v.wait(ReasonReplacing, step.Index, soon, "waiting for Kubernetes to replace "+name)
 	switch {
 	case !verdict.Allows():
 		return v.lockUnreplaced(step, "a gate failed before "+name+" was replaced: "+explain(verdict))
 	case v.needsLeaderMove(step.Index) && !v.alreadyInterrupted(step.Index):
 		return v.lockUnreplaced(step, name+" became the leader before it was replaced")
-	case step.Kind == StepRecover:
-		return v.deleteAgain(step)
+	case step.Kind == StepRecover && v.since(step.Started) >= soon:
+		// The function that announced the delete may have died. The call names the UID of the old pod, so it is safe to repeat.
+		d.Message, d.Effect = "deleting the broken pod again", Effect{Kind: DeletePod, Index: step.Index, PodUID: step.PodUID}
 	}
-	return v.wait(ReasonReplacing, step.Index, soon, "waiting for Kubernetes to replace "+name)
+	return d
 }
 
 // windowOver says that Kubernetes has had enough time to replace the pod.
@@ -229,17 +185,5 @@ func (v *view) lockUnreplaced(step Step, why string) Decision {
 	if !v.windowOver(step) && r.Attempts[step.Index] > 0 {
 		r.Attempts[step.Index]--
 	}
-	return d
-}
-
-// deleteAgain repeats the delete, because the function that announced it may have died
-// before the call. This is safe: the call names the UID of the old pod, so it cannot
-// delete the new one.
-func (v *view) deleteAgain(step Step) Decision {
-	if v.since(step.Started) < soon {
-		return v.wait(ReasonReplacing, step.Index, soon, "the pod is being deleted")
-	}
-	d := v.wait(ReasonReplacing, step.Index, soon, "deleting the broken pod again")
-	d.Effect = Effect{Kind: DeletePod, Index: step.Index, PodUID: step.PodUID}
 	return d
 }

@@ -3,6 +3,7 @@ package roll
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -29,27 +30,28 @@ func alreadyConverged(v *view) (Decision, bool) {
 // person has fixed the problem, there is nothing left to resume.
 func converging(v *view) (Decision, bool) {
 	switch {
-	case !v.allOnTarget(), v.owesAJob():
+	case !v.o.allOnTarget(), v.owesAJob(), v.rec.Eviction != nil && v.o.Probed:
 		return Decision{}, false
 	case !v.o.Probed:
 		return v.readFirst(Members), true
 	}
-	verdict := v.judge(guard.HealthOnly)
-	if !verdict.For(guard.ForHealth).Allows() || len(v.alarmed) > 0 {
-		return Decision{}, false
-	}
-	// Wait even if the rollout is halted, because no event arrives when the cool-down is
-	// over.
-	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
-		return v.wait(ReasonCoolingDown, noPod, v.cooldownLeft(), cooldown.Measured), true
-	}
+	d := v.markConverged()
 	if !v.o.RecreatesWithNewTemplate() {
-		return v.wait(ReasonRevisionNotCurrent, noPod, soon, "all pods run the new revision, but Kubernetes has not finished its update yet"), true
+		d = v.wait(ReasonRevisionNotCurrent, noPod, soon, "all pods run the new revision, but Kubernetes has not finished its update yet")
+	} else if problem := v.o.ConfigProblem; problem != nil {
+		d = v.block(problem.Reason, noPod, nil, problem.Message) // a mistake in the user's configuration is no success
 	}
-	if d, broken := brokenConfig(v); broken {
-		return d, true // report a mistake in the user's configuration instead of success
+	return v.onceSettled(noPod, d)
+}
+
+// onceSettled gives the decision if the cluster is healthy and the cool-down is over. It waits even in a halt, because no
+// event arrives at the end of the cool-down. A later rule reports a cluster that is not healthy.
+func (v *view) onceSettled(index int, d Decision) (Decision, bool) {
+	verdict := v.judge(guard.HealthOnly)
+	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
+		d = v.wait(ReasonCoolingDown, index, v.cooldownLeft(), cooldown.Measured)
 	}
-	return v.markConverged(), true
+	return d, verdict.For(guard.ForHealth).Allows() && (len(v.o.Serving) == 0 || !v.o.OutOfSpace())
 }
 
 // markConverged writes on the StatefulSet that the rollout is finished, and adds it to the history.
@@ -74,21 +76,22 @@ func (v *view) markConverged() Decision {
 		r.addToHistory(summary)
 	}
 	r.Done, r.EverConverged, r.About, r.Hold = true, true, nil, Hold{}
-	r.Step, r.Eviction, r.BlockedBy, r.RecentRevisions, r.UnconfirmedMove = nil, nil, nil, nil, nil
+	r.Step, r.RecentRevisions, r.UnconfirmedMove = nil, nil, nil
 	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
 	r.Promotion, r.Recovery, r.PassingHalt, r.Revisions, r.FoundUnlockedAt = nil, nil, false, nil, time.Time{}
-	r.Jobs = Jobs{}
+	r.Jobs, r.Base, r.OldVersion, r.Asleep, r.Woke = Jobs{}, "", "", false, false
 	d.Write.Status = Status{Phase: PhaseConverged, ConvergedRevision: v.target(), ConvergedRelease: v.o.Release}
 	d.Write.GiveUpPartitionOwnership = v.o.OwnsPartitionField // a tool that has waited for the end of the rollout applies next, and must get no conflict
 	return d
 }
 
 // movingLeader waits while a leader move is under way. When its result is known, endMove
-// removes the step from the record, and this rule no longer applies.
+// removes the step from the record, and this rule no longer applies. Even a pause waits for that, because etcdroll may
+// have to undo the move.
 func movingLeader(v *view) (Decision, bool) {
 	step := v.rec.Step
 	switch {
-	case step == nil || step.Kind != StepMove:
+	case step == nil || step.Kind != StepMove || v.since(step.Started) >= v.o.Limits.CallWindow:
 		return Decision{}, false
 	case !v.o.Probed:
 		return v.readFirst(Members), true
@@ -109,23 +112,25 @@ func replacedPod(v *view) (Decision, bool) {
 		return v.waitForPod(*step, inASecond), true
 	case step.isOldPod(pod):
 		return v.wait(ReasonPodMissing, step.Index, soon, "the pod is being deleted"), true
-	case !v.o.Probed && mayBeAlarmed(pod):
+	case !v.o.Probed && !isDown(pod):
 		return v.readFirst(Members), true
 	case v.o.Set.Outdated(pod):
 		return v.wait(ReasonNotReady, step.Index, inASecond, name+" is starting on another revision"), true
-	case !pod.Ready:
+	case !v.o.Up(step.Index):
 		return v.notReady(*step, pod), true
-	case !v.o.Probed:
-		return v.readFirst(Members), true
-	}
-	if d, inTheWay := alarmInTheWay(v); inTheWay {
-		return d, true
 	}
 	verdict := v.withoutStaleAlarm(v.judge(guard.HealthOnly.Despite(v.o.awaitingRepair(step.Index)...)))
 	if health := verdict.For(guard.ForHealth); !health.Allows() {
 		return v.unhealthy(*step, health), true
 	}
-	return v.coolingDown(*step, verdict.Get(guard.ReadyLongEnough)), true
+	cooldown := verdict.Get(guard.ReadyLongEnough).Measured
+	if step.ProblemAt.IsZero() {
+		return v.wait(ReasonCoolingDown, step.Index, v.cooldownLeft(), cooldown), true
+	}
+	// Otherwise the next problem would seem to last since the earlier one, and halt the rollout at once.
+	d := v.waitVisibly(ReasonCoolingDown, step.Index, v.cooldownLeft(), "all members are healthy again: "+cooldown)
+	d.Write.Record.Step.ProblemAt, d.Write.Record.Step.LowestApplied = time.Time{}, 0
+	return d, true
 }
 
 // notReady waits for a new pod that is starting, and halts after ReadyTimeout.
@@ -142,21 +147,8 @@ func (v *view) notReady(step Step, pod guard.Pod) Decision {
 		reason = ReasonPodBroken
 	}
 	d := v.halt(reason, step.Index, fmt.Sprintf("%s is not Ready %s after its replacement began: %s", name, v.o.Limits.ReadyTimeout, cmp.Or(pod.Detail, "no reason given")))
-	if pod.Trouble == guard.CrashLoop || pod.Trouble == guard.ConfigTrouble {
-		return d
-	}
-	return passing(d)
-}
-
-// coolingDown waits until the healthy cluster has been up long enough. It resets ProblemAt.
-// Otherwise the next problem would seem to last since the earlier one, and halt the rollout at once.
-func (v *view) coolingDown(step Step, cooldown guard.Finding) Decision {
-	if step.ProblemAt.IsZero() {
-		return v.wait(ReasonCoolingDown, step.Index, v.cooldownLeft(), cooldown.Measured)
-	}
-	d := v.step(StepNote, ReasonCoolingDown, step.Index, "all members are healthy again: "+cooldown.Measured)
-	d.Outcome, d.After = Waiting, v.cooldownLeft()
-	d.Write.Record.Step.ProblemAt, d.Write.Record.Step.LowestApplied = time.Time{}, 0
+	betweenCrashes := !pod.FirstRun && pod.Started.After(pod.Created)
+	d.Write.Record.PassingHalt = pod.Trouble != guard.CrashLoop && pod.Trouble != guard.ConfigTrouble && !betweenCrashes
 	return d
 }
 
@@ -183,7 +175,8 @@ func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 	mayLast := min(10*time.Second, v.o.Limits.HealthTimeout)
 	lowestApplied := uint64(0) // stays 0 unless members are only behind
 	if v.onlyBehind(health) {
-		mayLast, lowestApplied = v.o.Limits.HealthTimeout, v.lowestApplied()
+		slowest := slices.MinFunc(v.o.Members, func(a, b guard.Member) int { return cmp.Compare(a.Last.Applied, b.Last.Applied) })
+		mayLast, lowestApplied = v.o.Limits.HealthTimeout, slowest.Last.Applied
 	}
 	sameKind := (lowestApplied > 0) == (step.LowestApplied > 0)
 	sameProblem := !step.ProblemAt.IsZero() && sameKind
@@ -194,8 +187,7 @@ func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 	case sameProblem && !catchingUp:
 		return passing(v.halt(ReasonNotHealthy, step.Index, fmt.Sprintf("still not healthy after %s: %s", mayLast, problem)))
 	}
-	d := v.step(StepNote, ReasonNotHealthy, step.Index, problem)
-	d.Outcome, d.After = Waiting, inASecond
+	d := v.waitVisibly(ReasonNotHealthy, step.Index, inASecond, problem)
 	d.Write.Record.Step.ProblemAt, d.Write.Record.Step.LowestApplied = v.o.Now, lowestApplied
 	return d
 }
@@ -205,15 +197,5 @@ func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 // far behind cannot answer it in time.
 func (v *view) onlyBehind(health guard.Verdict) bool {
 	others := health.Without(guard.CaughtUp, guard.LinearizableRead)
-	return v.o.Commit > 0 && !health.Get(guard.CaughtUp).Passed && len(others.Objections()) == 0
-}
-
-// lowestApplied is how many raft entries the slowest member has applied. As long as this number
-// grows, the rollout waits for that member instead of halting.
-func (v *view) lowestApplied() uint64 {
-	lowest := v.o.Member(0).Last.Applied
-	for i := range v.o.Set.PodCount() {
-		lowest = min(lowest, v.o.Member(i).Last.Applied)
-	}
-	return lowest
+	return v.o.Commit > 0 && len(v.o.Members) > 0 && !health.Get(guard.CaughtUp).Passed && len(others.Objections()) == 0
 }

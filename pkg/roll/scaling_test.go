@@ -68,7 +68,7 @@ func TestScalingDownWithoutRemovingMembersIsNotConverged(t *testing.T) {
 // A finished rollout stays finished when a person scales to 0. But a new template cannot be rolled out
 // without pods, so it is blocked.
 func TestWithoutPodsOnlyANewTemplateIsBlocked(t *testing.T) {
-	if d := Next(with(converged(3), scaled(0))); !d.NothingToDo() || d.Reason != ReasonConverged {
+	if d := Next(afterStep(afterStep(with(converged(3), scaled(0))))); !d.NothingToDo() || d.Reason != ReasonConverged {
 		t.Errorf("got %s", d)
 	}
 	if d := Next(with(converged(3), scaled(0), newTemplate("etcd-c"))); d.Outcome != Blocked {

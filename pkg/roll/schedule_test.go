@@ -74,7 +74,7 @@ func TestRepairsAndEvictionsWaitForNoSchedule(t *testing.T) {
 		o    Observed
 		want StepKind
 	}{
-		"a broken member":      {with(waiting, crashing(1), maySetRevision), StepSetCurrentRevision},
+		"a broken member":      {afterStep(with(waiting, crashing(1), maySetRevision)), StepSetCurrentRevision},
 		"a broken last member": {with(holdingLast(LastMemberHold{Approval: true}), crashing(0), maySetRevision), StepSetCurrentRevision},
 		"an eviction":          {with(waiting, evict(1)), StepEvict},
 	} {
@@ -135,13 +135,13 @@ func TestOnlyTheLastMemberOfANewTemplateIsHeld(t *testing.T) {
 	second := with(outdated(3), updated(2))
 	second.Schedule.LastMember.Approval = true
 	back := holdingLast(LastMemberHold{Approval: true})
-	back.Record.History = []Summary{{Target: back.Set.UpdateRevision}, {Target: "abandoned", Superseded: true}}
+	back.Record = Record{UID: back.Set.UID, Target: "abandoned", Base: back.Set.UpdateRevision}
 	for name, o := range map[string]Observed{"the second member": second, "a revert": back} {
 		if d := Next(o); d.Step != StepReplace {
 			t.Errorf("%s: %s", name, d)
 		}
 	}
-	back.Record.History[1].Superseded = false
+	back.Record.Done = true
 	if d := Next(back); d.Reason != ReasonLastMemberHeld {
 		t.Errorf("a template from before the last finished rollout: %s", d)
 	}
@@ -165,7 +165,7 @@ func TestAWindowThatClosesEndsARehearsal(t *testing.T) {
 func TestTheLastMemberOnTheOldTemplateIsHeldAfterASecondChange(t *testing.T) {
 	o := holdingLast(LastMemberHold{Approval: true})
 	o.Set.Strategy, o.MayDelete = guard.OnDelete, guard.Yes
-	o.Record.History = []Summary{{Target: o.Pod(0).Revision}}
+	o.Record = Record{UID: o.Set.UID, Target: "first-change", Base: o.Pod(0).Revision}
 	o.Pods[2].Revision = "first-change" // it leads, so it would come last
 	if d := Next(o); d.Reason != ReasonLastMemberHeld || d.Pod != 0 {
 		t.Errorf("%s", d)

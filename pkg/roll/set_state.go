@@ -1,6 +1,10 @@
 package roll
 
-import "github.com/etcdroll/etcdroll/pkg/guard"
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
 
 // This file defines the states of a StatefulSet for all programs. Two more are defined
 // elsewhere: guard.Set.Unlocked and Observed.Paused.
@@ -30,6 +34,23 @@ func (o Observed) NeedsApproval() bool {
 
 // NeedsPerson says that the rollout does not continue before a person acts.
 func (o Observed) NeedsPerson() bool { return o.Halted() || o.Paused || o.NeedsApproval() }
+
+// StandsStill says that the rollout waits for a person, for another StatefulSet or for its time. etcdroll then asks the
+// members only after a change.
+func (o Observed) StandsStill() bool {
+	return o.NeedsPerson() || o.Status.Phase == PhasePaused || o.Status.Phase == PhasePending
+}
+
+// base is the revision that the pods ran before this rollout and those that it has superseded; "" if it is unknown.
+func (o Observed) base() string {
+	switch r := o.Record; {
+	case !o.ownsRecord():
+		return ""
+	case r.Done:
+		return r.Target
+	}
+	return o.Record.Base
+}
 
 // Blocked says that a precondition was missing when etcdroll last checked.
 func (o Observed) Blocked() bool { return o.Status.Phase == PhaseBlocked }
@@ -73,4 +94,13 @@ func (o Observed) HasFormed() bool {
 	r := o.Record
 	recorded := o.ownsRecord() && (r.Cluster != 0 || r.EverConverged)
 	return recorded || o.Status.ConvergedRevision != ""
+}
+
+// highestOutdated is the only pod that Kubernetes can replace alone, because it replaces all from the partition up.
+func (o Observed) highestOutdated() int { return slices.Max(append(o.Outdated(), noPod)) }
+
+// allOnTarget says that every pod exists, is not terminating, and runs the new revision.
+func (o Observed) allOnTarget() bool {
+	lacksIt := func(p guard.Pod) bool { return p.Missing() || o.Set.Outdated(p) }
+	return len(o.Pods) > 0 && len(o.Pods) == o.Set.Replicas && !slices.ContainsFunc(o.Pods, lacksIt)
 }

@@ -186,14 +186,16 @@ func podHandler(changed func(key string, byRollFn bool), standsStill func(key st
 	}
 }
 
-// standsStill says that the rollout of the StatefulSet is halted, paused, or waits for its time.
+// standsStill says that the rollout of the StatefulSet is halted, paused or pending.
 func (c *Cache) standsStill(key string) bool {
 	object, _ := find(c.sets, key)
 	set, found := object.(*appsv1.StatefulSet)
 	if !found {
 		return false
 	}
-	return set.Annotations[events.AnnotationHaltID] != "" || events.IsPaused(set.Annotations) || stored.Status(set.Annotations).WaitsForSchedule()
+	observed := roll.Observed{Status: stored.Status(set.Annotations), Paused: events.IsPaused(set.Annotations)}
+	observed.Set.UpdateRevision = observed.Status.HaltedRevision // any halt counts, so that no record has to be parsed
+	return observed.StandsStill()
 }
 
 // slimSet returns the StatefulSet without the parts that the trigger does not need. The informers call it before they store

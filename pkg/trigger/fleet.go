@@ -49,7 +49,7 @@ func (r *rollout) update(key string, annotations map[string]string, observed rol
 	r.awaitsApproval = r.replacesPods && observed.Hold().RequireApproval && observed.Approved == ""
 	// A rollout can be halted, paused or held for days. Once its StatefulSet is locked, another rollout may run instead.
 	// One that has waited for its time needs a free place again, because many waits end at the same moment.
-	standsStill := (observed.NeedsPerson() || observed.Held() || observed.Status.WaitsForSchedule()) && !observed.Set.Unlocked()
+	standsStill := observed.StandsStill() && !observed.Set.Unlocked() || observed.Held()  // a repair does not end a hold
 	movedForEviction := observed.Record.Eviction != nil && len(observed.Record.Pods) == 0 // this begins no rollout
 	madeAStep := (observed.Record.Step != nil || len(observed.Record.Pods) > 0) && !movedForEviction
 	r.scheduled = observed.Scheduled()

@@ -220,9 +220,7 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 	newEvent := events.NewDiverged
 	if held {
 		observed.Intent.Hold = &hold
-		// Blocked rollouts take turns to try again. If each showed the other's turn, their phases would flap.
-		showsItsFault := hold.MaxRolling > 0 && observed.Blocked() && !observed.Set.Unlocked()
-		if decision = roll.Next(observed); !state.needsEvent(decision) || showsItsFault {
+		if decision = roll.Next(observed); !state.needsEvent(decision) {
 			return nil, t.delay.When(key)
 		}
 		if !observed.Set.Unlocked() { // the lock must not depend on a type that a broker or a function may not know

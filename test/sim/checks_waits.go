@@ -64,7 +64,7 @@ func (w *world) reasonToWait(f *rollFn, before *set) string {
 // lastMemberMustWait says that the hold applies to the pod. It does not on the way back to the last finished template.
 func (w *world) lastMemberMustWait(f *rollFn, before *set) bool {
 	target := revisionName(before.template)
-	if before.lastMemberApproved == target || w.invariants.waits.finished == target {
+	if before.lastMemberApproved == target || w.invariants.waits.finished == target || goesBack(before) {
 		return false
 	}
 	const tolerance = 2 * time.Second // for rounded times, and clocks that differ
@@ -79,4 +79,10 @@ func (w *world) lastMemberMustWait(f *rollFn, before *set) bool {
 		waits = waits || w.lastMember.After > 0 && time.Duration(w.tick-f.pods[i].started)*tickLength < w.lastMember.After-tolerance
 	}
 	return waits
+}
+
+// goesBack says that the template is the one that the pods had when etcdroll began, without a finished rollout before.
+func goesBack(before *set) bool {
+	r := before.record
+	return r != nil && !r.EverConverged && r.Base == revisionName(before.template)
 }

@@ -83,9 +83,6 @@ func (w *world) deleteByFunction(f *rollFn, e roll.Effect) {
 		w.logf("function deletes %s (%s)", podName(e.Index), uidName(p.uid))
 	}
 	w.checkOthersWereHealthy(f, e.Index)
-	if excusesUnreadyAsDown && seen.onlySidecarFails && !f.observed.Member(e.Index).Reached {
-		w.members[e.Index].downBecause = byOthers
-	}
 	w.deletePod(e.Index, byEtcdroll)
 }
 

@@ -102,19 +102,10 @@ func (w *world) runJob(j *job) {
 // quickJob is how many ticks a Job without a fault needs at most.
 const quickJob = 6
 
-// excusesClocksForJobs excuses a known fault: etcdroll forgets an absent Job at the end of the call window, with no
-// margin for clocks that differ. A late call then creates a Job that the record does not name (I15).
-//
-// TODO: remove this switch when pkg/roll waits longer. Seeds 166 and 221 of jobsAndClocks show the fault.
-const excusesClocksForJobs = true
-
 // callForJob sends the request. It can be lost, or arrive at any time until the function gives it up.
 func (w *world) callForJob(f *rollFn) {
 	const roundingError = time.Second // pkg/fn ends its calls this much earlier, because others count whole seconds
 	lastTick := f.observedAt + ticksOf(w.limits.CallWindow-roundingError) - 1
-	if excusesClocksForJobs && w.clocksDiffer {
-		lastTick -= ticksOf(2 * time.Second)
-	}
 	switch e := f.decision.Effect; {
 	case w.tick > lastTick && !w.ignoresCallWindow, w.jobFault(0.15):
 		w.log("the call for Job " + e.Job + " is lost")

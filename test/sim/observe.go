@@ -131,7 +131,8 @@ func (w *world) observedPod(p *pod) guard.Pod {
 		ReadyChanged: timestamp(p.readyChange), Created: timestamp(p.created), Trouble: p.trouble,
 	}
 	if p.running {
-		g.Started = timestamp(p.started)
+		g.Started, g.SidecarFails = timestamp(p.started), p.onlySidecarFails
+		g.FirstRun = p.started == p.runAt
 	}
 	return g
 }

@@ -49,12 +49,5 @@ func (w *world) runSidecar(i int, p *pod) (fails bool) {
 
 // sawDown says that the pod was down when the function read it. If only a sidecar had failed, the member decides.
 func (f *rollFn) sawDown(i int) bool {
-	return !f.pods[i].usable() || f.pods[i].onlySidecarFails && (!f.wasHealthy[i] || excusesUnreadyAsDown)
+	return !f.pods[i].usable() || f.pods[i].onlySidecarFails && !f.wasHealthy[i]
 }
-
-// excusesUnreadyAsDown excuses a known fault: etcdroll takes a member for down when only a sidecar makes its pod
-// unready. It then skips the gate OthersReachable (I11, seeds 349 and 5365), and after one lost answer it deletes the
-// pod while another member is down (I1, seed 4923).
-//
-// TODO: remove this switch and its two uses when pkg/roll judges such a pod by its member.
-const excusesUnreadyAsDown = true

@@ -151,13 +151,12 @@ func TestLargeIDsAreNotRoundedInJSON(t *testing.T) {
 	}
 }
 
-// The members then do not agree on a leader. So the leader's commit index is unknown, and
-// CaughtUp fails too.
-func TestAMemberThatKnowsNoLeaderFailsTwoGates(t *testing.T) {
+// The others still show the leader's commit index, so the member itself may leave or be repaired.
+func TestAMemberThatKnowsNoLeaderFailsOnlyThatGate(t *testing.T) {
 	fakes := newFakeMembers(t, 3)
 	fakes[1].status.Leader = 0
 	r := probeFakes(t, fakes)
-	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 2}), guard.LeaderAgreed, guard.CaughtUp)
+	wantOnlyFailed(t, judge(r, guard.Plan{Pod: 2}), guard.LeaderAgreed)
 }
 
 // No process listens at the address of member 1. The probe must not wait for a timeout.

@@ -89,7 +89,7 @@ func (p Prober) askInParallel(ctx context.Context, sessions []*session, r *etcd.
 }
 
 // leaderCommit returns the commit index that the leader itself reports. A member that has applied less is behind.
-// The result is 0 if the members do not agree on a leader.
+// The result is 0 if the members name different leaders.
 func leaderCommit(sessions []*session) uint64 {
 	leader, commit := guard.ID(0), uint64(0)
 	for _, s := range sessions {
@@ -97,7 +97,9 @@ func leaderCommit(sessions []*session) uint64 {
 		switch {
 		case !s.identified:
 			continue
-		case m.Leader == 0 || (leader != 0 && m.Leader != leader):
+		case m.Leader == 0: // it has lost its peers; the gates decide whether that matters
+			continue
+		case leader != 0 && m.Leader != leader:
 			return 0
 		}
 		leader = m.Leader

@@ -31,11 +31,11 @@ var All = []Sabotage{
 		mutations.Of("The other pods are read once more right before the write."),
 	}, hasSeveralMembers},
 	{"lock", "The StatefulSet is locked as soon as the new pod exists.", "I3", []mutations.Edit{
-		{Func: "pkg/roll.unlockedStatefulSet", First: "if s := v.unlockingStep(); !v.allOnTarget() && (s == nil || !v.o.Pod(s.Index).Missing() && !s.isOldPod(v.o.Pod(s.Index))) { return Decision{}, false }"},
+		{Func: "pkg/roll.unlockedStatefulSet", First: "if s := v.rec.Step; !v.o.allOnTarget() && (!s.loweredPartition() || s.PartitionChanged || !v.o.Pod(s.Index).Missing() && !s.isOldPod(v.o.Pod(s.Index))) { return Decision{}, false }"},
 		{Func: "pkg/roll.Record.endReplacement", First: "o.Set.Partition = o.Set.Replicas"},
 	}, hasPartition},
 	{"health", "The StatefulSet is marked as converged only after every pod is Ready for the cooldown and healthy, and Kubernetes has finished its update.", "I8", []mutations.Edit{
-		{Func: "pkg/roll.converging", First: "if v.allOnTarget() && v.o.Probed { return v.markConverged(), true }"},
+		{Func: "pkg/roll.converging", First: "if v.o.allOnTarget() && v.o.Probed { return v.markConverged(), true }"},
 	}, hasSeveralMembers},
 	{"candidate", "The leader is moved to an updated pod, if there is one.", "I9", []mutations.Edit{
 		{Func: "pkg/roll.view.prefer", First: "return cmp.Or(trueFirst(v.o.OutdatedAt(a), v.o.OutdatedAt(b)), cmp.Compare(b, a))"},

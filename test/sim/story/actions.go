@@ -98,6 +98,9 @@ func (w *world) applyNew(change func(*template)) {
 
 func (w *world) apply(revision int) {
 	w.previous, w.update = w.update, revision
+	for i := range w.fates {
+		w.fates[i].wokeStale = false // the owner has moved on from the template of the wake
+	}
 	w.records[revision] = trackRecord{} // whoever applies a failed template again wants another try
 	w.specChanged()
 }

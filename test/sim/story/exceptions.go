@@ -32,9 +32,31 @@ var Exceptions = []Exception{
 		},
 	},
 	{
+		"an unready pod holds Kubernetes back", endsAsWell,
+		"Under OrderedReady, Kubernetes creates or removes no pod above an unready one, and P2 forbids stopping that member. " +
+			"The twin had only finished its update before the faults came.",
+		func(w *world, _ int) bool {
+			unready := false
+			for i := range w.replicas {
+				if !w.parallel && unready && !w.votes(i) {
+					return true
+				}
+				unready = unready || w.serves(i) && !w.slots[i].ready
+			}
+			return unready && !w.parallel && w.slots[maxPods-1].exists && w.replicas < maxPods
+		},
+	},
+	{
 		"the owner wakes the set with a failed template", noFailedRevision,
 		"P6 demands the last template, and no member runs that another revision would protect.",
 		func(w *world, i int) bool { return w.fates[i].waking },
+	},
+	{
+		"the owner has just scaled", respectsWaits,
+		"Scaling makes another pod the last member, and others delete it before etcdroll can act.",
+		func(w *world, i int) bool {
+			return w.fates[i].by < byUnlock && w.scaledAt > 0 && w.now-w.scaledAt < timeToAct
+		},
 	},
 	{
 		"the owner adds replicas", noFailedRevision,

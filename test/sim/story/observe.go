@@ -63,8 +63,9 @@ func (w *world) observe(intent roll.Intent) roll.Observed {
 			seen.Ready, seen.Trouble = p.ready, w.trouble(i)
 			seen.Created, seen.ReadyChanged = p.created.time(), p.readyChanged.time()
 			if w.runs(i) {
-				seen.Started = p.starts.time()
+				seen.Started, seen.FirstRun = p.starts.time(), p.starts == p.scheduled+startTakes
 			}
+			seen.SidecarFails = w.sidecarFails(i) && p.hasRun && !w.cannotRun(i)
 			seen.NodeDrained = intent.Kind == roll.Evict && seen.UID == intent.PodUID
 		}
 	}

@@ -89,7 +89,9 @@ func (w *world) violate(property string, index int, how string) {
 // innocence says why the pod needs no repair; "" if it is really broken.
 func (w *world) innocence(i int) string {
 	switch p := &w.slots[i]; {
-	case w.cannotRun(i), p.cutOff, w.templateOf(i).flaw == neverJoins:
+	case w.cannotRun(i), p.cutOff, w.templateOf(i).flaw == neverJoins, w.runs(i) && !w.quorum:
+		return ""
+	case w.update == w.finished && !w.serves(i): // a revert does not wait for a pod of the abandoned template to start
 		return ""
 	case w.runs(i):
 		return pick(p.ready, "a healthy member", "a member in an unready pod")

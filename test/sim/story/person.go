@@ -59,7 +59,8 @@ func (w *world) printedCommand() string {
 	parts := strings.Split(w.status.Message, "run: ")
 	inMessage := parts[len(parts)-1]
 	advice := w.observe(roll.Intent{}).Advice(w.status.Reason)
-	for _, line := range []string{inMessage, w.record.Command, advice.Command} {
+	inEveryHalt := pick(w.status.Phase == roll.PhaseHalted, "kubectl etcdroll resume etcd", "") // kubectl etcdroll status adds it
+	for _, line := range []string{inMessage, w.record.Command, advice.Command, inEveryHalt} {
 		for _, c := range commands {
 			if c.pattern.MatchString(line) {
 				return line

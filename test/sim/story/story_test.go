@@ -10,9 +10,6 @@ import (
 	"testing"
 )
 
-// productHoldsTheProperties is false while pkg/roll is known to fail the stories in testdata/found.txt.
-const productHoldsTheProperties = false
-
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(800) // each decision allocates, and little stays alive
 	m.Run()
@@ -21,7 +18,7 @@ func TestMain(m *testing.M) {
 func judge(t *testing.T, r *report) {
 	t.Helper()
 	t.Log(r)
-	if len(r.failures) > 0 && productHoldsTheProperties {
+	if len(r.failures) > 0 {
 		t.Error("to see a story, run: STORY='...' go test ./test/sim/story -run TestReplay -v")
 	}
 }
@@ -67,29 +64,22 @@ func TestStoriesThatOnceFailedHoldTheProperties(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	kind := "" // each story follows the line that says how it failed
 	for line := range strings.Lines(string(text)) {
 		if line = strings.TrimSpace(line); !strings.Contains(line, ":") || line[0] == '#' {
-			kind = line
-			continue
+			continue // this line says how the next story once failed
 		}
 		s, err := replay(line, nil)
 		switch {
 		case err != nil:
 			t.Errorf("%s: %v", line, err)
-		case productHoldsTheProperties && len(s.ours.violations) > 0:
+		case len(s.ours.violations) > 0:
 			t.Errorf("%q in STORY='%s'", s.ours.violations, line)
-		case !productHoldsTheProperties && !slices.Contains(s.ours.violations, kind):
-			t.Errorf("got %q, want %q in STORY='%s'", s.ours.violations, kind, line)
 		}
 	}
 }
 
 func TestWithoutFaultsBothSidesFinishInEveryConfiguration(t *testing.T) {
 	for _, c := range configs() {
-		if c.rights != allRights && c.onDelete && !productHoldsTheProperties {
-			continue
-		}
 		s, err := replay(c.String()+": apply-minor", nil)
 		if err != nil {
 			t.Fatal(err)

@@ -47,7 +47,7 @@ func (w *world) runTrigger() {
 	send := needsEvent(hold)
 	if send && w.otherFirst && waitsToStart(&o) && (w.has(wave) || !o.Scheduled()) {
 		hold.WaitsFor, hold.MaxRolling = "db/other", pick(w.has(wave), 0, 1)
-		send = needsEvent(hold) && (hold.MaxRolling == 0 || !o.Blocked() || o.Set.Unlocked())
+		send = needsEvent(hold)
 	}
 	w.due, w.gap = w.now+w.gap, min(2*w.gap, day)
 	switch {
@@ -69,7 +69,7 @@ func (w *world) runTrigger() {
 // waitsToStart follows rollout.update in pkg/trigger/fleet.go: only a rollout that has not started gets a hold.
 func waitsToStart(o *roll.Observed) bool {
 	r := &o.Record
-	standsStill := (o.NeedsPerson() || o.Held() || o.Status.WaitsForSchedule()) && !o.Set.Unlocked()
+	standsStill := o.StandsStill() && !o.Set.Unlocked() || o.Held()
 	madeAStep := len(r.Pods) > 0 || r.Step != nil && r.Eviction == nil
 	ranAJob := r.Jobs.Begun() && !o.Blocked()
 	started := !o.Converged() && !standsStill && o.RecordUnfinished() && (madeAStep || ranAJob)

@@ -4,9 +4,31 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
+
+// Hold is what only the trigger knows about a rollout: it sees all StatefulSets, and has the flags of the installation.
+// A hold can forbid steps, and never allows one. The record keeps it, so that it also binds the events of others.
+type Hold struct {
+	RequireApproval bool   `json:"requireApproval,omitempty"` // a missing approval approves nothing
+	WaitsFor        string `json:"waitsFor,omitempty"`        // NAMESPACE/NAME of a StatefulSet that comes first
+	MaxRolling      int    `json:"maxRolling,omitempty"`      // the limit that is reached; 0 if WaitsFor has a lower wave
+}
+
+// Hold returns the hold of the event, or else the recorded one.
+func (o Observed) Hold() Hold {
+	switch {
+	case o.Intent.Hold != nil:
+		return *o.Intent.Hold
+	case o.ownsRecord():
+		return o.Record.Hold
+	}
+	return Hold{}
+}
+
+// Held says that the record makes the rollout wait for another StatefulSet.
+func (o Observed) Held() bool {
+	return o.RecordUnfinished() && o.Record.Hold.WaitsFor != ""
+}
 
 // Schedule is what the settings say about the time of a restart. The zero value allows any time.
 type Schedule struct {
@@ -48,47 +70,6 @@ func (o Observed) Scheduled() bool {
 	return current && !approved && (o.Record.WaitsUntil.IsZero() || o.Now.Before(o.Record.WaitsUntil))
 }
 
-// recordedSchedule lets the trigger, which knows no settings, stay silent until the wait is over. A change of a pod still
-// causes an event, because a repair does not wait.
-func recordedSchedule(v *view) (Decision, bool) {
-	if !v.o.OnlyMetadata || !v.o.Scheduled() {
-		return Decision{}, false
-	}
-	return v.done(v.o.Status.Reason, v.o.Status.Message), true
-}
-
-// scheduledRestart delays the restart of a healthy member. It comes after the rules that repair.
-func scheduledRestart(v *view) (Decision, bool) {
-	next := v.nextPod()
-	name := v.o.Set.PodName(next)
-	held, until := v.lastMemberHeld(next)
-	var d Decision
-	switch opens := v.o.Schedule.Opens; {
-	case slices.ContainsFunc(v.o.Pods, func(p guard.Pod) bool { return !p.Usable() }) && !v.judge(guard.Plan{Pod: next}).Allows():
-		return Decision{}, false // the gates report it, and an alert follows
-	case held && until.IsZero():
-		d = v.step(StepNote, ReasonLastMemberHeld, next, name+" is the last member, and waits for approval; to approve, run: "+v.approveCommand())
-	case held:
-		d = v.step(StepNote, ReasonLastMemberHeld, next, fmt.Sprintf("%s is the last member, and waits until %s; to continue earlier, run: %s",
-			name, OpeningText(until.UTC()), v.approveCommand()))
-	case !opens.IsZero() && !v.o.OutOfSpace(): // without space, etcd accepts no writes until the restarts
-		until = opens
-		d = v.step(StepNote, ReasonWaitingForWindow, next, name+" is next; the next window opens "+OpeningText(opens))
-	case v.o.Status.WaitsForSchedule(): // or the trigger would stay silent
-		return v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for its time"), true
-	default:
-		return Decision{}, false
-	}
-	d.Outcome, d.After, d.Write.Status.Phase = Done, 0, PhasePending
-	r := &d.Write.Record
-	r.WaitsUntil, r.BlockedBy, r.About = until.UTC(), nil, nil
-	r.RecentRevisions = latest(1, r.RecentRevisions) // templates that come and go now restart no member
-	if d.Write.Status.equalExceptMessage(v.o.Status) && until.Equal(v.o.Record.WaitsUntil) && v.rec.Target == v.o.Record.Target {
-		d.Write, d.Step = nil, NoStep
-	}
-	return d, true
-}
-
 // lastMemberHeld says whether this pod must wait, and until when; for an approval, the time is zero. The time counts from
 // the latest start of another member, so a member that crashes on the new template begins it again.
 func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
@@ -111,20 +92,7 @@ func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
 // rollout. These differ if the template changes again in between. Going back to that template has no last member,
 // because the hold exists to keep this way open.
 func (v *view) isLastMember(index int) bool {
-	finished := v.lastFinishedRevision()
+	finished := v.rec.Base
 	stillRunIt := slices.DeleteFunc(v.o.Outdated(), func(i int) bool { return v.o.Pod(i).Revision != finished })
-	return finished != v.target() && (len(v.o.Outdated()) == 1 || slices.Equal(stillRunIt, []int{index}))
-}
-
-func (v *view) lastFinishedRevision() string {
-	for _, earlier := range slices.Backward(v.rec.History) {
-		if !earlier.Superseded {
-			return earlier.Target
-		}
-	}
-	return ""
-}
-
-func (v *view) approveCommand() string {
-	return fmt.Sprintf("kubectl etcdroll approve %s -n %s", v.o.Set.Name, v.o.Set.Namespace)
+	return finished != v.target() && (len(v.o.Outdated()) <= 1 || slices.Equal(stillRunIt, []int{index}))
 }

@@ -1,0 +1,48 @@
+package roll
+
+import (
+	"fmt"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// scaledToZero prepares for the return of a StatefulSet without pods, once. No member is left that a lock could
+// protect, and the owner may come back with a new template or a restored cluster. So the partition becomes 0, and the
+// record forgets the members and all that has happened to them.
+func scaledToZero(v *view) (Decision, bool) {
+	set := v.o.Set
+	if set.Replicas != 0 || set.StatusReplicas != 0 || !set.StatusCurrent() || v.rec.Asleep {
+		return Decision{}, false
+	}
+	d := v.step(StepNote, ReasonStatefulSetUnsupported, noPod, "the StatefulSet is scaled to 0; if its manifest sets the partition, "+
+		"apply a new template before you raise the replicas, or the pods start with the old one")
+	if set.Strategy == guard.RollingUpdate && set.Partition != 0 {
+		d.Step, d.Write.Partition, d.Write.SetPartition = StepLock, 0, true
+	}
+	r := &d.Write.Record
+	if !r.Done {
+		*r = r.newRollout(v.o)
+		d.Outcome, d.Write.Status.Phase, r.BlockedBy = Blocked, PhaseBlocked, []string{string(guard.StatefulSetSupported)}
+	} else {
+		d.Reason, d.Write.Status = ReasonConverged, v.o.Status
+		d.Write.Status.Message = d.Message
+	}
+	r.Cluster, r.Members, r.Starts, r.Revisions, r.BrokenLink = 0, nil, nil, nil, nil
+	r.FirstTerm, r.Term, r.UnconfirmedMove, r.Step, r.Eviction, r.Promotion = 0, 0, nil, nil, nil, nil
+	r.Asleep, r.Woke = true, false
+	return d, true
+}
+
+const wakePurpose = "the pods came back from 0 replicas with an old template, as they do if the manifest sets the partition; " +
+	"if they must start with the new one, stop all members and start them again; for that, run"
+
+// wakeCommand goes through 0 replicas, where Kubernetes makes the new revision the current one. It is "" unless this
+// rollout has begun with pods that woke on an old template, and has replaced none of them.
+func (v *view) wakeCommand() string {
+	if !v.rec.Woke || len(v.rec.Pods) > 0 || len(v.o.Outdated()) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("kubectl -n %[1]s scale statefulset %[2]s --replicas=0 && "+
+		"kubectl -n %[1]s wait statefulset %[2]s --for=jsonpath='{.status.replicas}'=0 --timeout=10m && "+
+		"kubectl -n %[1]s scale statefulset %[2]s --replicas=%[3]d", v.o.Set.Namespace, v.o.Set.Name, v.o.Set.Replicas)
+}

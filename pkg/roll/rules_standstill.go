@@ -1,0 +1,108 @@
+package roll
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// onlyAHint keeps an event that knows no holds from starting or resuming a rollout. The trigger sees the same change.
+func onlyAHint(v *view) (Decision, bool) {
+	underWay := len(v.rec.Pods) > 0 && !v.o.StandsStill()
+	if v.o.Intent.Kind != Hint || underWay || len(v.o.Outdated()) == 0 {
+		return Decision{}, false
+	}
+	return v.done(ReasonStaleEvent, "only an event of the trigger starts a rollout"), true
+}
+
+// waitsForAPerson reports what even a repair waits for. Every cause does, so no member has to be asked.
+func waitsForAPerson(v *view) (Decision, bool) {
+	switch w := v.waitOf(task{noPod, repair}); w {
+	case noWait:
+		return Decision{}, false
+	case forHalt:
+		return v.halted(), true
+	default:
+		return v.standStill(w, noPod), true
+	}
+}
+
+// recordedWait lets the trigger, which knows no settings and no members, stay silent until the wait is over. A change of a
+// pod still causes an event, because a repair does not wait.
+func recordedWait(v *view) (Decision, bool) {
+	sameHold := v.o.Held() && v.rec.Hold == v.o.Record.Hold && v.rec.Target == v.o.Record.Target && len(v.o.Outdated()) > 0
+	held := sameHold && v.o.Status.Phase == PhasePending && !v.o.Status.WaitsForSchedule()
+	if !v.o.OnlyMetadata || !held && !(v.o.Scheduled() && v.rec.Hold.WaitsFor == "") {
+		return Decision{}, false
+	}
+	return v.done(v.o.Status.Reason, v.o.Status.Message), true
+}
+
+// waitsForItsTurn reports what the table makes the next pod wait for, and when this is over. Jobs come after the gates.
+func waitsForItsTurn(v *view) (Decision, bool) {
+	w := v.waitOf(v.next)
+	waits := w != noWait && w != forJobs
+	switch {
+	case !waits && v.o.Status.Phase == PhasePending: // or the trigger would stay silent
+		return v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time"), true
+	case !waits:
+		return Decision{}, false
+	case slices.ContainsFunc(v.o.Pods, func(p guard.Pod) bool { return !p.Usable() }): // Pending would raise no alert
+		strict := v.o.Snapshot
+		strict.Serving = nil
+		verdict := guard.Judge(strict, guard.HealthOnly).For(guard.ForHealth)
+		_, _, why, _ := v.describe(w, v.next.pod)
+		return v.blockWithWayOut(v.gateReason(verdict), verdict, explain(verdict)+"; "+why), true
+	case w == forLimit && v.o.Blocked() && (len(v.rec.BlockedBy) == 0 || !v.judge(v.o.planFor(v.next.pod)).Allows()):
+		// Blocked rollouts take turns to try again. If each showed that another one is trying, their phases would flap.
+		d := v.wait(v.o.Status.Reason, noPod, 2*time.Second, v.o.Status.Message)
+		d.Outcome = Blocked
+		return d, true
+	}
+	return v.standStill(w, v.next.pod), true
+}
+
+// describe says how the status shows a wait. Pending is a phase of its own, because tools count Rolling as a running
+// rollout, and take Blocked for a fault and Paused for the act of a person.
+func (v *view) describe(w wait, index int) (_ Phase, _ Reason, message string, until time.Time) {
+	name, hold := v.o.Set.PodName(index), v.rec.Hold
+	switch w {
+	case forHalt:
+		return PhaseHalted, v.o.Status.Reason, "the rollout is halted; change the template, or run: " + v.pluginCommand("resume"), until
+	case forPause:
+		return PhasePaused, ReasonPaused, "paused by the annotation etcdroll.dev/paused; to continue, run: " + v.pluginCommand("resume"), until
+	case forApproval:
+		return PhasePaused, ReasonNotApproved, "the annotation etcdroll.dev/approved does not name the revision in status.updateRevision", until
+	case forWave:
+		return PhasePending, ReasonWaitingForWave, hold.WaitsFor + " has a lower wave, and has not finished its rollout", until
+	case forLimit:
+		return PhasePending, ReasonWaitingForTurn, fmt.Sprintf("%s comes first, because --max-rolling is %d", hold.WaitsFor, hold.MaxRolling), until
+	case forWindow:
+		return PhasePending, ReasonWaitingForWindow, name + " is next; the next window opens " + OpeningText(v.o.Schedule.Opens), v.o.Schedule.Opens
+	}
+	message = name + " is the last member, and waits for approval; to approve, run: "
+	if _, until = v.lastMemberHeld(index); !until.IsZero() {
+		message = name + " is the last member, and waits until " + OpeningText(until.UTC()) + "; to continue earlier, run: "
+	}
+	return PhasePending, ReasonLastMemberHeld, message + v.pluginCommand("approve"), until
+}
+
+// standStill notes the wait on the StatefulSet, once. No event follows until something changes or its time is over.
+func (v *view) standStill(w wait, index int) Decision {
+	phase, reason, message, until := v.describe(w, index)
+	if command := v.wakeCommand(); command != "" {
+		message += "; " + wakePurpose + ": " + command
+	}
+	d := v.step(StepNote, reason, index, message)
+	d.Outcome, d.After, d.Write.Status.Phase = Done, 0, phase
+	r, stored := &d.Write.Record, v.o.Record
+	r.WaitsUntil, r.About = until.UTC(), nil
+	r.RecentRevisions = latest(1, r.RecentRevisions) // templates that come and go now restart no member
+	sameWait := until.Equal(stored.WaitsUntil) && r.Hold == stored.Hold && r.Target == stored.Target || phase == PhasePaused
+	if sameWait && d.Write.Status.equalExceptMessage(v.o.Status) {
+		d.Write, d.Step = nil, NoStep
+	}
+	return d
+}

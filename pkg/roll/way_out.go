@@ -1,0 +1,117 @@
+package roll
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// blockWithWayOut reports gates that do not pass. If waiting may not help, the message ends with a command that does.
+func (v *view) blockWithWayOut(r Reason, verdict guard.Verdict, message string) Decision {
+	d, index, quorum := v.report(r, v.next.pod, verdict, message), v.podForAPerson(), v.o.hasQuorum()
+	if v.membersWereExchanged() {
+		return v.withCommand(d, "if you have restored the cluster or replaced the member, run",
+			fmt.Sprintf("kubectl -n %s annotate statefulset %s etcdroll.dev/rollout-", v.o.Set.Namespace, v.o.Set.Name))
+	}
+	if index == noPod {
+		return v.withCommand(d, wakePurpose, v.wakeCommand())
+	}
+	plan := guard.Plan{Pod: index, PodBroken: true}
+	for i := range v.o.Set.PodCount() {
+		if !v.o.Member(i).Reached || quorum && !serves(v.o.Member(i)) {
+			plan = plan.Despite(i)
+		}
+	}
+	// The deletion of a pod whose member does not serve costs no voter. So once the other gates have had time to pass,
+	// or cannot pass for want of a quorum, only the template must be safe.
+	stop := v.rec.openStop()
+	verdict, urgent := v.judge(plan), !quorum || stop.Phase == PhaseBlocked && v.since(stop.From) >= v.o.Limits.HealthTimeout
+	if urgent {
+		verdict = verdict.Only(guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported)
+	}
+	name, certain := v.o.Set.PodName(index), index == v.next.pod && v.o.state(index).down()
+	switch {
+	case certain && urgent && v.deletionHelps(index) && !v.o.RecreatesWithNewTemplate():
+		return v.withCommand(d, name+" is broken; to have Kubernetes create it from the current revision, run", v.deleteCommand(index))
+	case !verdict.Allows():
+		return v.unlessReported(d)
+	case v.o.RecreatesWithNewTemplate() || !certain || quorum || v.waitOf(v.next) != noWait:
+	case v.o.MayDelete == guard.Unknown:
+		return v.readRights(index)
+	case v.mayPromote():
+		return v.promote(index)
+	}
+	return v.withCommand(d, "if "+name+" needs the new template, run", v.repairCommand(index))
+}
+
+// podForAPerson is a pod that the new template may cure, and that etcdroll does not replace itself: it deletes none
+// while a gate fails, and none that is Ready without serving. If no member serves, the fault may be in the network of the
+// function, so silence alone is no evidence.
+func (v *view) podForAPerson() int {
+	quorum, found := v.o.hasQuorum(), noPod
+	if pod := v.o.Pod(v.next.pod); v.o.planFor(v.next.pod).PodBroken && (quorum || !pod.Exists || pod.Trouble != guard.NoTrouble) {
+		return v.next.pod
+	}
+	for i, pod := range slices.Backward(v.o.Pods) {
+		m, state := v.o.Member(i), v.o.state(i)
+		neverWorked := v.o.base() != "" && pod.Revision != v.o.base()
+		fails := m.Reached || (m.Problem == guard.Unreachable || m.Problem == guard.TimedOut) && (quorum || neverWorked)
+		switch {
+		case v.o.heldBack(i):
+		case !quorum && state == podWaiting && !m.Reached: // it may bring the quorum back
+			return noPod
+		case v.o.lacksTarget(i) && (fails && (state == podSilent || !quorum) || state.down() && !pod.Exists):
+			found = i
+		}
+	}
+	return found
+}
+
+// membersWereExchanged says that the members agree with each other, and not with what the record remembers.
+func (v *view) membersWereExchanged() bool {
+	fresh := v.o.Snapshot
+	fresh.Baseline = guard.Baseline{}
+	return membershipMatches(fresh) && !membershipMatches(v.o.Snapshot)
+}
+
+func membershipMatches(s guard.Snapshot) bool {
+	return guard.JudgeGate(guard.MembershipMatches, s, guard.HealthOnly).Passed
+}
+
+// withCommand ends the message of a report with a command for a person, and makes it a block.
+func (v *view) withCommand(d Decision, purpose, command string) Decision {
+	if command != "" {
+		const room = 1000 // the annotation cuts a long message at its end
+		if text := []rune(d.Message); len(text) > room {
+			d.Message = string(text[:room]) + "..."
+		}
+		d.Message += "; " + purpose + ": " + command
+		d.Write.Status.Message, d.Write.Record.Command = d.Message, command
+	}
+	return v.unlessReported(d)
+}
+
+func (v *view) deleteCommand(index int) string {
+	return fmt.Sprintf("kubectl -n %s delete pod %s", v.o.Set.Namespace, v.o.Set.PodName(index))
+}
+
+// repairCommand gives the new template to this pod, and lets Kubernetes replace no other one. It is "" if a shell could
+// interpret the name of the revision, which comes from a field that people can write.
+func (v *view) repairCommand(index int) string {
+	promote := fmt.Sprintf(`kubectl -n %s patch statefulset %s --subresource=status --type=merge -p '{"status":{"currentRevision":"%s"}}'`,
+		v.o.Set.Namespace, v.o.Set.Name, v.target())
+	switch {
+	case v.o.RecreatesWithNewTemplate():
+		return v.deleteCommand(index)
+	case !guard.IsPlainName(v.target()):
+		return ""
+	case !v.o.Pod(index).Exists:
+		return promote
+	}
+	return promote + " && " + v.deleteCommand(index)
+}
+
+func (v *view) pluginCommand(verb string) string {
+	return fmt.Sprintf("kubectl etcdroll %s %s -n %s", verb, v.o.Set.Name, v.o.Set.Namespace)
+}

@@ -1,0 +1,21 @@
+package story
+
+import (
+	"flag"
+	"fmt"
+	"testing"
+
+	"github.com/etcdroll/etcdroll/test/measure"
+)
+
+var update = flag.Bool("update", false, "write the exceptions into docs/evidence.md")
+
+func TestTheDocumentShowsEveryException(t *testing.T) {
+	table := "| property | exception | why |\n|---|---|---|\n"
+	for _, e := range Exceptions {
+		table += fmt.Sprintf("| %s | %s | %s |\n", e.Property, e.Name, e.Reason)
+	}
+	if err := measure.CheckFigures("../../../docs/evidence.md", "exceptions", table, *update); err != nil {
+		t.Error(err)
+	}
+}
