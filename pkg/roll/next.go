@@ -2,6 +2,7 @@ package roll
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -79,7 +80,8 @@ func Next(o Observed) Decision {
 // decision has no write, but the annotations show something outdated, finish adds a write for
 // them.
 func (v *view) finish(d Decision) Decision {
-	d.WatchesPods = v.o.StandsStill() || v.o.Record.Promotion != nil
+	haltFollowsPods := v.templateHalted() || v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason)
+	d.WatchesPods = haltFollowsPods || v.o.Status.Phase == PhasePending || v.o.Record.Promotion != nil || v.wouldGetUnusedRevision()
 	switch {
 	case d.Write != nil || d.Needs != "":
 	case d.Outcome == Waiting && v.o.Status.Phase == PhasePaused && !v.o.NeedsPerson() && v.o.Set.StatusCurrent():

@@ -54,7 +54,7 @@ func (v *view) setCurrentRevision(revision string, index int, message string) De
 // each change of a pod instead.
 func wrongRevision(v *view) (Decision, bool) {
 	current := v.o.Set.CurrentRevision
-	inDoubt := v.rec.Promotion != nil || current == v.target() && v.withheld() || v.allHaveLeft(current)
+	inDoubt := v.rec.Promotion != nil || current == v.target() && v.withheld() || v.allHaveLeft()
 	if v.o.Set.Strategy != guard.RollingUpdate || v.o.OnlyMetadata || !inDoubt {
 		return Decision{}, false
 	}
@@ -101,7 +101,7 @@ func (v *view) wantedRevision() string {
 	}
 	// Kubernetes is about to do this by itself, but a higher cluster version of etcd makes each second count.
 	upgraded := slices.ContainsFunc(v.o.Members, func(m guard.Member) bool { return m.Reached && minorOf(m) != v.rec.OldVersion })
-	if v.allHaveLeft(current) && v.worksOn(v.target()) && upgraded {
+	if v.allHaveLeft() && v.worksOn(v.target()) && upgraded {
 		return v.target()
 	}
 	return current
@@ -127,11 +127,10 @@ func (r *Record) noteOldVersion(o Observed) {
 	}
 }
 
-// allHaveLeft says that etcd runs in every pod, and in none on this revision.
-func (v *view) allHaveLeft(revision string) bool {
-	return len(v.o.Pods) > 0 && !slices.ContainsFunc(v.o.Pods, func(p guard.Pod) bool {
-		return p.Revision == revision || p.Started.IsZero() || v.o.Set.Outdated(p) && !p.Ready
-	})
+// allHaveLeft says that etcd runs in every pod, and in none on the current revision.
+func (v *view) allHaveLeft() bool {
+	unsettled := func(p guard.Pod) bool { return p.Started.IsZero() || v.o.Set.Outdated(p) && !p.Ready }
+	return len(v.o.Pods) > 0 && v.wouldGetUnusedRevision() && !slices.ContainsFunc(v.o.Pods, unsettled)
 }
 
 // worksOn says that a member serves on this revision. Without a quorum none can, so an answer is enough.

@@ -20,12 +20,12 @@ func scaledToZero(v *view) (Decision, bool) {
 		d.Step, d.Write.Partition, d.Write.SetPartition = StepLock, 0, true
 	}
 	r := &d.Write.Record
-	if !r.Done {
-		*r = r.newRollout(v.o)
-		d.Outcome, d.Write.Status.Phase, r.BlockedBy = Blocked, PhaseBlocked, []string{string(guard.StatefulSetSupported)}
-	} else {
+	if r.Done {
 		d.Reason, d.Write.Status = ReasonConverged, v.o.Status
 		d.Write.Status.Message = d.Message
+	} else {
+		*r = r.newRollout(v.o)
+		d.Outcome, d.Write.Status.Phase, r.BlockedBy = Blocked, PhaseBlocked, []string{string(guard.StatefulSetSupported)}
 	}
 	r.Cluster, r.Members, r.Starts, r.Revisions, r.BrokenLink = 0, nil, nil, nil, nil
 	r.FirstTerm, r.Term, r.UnconfirmedMove, r.Step, r.Eviction, r.Promotion = 0, 0, nil, nil, nil, nil

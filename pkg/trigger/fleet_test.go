@@ -137,8 +137,10 @@ func TestABlockedRolloutStaysBlockedWhileAnotherOneRuns(t *testing.T) {
 			setPhaseAndRecord(set, roll.PhaseBlocked, `{"uid":"prod/b","seq":2,"target":"template2"}`)
 		})
 		time.Sleep(time.Hour)
-		sim.wantHolds(t, "prod/b")
-		sim.wantSendTimes(t, "prod/b")
+		sim.wantSendTimes(t, "prod/b") // only events with the hold, which still allow a repair
+		if _, b, _ := sim.Observe("prod/b", time.Now()); !b.Blocked() || !b.Held() {
+			t.Errorf("status %+v, hold %+v", b.Status, b.Record.Hold)
+		}
 	})
 }
 
