@@ -15,7 +15,7 @@
 //
 //   - ready: Ready, and its member serves.
 //   - serving: its member serves, and it is unready with trouble, under NOSPACE, or for HealthTimeout. It counts as up.
-//   - silent: its member does not serve, but it is Ready, or something else explains why not. Only a person replaces it.
+//   - silent: its member does not serve, but the pod is Ready, or a sidecar or NOSPACE keeps it unready. A person gets a command.
 //   - broken: its member does not serve, and etcd is in a crash loop, or the owner has reverted its template, or it has
 //     been unready for HealthTimeout and is older than ReadyTimeout, or it has been missing for ReadyTimeout.
 //   - stalled: not broken yet, but with trouble, unready for HealthTimeout, or missing for ReplaceWindow.
@@ -23,10 +23,10 @@
 //
 // # Permit (table.go)
 //
-// Of the outdated pods, the lowest broken one is next, with the cause repair. A stalled one is next only if it has to
-// wait for nothing. Then come serving pods, and then the highest. Their cause is routine, or space under NOSPACE. The
-// table says what each cause waits for. A wait for a person shows as Halted or Paused. Other waits show as Pending, or
-// as Blocked while a pod is not Ready. Then the gates must pass (else Blocked), then the Jobs, and a leader hands over.
+// Of the outdated pods, the lowest broken one is next, with the cause repair. All others have the cause routine, or space
+// under NOSPACE: a stalled pod if the table lets it go at once, else the highest; unready pods before Ready ones; and if
+// etcdroll deletes them, the leader last. A wait for a person shows as Halted or Paused; other waits of the table as Pending,
+// or as Blocked while a pod is not Ready. Then the gates must pass (else Blocked), then the Jobs, and a leader hands over.
 //
 // # Act (way.go)
 //
