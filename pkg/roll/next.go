@@ -80,8 +80,8 @@ func Next(o Observed) Decision {
 // decision has no write, but the annotations show something outdated, finish adds a write for
 // them.
 func (v *view) finish(d Decision) Decision {
-	haltFollowsPods := v.templateHalted() || v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason)
-	d.WatchesPods = haltFollowsPods || v.o.Status.Phase == PhasePending || v.o.Record.Promotion != nil || v.wouldGetUnusedRevision()
+	d.WatchesPods = v.o.Status.Phase == PhasePending || v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason) || v.templateHalted() ||
+		v.o.Record.Promotion != nil || v.wouldGetUnusedRevision() || v.o.Set.CurrentRevision == v.target() && len(v.o.Outdated()) > 0
 	switch {
 	case d.Write != nil || d.Needs != "":
 	case d.Outcome == Waiting && v.o.Status.Phase == PhasePaused && !v.o.NeedsPerson() && v.o.Set.StatusCurrent():

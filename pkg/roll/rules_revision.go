@@ -129,8 +129,8 @@ func (r *Record) noteOldVersion(o Observed) {
 
 // allHaveLeft says that etcd runs in every pod, and in none on the current revision.
 func (v *view) allHaveLeft() bool {
-	unsettled := func(p guard.Pod) bool { return p.Started.IsZero() || v.o.Set.Outdated(p) && !p.Ready }
-	return len(v.o.Pods) > 0 && v.wouldGetUnusedRevision() && !slices.ContainsFunc(v.o.Pods, unsettled)
+	mayBeThere := func(p guard.Pod) bool { return p.Revision == v.o.Set.CurrentRevision || p.Started.IsZero() }
+	return len(v.o.Pods) > 0 && !slices.ContainsFunc(v.o.Pods, mayBeThere)
 }
 
 // worksOn says that a member serves on this revision. Without a quorum none can, so an answer is enough.

@@ -15,7 +15,7 @@
 //   - P5: a pod that needs no repair gets the new template from etcdroll only after everything that it must wait for:
 //     pause, approval, other StatefulSets, window, last member, rehearsal and hooks.before. As the manual says, NOSPACE
 //     waits for no other StatefulSet, window or hold. A pod that others delete gets the new template under OnDelete, and
-//     once a real repair has needed it.
+//     once a real repair or an unready sidecar has needed it.
 //   - P6: pods that wake from 0 replicas get the last template. If the manifest has a partition, a way out is printed.
 //
 // oracle.go and ending.go judge them by the truth of the world. [Exceptions] lists where they cannot hold.

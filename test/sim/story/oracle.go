@@ -45,7 +45,7 @@ type oracle struct {
 	finished          int     // the revision that etcdroll last reported as converged
 	backedUp          int     // the revision for which hooks.before has passed
 	currentByEtcdroll bool    // it has written the current revision, or has printed the command for that
-	repairedWith      int     // the revision that became current for a pod that was really broken
+	repairedWith      int     // the revision that became current for a pod that was really broken, or that it cures
 	upgradedAt        seconds // when the cluster version rose
 	emptySince        seconds // since when there is no pod at 0 replicas; 0 otherwise
 	wokeWith          int     // the template at the last wake from 0 replicas
@@ -243,7 +243,7 @@ func (w *world) judgeWrite(write *roll.Write) {
 func (w *world) setCurrent(revision int) {
 	w.current, w.currentByEtcdroll = revision, true
 	for i := range w.replicas {
-		if p := &w.slots[i]; p.uid != 0 && p.revision != revision && p.gone == 0 && w.innocence(i) == "" || w.alarm {
+		if p := &w.slots[i]; p.uid != 0 && p.revision != revision && p.gone == 0 && (w.innocence(i) == "" || w.sidecarFails(i)) || w.alarm {
 			w.repairedWith = revision
 		}
 	}
