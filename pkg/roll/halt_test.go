@@ -65,3 +65,20 @@ func TestAPodThatIsBackOnTheOldTemplateDoesNotEndTheCause(t *testing.T) {
 		t.Errorf("status %+v", o.Status)
 	}
 }
+
+// A person may read the message hours later, when the quorum needs that member.
+func TestAHaltWithdrawsItsCommandToDeleteAPodThatHasRecovered(t *testing.T) {
+	halted := afterStep(with(outdated(3), crashing(2), func(o *Observed) { o.MayDelete = guard.No }))
+	if !halted.Halted() || !strings.HasSuffix(afterStep(halted).Status.Message, "delete pod etcd-2") {
+		t.Fatalf("status %+v", halted.Status)
+	}
+	for name, o := range map[string]Observed{
+		"another pod is down": afterStep(with(halted, recovered(2), crashing(1))),
+		"another fails later": afterStep(afterStep(afterStep(with(halted, recovered(2))), crashing(1))),
+		"it was replaced":     afterStep(with(halted, later(time.Minute), comesBack(2))),
+	} {
+		if !o.Halted() || !strings.HasSuffix(o.Status.Message, resumeCommand) || !Next(o).NothingToDo() {
+			t.Errorf("%s: %+v", name, o.Status)
+		}
+	}
+}

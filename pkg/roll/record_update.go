@@ -144,8 +144,7 @@ func (r *Record) endEviction(o Observed) {
 // noteReadyPods records when the replaced pods became Ready, for the summary.
 func (r *Record) noteReadyPods(s guard.Snapshot) {
 	for i, times := range r.Pods {
-		pod := s.Pod(i)
-		if times.Ready.IsZero() && s.Up(i) && pod.Revision == r.Target {
+		if pod := s.Pod(i); times.Ready.IsZero() && s.Up(i) && pod.Revision == r.Target {
 			times.Ready = pod.ReadyChanged
 			r.Pods[i] = times
 		}

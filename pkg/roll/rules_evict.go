@@ -155,8 +155,7 @@ func (v *view) afterEviction(index int) (s guard.Snapshot, revision string) {
 // confirm anything. Only a new pod can end the interruption.
 func (v *view) alreadyInterrupted(index int) bool {
 	for i := range v.o.Set.PodCount() {
-		isDown := !v.o.Member(i).Reached
-		if isDown != (i == index) {
+		if v.o.Member(i).Reached == (i == index) {
 			return false
 		}
 	}

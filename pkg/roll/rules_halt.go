@@ -15,9 +15,6 @@ type Recovery struct {
 	AutoResume  bool   `json:"autoResume,omitempty"` // and the rollout waits only for the other gates
 }
 
-// waitsForMembers says that the next change will show in no pod, so that the trigger must go on sending events.
-func (r *Recovery) waitsForMembers() bool { return r != nil && (!r.Healthy || r.AutoResume) }
-
 // CauseGone says that the rollout is halted, and that only the resume is missing.
 func (o Observed) CauseGone() bool {
 	recovery := o.Record.Recovery
@@ -77,10 +74,14 @@ func (v *view) templateHalted() bool {
 func (v *view) watchHalt() Decision {
 	stored := v.rec.Recovery
 	switch {
-	case v.o.OnlyMetadata && stored.waitsForMembers():
+	case v.o.OnlyMetadata && stored != nil && (!stored.Healthy || stored.AutoResume): // the next change will show in no pod
 		return v.readFirst(Members)
 	case v.o.OnlyMetadata:
 		return v.reportRecovery(stored)
+	case v.deletionIsOutdated():
+		d := v.withSameStatus(v.step(StepNote, ReasonDeleteNeeded, noPod, "the pod has recovered or was replaced; to resume, run: "+v.pluginCommand("resume")))
+		d.Write.Status.Message, d.Write.Record.About = d.Message, nil
+		return d
 	case !slices.Contains(haltsAboutAPod, v.o.Status.Reason) || slices.ContainsFunc(v.o.Pods, isDown):
 		return v.reportRecovery(nil)
 	case !v.o.Probed:
@@ -100,6 +101,13 @@ func (v *view) watchHalt() Decision {
 		return v.resume(", because its cause is gone and all gates pass (autoResume)")
 	}
 	return v.reportRecovery(&now)
+}
+
+// deletionIsOutdated says that the halt still asks a person to delete a pod, which may now cost the quorum.
+func (v *view) deletionIsOutdated() bool {
+	return v.o.Status.Reason == ReasonDeleteNeeded && v.rec.Recovery == nil && slices.ContainsFunc(v.rec.About, func(i int) bool {
+		return v.o.Pod(i).Created.After(v.rec.openStop().From) || !v.o.state(i).down() && v.o.state(i) != podWaiting
+	})
 }
 
 // podOfHaltRecovered is asked when all pods are Ready. A pod that is back on an older revision says nothing about the

@@ -95,13 +95,10 @@ func (v *view) beforeHasPassed() bool {
 
 // dueAfterEach returns the hook for a pod that this rollout has replaced, and that has not passed it yet.
 func (v *view) dueAfterEach() (job Job, due bool) {
-	if v.o.Limits.AfterEachHook == "" {
-		return Job{}, false
-	}
 	for i := range v.o.Set.PodCount() {
 		times, replaced := v.rec.Pods[i]
 		if (replaced && times.AfterEach.IsZero() || slices.Contains(v.rec.Jobs.Owed, i)) && v.hasNewPod(i) {
-			return Job{Kind: JobAfterEach, Index: i, CronJob: v.o.Limits.AfterEachHook}, true
+			return Job{Kind: JobAfterEach, Index: i, CronJob: v.o.Limits.AfterEachHook}, v.o.Limits.AfterEachHook != ""
 		}
 	}
 	return Job{}, false
@@ -132,7 +129,7 @@ func (v *view) createJob(job Job) Decision {
 		return v.withLatestWords(v.report(ReasonJobRefused, job.Index, nil, job.Describe(v.o.Set)+" cannot start: "+draft.Problem))
 	}
 	job.Announced = v.o.Now
-	d := v.step(StepCreateJob, job.reason(), job.Index, v.running(job))
+	d := v.step(StepCreateJob, job.reason(), job.Index, job.Describe(v.o.Set)+" runs as Job "+job.Name)
 	d.Effect = Effect{Kind: CreateJob, Job: job.Name}
 	r := &d.Write.Record
 	r.Jobs.Current = &job
@@ -148,8 +145,6 @@ func (v *view) retries(job Job) bool {
 	result := v.lastRehearsal(job)
 	return job.Kind == JobRehearsal && result != nil && result.Failure != ""
 }
-
-func (v *view) running(job Job) string { return job.Describe(v.o.Set) + " runs as Job " + job.Name }
 
 // awaitJob says what the rollout waits for. watchJob has read the Job, and has recorded any result.
 func (v *view) awaitJob(job Job) Decision {
@@ -177,7 +172,7 @@ func (v *view) awaitJob(job Job) Decision {
 		}
 		return d
 	}
-	message := v.running(job)
+	message := job.Describe(v.o.Set) + " runs as Job " + job.Name
 	if status.Words != "" {
 		message += ": " + status.Words
 	}

@@ -43,8 +43,7 @@ func recordedWait(v *view) (Decision, bool) {
 // waitsForItsTurn reports what the table makes the next pod wait for, and when this is over. Jobs come after the gates.
 func waitsForItsTurn(v *view) (Decision, bool) {
 	w := v.waitOf(v.next)
-	waits := w != noWait && w != forJobs
-	switch {
+	switch waits := w != noWait && w != forJobs; {
 	case !waits && v.o.Status.Phase == PhasePending: // or the trigger would stay silent
 		return v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time"), true
 	case !waits:
