@@ -19,11 +19,11 @@ func onlyAHint(v *view) (Decision, bool) {
 
 // waitsForAPerson reports what even a repair waits for. Every cause does, so no member has to be asked.
 func waitsForAPerson(v *view) (Decision, bool) {
-	switch w := v.waitOf(task{noPod, repair}); w {
-	case noWait:
-		return Decision{}, false
-	case forHalt:
+	switch w := v.waitOf(task{noPod, repair}); {
+	case w == forHalt:
 		return v.halted(), true
+	case w == noWait, v.rec.Promotion != nil && v.rec.Step.replaces(): // only the end of this step can prove the template
+		return Decision{}, false
 	default:
 		return v.standStill(w, noPod), true
 	}

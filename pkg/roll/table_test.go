@@ -215,3 +215,14 @@ func TestTheEndOfAPauseShowsDuringACooldown(t *testing.T) {
 		t.Errorf("status %+v, then %s", o.Status, Next(o))
 	}
 }
+
+// No event would come at the end of the cool-down, so the repaired pod would get the old template if it were deleted.
+func TestAPauseLetsARepairProveItsTemplate(t *testing.T) {
+	o := afterStep(with(afterStep(beingRepaired()), recovered(0), func(o *Observed) { o.Paused = true }))
+	if Next(seenByTrigger(o)).NothingToDo() {
+		t.Error("the trigger is silent during the cool-down")
+	}
+	if o = afterStep(afterStep(with(o, later(time.Hour)))); o.Set.CurrentRevision != newRev || o.Status.Phase != PhasePaused {
+		t.Errorf("current revision %s, status %+v", o.Set.CurrentRevision, o.Status)
+	}
+}

@@ -151,6 +151,11 @@ func (w *world) checkLock(f *rollFn, before *set) {
 	if time.Duration(f.observedAt-u.at)*tickLength >= w.limits.ReadyTimeout-tolerance {
 		return // the timeout is over
 	}
+	for i := 0; i < u.partition && w.management == guard.OrderedReady && !f.pods[u.partition].exists; i++ {
+		if p := &f.pods[i]; p.exists && !p.ready && p.revision != before.updateRevision {
+			return // Kubernetes creates no pod before this one is repaired
+		}
+	}
 	if w.management == guard.Parallel || before.maxUnavailable != 1 {
 		for i := before.partition; i < w.replicas; i++ {
 			if p := &f.pods[i]; p.exists && !p.terminating && p.revision != before.updateRevision {

@@ -182,7 +182,7 @@ func TestARepairedPodThatIsDeletedKeepsTheNewTemplate(t *testing.T) {
 					r.set.paused = paused
 					r.set.resourceVersion++
 				}
-				if r.cured[i] && r.tick == r.repairedAt+2 {
+				if r.cured[i] && r.tick == r.repairedAt+40 { // the cool-down has proved the template
 					r.deletePod(i, byOthers)
 					deletions++
 				}
