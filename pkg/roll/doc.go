@@ -18,6 +18,7 @@
 //   - silent: its member does not serve, but the pod is Ready, or a sidecar or NOSPACE keeps it unready. A person gets a command.
 //   - broken: its member does not serve, and etcd is in a crash loop, or the owner has reverted its template, or it has
 //     been unready for HealthTimeout and is older than ReadyTimeout, or it has been missing for ReadyTimeout.
+//     A pod without a node stays stalled while the template changes the minor version of etcd.
 //   - stalled: not broken yet, but with trouble, unready for HealthTimeout, or missing for ReplaceWindow.
 //   - waiting: anything else, such as starting, terminating, or on a silent node. The gates block meanwhile.
 //
@@ -40,49 +41,37 @@
 //
 // # Invariants, and why they hold
 //
-// I1, at most one voter is down because of etcdroll. Only takeDown and allowEviction let a pod stop, while the
-// StatefulSet is locked, and after the gates have passed: every other pod is up, every other member has caught up, and a
-// quorum remains. A pod that is down already costs no voter, so others may be down too (planFor). The resourceVersion lets
-// only one of two functions write, and the caller reads the other pods again right before. No other step follows until
-// the new pod is up.
-//
-// I2, etcdroll never takes down a leader that has another member to hand over to (needsLeaderMove). Who leads is the last
-// thing read before the write. If the member wins an election before Kubernetes replaces its pod, etcdroll locks again.
-// A leader before etcd 3.3 hands over by itself. With allowDowntime, one of two members may be evicted while it is down.
-//
-// I3, Kubernetes can replace only one pod while the StatefulSet is unlocked, because that is the highest outdated one.
-// Until etcdroll locks, only a template change could cost a second pod. The admission policy prevents that.
-//
-// I4, events may be lost, late, repeated or in any order. An event only makes etcdroll check the cluster. Each write
-// raises the sequence number, and events with an older one are ignored. A late event of the trigger can bring back an
-// old hold, until the trigger sends the present one.
-//
-// I5, once all faults are gone, the rollout converges or stops with a reason. Each step replaces an outdated pod, uses
-// up an attempt, waits with a deadline, or reports what it waits for.
-//
-// I6, missing or worse data can block a step, but never allow one. Package guard names the exceptions. A rehearsal
-// passes with a note for what it cannot try.
-//
-// I7, the same state always gives the same decision. The order of lists and maps does not matter.
-//
-// I8, only markConverged writes that the rollout has converged: locked, healthy, and after the last hook.
-//
-// I9, etcdroll moves the leader only away from the next pod, and to one on the new revision if there is one.
-//
-// I10, an idle StatefulSet costs nothing: alreadyConverged asks no member and writes nothing.
-//
-// I11, clients and peers can use the members that stay (the gate OthersReachable). The leadership moves only to a member
-// that every follower is connected to. If etcd was wrong about that, strandedFollower moves it back.
-//
-// I12, a member stops only for a pod that fits its stored state. The gate ChangeSafe judges the revision that it will get.
-//
-// I13, the lock never stands in the way of a repair. If a quorum exists and the new template cures every fault, the
-// rollout converges with at most the commands in its messages.
-//
-// I14, a member that serves stops only after its Jobs have passed, and while none exists. An eviction waits for no Job.
-//
-// I15, neither a crash nor a second function duplicates a Job or leaves one behind. A write announces its name, and only
-// the process whose write was accepted creates it, within CallWindow. If it is absent after that and was never seen, the
-// same name is announced again. Its result is written before it is deleted, and the record forgets it only when it is
-// gone and nobody may still create it. Kubernetes deletes one that etcdroll cannot, a day after its end.
+//   - I1, at most one voter is down because of etcdroll. Only takeDown and allowEviction let a pod stop, while the
+//     StatefulSet is locked, and after the gates have passed: every other pod is up, every other member has caught up, and
+//     a quorum remains. A pod that is down already costs no voter, so others may be down too (planFor). The resourceVersion
+//     lets only one of two functions write, and the caller reads the other pods again right before. No other step follows
+//     until the new pod is up.
+//   - I2, etcdroll never takes down a leader that has another member to hand over to (needsLeaderMove). Who leads is the
+//     last thing read before the write. If the member wins an election before Kubernetes replaces its pod, etcdroll locks
+//     again. A leader before etcd 3.3 hands over by itself. With allowDowntime, one of two members may be evicted while it
+//     is down.
+//   - I3, Kubernetes can replace only one pod while the StatefulSet is unlocked, because that is the highest outdated one.
+//     Until etcdroll locks, only a template change could cost a second pod. The admission policy prevents that.
+//   - I4, events may be lost, late, repeated or in any order. An event only makes etcdroll check the cluster. Each write
+//     raises the sequence number, and events with an older one are ignored. A late event of the trigger can bring back an
+//     old hold, until the trigger sends the present one.
+//   - I5, once all faults are gone, the rollout converges or stops with a reason. Each step replaces an outdated pod, uses
+//     up an attempt, waits with a deadline, or reports what it waits for.
+//   - I6, missing or worse data can block a step, but never allow one. Package guard names the exceptions. A rehearsal
+//     passes with a note for what it cannot try.
+//   - I7, the same state always gives the same decision. The order of lists and maps does not matter.
+//   - I8, only markConverged writes that the rollout has converged: locked, healthy, and after the last hook.
+//   - I9, etcdroll moves the leader only away from the next pod, and to one on the new revision if there is one.
+//   - I10, an idle StatefulSet costs nothing: alreadyConverged asks no member and writes nothing.
+//   - I11, clients and peers can use the members that stay (the gate OthersReachable). The leadership moves only to a
+//     member that every follower is connected to. If etcd was wrong about that, strandedFollower moves it back.
+//   - I12, a member stops only for a pod that fits its stored state. The gate ChangeSafe judges the revision that it will
+//     get.
+//   - I13, the lock never stands in the way of a repair. If a quorum exists and the new template cures every fault, the
+//     rollout converges with at most the commands in its messages.
+//   - I14, a member that serves stops only after its Jobs have passed, and while none exists. An eviction waits for no Job.
+//   - I15, neither a crash nor a second function duplicates a Job or leaves one behind. A write announces its name, and
+//     only the process whose write was accepted creates it, within CallWindow. If it is absent after that and was never
+//     seen, the same name is announced again. Its result is written before it is deleted, and the record forgets it only
+//     when it is gone and nobody may still create it. Kubernetes deletes one that etcdroll cannot, a day after its end.
 package roll

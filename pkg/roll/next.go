@@ -82,10 +82,10 @@ func Next(o Observed) Decision {
 func (v *view) finish(d Decision) Decision {
 	d.WatchesPods = v.o.Status.Phase == PhasePending || v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason) || v.templateHalted() ||
 		v.o.Record.Promotion != nil || v.wouldGetUnusedRevision() || v.o.Set.CurrentRevision == v.target() && len(v.o.Outdated()) > 0
-	switch {
+	switch stopIsOver := v.o.Status.Phase == PhasePaused || v.o.Status.Reason == ReasonStatefulSetUnsupported && !v.rec.Done; {
 	case d.Write != nil || d.Needs != "":
-	case d.Outcome == Waiting && v.o.Status.Phase == PhasePaused && !v.o.NeedsPerson() && v.o.Set.StatusCurrent():
-		d.Write, d.Step = v.step(StepNote, d.Reason, d.Pod, d.Message).Write, StepNote // the pause is over
+	case d.Outcome == Waiting && stopIsOver && !v.o.NeedsPerson() && v.o.Set.StatusCurrent():
+		d.Write, d.Step = v.step(StepNote, d.Reason, d.Pod, d.Message).Write, StepNote
 	case v.annotationOutdated():
 		d.Write, d.Step = &Write{Record: v.rec.clone(), Status: v.o.Status}, StepNote
 	}
@@ -167,7 +167,7 @@ func notManaged(v *view) (Decision, bool) {
 // time. First it locks the StatefulSet, unless the next rule must wait for a missing pod.
 func unsupportedStatefulSet(v *view) (Decision, bool) {
 	switch f := guard.JudgeGate(guard.StatefulSetSupported, v.o.Snapshot, guard.HealthOnly); {
-	case f.Passed, v.o.Set.Replicas == 0 && v.o.Converged(), v.o.Set.Unlocked() && !v.canLock():
+	case f.Passed, v.o.Set.Replicas == 0 && (v.o.Converged() || !v.o.Set.StatusCurrent()), v.o.Set.Unlocked() && !v.canLock():
 		return Decision{}, false
 	case v.o.Set.Unlocked():
 		return v.lock(ReasonStatefulSetUnsupported, noPod, f.Measured), true

@@ -47,10 +47,17 @@ func (o Observed) state(i int) podState {
 		return podWaiting
 	case pod.SidecarFails || alarmed: // something else keeps the pod unready, so one lost answer would be the only evidence
 		return podSilent
+	case pod.Trouble == guard.Unschedulable && !reverted && o.changesMinorVersion(): // this brings no node, and cannot be undone
+		return podStalled
 	case reverted || pod.Trouble == guard.CrashLoop || unreadyForLong && o.Now.Sub(pod.Created) >= o.Limits.ReadyTimeout:
 		return podBroken
 	}
 	return podStalled
+}
+
+func (o Observed) changesMinorVersion() bool {
+	next := guard.ParseVersion(o.Template.Version)
+	return next.Known() && o.Record.OldVersion != "" && o.Record.OldVersion != next.MajorMinor()
 }
 
 // stateOfMissing gives Kubernetes time to create the pod.

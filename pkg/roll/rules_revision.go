@@ -54,7 +54,8 @@ func (v *view) setCurrentRevision(revision string, index int, message string) De
 // each change of a pod instead.
 func wrongRevision(v *view) (Decision, bool) {
 	current := v.o.Set.CurrentRevision
-	inDoubt := v.rec.Promotion != nil || current == v.target() && v.withheld() || v.allHaveLeft()
+	abandoned := current != v.target() && current != cmp.Or(v.rec.Base, current)
+	inDoubt := v.rec.Promotion != nil || abandoned || current == v.target() && v.withheld() || v.allHaveLeft()
 	if v.o.Set.Strategy != guard.RollingUpdate || v.o.OnlyMetadata || !inDoubt {
 		return Decision{}, false
 	}
@@ -87,10 +88,10 @@ func (v *view) wantedRevision() string {
 		return current
 	case current == v.target() && !step.replaces() && v.awaitsDeletion():
 		return current
-	case promoted && v.proven():
+	case (promoted || v.target() == v.rec.Base) && v.proven():
 		return v.target()
 	}
-	candidates := []string{cmp.Or(p, &Promotion{}).From, v.rec.Base} // the best first
+	candidates := []string{v.rec.Base, cmp.Or(p, &Promotion{}).From, current} // the best first
 	for _, pod := range v.o.Pods {
 		candidates = append(candidates, pod.Revision)
 	}

@@ -71,10 +71,14 @@ func (v *view) foundUnlocked() Decision {
 		d.Write.Record.Step = &Step{Kind: StepAwaitMissingPod, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now}
 		return v.keepStatus(d)
 	}
-	if v.late(*step) {
-		return v.haltNotCreated(noPod, "the StatefulSet was found unlocked, and its missing pod was not created again")
+	switch next := slices.IndexFunc(v.o.Pods, guard.Pod.Missing); {
+	case !v.late(*step):
+		return v.wait(ReasonPodMissing, noPod, inASecond, "waiting for the missing pod before locking")
+	case v.rec.Woke && len(v.o.Outdated()) == 0 && (v.o.heldBack(next) || v.since(v.o.Pod(next-1).ReadyChanged) < v.o.Limits.ReadyTimeout):
+		// A restore can take long, and a lock would start the remaining pods on the template from before it.
+		return v.block(ReasonForming, next-1, nil, "Kubernetes creates "+v.o.Set.PodName(next)+" when the pods below it are Ready")
 	}
-	return v.wait(ReasonPodMissing, noPod, inASecond, "waiting for the missing pod before locking")
+	return v.haltNotCreated(noPod, "the StatefulSet was found unlocked, and its missing pod was not created again")
 }
 
 // keepStatus is for a decision that only locks. Tools and people must still see a halt, a pause, or the end of the rollout.

@@ -226,3 +226,53 @@ func TestAPauseLetsARepairProveItsTemplate(t *testing.T) {
 		t.Errorf("current revision %s, status %+v", o.Set.CurrentRevision, o.Status)
 	}
 }
+
+// Case SS-48 in test/cases.
+func TestASlowWakeIsNotLockedBeforeItsLastPod(t *testing.T) {
+	asleep := afterStep(afterStep(with(converged(3), scaled(0))))
+	o := afterStep(with(asleep, scaled(3), newTemplate("restored")), func(o *Observed) { o.Pods[0] = pod(0, "restored") }, down(0))
+	o = afterStep(with(o, later(time.Hour)))
+	if o.Set.Partition != 0 || !o.Blocked() {
+		t.Fatalf("while the first pod restores: partition %d, status %+v", o.Set.Partition, o.Status)
+	}
+	o = with(o, func(o *Observed) { o.Pods[0].Ready, o.Pods[0].ReadyChanged = true, o.Now })
+	if now, never := Next(o), Next(with(o, later(pastReadyTimeout))); now.Step == StepLock || never.Outcome != Halted {
+		t.Errorf("when it is Ready: %s; if the next is never created: %s", now, never)
+	}
+}
+
+// Case SS-47 in test/cases.
+func TestTheTemplateOfARepairDoesNotOutliveItsRollout(t *testing.T) {
+	proven := with(outdated(3), updated(2), newRevisionIsCurrent, maySetRevision, begunFrom(oldRev), windowClosed)
+	for _, next := range []string{oldRev, "etcd-c"} {
+		if got := afterStep(with(proven, newTemplate(next))).Set.CurrentRevision; got != oldRev {
+			t.Errorf("with the template %s, a deleted pod gets %s", next, got)
+		}
+	}
+}
+
+func TestAQuickRevertWithoutThePermissionToDeleteDoesNotHalt(t *testing.T) {
+	o := afterStep(with(onePodReplaced(), down(2), newTemplate(oldRev), func(o *Observed) { o.MayDelete = guard.No }))
+	if d := Next(with(o, recovered(2), later(time.Minute))); !o.Blocked() || d.Step != StepReplace {
+		t.Errorf("status %+v, then %s", o.Status, d)
+	}
+}
+
+// Case SS-47 in test/cases.
+func TestAMissingNodeStartsNoMinorUpgradeOutsideOfTheWindow(t *testing.T) {
+	for version, repaired := range map[string]bool{"3.6.17": true, "3.7.3": false} {
+		o := afterStep(with(outdated(3), maySetRevision, windowClosed, func(o *Observed) { o.Template.Version = version }))
+		o = afterStep(afterStep(with(o, comesBack(1), noNodeYet(1), later(time.Hour))))
+		if (o.Set.CurrentRevision == newRev) != repaired || !repaired && !strings.HasSuffix(o.Status.Message, "delete pod etcd-1") {
+			t.Errorf("%s: current revision %s, status %+v", version, o.Set.CurrentRevision, o.Status)
+		}
+	}
+}
+
+func TestAConvergedStatefulSetStaysConvergedOnItsWayToZero(t *testing.T) {
+	o := afterStep(with(converged(3), scaled(0), func(o *Observed) { o.Set.ObservedGeneration-- }), scaled(0))
+	o.Set.ObservedGeneration = o.Set.Generation
+	if o = afterStep(afterStep(o)); !o.Converged() {
+		t.Errorf("status %+v", o.Status)
+	}
+}

@@ -26,8 +26,8 @@ func replaceNextPod(v *view) (Decision, bool) {
 	// Kubernetes replaces no pod while one is not Ready. The partition then still says what a deleted pod gets, but it
 	// can do so only for the highest outdated one.
 	byPartition := rolling && index == v.o.highestOutdated() && len(v.o.Serving)+len(v.o.awaitingRepair(index)) == 0
-	recovers := byPartition && down && v.rec.Promotion == nil
-	deletionHelps := v.deletionHelps(index)
+	repairing := v.rec.Promotion != nil || v.o.Set.CurrentRevision == v.target() && v.target() != cmp.Or(v.o.base(), v.target())
+	recovers, deletionHelps := byPartition && down && !repairing, v.deletionHelps(index)
 	switch {
 	case byPartition && !down:
 		return v.takeDown(StepReplace, ReasonReplacing, index, verdict, "Kubernetes may now replace "+name), true
@@ -43,19 +43,18 @@ func replaceNextPod(v *view) (Decision, bool) {
 		if !deletionHelps {
 			command = cmp.Or(v.repairCommand(index), command)
 		}
-		// A person who has been shown a command may be in the middle of it. That must not end in a halt.
-		if recovers || down && !rolling && v.o.Record.Command == "" {
+		// A pod may still start after a revert, and a person may be in the middle of a command. Neither must end in a halt.
+		mayStart := v.o.Pod(index).Trouble == guard.NoTrouble && v.since(v.o.Pod(index).ReadyChanged) < v.o.Limits.HealthTimeout
+		if !mayStart && (recovers || down && !rolling && v.o.Record.Command == "") {
 			return v.halt(ReasonDeleteNeeded, index, d.Message+"; run: "+command), true
 		}
 		return v.withCommand(d, "run", command), true
-	case !down:
-		return v.takeDown(StepDelete, ReasonReplacing, index, verdict, name+" is deleted"), true
+	case recovers:
+		return v.takeDown(StepRecover, ReasonRecovered, index, verdict, why+"; etcdroll deletes it, and Kubernetes creates it again"), true
+	case down:
+		return v.takeDown(StepDelete, ReasonRecovered, index, verdict, why+"; etcdroll deletes it, and Kubernetes creates it again"), true
 	}
-	kind := StepDelete
-	if recovers {
-		kind = StepRecover
-	}
-	return v.takeDown(kind, ReasonRecovered, index, verdict, why+"; etcdroll deletes it, and Kubernetes creates it again"), true
+	return v.takeDown(StepDelete, ReasonReplacing, index, verdict, name+" is deleted"), true
 }
 
 // deletionHelps says that Kubernetes would create the pod from the new template. One that is down on an abandoned

@@ -61,7 +61,7 @@ func (v *view) podForAPerson() int {
 		case v.o.heldBack(i):
 		case !quorum && state == podWaiting && !m.Reached: // it may bring the quorum back
 			return noPod
-		case v.o.lacksTarget(i) && (fails && (state == podSilent || !quorum) || state.down() && !pod.Exists):
+		case v.o.lacksTarget(i) && (fails && (state == podSilent || !quorum) || state.down() && v.since(pod.Created) >= v.o.Limits.ReadyTimeout && (quorum || pod.Started.IsZero())):
 			found = i
 		}
 	}

@@ -170,8 +170,12 @@ func (r *repair) hasUncuredPod() bool {
 // Case SS-32 in test/cases.
 func TestARepairedPodThatIsDeletedKeepsTheNewTemplate(t *testing.T) {
 	deletions := 0
-	for seed := uint64(firstRepairSeed); seed < firstRepairSeed+100 && !t.Failed(); seed++ {
-		r := newRepair(seed, realProduct(), func(p *profile) { withBothRights(p); p.rates, p.replicas = [faultKinds]float64{}, 3 })
+	for seed := uint64(firstRepairSeed); seed < firstRepairSeed+150 && !t.Failed(); seed++ {
+		r := newRepair(seed, realProduct(), func(p *profile) {
+			withBothRights(p)
+			p.rates, p.replicas = [faultKinds]float64{}, 3
+			p.lastMember, p.afterEachHook = roll.LastMemberHold{}, false // either keeps the old revision current for longer
+		})
 		r.run(func(int) {
 			for i := range r.replicas {
 				if r.ailment.ofPod[i] == works || r.ailment.ofPod[i] == neverJoins {

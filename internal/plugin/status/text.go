@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -102,9 +103,20 @@ func (s Status) why(style terminal.Style) string {
 		for _, g := range s.Gates {
 			gates = append(gates, fmt.Sprintf("%s: %s (needed: %s)", g.Name, g.Measured, g.Threshold))
 		}
-		message = strings.Join(gates, "; ")
+		message = strings.Join(gates, "; ") + WayOut(s.Message)
 	}
 	return style.Paint(PhaseColours[s.Phase], string(s.Reason)) + ": " + message
+}
+
+// wayOut matches the command that follows the gates in a message, with its purpose. A long list of gates ends in "...".
+var wayOut = regexp.MustCompile(`(?s)^.*(?:\)|\.\.\.)(; [^()]*, run: kubectl .*)$`)
+
+// WayOut returns what a message about failed gates offers after them, such as "; if ..., run: kubectl ...", or "".
+func WayOut(message string) string {
+	if match := wayOut.FindStringSubmatch(message); match != nil {
+		return match[1]
+	}
+	return ""
 }
 
 // String returns text such as "waiting for the cool-down of etcd-2 (at most 12s more)".
