@@ -54,7 +54,9 @@ func TestADrainOutsideTheWindowUpgradesNothing(t *testing.T) {
 		o = with(o, ordinaryEvent, later(2*time.Second), comesBack(i))
 		if i == 2 { // only the first pod waits for a node
 			o = show(t, "pod has had no node for 0 s", with(o, noNodeYet(i)))
-			o = show(t, "next event", o)
+			if o = show(t, "next event", o); o.Set.CurrentRevision != oldRev {
+				t.Errorf("a pod without a node has made %s the current revision", o.Set.CurrentRevision)
+			}
 			if s := o.Record.Step; s.replaces() {
 				o = with(o, comesBack(i))
 			}
@@ -125,6 +127,9 @@ func TestATemplateOnWhichTheMemberIsUnhealthyIsTakenBack(t *testing.T) {
 func TestATemplateThatFailsAfterEachIsTakenBack(t *testing.T) {
 	o := with(beingRepaired(), hookAfterEach, recovered(0), later(time.Minute))
 	o = with(show(t, "hook", show(t, "not proven yet", o)), jobIs(JobFailed, "fsync too slow"))
+	if o.Set.CurrentRevision != oldRev {
+		t.Errorf("the current revision is %s while the hook runs", o.Set.CurrentRevision)
+	}
 	for range 3 {
 		o = show(t, "hook has failed", o)
 	}

@@ -75,13 +75,10 @@ func (o Observed) stateOfMissing(i int) podState {
 // noteMissingPod records since when Kubernetes fails to create a pod from the old template, because a pod that does not
 // exist has no time of its own.
 func (r *Record) noteMissingPod(o Observed) {
-	missing := false
-	for i := range o.Set.PodCount() {
-		missing = missing || !o.Pod(i).Exists && !o.heldBack(i) && !r.replacing(i)
-	}
+	missing := o.podsWhere(func(i int) bool { return !o.Pod(i).Exists && !o.heldBack(i) && !r.replacing(i) })
 	switch {
 	case o.OnlyMetadata: // which does not show whether a pod is held back
-	case missing && !o.RecreatesWithNewTemplate() && !o.Set.Unlocked() && !o.NeedsPerson():
+	case len(missing) > 0 && !o.RecreatesWithNewTemplate() && !o.Set.Unlocked() && !o.NeedsPerson():
 		r.MissingSince = cmp.Or(r.MissingSince, o.Now)
 	default:
 		r.MissingSince = time.Time{}
@@ -103,13 +100,10 @@ func isDown(p guard.Pod) bool { return !p.Usable() && !runsUnready(p) }
 
 // servingPods lists the unready pods that count as up: those that the new template may cure, and all under the alarm
 // NOSPACE, which fails etcd's /health. An eviction cures neither, so it gets no such help.
-func (o Observed) servingPods() (pods []int) {
-	for i := range o.Set.PodCount() {
-		if o.Intent.Kind != Evict && o.state(i) == podServing && (o.OutdatedAt(i) || o.OutOfSpace()) {
-			pods = append(pods, i)
-		}
-	}
-	return pods
+func (o Observed) servingPods() []int {
+	return o.podsWhere(func(i int) bool {
+		return o.Intent.Kind != Evict && o.state(i) == podServing && (o.OutdatedAt(i) || o.OutOfSpace())
+	})
 }
 
 // heldBack says that Kubernetes would not create the pod at index i now. Under OrderedReady it waits for all lower pods.
@@ -130,13 +124,10 @@ func (o Observed) lacksTarget(i int) bool {
 }
 
 // awaitingRepair lists the pods that are down besides this one, and that the new template may cure.
-func (o Observed) awaitingRepair(besides int) (down []int) {
-	for i := range o.Set.PodCount() {
-		if i != besides && (o.OutdatedAt(i) && o.state(i).down() || !o.Pod(i).Exists && !o.Member(i).Reached) {
-			down = append(down, i)
-		}
-	}
-	return down
+func (o Observed) awaitingRepair(besides int) []int {
+	return o.podsWhere(func(i int) bool {
+		return i != besides && (o.OutdatedAt(i) && o.state(i).down() || !o.Pod(i).Exists && !o.Member(i).Reached)
+	})
 }
 
 // planFor is the plan to replace a pod. If it is down, this costs no voter, so other pods that are down do not stand in

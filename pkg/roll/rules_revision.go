@@ -15,7 +15,7 @@ import (
 type Promotion struct {
 	From   string `json:"from"`
 	To     string `json:"to"`
-	Writes int    `json:"writes"` // of To
+	Writes int    `json:"writes"` // of To; 0 if it has never been the current revision
 }
 
 // maxPromotionWrites ends a fight over the field. The controller overwrites it only with a sync that began earlier.
@@ -43,6 +43,8 @@ func (v *view) setCurrentRevision(revision string, index int, message string) De
 	}
 	if revision == p.To {
 		p.From, p.Writes = v.o.Set.CurrentRevision, p.Writes+1
+	} else if v.o.Set.CurrentRevision == p.To {
+		p.Writes = max(p.Writes, 1)
 	}
 	d := v.step(StepSetCurrentRevision, ReasonCurrentRevisionSet, index, message)
 	d.Write.CurrentRevision, d.Write.Record.Promotion = revision, &p
@@ -81,6 +83,7 @@ func (v *view) withheld() bool {
 func (v *view) wantedRevision() string {
 	current, p, step := v.o.Set.CurrentRevision, v.rec.Promotion, v.rec.Step
 	promoted := p != nil && p.To == v.target()
+	failsOnCurrent := func(p guard.Pod) bool { return p.Revision == current && p.Trouble == guard.CrashLoop }
 	switch e := v.rec.Eviction; {
 	case (promoted || current == v.target()) && step.replaces() && (v.o.Pod(step.Index).Missing() || step.isOldPod(v.o.Pod(step.Index))):
 		return v.target()
@@ -88,8 +91,10 @@ func (v *view) wantedRevision() string {
 		return current
 	case current == v.target() && !step.replaces() && v.awaitsDeletion():
 		return current
-	case (promoted || v.target() == v.rec.Base) && v.proven():
+	case (promoted && p.Writes > 0 || v.target() == v.rec.Base) && v.proven():
 		return v.target()
+	case current == v.rec.Base && current != v.target() && !v.allHaveLeft() && !slices.ContainsFunc(v.o.Pods, failsOnCurrent):
+		return current // its last pod may be on its way to another node, and an abandoned revision has proved less
 	}
 	candidates := []string{v.rec.Base, cmp.Or(p, &Promotion{}).From, current} // the best first
 	for _, pod := range v.o.Pods {

@@ -59,10 +59,11 @@ func (o Observed) Blocked() bool { return o.Status.Phase == PhaseBlocked }
 func (o Observed) OutdatedAt(i int) bool { return o.Set.Outdated(o.Pod(i)) }
 
 // Outdated lists the indexes of the outdated pods, the lowest first.
-func (o Observed) Outdated() []int {
-	var list []int
+func (o Observed) Outdated() []int { return o.podsWhere(o.OutdatedAt) }
+
+func (o Observed) podsWhere(match func(i int) bool) (list []int) {
 	for i := range o.Set.PodCount() {
-		if o.OutdatedAt(i) {
+		if match(i) {
 			list = append(list, i)
 		}
 	}
