@@ -113,8 +113,9 @@ func (v *view) finish(d Decision) Decision {
 		// With the sequence number in it, a late request to resume cannot end a newer halt.
 		d.Write.Status.HaltID = fmt.Sprintf("%s-%d", d.Write.Status.HaltedRevision, r.Seq)
 	}
-	after := v.o
-	if after.Status, after.Record = d.Write.Status, *r; !r.Done {
+	if !r.Done {
+		after := v.o
+		after.Status, after.Record = d.Write.Status, *r
 		r.noteUnwatched(after)
 	}
 	return d

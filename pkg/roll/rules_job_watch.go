@@ -111,7 +111,8 @@ func (v *view) jobPassed(job Job) Decision {
 	case JobRehearsal:
 		r.Jobs.Rehearsal = &Rehearsal{PodUID: job.PodUID, At: v.o.Now}
 		r.Jobs.Rehearsals++
-		if r.Jobs.addNotChecked(v.o.Job.Words); len(r.Jobs.NotChecked) > 0 {
+		r.Jobs.addNotChecked(v.o.Job.Words)
+		if len(r.Jobs.NotChecked) > 0 {
 			d.Message += "; not checked: " + strings.Join(r.Jobs.NotChecked, "; ")
 		}
 	case JobBefore:

@@ -129,7 +129,7 @@ func (v *view) createJob(job Job) Decision {
 		return v.withLatestWords(v.report(ReasonJobRefused, job.Index, nil, job.Describe(v.o.Set)+" cannot start: "+draft.Problem))
 	}
 	job.Announced = v.o.Now
-	d := v.step(StepCreateJob, job.reason(), job.Index, job.Describe(v.o.Set)+" runs as Job "+job.Name)
+	d := v.step(StepCreateJob, job.reason(), job.Index, v.running(job))
 	d.Effect = Effect{Kind: CreateJob, Job: job.Name}
 	r := &d.Write.Record
 	r.Jobs.Current = &job
@@ -145,6 +145,8 @@ func (v *view) retries(job Job) bool {
 	result := v.lastRehearsal(job)
 	return job.Kind == JobRehearsal && result != nil && result.Failure != ""
 }
+
+func (v *view) running(job Job) string { return job.Describe(v.o.Set) + " runs as Job " + job.Name }
 
 // awaitJob says what the rollout waits for. watchJob has read the Job, and has recorded any result.
 func (v *view) awaitJob(job Job) Decision {
@@ -172,7 +174,7 @@ func (v *view) awaitJob(job Job) Decision {
 		}
 		return d
 	}
-	message := job.Describe(v.o.Set) + " runs as Job " + job.Name
+	message := v.running(job)
 	if status.Words != "" {
 		message += ": " + status.Words
 	}

@@ -29,11 +29,8 @@ func unlockedStatefulSet(v *view) (Decision, bool) {
 }
 
 // anyUnlocked says whether this is true for one of the pods that Kubernetes may replace by itself.
-func (v *view) anyUnlocked(is func(i int) bool) (found bool) {
-	for i := max(0, v.o.Set.Partition); i < v.o.Set.PodCount(); i++ {
-		found = found || is(i)
-	}
-	return found
+func (v *view) anyUnlocked(is func(i int) bool) bool {
+	return len(v.o.podsWhere(func(i int) bool { return i >= v.o.Set.Partition && is(i) })) > 0
 }
 
 // canLock says that the StatefulSet may be locked now. If a pod is missing when etcdroll locks, Kubernetes creates that

@@ -13,6 +13,7 @@ import (
 // deletion, or a command for a person. It is the last rule, so the table and the gates allow it, and the member does
 // not lead.
 func replaceNextPod(v *view) (Decision, bool) {
+	const recreated = "; etcdroll deletes it, and Kubernetes creates it again"
 	index := v.next.pod
 	if d, tooOften := v.outOfAttempts(index); tooOften {
 		return d, true
@@ -50,9 +51,9 @@ func replaceNextPod(v *view) (Decision, bool) {
 		}
 		return v.withCommand(d, "run", command), true
 	case recovers:
-		return v.takeDown(StepRecover, ReasonRecovered, index, verdict, why+"; etcdroll deletes it, and Kubernetes creates it again"), true
+		return v.takeDown(StepRecover, ReasonRecovered, index, verdict, why+recreated), true
 	case down:
-		return v.takeDown(StepDelete, ReasonRecovered, index, verdict, why+"; etcdroll deletes it, and Kubernetes creates it again"), true
+		return v.takeDown(StepDelete, ReasonRecovered, index, verdict, why+recreated), true
 	}
 	return v.takeDown(StepDelete, ReasonReplacing, index, verdict, name+" is deleted"), true
 }

@@ -15,7 +15,7 @@ import (
 
 // Edit removes a rule from the product. It inserts a statement at the beginning of a function.
 type Edit struct {
-	Func  string // "pkg/roll.brokenPod", or "pkg/roll.view.needsLeaderMove" for a method
+	Func  string // "pkg/roll.failedGates", or "pkg/roll.view.needsLeaderMove" for a method
 	First string // the statement, for example "return false"
 }
 

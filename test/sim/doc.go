@@ -54,7 +54,7 @@
 //     necessary moves and no elections.
 //   - I10: etcdroll writes nothing to an idle StatefulSet.
 //   - I11: when a Ready pod is taken down, no DNS cache can have the old address of another pod.
-//   - I13: a repair keeps the quorum, needs at most the printed commands, and is not undone by a deletion.
+//   - I13: a repair keeps the quorum, needs at most the printed commands, and once proven is not undone by a deletion.
 //   - I14: a Ready member that serves stops only after its rehearsal, hooks.before and the earlier hooks.afterEach
 //     have passed, and while no Job exists. The rollout converges only after the last hook.
 //   - I15: the record names each Job that exists, and no Job is created again after etcdroll has deleted it. A Job may

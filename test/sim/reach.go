@@ -12,6 +12,7 @@ import (
 
 // unreachableBecause lists reasons and gates that no walk can reach, and why.
 var unreachableBecause = map[string]string{
+	"rule the StatefulSet is scaled to zero":     "the walks do not scale; package story does",
 	"reason " + string(roll.ReasonLeaderUnknown): "the gate LeaderAgreed fails before this rule",
 	"reason " + string(roll.ReasonNoCandidate):   "the gates CaughtUp and LinearizableRead fail before this rule",
 	"failed gate " + string(guard.ChangeSafe):    "the simulation has no pod specs to compare; pkg/observe tests it",

@@ -1,6 +1,6 @@
 package story
 
-// Exception is a situation in which no program could hold a property.
+// Exception is a situation in which etcdroll does not hold a property.
 type Exception struct {
 	Name, Property, Reason string
 

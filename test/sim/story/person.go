@@ -35,7 +35,6 @@ var commands = []struct {
 	{regexp.MustCompile(`^kubectl .*patch .*"partition":(\d+)`), func(w *world, n int) { w.partition = n; w.generation++ }},
 	{regexp.MustCompile(`^kubectl .*delete pod etcd-([0-4])`), func(w *world, i int) { w.stop(i, byOthers) }},
 	{regexp.MustCompile(`^kubectl .*scale .*--replicas=([0-5])`), (*world).scaleByCommand},
-	{regexp.MustCompile(`^kubectl .*wait .*--for=delete`), func(w *world, _ int) { w.runUntil(w.now + minute) }},
 	{regexp.MustCompile(`^kubectl .*annotate .*etcdroll.dev/rollout-`), func(w *world, _ int) { w.removeRecord() }},
 	{regexp.MustCompile(`^kubectl etcdroll disarm`), func(w *world, _ int) { w.alarm = w.alarm && !w.quorum }},
 	{regexp.MustCompile(`^kubectl etcdroll resume`), func(w *world, _ int) { w.resumeRollout() }},
