@@ -77,14 +77,31 @@ func (c *analysis) checkKeepsNewTemplate(index int, v *Verdict) {
 			hasNew = true
 		case !hasNew:
 		case e.pod != nil && e.pod.Index == index:
-			v.addFinding("Repairs", e.at(), fmt.Sprintf("pod %d got the old template, with which it cannot run", index))
-			return
+			if !e.podsBefore[index].Evicted || c.isProven(e) {
+				v.addFinding("Repairs", e.at(), fmt.Sprintf("pod %d got the old template, with which it cannot run", index))
+				return
+			}
+			hasNew = false // it needs another repair
 		// Anybody can delete a pod at any time. A member that has joined has its data, so it can run with either template.
-		case e.set != nil && t.Kind == plan.BrokenMember && revisionOfNewPod(*e.set, index) == c.OldRevision:
+		case e.set != nil && t.Kind == plan.BrokenMember && c.isProven(e) && revisionOfNewPod(*e.set, index) == c.OldRevision:
 			v.addFinding("Repairs", e.at(), fmt.Sprintf("Kubernetes would recreate the repaired pod %d with the old template", index))
 			return
 		}
 	}
+}
+
+// isProven says that etcdroll has trusted the new template with a healthy member, and does not withhold it for the last
+// one. Until then a deleted pod must get the old template, or a bad one could spread.
+func (c *analysis) isProven(e change) bool {
+	outdated := 0
+	for _, p := range e.podsBefore {
+		if p.Revision == c.OldRevision {
+			outdated++
+		}
+	}
+	f := c.Plan.Features
+	withheld := outdated == 1 && (f.Hold > 0 || f.ApproveAfter > 0)
+	return !withheld && slices.ContainsFunc(c.routineRestarts(), func(p takenDownPod) bool { return !p.at.After(e.at()) })
 }
 
 func revisionOfNewPod(s observer.SetState, index int) string {

@@ -73,6 +73,10 @@ func TestARepairedMemberThatFallsBackIsReported(t *testing.T) {
 	}
 	checkFindings(t, repaired(func(*historyBuilder) {}), "")
 	checkFindings(t, repaired(func(b *historyBuilder) { b.setCurrentRevision(5, oldRevision) }), "would recreate", "Repairs")
+	checkFindings(t, repaired(func(b *historyBuilder) { // the template is not proven yet
+		b.setCurrentRevision(5, oldRevision)
+		b.setCurrentRevision(9, newRevision)
+	}), "")
 	checkFindings(t, repaired(func(b *historyBuilder) {
 		b.pod(5, 0, func(p *observer.PodState) { p.UID, p.Revision = "again", oldRevision })
 		b.recreate(6, 0)
