@@ -130,11 +130,6 @@ func (v *view) compareIndexes(a, b int) int {
 
 // trueFirst compares two bools for sorting; true comes first.
 func trueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
+	rank := map[bool]int{true: 0, false: 1}
+	return rank[a] - rank[b]
 }

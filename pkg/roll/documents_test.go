@@ -51,7 +51,14 @@ func waitsTable() string {
 	for c, row := range table {
 		text += "| " + causes[c] + " |"
 		for w := forHalt; w <= forJobs; w++ {
-			text += map[bool]string{true: " waits |", false: " |"}[slices.Contains(row, w)]
+			switch {
+			case slices.Contains(row, w):
+				text += " waits |"
+			case w == forHalt && slices.Contains(row, forFailure):
+				text += " if the template has failed |"
+			default:
+				text += " |"
+			}
 		}
 		text += "\n"
 	}

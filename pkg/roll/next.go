@@ -174,12 +174,12 @@ func unsupportedStatefulSet(v *view) (Decision, bool) {
 		return v.lock(ReasonStatefulSetUnsupported, noPod, f.Measured), true
 	case v.o.Halted():
 		return v.done(v.o.Status.Reason, "halted as "+v.o.Status.HaltID), true
-	case v.next.cause == repair && !v.o.Probed: // a broken pod keeps Kubernetes from scaling down
-		return v.readFirst(Members), true
-	case v.next.cause == repair && v.o.Set.StatusCurrent():
-		return v.blockWithWayOut(ReasonStatefulSetUnsupported, guard.Verdict{f}, f.Measured), true
-	default:
+	case v.next.cause != repair && !v.o.cannotScaleDown() || !v.o.Set.StatusCurrent():
 		return v.block(ReasonStatefulSetUnsupported, noPod, guard.Verdict{f}, f.Measured), true
+	case !v.o.Probed:
+		return v.readFirst(Members), true
+	default:
+		return v.blockWithWayOut(ReasonStatefulSetUnsupported, guard.Verdict{f}, f.Measured), true
 	}
 }
 

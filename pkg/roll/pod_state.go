@@ -112,6 +112,11 @@ func (o Observed) heldBack(i int) bool {
 	return o.Set.Management != guard.Parallel && slices.ContainsFunc(lower, func(p guard.Pod) bool { return !p.Usable() })
 }
 
+// cannotScaleDown says that Kubernetes keeps the pods above the replicas, because a lower one is not Ready.
+func (o Observed) cannotScaleDown() bool {
+	return o.Set.StatusReplicas > o.Set.Replicas && o.heldBack(o.Set.Replicas)
+}
+
 // behindARepair says that Kubernetes will not create this missing pod before a lower one is repaired. No step waits for it.
 func (o Observed) behindARepair(i int) bool {
 	lowest := slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return !p.Usable() })

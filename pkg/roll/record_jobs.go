@@ -139,10 +139,9 @@ func (o Observed) rehearsalOverride() string {
 	return ""
 }
 
-// noteRehearsalOverride keeps the override for the history.
-func (r *Record) noteRehearsalOverride(o Observed) {
-	reason := o.rehearsalOverride()
-	if line := string(RehearsalGate) + ": " + reason; o.Limits.Rehearse && reason != "" && !slices.Contains(r.Overrides, line) {
+// noteOverride keeps an override that was used for the history. Without a reason there is none.
+func (r *Record) noteOverride(gate guard.Gate, reason string) {
+	if line := string(gate) + ": " + reason; reason != "" && !slices.Contains(r.Overrides, line) {
 		r.Overrides = append(r.Overrides, line)
 	}
 }

@@ -39,7 +39,9 @@ func (r Record) updated(o Observed) Record {
 		r.Asleep, r.Woke = false, true
 	}
 	r.carryBackup(o)
-	r.noteRehearsalOverride(o)
+	if o.Limits.Rehearse {
+		r.noteOverride(RehearsalGate, o.rehearsalOverride())
+	}
 	r.noteOwedHooks(o)
 	return r
 }
@@ -160,8 +162,7 @@ func (r Record) baseline() guard.Baseline {
 // notices if a member is replaced during the rollout. It is called only for steps that interrupt
 // a member. Before the first such step, a person may still replace members by hand.
 func (r *Record) rememberMembers(s guard.Snapshot) {
-	s.Baseline = r.baseline()
-	if !membershipMatches(s) {
+	if !membersMatch(s, r.baseline()) {
 		return
 	}
 	r.Members = map[int]guard.ID{}

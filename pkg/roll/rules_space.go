@@ -12,7 +12,7 @@ import (
 
 // heldBackByAlarm says that Kubernetes would not create the pod at index i before the alarm has ended.
 func (v *view) heldBackByAlarm(i int) bool {
-	return v.o.OutOfSpace() && v.o.Set.Management != guard.Parallel && len(v.o.Serving) > 0 && v.o.Serving[0] < i
+	return v.o.OutOfSpace() && v.o.heldBack(i) && len(v.o.Serving) > 0 && v.o.Serving[0] < i
 }
 
 // room says whether the databases are far enough below their quotas. If not, etcd would raise a disarmed alarm again.

@@ -68,7 +68,7 @@ func waitsForItsTurn(v *view) (Decision, bool) {
 func (v *view) describe(w wait, index int) (_ Phase, _ Reason, message string, until time.Time) {
 	name, hold := v.o.Set.PodName(index), v.rec.Hold
 	switch w {
-	case forHalt:
+	case forHalt, forFailure:
 		return PhaseHalted, v.o.Status.Reason, "the rollout is halted; change the template, or run: " + v.pluginCommand("resume"), until
 	case forPause:
 		return PhasePaused, ReasonPaused, "paused by the annotation etcdroll.dev/paused; to continue, run: " + v.pluginCommand("resume"), until

@@ -34,7 +34,7 @@ func nothingOutdated(v *view) (Decision, bool) {
 	verdict := v.judge(guard.HealthOnly).For(guard.ForHealth)
 	changedLately := func(p guard.Pod) bool { return v.since(p.UpSince()) < v.o.Limits.ReadyTimeout }
 	switch {
-	case slices.ContainsFunc(v.o.Pods, changedLately) && !slices.ContainsFunc(v.o.Pods, v.cannotStart) && !v.membersWereExchanged():
+	case slices.ContainsFunc(v.o.Pods, changedLately) && !slices.ContainsFunc(v.o.Pods, v.cannotStart) && !v.o.membersWereExchanged():
 		return v.wait(ReasonForming, noPod, inASecond, explain(verdict)), true
 	case v.gateReason(verdict) == ReasonNeverBootstrapped:
 		return v.blockWithWayOut(ReasonNeverBootstrapped, verdict, "no pod has become Ready and no member answers: "+explain(verdict)), true
@@ -106,13 +106,12 @@ func (v *view) gateReason(verdict guard.Verdict) Reason {
 			neverStarted = neverStarted || p.Name == "" // a member gets its name when it starts
 		}
 	}
-	quorum := v.o.Set.Replicas/2 + 1
 	switch {
 	case answering == 0 && anyReady:
 		return ReasonNoMemberAnswers
 	case answering == 0 && !v.o.HasFormed():
 		return ReasonNeverBootstrapped
-	case answering < quorum:
+	case answering <= v.o.Set.Replicas/2:
 		return ReasonNoQuorum
 	case len(leaders) > 1:
 		return ReasonMembersDisagree

@@ -132,3 +132,23 @@ func TestScalingToZeroAndBackEndsTheRunningStep(t *testing.T) {
 		}
 	}
 }
+
+// Under OrderedReady, Kubernetes scales down only while all pods are Ready, and etcdroll takes no step before that.
+func TestAScaleDownBehindAnUnreadyPodHasAWayOut(t *testing.T) {
+	leftOver := func(o *Observed) { o.Set.StatusReplicas = 5 }
+	stuck := with(outdated(3), sidecarFails(0, 1, 2), leftOver)
+	const command = "kubectl -n db delete pod etcd-3 etcd-4 etcd-5 etcd-6 etcd-7 etcd-8 --ignore-not-found"
+	for name, c := range map[string]struct {
+		o    Observed
+		want string
+	}{
+		"the members have left":       {stuck, command},
+		"the quorum needs the others": {with(outdated(5), sidecarFails(0, 1), silent(2), scaled(3), leftOver), ""},
+		"Kubernetes will scale":       {with(outdated(3), leftOver), ""},
+		"under Parallel it does so":   {with(stuck, parallel), ""},
+	} {
+		if d := Next(c.o); d.Reason != ReasonStatefulSetUnsupported || d.Write.Record.Command != c.want {
+			t.Errorf("%s: %s", name, d)
+		}
+	}
+}

@@ -29,6 +29,7 @@ const (
 	forLastMember
 	forWindow
 	forJobs
+	forFailure // a halt about the template
 )
 
 // table says which cause waits for what. docs/concepts.md prints it.
@@ -36,7 +37,7 @@ var table = [...][]wait{
 	routine:  {forHalt, forPause, forApproval, forWave, forLimit, forLastMember, forWindow, forJobs},
 	space:    {forHalt, forPause, forApproval, forJobs},
 	repair:   {forHalt, forPause, forApproval},
-	eviction: {forHalt, forLastMember},
+	eviction: {forFailure, forLastMember},
 }
 
 // task is a pod that is to get the new template.
@@ -59,6 +60,8 @@ func (v *view) applies(w wait, index int) bool {
 	switch hold := v.rec.Hold; w {
 	case forHalt:
 		return v.o.Halted()
+	case forFailure:
+		return v.templateHalted()
 	case forPause:
 		return v.o.Paused
 	case forApproval:

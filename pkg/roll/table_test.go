@@ -68,7 +68,10 @@ func TestEachPodHasOneState(t *testing.T) {
 // Each cell of the table is tried through Next, with the last outdated pod.
 func TestEachCauseWaitsForWhatTheManualSays(t *testing.T) {
 	waits := map[wait]func(*Observed){
-		forHalt:       func(o *Observed) { o.Status = Status{Phase: PhaseHalted, HaltID: "h", HaltedRevision: newRev} },
+		forHalt: func(o *Observed) { o.Status = Status{Phase: PhaseHalted, HaltID: "h", HaltedRevision: newRev} },
+		forFailure: func(o *Observed) {
+			o.Status = Status{Phase: PhaseHalted, Reason: ReasonNotReady, HaltID: "h", HaltedRevision: newRev}
+		},
 		forPause:      func(o *Observed) { o.Paused = true },
 		forApproval:   func(o *Observed) { o.Approved = oldRev },
 		forWave:       func(o *Observed) { o.Record.Hold = Hold{WaitsFor: "db/other"} },
@@ -84,10 +87,10 @@ func TestEachCauseWaitsForWhatTheManualSays(t *testing.T) {
 		o     Observed
 		waits []wait
 	}{
-		routine:  {last(outdated(3)), []wait{forHalt, forPause, forApproval, forWave, forLimit, forLastMember, forWindow, forJobs}},
-		space:    {last(raisingTheQuota()), []wait{forHalt, forPause, forApproval, forJobs}},
-		repair:   {with(last(outdated(3)), crashing(0)), []wait{forHalt, forPause, forApproval}},
-		eviction: {with(last(outdated(3)), evict(0)), []wait{forHalt, forLastMember}},
+		routine:  {last(outdated(3)), []wait{forHalt, forFailure, forPause, forApproval, forWave, forLimit, forLastMember, forWindow, forJobs}},
+		space:    {last(raisingTheQuota()), []wait{forHalt, forFailure, forPause, forApproval, forJobs}},
+		repair:   {with(last(outdated(3)), crashing(0)), []wait{forHalt, forFailure, forPause, forApproval}},
+		eviction: {with(last(outdated(3)), evict(0)), []wait{forFailure, forLastMember}},
 	} {
 		for w, change := range waits {
 			if d := admitted(with(want.o, change)); (d.Disruption() != InterruptsMember) != slices.Contains(want.waits, w) {

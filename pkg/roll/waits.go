@@ -26,9 +26,7 @@ func (o Observed) Hold() Hold {
 }
 
 // Held says that the record makes the rollout wait for another StatefulSet.
-func (o Observed) Held() bool {
-	return o.RecordUnfinished() && o.Record.Hold.WaitsFor != ""
-}
+func (o Observed) Held() bool { return o.RecordUnfinished() && o.Record.Hold.WaitsFor != "" }
 
 // Schedule is what the settings say about the time of a restart. The zero value allows any time.
 type Schedule struct {
@@ -92,7 +90,6 @@ func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
 // rollout. These differ if the template changes again in between. Going back to that template has no last member,
 // because the hold exists to keep this way open.
 func (v *view) isLastMember(index int) bool {
-	finished := v.rec.Base
-	stillRunIt := slices.DeleteFunc(v.o.Outdated(), func(i int) bool { return v.o.Pod(i).Revision != finished })
-	return finished != v.target() && (len(v.o.Outdated()) <= 1 || slices.Equal(stillRunIt, []int{index}))
+	stillRunIt := slices.DeleteFunc(v.o.Outdated(), func(i int) bool { return v.o.Pod(i).Revision != v.rec.Base })
+	return v.rec.Base != v.target() && (len(v.o.Outdated()) <= 1 || slices.Equal(stillRunIt, []int{index}))
 }

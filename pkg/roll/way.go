@@ -81,10 +81,7 @@ func (v *view) takeDown(kind StepKind, reason Reason, index int, verdict guard.V
 	r.rememberMembers(v.o.Snapshot)
 	r.begin(step)
 	for _, f := range verdict.Overridden() {
-		line := string(f.Gate) + ": " + f.Override
-		if !slices.Contains(r.Overrides, line) {
-			r.Overrides = append(r.Overrides, line)
-		}
+		r.noteOverride(f.Gate, f.Override)
 	}
 	return d
 }

@@ -10,11 +10,17 @@ import (
 // blockWithWayOut reports gates that do not pass. If waiting may not help, the message ends with a command that does.
 func (v *view) blockWithWayOut(r Reason, verdict guard.Verdict, message string) Decision {
 	d, index, quorum := v.report(r, v.next.pod, verdict, message), v.podForAPerson(), v.o.hasQuorum()
-	if v.membersWereExchanged() {
+	switch {
+	case v.o.cannotScaleDown() && index == noPod && v.judge(guard.HealthOnly).Get(guard.QuorumRemains).Passed:
+		command := v.deleteCommand(v.o.Set.Replicas)
+		for i := v.o.Set.Replicas + 1; i < guard.MaxReplicas; i++ { // the status says how many are left, but not which
+			command += " " + v.o.Set.PodName(i)
+		}
+		return v.withCommand(d, "Kubernetes scales down only while all pods are Ready; to do it now, run", command+" --ignore-not-found")
+	case v.o.membersWereExchanged():
 		return v.withCommand(d, "if you have restored the cluster or replaced the member, run",
 			fmt.Sprintf("kubectl -n %s annotate statefulset %s etcdroll.dev/rollout-", v.o.Set.Namespace, v.o.Set.Name))
-	}
-	if index == noPod {
+	case index == noPod:
 		return v.withCommand(d, wakePurpose, v.wakeCommand())
 	}
 	plan := guard.Plan{Pod: index, PodBroken: true}
@@ -68,14 +74,13 @@ func (v *view) podForAPerson() int {
 	return found
 }
 
-// membersWereExchanged says that the members agree with each other, and not with what the record remembers.
-func (v *view) membersWereExchanged() bool {
-	fresh := v.o.Snapshot
-	fresh.Baseline = guard.Baseline{}
-	return membershipMatches(fresh) && !membershipMatches(v.o.Snapshot)
+func (o Observed) membersWereExchanged() bool {
+	return membersMatch(o.Snapshot, guard.Baseline{}) && !membersMatch(o.Snapshot, o.Baseline)
 }
 
-func membershipMatches(s guard.Snapshot) bool {
+// membersMatch says that the members agree with each other, with the replicas, and with what is known of them.
+func membersMatch(s guard.Snapshot, known guard.Baseline) bool {
+	s.Baseline = known
 	return guard.JudgeGate(guard.MembershipMatches, s, guard.HealthOnly).Passed
 }
 

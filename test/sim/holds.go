@@ -38,7 +38,7 @@ func (w *world) triggerIntent() roll.Intent {
 // rolloutRuns follows the field started in pkg/trigger/fleet.go.
 func (w *world) rolloutRuns() bool {
 	r, phase := w.record(), w.set.status.Phase
-	standsStill := (phase == roll.PhaseHalted || phase == roll.PhasePaused || phase == roll.PhasePending) && !w.set.unlocked()
+	standsStill := (phase == roll.PhaseHalted || phase == roll.PhasePaused || phase == roll.PhasePending) && !w.set.unlocked() || r.Hold.WaitsFor != ""
 	madeAStep := len(r.Pods) > 0 || r.Step != nil && r.Eviction == nil
 	ranAJob := r.Jobs.Begun() && phase != roll.PhaseBlocked
 	return !r.Done && !standsStill && (madeAStep || ranAJob)

@@ -33,7 +33,7 @@ var Exceptions = []Exception{
 	},
 	{
 		"an unready pod holds Kubernetes back", endsAsWell,
-		"Under OrderedReady, Kubernetes creates or removes no pod above an unready one. While a pod is missing or left over, " +
+		"Under OrderedReady, Kubernetes creates no pod above an unready one. While a pod is missing, " +
 			"etcdroll stops no member that serves. The twin had only finished its update before the faults came.",
 		func(w *world, _ int) bool {
 			unready := false
@@ -43,7 +43,7 @@ var Exceptions = []Exception{
 				}
 				unready = unready || w.serves(i) && !w.slots[i].ready
 			}
-			return unready && !w.parallel && w.replicas < maxPods && w.slots[w.replicas].exists
+			return false
 		},
 	},
 	{

@@ -33,12 +33,19 @@ var commands = []struct {
 }{
 	{regexp.MustCompile(`^kubectl .*patch .*"currentRevision":"r(\d+)"`), (*world).setCurrent},
 	{regexp.MustCompile(`^kubectl .*patch .*"partition":(\d+)`), func(w *world, n int) { w.partition = n; w.generation++ }},
-	{regexp.MustCompile(`^kubectl .*delete pod etcd-([0-4])`), func(w *world, i int) { w.stop(i, byOthers) }},
+	{regexp.MustCompile(`^kubectl .*delete pod etcd-([0-4]) .*--ignore-not-found$`), (*world).deleteFrom},
+	{regexp.MustCompile(`^kubectl .*delete pod etcd-([0-4])\s*$`), func(w *world, i int) { w.stop(i, byOthers) }},
 	{regexp.MustCompile(`^kubectl .*scale .*--replicas=([0-5])`), (*world).scaleByCommand},
 	{regexp.MustCompile(`^kubectl .*annotate .*etcdroll.dev/rollout-`), func(w *world, _ int) { w.removeRecord() }},
 	{regexp.MustCompile(`^kubectl etcdroll disarm`), func(w *world, _ int) { w.alarm = w.alarm && !w.quorum }},
 	{regexp.MustCompile(`^kubectl etcdroll resume`), func(w *world, _ int) { w.resumeRollout() }},
 	{regexp.MustCompile(`^kubectl etcdroll approve`), func(w *world, _ int) { w.approve() }},
+}
+
+func (w *world) deleteFrom(first int) {
+	for i := first; i < maxPods; i++ {
+		w.stop(i, byOthers)
+	}
 }
 
 func (w *world) removeRecord() { w.record = roll.Record{History: w.record.History} }
