@@ -82,8 +82,7 @@ test-differential: ## Compare the simulation's StatefulSet controller with the r
 
 .PHONY: test-sim
 test-sim: test-differential ## 20,000 random simulated rollouts, and all short stories beside plain Kubernetes
-	$(HEARTBEAT) go test -timeout 30m ./test/sim/
-	$(HEARTBEAT) go test -timeout 30m -count=1 -v ./test/sim/story/
+	$(HEARTBEAT) go test -timeout 60m -count=1 -v ./test/sim/ ./test/sim/story/
 
 .PHONY: test-etcd
 test-etcd: ## What etcdroll asks members of etcd, with each supported version of etcd

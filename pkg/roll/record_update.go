@@ -213,6 +213,6 @@ func (r *Record) endReplacement(o Observed) {
 // healthyForLongEnough says that all members are healthy, except those that wait for their repair, and that the cool-down is over.
 func (r *Record) healthyForLongEnough(o Observed) bool {
 	o.Baseline = r.baseline()
-	verdict := guard.Judge(o.Snapshot, guard.HealthOnly.Despite(o.awaitingRepair(r.Step.Index)...))
-	return verdict.For(guard.ForHealth).Allows() && !verdict.Get(guard.ReadyLongEnough).Blocks()
+	plan := guard.HealthOnly.Despite(o.awaitingRepair(r.Step.Index)...)
+	return o.Probed && !guard.JudgeGate(guard.ReadyLongEnough, o.Snapshot, plan).Blocks() && guard.Judge(o.Snapshot, plan).For(guard.ForHealth).Allows()
 }
