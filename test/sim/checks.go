@@ -96,9 +96,9 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 	if w.replicas > 1 && w.leader == pod {
 		w.countSituation("I2: the pod to replace became the leader between the read and the write")
 	}
-	healthy, costsNoVoter := 0, !f.observed.Member(pod).Reached && f.sawDown(pod)
+	healthy, costsNoVoter := 0, !f.wasHealthy[pod] && f.sawDown(pod)
 	for i := range w.replicas {
-		if i != pod && f.asked[i] && f.wasHealthy[i] && f.pods[i].usable() {
+		if i != pod && f.asked[i] && f.wasHealthy[i] && !f.pods[i].terminating { // a member votes before its pod is Ready
 			healthy++
 		}
 	}
@@ -108,7 +108,7 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 		}
 		switch {
 		case i == pod:
-		case costsNoVoter && f.sawDown(i) && healthy > w.replicas/2: // both are broken, and a quorum is healthy
+		case costsNoVoter && f.sawDown(i) && healthy > w.replicas/2: // neither pod is Ready, and a quorum of members is healthy
 		case !f.asked[i] || !f.wasHealthy[i] || !f.pods[i].usable():
 			w.violated(othersWereHealthy, "%s is taken down although %s was not healthy", podName(pod), podName(i))
 		case !w.healthy(i):
