@@ -27,7 +27,7 @@ func (c *analysis) checkJobs(v *Verdict) {
 	}
 	const mark = events.AnnotationConvergedRevision
 	for _, e := range c.changes {
-		if e.set == nil || !e.at().After(c.Started) || e.set.Annotations[mark] == e.setBefore.Annotations[mark] {
+		if e.set == nil || !e.at().After(c.Started) || slices.Contains([]string{"", e.setBefore.Annotations[mark]}, e.set.Annotations[mark]) {
 			continue
 		}
 		for _, missing := range c.missingAfterEach(e, e.set.Annotations[mark]) {

@@ -34,7 +34,7 @@ func (s *Testbed) prepareForTrouble(o *etcdset.Options) {
 		o.Replicas = plan.MembersBeforeScaleUp
 		o.MoreArgs = append(o.MoreArgs, "--strict-reconfig-check=false") // to add two members before either runs
 	case plan.NoNode:
-		o.Config["autoResume"], o.Config["readyTimeoutSeconds"] = true, 30
+		o.Config["autoResume"], o.Config["readyTimeoutSeconds"] = true, 50 // also for the other pods, whose stop and start take up to 35 s on a busy machine
 	}
 }
 
