@@ -240,3 +240,13 @@ func TestAutoResumeDoesNotFollowACrashLoop(t *testing.T) {
 		t.Errorf("resumed; next: %s", Next(o))
 	}
 }
+
+// The template changes again while a step is under way, so the new pod is never outdated in the new rollout.
+func TestAfterEachFollowsAPodThatHasGotTheTemplateBeforeTheFirstWrite(t *testing.T) {
+	o := afterStep(with(outdated(3), hookAfterEach))
+	o.Set.UpdateRevision, o.Set.Partition, o.Set.ObservedGeneration = "etcd-c", 3, o.Set.Generation
+	o.Pods[2].UID, o.Pods[2].Revision = "again", "etcd-c"
+	if d := Next(o); d.Job == nil || d.Job.Kind != JobAfterEach || d.Job.Index != 2 {
+		t.Errorf("no hook for etcd-2: %s", d)
+	}
+}

@@ -146,10 +146,14 @@ func (r *Record) noteOverride(gate guard.Gate, reason string) {
 	}
 }
 
-// noteOwedHooks makes hooks.afterEach follow also a pod that a person or a drain replaces.
+// noteOwedHooks makes hooks.afterEach follow each pod that gets the new template, whoever replaces it, and however soon.
 func (r *Record) noteOwedHooks(o Observed) {
 	if o.Limits.AfterEachHook != "" {
-		r.Jobs.Owed = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Jobs.Owed, o.Outdated()))))
+		r.Jobs.Owed = o.podsWhere(func(i int) bool {
+			last, known := o.Record.lastRevisions()[i]
+			ranAnother := known && last != r.Target && o.ownsRecord() && o.Record.Target != r.Target
+			return o.OutdatedAt(i) || ranAnother || slices.Contains(r.Jobs.Owed, i)
+		})
 	}
 }
 

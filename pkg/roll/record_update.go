@@ -53,13 +53,11 @@ func (r Record) forRolloutOf(o Observed) Record {
 	if r.UID != o.Set.UID {
 		r = Record{History: r.History}
 	}
-	target := o.Set.UpdateRevision
-	r = r.clone()
 	beginsAgain := r.Done && (len(o.Outdated()) > 0 || r.scaled(o.Set))
-	if target == "" || r.Target == target && !beginsAgain {
-		return r
+	if target := o.Set.UpdateRevision; target == "" || r.Target == target && !beginsAgain {
+		return r.clone()
 	}
-	return r.newRollout(o)
+	return r.clone().newRollout(o)
 }
 
 // newRollout is the record of a new rollout that follows the one in r. It keeps a running

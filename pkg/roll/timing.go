@@ -13,11 +13,9 @@ const (
 	inASecond = time.Second            // while a pod or a member is starting
 )
 
-// findsNewLeaderWithin is how long a connected follower may need. It needs milliseconds, but Now has whole seconds.
-const findsNewLeaderWithin = 2 * time.Second
+const findsNewLeaderWithin = 2 * time.Second // a connected follower needs milliseconds, but Now has whole seconds
 
-// firstProbeWithin is how long after its start a pod usually passes its readiness probe, which runs every ten seconds by default.
-const firstProbeWithin = 20 * time.Second
+const firstProbeWithin = 20 * time.Second // after the start of a pod; by default, its readiness probe runs every ten seconds
 
 // since is the time from t to now; never negative.
 func (v *view) since(t time.Time) time.Duration { return max(0, v.o.Now.Sub(t)) }
