@@ -22,6 +22,9 @@ import (
 // timeout is short, because each step waits this long if a NetworkPolicy drops the queries.
 const timeout = 500 * time.Millisecond
 
+// longestZoneTTL limits what an SOA record can say about addresses. Some zones give it hours, and their addresses seconds.
+const longestZoneTTL = 2 * time.Minute
+
 // Resolver asks one name server. The zero value asks none.
 type Resolver struct {
 	Server string // host:port
@@ -121,7 +124,7 @@ func (r Resolver) zoneTTL(ctx context.Context, pod *corev1.Pod) time.Duration {
 	for _, record := range r.ask(ctx, unseen, dnsmessage.TypeA).Authorities {
 		soa, isSOA := record.Body.(*dnsmessage.SOAResource)
 		if isSOA && strings.HasSuffix(record.Header.Name.String(), r.Domain+".") {
-			return max(time.Second, seconds(record.Header.TTL), min(seconds(soa.MinTTL), guard.AssumedDNSCache))
+			return max(time.Second, min(seconds(record.Header.TTL), longestZoneTTL), min(seconds(soa.MinTTL), guard.AssumedDNSCache))
 		}
 	}
 	return 0

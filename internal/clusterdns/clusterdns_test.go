@@ -108,6 +108,7 @@ func TestTheCacheTimeIsTheFullTTL(t *testing.T) {
 		"the cache limits a long TTL":           {zone{ttl: 2, soa: domain, soaTTL: 30, minTTL: 3600}, 30},
 		"a long TTL":                            {zone{ttl: 2, soa: domain, soaTTL: 120, minTTL: 120}, 120},
 		"addresses live longer than refusals":   {zone{ttl: 60, soa: domain, soaTTL: 5, minTTL: 5}, 60},
+		"an SOA record of six hours":            {zone{ttl: 2, soa: domain, soaTTL: 21600, minTTL: 300}, 120},
 		"no SOA record":                         {zone{ttl: 2}, 0},
 		"no SOA record, but a long TTL":         {zone{ttl: 60}, 60},
 		"the SOA record of the internet":        {zone{ttl: 2, soa: ".", soaTTL: 86400, minTTL: 86400}, 0},

@@ -16,7 +16,7 @@ import (
 // AsTemplate returns the StatefulSet as if this pod were its template. So the pods show the older revisions, and
 // etcdroll needs no permission to read ControllerRevisions.
 func AsTemplate(set *appsv1.StatefulSet, pod *corev1.Pod) *appsv1.StatefulSet {
-	older := *set
+	older, pod := *set, WithoutInjected(pod)
 	older.Spec.Template = corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}
 	older.Spec.Template.Spec.Volumes = slices.DeleteFunc(slices.Clone(pod.Spec.Volumes), func(v corev1.Volume) bool {
 		return hasClaimTemplate(set, v.Name)

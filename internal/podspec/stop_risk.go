@@ -21,6 +21,13 @@ func RiskOfPod(pod *corev1.Pod, maps ConfigMaps) []guard.Risk {
 		return nil
 	}
 	risks := sumUpRisks(OfPod(pod, maps).risksAtStop())
+	if len(risks) > 0 { // no template can remove an injected hook, so only its proven harm counts
+		own := sumUpRisks(OfPod(WithoutInjected(pod), maps).risksAtStop())
+		isUnread := func(r guard.Risk) bool { return r.Script != "" }
+		if !slices.ContainsFunc(own, isUnread) {
+			risks = slices.DeleteFunc(risks, isUnread)
+		}
+	}
 	for i := range risks {
 		risks[i].What = "pod " + pod.Name + " still runs an older template: " + risks[i].What
 	}

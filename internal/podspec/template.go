@@ -66,8 +66,8 @@ func imageVersion(image string) string {
 	name, tag, _ := strings.Cut(image[strings.LastIndexByte(image, '/')+1:], ":")
 	for _, text := range []string{tag, name[strings.LastIndexByte(name, '-')+1:]} {
 		v := guard.ParseVersion(text)
-		// An image that contains etcd may have the version of another product, such as 1.15.4.
-		isOfEtcd := v.Major == 3 || v.Major == 2 && strings.Contains(name, "etcd") || officialImage.MatchString(image)
+		// An image that contains etcd may have the version of another product, or a build number, such as 2.4.1.
+		isOfEtcd := v.Major == 3 && v.Minor >= 2 && v.Minor <= 9 || v.Major == 2 && v.Minor <= 3 && name == "etcd" || officialImage.MatchString(image)
 		if v.Known() && isOfEtcd {
 			return v.String()
 		}

@@ -22,11 +22,15 @@ func (s *Settings) OfOlderTemplate(older *appsv1.StatefulSet, maps podspec.Confi
 		}
 		own.FirstPod, own.Etcd = pod, etcd
 		problem := own.deriveAll(older)
+		withOwnPassword := own
 		own.AuthSecret, own.PasswordKey = s.AuthSecret, s.PasswordKey // the password belongs to the cluster, not to a pod
 		// A default is no statement of the pod: its ConfigMap may have been pruned.
 		isGuess := own.origins["tls.enabled"] == "" && s.TLS || own.origins["clientPort"] == "" && own.Port != s.Port
 		if problem == nil && !isGuess && own.validate(older) == nil {
 			valid = append(valid, own)
+			if name := withOwnPassword.AuthSecret; name != "" && name != s.AuthSecret && withOwnPassword.validate(older) == nil {
+				valid = append(valid, withOwnPassword) // in case the Secret of the template cannot be read
+			}
 		}
 	}
 	return valid

@@ -86,6 +86,7 @@ func (c *comparison) hiddenSources() {
 		changed := !slices.Contains(before, source)
 		if source.Secret == "" || !changed || c.maySetComparedFlag(source) {
 			c.unreadable(changed, guard.CodeValueUnknown, source.Secret, "which settings etcd gets from "+source.What)
+			c.markUnreadable(changed && source.Secret != "" && c.Future.Get("Secret", source.Secret).Exists == guard.Unknown)
 		}
 	}
 }
@@ -101,20 +102,6 @@ func (c *comparison) maySetComparedFlag(source podspec.HiddenSource) bool {
 		}
 	}
 	return secret.Exists == guard.Unknown
-}
-
-// version reports a new image whose version the gate UpgradeSupported cannot know.
-func (c *comparison) version() {
-	image := c.next.Etcd.Container.Image
-	if c.next.Version() != "" || sameMinor(c.old.Etcd.Container.Image, image) {
-		return
-	}
-	for i, m := range c.Members {
-		if i < len(c.Running) && c.Running[i] != nil && m.Reached && c.Pod(i).Revision == c.Set.UpdateRevision {
-			return // that gate takes the version from this member
-		}
-	}
-	c.conflict(guard.CodeVersionUnknown, "", "the new %s would run image %s, whose tag names no version of etcd", c.pod(), image)
 }
 
 // sameMinor reports whether two images are the same, or differ only in their registry or their patch version. An

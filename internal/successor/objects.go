@@ -28,8 +28,6 @@ func (c *comparison) requiredObjects() {
 			c.conflict(guard.CodeObjectMissing, ref.Name, "the new %s would need %s, which does not exist", c.pod(), what)
 		case object.Exists == guard.Yes && ref.Key != "" && !hasKey:
 			c.conflict(guard.CodeObjectMissing, ref.Name, "the new %s would need %s, which does not exist", c.pod(), ref)
-		case object.Exists == guard.Unknown && mayBePruned:
-			c.conflict(guard.CodeObjectUnknown, ref.Name, "%s would come back with its old template, and etcdroll may not check that %s still exists", c.pod(), what)
 		case object.Exists == guard.Unknown:
 			c.unreadable(false, "", "", "whether "+what+" exists")
 		}

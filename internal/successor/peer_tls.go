@@ -19,6 +19,8 @@ type file struct {
 	data    []byte // nil if it cannot be read
 	absent  bool   // its Secret or ConfigMap lacks it
 	leftOut bool   // the items of its volume lack it
+
+	forbidden bool // etcdroll may not read its Secret or ConfigMap
 }
 
 func (f file) String() string { return "--" + f.flag + " (" + f.source + ")" }
@@ -36,7 +38,7 @@ func readFile(m podspec.Member, objects Objects, flag string) file {
 	}
 	if ref, err := m.Pod.SecretOrConfigMapOf(m.Etcd.Container, name); err == nil {
 		object := objects.Get(ref.Kind, ref.Name)
-		f.source, f.data = ref.String(), object.Data[ref.Key]
+		f.source, f.data, f.forbidden = ref.String(), object.Data[ref.Key], object.Exists == guard.Unknown
 		f.absent = object.Exists != guard.Unknown && len(f.data) == 0 && !m.IsProjected(name)
 	} else {
 		f.leftOut = m.IsLeftOut(name)

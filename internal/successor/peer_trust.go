@@ -104,6 +104,7 @@ func (h handshake) cannotRead(f file) {
 		what = f.String()
 	}
 	h.unreadable(h.changed, guard.CodePeerCertificateUnknown, "", what)
+	h.markUnreadable(h.changed && f.forbidden)
 }
 
 func (h handshake) whyInvalid(leaf *x509.Certificate, usage x509.ExtKeyUsage, host string) string {

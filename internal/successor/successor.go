@@ -4,6 +4,7 @@
 package successor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -34,6 +35,9 @@ type Cluster struct {
 	Template *appsv1.StatefulSet
 	Running  []*appsv1.StatefulSet // podspec.AsTemplate of each pod; nil if it does not exist
 	Recorded map[int]roll.Start
+
+	OldEntries  map[string][]guard.ID // as the record has them
+	HasInjected bool                  // admission adds containers to the pods
 
 	// Present are the objects that the running pods use, and Future those that a new pod will find. They differ only if
 	// a manifest is judged before it is applied.
@@ -125,10 +129,11 @@ func (c *Cluster) compare(index int, old, next podspec.Member, start roll.Start)
 	one.peerURLs()
 	one.peerCertificates()
 	one.quota()
-	one.version()
+	one.upgradeTraps()
 	one.dangerousFlags()
 	one.shadowedFlags()
 	one.heartbeat()
+	one.startable()
 	one.hiddenSources()
 	return one.result
 }
@@ -144,8 +149,31 @@ func (c *comparison) conflict(code guard.Code, kind, format string, args ...any)
 func (c *comparison) unreadable(changed bool, code guard.Code, kind, what string) {
 	if changed {
 		c.conflict(code, kind, "the new %s differs from the running one, and etcdroll cannot check %s", c.pod(), what)
+		c.blamePrunedConfigMap()
 	} else if note := safetext.OneLine(what, 200); !slices.Contains(c.result.NotChecked, note) {
 		c.result.NotChecked = append(c.result.NotChecked, note)
+	}
+}
+
+// markUnreadable says of the latest conflict that it rests only on an object that etcdroll may not read.
+func (c *comparison) markUnreadable(isSo bool) {
+	if isSo {
+		latest := &c.result.Conflicts[len(c.result.Conflicts)-1]
+		latest.Unreadable = true
+		latest.SafeWay = cmp.Or(latest.SafeWay, "let etcdroll read the Secret (chart value secrets), or check it yourself and override this finding")
+	}
+}
+
+// blamePrunedConfigMap names the real cause of the latest conflict, if the running pod seems to differ because its
+// settings can no longer be read.
+func (c *comparison) blamePrunedConfigMap() {
+	for _, name := range podspec.UsedObjects("ConfigMap", c.old.Spec()) {
+		if !c.old.IsExact() && c.Present.ConfigMaps[name] == nil && c.Present.Get("ConfigMap", name).Exists == guard.No {
+			latest := &c.result.Conflicts[len(c.result.Conflicts)-1]
+			latest.What = fmt.Sprintf("ConfigMap %s, from which the running %s has its settings, no longer exists, so etcdroll cannot compare them with the new ones", name, c.pod())
+			latest.SafeWay = "create that ConfigMap again until the rollout has finished, or compare the settings yourself and override this finding"
+			return
+		}
 	}
 }
 

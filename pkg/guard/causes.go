@@ -31,6 +31,9 @@ const (
 	CodeObjectUnknown          Code = "ObjectUnknown"
 	CodeVersionUnknown         Code = "VersionUnknown"
 	CodeValueUnknown           Code = "ValueUnknown"
+	CodeProbeCannotPass        Code = "ProbeCannotPass"
+	CodeV2Entries              Code = "V2Entries"
+	CodeSnapshotNeeded         Code = "SnapshotNeeded"
 )
 
 // CauseInfo explains one cause of a gate that has several. docs/gates.md shows its texts.
@@ -70,17 +73,21 @@ var causeTable = []CauseInfo{
 		"let etcdroll read the Secrets of the old and the new certificates (chart value secrets), and restore one that was deleted; or check them yourself and override this finding"},
 	{ChangeSafe, CodeDangerousFlag, "a new flag can lose data of an existing cluster",
 		"remove the flag, or save a snapshot and override this finding"},
-	{ChangeSafe, CodeFlagsInvalid, "etcd refuses to start with this combination of settings", "correct the settings that the message names"},
+	{ChangeSafe, CodeFlagsInvalid, "etcd lacks a flag, rejects a value, or refuses this combination of settings", "correct the settings that the message names"},
+	{ChangeSafe, CodeProbeCannotPass, "a probe has the wrong scheme for its port, or a port that nothing serves", "correct the probe, or the listener of etcd"},
 	{ChangeSafe, CodeElectionsLikely, "old and new members would not get each other's heartbeats in time",
 		"use two rollouts. For longer times, raise --election-timeout first. For shorter times, lower --heartbeat-interval first"},
 	{ChangeSafe, CodeObjectMissing, "the pod needs a ServiceAccount, ConfigMap or Secret that does not exist",
 		"create the object. If only the old template needs it, you can also let the rollout finish first"},
-	{ChangeSafe, CodeObjectUnknown, "an evicted pod needs an object that only the old template uses, and etcdroll cannot see whether it still exists",
-		"let the rollout finish first, or check that the object exists and override this finding"},
-	{ChangeSafe, CodeVersionUnknown, "the image changes, and its tag names no version of etcd",
+	{ChangeSafe, CodeObjectUnknown, "not reported: an object that etcdroll may not read is a note", "remove it from your overrides"},
+	{ChangeSafe, CodeVersionUnknown, "the image changes, its tag names no version of etcd, and 3.6 would crash as for V2Entries",
 		"name the version in the tag, as in etcd:v3.6.5 or etcd:v3.6.5@sha256:DIGEST, or check the version yourself and override this finding"},
 	{ChangeSafe, CodeValueUnknown, "a setting that must agree with the stored state changes, and etcdroll cannot read it",
 		"write the value into the pod template, or check it yourself and override this finding"},
+	{ChangeSafe, CodeV2Entries, "etcd 3.6 would crash on requests of the v2 API, which a member has on, or had on before its last snapshot",
+		"copy the v2 data that you need. Then roll out etcd 3.5 without --enable-v2 and with --snapshot-count=1. When that has finished, roll out 3.6 with your usual snapshot count"},
+	{ChangeSafe, CodeSnapshotNeeded, "etcd 3.7 would crash on log entries of 3.5, because etcdroll has seen no snapshot since that version",
+		"roll out etcd 3.6 with --snapshot-count=1. When that has finished, roll out 3.7 with your usual snapshot count"},
 }
 
 // Causes lists the causes of the gates that have several.

@@ -1,14 +1,19 @@
 package guard
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Successor is the result of comparing a running member with the pod that would replace it.
 type Successor struct {
 	Conflicts  []Conflict
 	NotChecked []string // what stays the same, and cannot be read
+
+	// Probation is how long a new pod must be Ready until a changed liveness probe would have killed it.
+	Probation time.Duration
 
 	HigherQuota int64 // of the new pod, in bytes; 0 unless it is higher than the member's
 }
@@ -18,6 +23,9 @@ type Conflict struct {
 	Code Code
 	Kind string // tells conflicts with the same code apart, such as the name of a flag
 	What string
+
+	SafeWay    string // replaces that of the code
+	Unreadable bool   // it rests only on an object that etcdroll may not read, so it holds no eviction
 }
 
 // changeSafe passes when the new pods can continue the work of the running members.
@@ -54,7 +62,7 @@ func podsToCompare(s Snapshot, p Plan) (pods []int) {
 func changeFindings(s Snapshot, p Plan) (causes Verdict) {
 	for _, i := range podsToCompare(s, p) {
 		for _, c := range s.Successors[i].Conflicts {
-			f := cause(s, Finding{Gate: ChangeSafe, Code: c.Code, Measured: c.What, Advice: Say(safeWay(c.Code))}, c.Kind)
+			f := cause(s, Finding{Gate: ChangeSafe, Code: c.Code, Measured: c.What, Advice: Say(cmp.Or(c.SafeWay, safeWay(c.Code)))}, c.Kind)
 			if !slices.ContainsFunc(causes, func(earlier Finding) bool { return earlier.Key == f.Key }) {
 				causes = append(causes, f)
 			}

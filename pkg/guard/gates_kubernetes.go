@@ -91,7 +91,28 @@ func readyLongEnough(s Snapshot, p Plan) Finding {
 	if !s.Up(newest) || shortest < need {
 		return failWith([]fault{{measured, podSet(newest)}}, threshold)
 	}
+	if i, probation := onProbation(s, p); i >= 0 {
+		measured = fmt.Sprintf("%s Ready for %s, and its new liveness probe needs %s to fail", s.Set.PodName(i), ReadyFor(s, i).Truncate(time.Second), probation)
+		return failWith([]fault{{measured, podSet(i)}}, "Ready for "+probation.String())
+	}
 	return pass(measured, threshold)
+}
+
+// onProbation returns the updated pod that has been Ready longest, if a changed liveness probe could still kill it;
+// otherwise -1. A pod that is down does not wait for that.
+func onProbation(s Snapshot, p Plan) (pod int, probation time.Duration) {
+	pod = -1
+	for i, successor := range s.Successors {
+		if s.Set.Outdated(s.Pod(i)) {
+			probation = max(probation, successor.Probation)
+		} else if s.Up(i) && (pod < 0 || ReadyFor(s, i) > ReadyFor(s, pod)) {
+			pod = i
+		}
+	}
+	if ReadyFor(s, pod) >= probation || p.PodBroken && s.Member(p.Pod).Read != Yes {
+		return -1, 0
+	}
+	return pod, probation
 }
 
 // ReadyFor is how long pod i has been Ready; 0 when it is not Ready or the time is

@@ -78,16 +78,15 @@ func nameSettled(s Snapshot, i int) bool {
 func reconnected(s Snapshot, i int) bool { return ReadyFor(s, i) >= reconnectedAfter(s, i) }
 
 // Connected says whether two followers are connected to each other. The other gates prove only that each of them
-// is connected to the leader. If one of them does not report its peers, the answer is Unknown until both must have
-// found each other.
+// is connected to the leader. Unless both say the same, the answer is Unknown until they must have found each other.
 //
-// Do not ask this for the leader. etcd marks a peer as inactive when a queued message to its old address fails,
-// even if the new connection works by then, and only the leader queues messages for a member that is away.
+// One No is no evidence: a leader marks a peer as inactive when a queued message to its old address fails, even if
+// the new connection works by then, and the mark stays when it becomes a follower.
 func Connected(s Snapshot, i, j int) Answer {
 	a, b := s.Member(i), s.Member(j)
 	fromA, fromB := a.isConnectedTo(b.ID), b.isConnectedTo(a.ID)
 	switch {
-	case fromA == No || fromB == No:
+	case fromA == No && fromB == No:
 		return No
 	case fromA == Yes && fromB == Yes:
 		return Yes

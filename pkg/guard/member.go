@@ -56,6 +56,8 @@ type Member struct {
 
 	ActivePeers []ID // the members that this one is connected to; nil when its metrics do not say it
 
+	MadeSnapshot Answer // since its start; Unknown when its metrics do not say it
+
 	DBSize int64 // bytes
 	Quota  int64 // bytes; 0 when unknown, because members before 3.6 do not report it
 

@@ -12,6 +12,9 @@ var removedFlagPatterns = map[Version][]string{
 	{3, 7, 0}: {"discovery", "discovery-proxy", "experimental-*"},
 }
 
+// HasRemoved says that an earlier version of etcd had this flag, and that this one rejects it.
+func (v Version) HasRemoved(flag string) bool { return len(removedFlags([]string{flag}, v)) > 0 }
+
 // removedFlags lists the flags of the pod template that the target version no longer accepts.
 func removedFlags(flags []string, target Version) (removed []string) {
 	for _, flag := range flags {

@@ -169,3 +169,17 @@ func TestThePrintedOverridesAddUpAndWaiveNothingElse(t *testing.T) {
 		t.Errorf("%v", plan)
 	}
 }
+
+func TestPlanJudgesWithWhatTheFunctionMayRead(t *testing.T) {
+	withTracing := asManifest(withEtcd(func(c *corev1.Container) {
+		c.EnvFrom = []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "tracing"}}}}
+	}))
+	for mayRead, want := range map[bool]int{granted: plugin.ExitDone, denied: plugin.ExitStop} {
+		cluster := clusterWithEtcdroll(newStatefulSet(markConverged), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "tracing"}})
+		setRollFnRights(cluster, mayRead)
+		cluster.in.WriteString(withTracing)
+		if code, _ := cluster.run(t, "plan", "-f", "-", "-o", "json"); code != want || strings.Contains(cluster.out.String(), "add it to secrets") == mayRead {
+			t.Errorf("may read %t: exit code %d: %s", mayRead, code, cluster.out.String())
+		}
+	}
+}

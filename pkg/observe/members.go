@@ -67,20 +67,24 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 	if !s.settingsUsable {
 		return nil
 	}
-	future := newObjectCache(o.API)
+	future := o.newObjectCache(o.API)
 	present := future
 	if o.Present != nil {
-		present = newObjectCache(o.Present)
+		present = o.newObjectCache(o.Present)
 	}
 	c, problem, err := credentials.Read(ctx, future, s.Object, s.Settings, s.Now)
 	if err != nil {
 		return err
 	}
 	s.ConfigProblem = cmp.Or(s.ConfigProblem, problem)
-	if future.api = cmp.Or(o.Optional, o.API); problem == nil {
-		routes, err := s.findRoutes(ctx, present, route{settings: s.Settings, credentials: c})
-		if err != nil {
-			return err
+	future.api = cmp.Or(o.Optional, o.API)
+	routes, err := s.findRoutes(ctx, present, route{settings: s.Settings, credentials: c, problem: problem, unusable: problem != nil})
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(routes, func(r route) bool { return !r.unusable }); i >= 0 || problem == nil {
+		if problem != nil {
+			c = routes[i].credentials
 		}
 		s.connection = members.Connection{API: o.NewEtcdAPI(s.Limits), Endpoints: s.findEndpoints(routes), Login: c.Login}
 		s.probe(ctx)
@@ -107,7 +111,7 @@ func (s *Observation) findEndpoints(routes []route) []etcd.Endpoint {
 	endpoints := make([]etcd.Endpoint, len(s.PodObjects))
 	for i, pod := range s.PodObjects {
 		e := etcd.Endpoint{Index: i, PodName: s.Set.PodName(i), Absent: true}
-		if pod != nil && s.Pods[i].Owned {
+		if pod != nil && s.Pods[i].Owned && !routes[i].unusable {
 			if ip := MemberIP(pod, s.Now); ip != "" {
 				e.Absent, e.Address = false, net.JoinHostPort(ip, strconv.Itoa(routes[i].settings.Port))
 			}

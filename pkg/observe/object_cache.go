@@ -3,6 +3,7 @@ package observe
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 
@@ -21,6 +22,7 @@ type ServiceAccountReader interface {
 // objectCache reads each object of one observation once, however many pods use it.
 type objectCache struct {
 	api        API
+	mayRead    func(ctx context.Context, secret string) bool
 	secrets    map[string]answer[corev1.Secret]
 	configMaps map[string]answer[corev1.ConfigMap]
 	accounts   map[string]answer[corev1.ServiceAccount]
@@ -32,9 +34,9 @@ type answer[T any] struct {
 	err    error
 }
 
-func newObjectCache(api API) *objectCache {
+func (o *Observer) newObjectCache(api API) *objectCache {
 	return &objectCache{
-		api: api, secrets: map[string]answer[corev1.Secret]{}, configMaps: map[string]answer[corev1.ConfigMap]{},
+		api: api, mayRead: o.MayReadSecret, secrets: map[string]answer[corev1.Secret]{}, configMaps: map[string]answer[corev1.ConfigMap]{},
 		accounts: map[string]answer[corev1.ServiceAccount]{},
 	}
 }
@@ -49,7 +51,12 @@ func once[T any](answers map[string]answer[T], name string, read func() (*T, err
 }
 
 func (c *objectCache) Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
-	return once(c.secrets, name, func() (*corev1.Secret, error) { return c.api.Secret(ctx, namespace, name) })
+	return once(c.secrets, name, func() (*corev1.Secret, error) {
+		if c.mayRead != nil && !c.mayRead(ctx, name) {
+			return nil, apierrors.NewForbidden(corev1.Resource("secrets"), name, errors.New("etcdroll lacks the permission"))
+		}
+		return c.api.Secret(ctx, namespace, name)
+	})
 }
 
 func (c *objectCache) ConfigMap(ctx context.Context, namespace, name string) (*corev1.ConfigMap, error) {

@@ -15,6 +15,7 @@ type route struct {
 	settings    settings.Settings
 	credentials credentials.Credentials
 	problem     *roll.ConfigProblem // why the pod's own credentials cannot be used
+	unusable    bool                // nor can those of the template, so the member is not asked
 }
 
 // findRoutes talks to each member as its own pod says, so that a template can change the port, TLS or the
@@ -41,7 +42,11 @@ func (s *Observation) findRoutes(ctx context.Context, objects credentials.API, o
 func (s *Observation) routeOfPod(ctx context.Context, objects credentials.API, index int, fallback route) (route, error) {
 	older := podspec.AsTemplate(s.Object, s.PodObjects[index])
 	for _, own := range s.Settings.OfOlderTemplate(older, s.presentMaps) {
-		c, problem, err := fallback.credentials.WithTLSOf(ctx, objects, older, own, s.Now)
+		read := fallback.credentials.WithTLSOf
+		if fallback.unusable { // so there is no login to take over
+			read = credentials.Read
+		}
+		c, problem, err := read(ctx, objects, older, own, s.Now)
 		if problem == nil {
 			return route{settings: own, credentials: c}, err
 		}

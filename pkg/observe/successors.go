@@ -23,7 +23,7 @@ func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, presen
 		Future:  successor.Objects{ConfigMaps: s.configMaps, Get: future.finder(ctx, s.Target.Namespace)},
 	}
 	if s.Record.UID == s.Set.UID {
-		c.Recorded = s.Record.Starts
+		c.Recorded, c.OldEntries = s.Record.Starts, s.Record.OldEntries
 	}
 	if !slices.ContainsFunc(s.Pods, func(p guard.Pod) bool { return p.Exists }) {
 		s.Successors = c.CompareNewMembers()
@@ -32,9 +32,11 @@ func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, presen
 	for i, pod := range s.PodObjects {
 		if s.Pods[i].Owned {
 			c.Running[i] = podspec.AsTemplate(s.Object, pod)
+			own := c.Running[i].Spec.Template.Spec
+			c.HasInjected = c.HasInjected || len(own.Containers)+len(own.InitContainers) < len(pod.Spec.Containers)+len(pod.Spec.InitContainers)
 		}
 	}
-	s.Successors, s.Starts = make([]guard.Successor, len(s.Pods)), c.Starts()
+	s.Successors, s.Starts, s.OldEntries = make([]guard.Successor, len(s.Pods)), c.Starts(), c.Exposed()
 	for i, pod := range s.Pods {
 		isEvicted := pod.UID == s.Intent.PodUID || s.Record.Eviction != nil && pod.UID == s.Record.Eviction.PodUID
 		if isEvicted && c.Running[i] != nil && !s.RecreatesWithNewTemplate() {

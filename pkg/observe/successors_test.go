@@ -220,8 +220,9 @@ func TestEachConflictWithTheStoredStateBlocksTheFirstRestart(t *testing.T) {
 		"a flag and its variable":         {nil, variable("ETCD_DATA_DIR", "/var/lib/etcd/data"), "FlagsInvalid/data-dir"},
 		"too few heartbeats":              {nil, flags("--heartbeat-interval=500"), "FlagsInvalid/election-timeout"},
 		"slower heartbeats":               {nil, flags("--heartbeat-interval=1000", "--election-timeout=10000"), "ElectionsLikely"},
-		"an image without version":        {nil, image("registry.example/etcd:latest"), "VersionUnknown"},
-		"another digest":                  {image("registry.example/etcd@sha256:1"), image("registry.example/etcd@sha256:2"), "VersionUnknown"},
+		"an image without version":        {nil, image("registry.example/etcd:latest"), ""},
+		"another digest":                  {image("registry.example/etcd@sha256:1"), image("registry.example/etcd@sha256:2"), ""},
+		"a build number":                  {nil, image("x/platform-etcd:2.4.1"), ""},
 		"variables that may be etcd's":    {nil, variablesFrom("etcd-variables"), "ValueUnknown/etcd-variables"},
 		"other arguments for the image":   {all(ownScript, variable("ETCD_DATA_DIR", "/var/lib/etcd")), flags("--mode=b"), "ValueUnknown"},
 		"a missing ServiceAccount":        {nil, account("missing"), "ObjectMissing/missing"},
@@ -361,7 +362,7 @@ func TestAnEvictionIsJudgedByTheRevisionThatThePodWillGet(t *testing.T) {
 		c.expectEviction("ServiceAccount first")
 		c.ServiceAccounts = []string{"first", "second"}
 		c.forbid("get serviceaccount first")
-		c.expectEviction("ServiceAccount first")
+		c.expectEviction("")
 	})
 	t.Run("the Secret of the old template", func(t *testing.T) {
 		newChange(t, secretAt("/more", "first"), secretAt("/more", "second")).expectEviction("Secret first")

@@ -250,3 +250,16 @@ func TestAfterEachFollowsAPodThatHasGotTheTemplateBeforeTheFirstWrite(t *testing
 		t.Errorf("no hook for etcd-2: %s", d)
 	}
 }
+
+// etcd reads its revision and its applied index without a common lock, so one probe can be wrong.
+func TestOnlyASecondProbeProvesDifferentData(t *testing.T) {
+	differs := func(o *Observed) { o.Members[1].First.Revision, o.Members[1].Last.Revision = 899, 899 }
+	once := with(outdated(3), differs)
+	if first, second := Next(once), Next(afterStep(once)); first.Reason != ReasonGatesFailed || second.Reason != ReasonDataMismatch {
+		t.Errorf("first %s, then %s", first, second)
+	}
+	inStep := with(afterStep(onePodReplaced()), later(time.Hour), differs)
+	if first, second := Next(inStep), Next(with(afterStep(inStep), later(time.Minute))); first.Outcome != Waiting || second.Outcome != Halted || second.Write.Record.PassingHalt {
+		t.Errorf("in a step, first %s, then %s", first, second)
+	}
+}

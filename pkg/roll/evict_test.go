@@ -73,6 +73,7 @@ func TestAnEvictionIsAllowedOnlyIfTheOthersCanDoWithoutTheMember(t *testing.T) {
 		{"the only member may go with allowDowntime", with(converged(1), allowDowntime), 0, StepEvict},
 		{"unknown credentials allow nothing", with(converged(3), func(o *Observed) {
 			o.ConfigProblem = &ConfigProblem{Reason: ReasonCredentialsInvalid, Message: "no such Secret"}
+			o.Members = nil
 		}), 2, NoStep},
 
 		{"before a rollout has begun, a drain comes first", outdated(3), 1, StepEvict},

@@ -69,7 +69,7 @@ func TestNextDecidesForEachState(t *testing.T) {
 		}), Blocked, StepNote, ReasonMemberNeverStarted, unchanged},
 		{"ET-04", "two leaders block", with(outdated(3), func(o *Observed) { o.Members[1].Leader, o.Members[1].Term = memberID(1), 6 }), Blocked, StepNote, ReasonMembersDisagree, unchanged},
 		{"ET-11", "without a quorum no pod is replaced", with(outdated(3), down(0), down(1)), Blocked, StepNote, ReasonNoQuorum, unchanged},
-		{"ET-16", "members with different data block", with(outdated(3), func(o *Observed) { o.Members[1].First.Revision, o.Members[1].Last.Revision = 899, 899 }), Blocked, StepNote, ReasonDataMismatch, unchanged},
+		{"ET-16", "members with different data block", with(outdated(3), func(o *Observed) { o.Members[1].First.Revision, o.Members[1].Last.Revision = 899, 899 }), Blocked, StepNote, ReasonGatesFailed, unchanged},
 		{"ET-13", "an alarm blocks before the first step", with(outdated(3), outOfSpace), Blocked, StepNote, ReasonOutOfSpace, unchanged},
 		{"SS-30", "a template that keeps changing halts", with(outdated(3), func(o *Observed) {
 			o.Record = Record{UID: "set-1", Target: "x", Seq: 4}

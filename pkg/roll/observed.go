@@ -114,6 +114,8 @@ type Observed struct {
 	Returning *Returning    // nil unless a pod is evicted that would not get the new template
 	Starts    map[int]Start // what the record should have; nil if the members were not asked
 
+	OldEntries map[string][]guard.ID // what the record should have, if Starts is set
+
 	// WhyNotCreated is Kubernetes' reason why it cannot create a pod, or says that the reason
 	// is unknown. It is empty until the Events have been read.
 	WhyNotCreated string

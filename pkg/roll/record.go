@@ -210,13 +210,15 @@ type Record struct {
 	Asleep       bool      `json:"asleep,omitempty"`      // etcdroll has seen the StatefulSet without replicas and pods
 	Woke         bool      `json:"woke,omitempty"`        // this rollout has begun with the return from there
 
+	OldEntries map[string][]guard.ID `json:"oldEntries,omitempty"` // members whose log a later etcd may crash on, by the kind of entry
+
 	// History has the summaries of earlier rollouts, the oldest first. It is stored in an
 	// annotation of its own, because the trigger does not need it.
 	History []Summary `json:"-"`
 }
 
 // clone copies the record, so that a decision does not change the observation. It does not copy Eviction,
-// UnconfirmedMove, BrokenLink, Findings, Starts, Promotion, Recovery, Revisions, Unguarded, Jobs and History, because they are only replaced as a whole.
+// UnconfirmedMove, BrokenLink, Findings, Starts, OldEntries, Promotion, Recovery, Revisions, Unguarded, Jobs and History, because they are only replaced as a whole.
 func (r Record) clone() Record {
 	if r.Step != nil {
 		step := *r.Step

@@ -19,7 +19,7 @@ func (r Record) updated(o Observed) Record {
 	r = r.forRolloutOf(o)
 	r.Hold = o.Hold()
 	if o.Starts != nil {
-		r.Starts = o.Starts
+		r.Starts, r.OldEntries = o.Starts, o.OldEntries
 	}
 	r.noteUnguardedRestarts(o)
 	r.endEviction(o)
@@ -67,7 +67,7 @@ func (r Record) forRolloutOf(o Observed) Record {
 func (r Record) newRollout(o Observed) Record {
 	target := o.Set.UpdateRevision
 	next := Record{UID: o.Set.UID, Seq: r.Seq, FirstSeq: r.Seq, Target: target, Started: o.Now, EverConverged: r.EverConverged, History: r.History, Eviction: r.Eviction}.clone()
-	next.BrokenLink, next.Starts = r.BrokenLink, r.Starts
+	next.BrokenLink, next.Starts, next.OldEntries = r.BrokenLink, r.Starts, r.OldEntries
 	next.Base, next.OldVersion, next.Asleep = o.base(), r.OldVersion, r.Asleep
 	if next.Base == "" && o.Set.CurrentRevision != target {
 		next.Base = o.Set.CurrentRevision

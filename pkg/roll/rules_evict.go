@@ -43,7 +43,7 @@ func (v *view) answerEviction() Decision {
 		return v.done(ReasonGone, "the pod to evict is gone")
 	case running != nil && running.Index != index && !running.hasBegun(v.o.Snapshot):
 		return v.refuse(ReasonEvicting, index, v.o.Set.PodName(running.Index)+" is being evicted")
-	case v.o.ConfigProblem != nil:
+	case v.o.ConfigProblem != nil && v.o.Probed && !slices.ContainsFunc(v.o.Members, serves): // otherwise it holds only rollouts
 		return v.refuse(v.o.ConfigProblem.Reason, index, v.o.ConfigProblem.Message)
 	case v.o.Limits.EvictWindow <= 0: // the limits could not be read
 		return v.refuse(ReasonConfigInvalid, index, "the limits are unknown")
@@ -116,6 +116,10 @@ func (v *view) wouldGetUnusedRevision() bool {
 // not matter, so an unhealthy member may leave its node at once.
 func (v *view) judgeEviction(index int) guard.Verdict {
 	s, revision := v.afterEviction(index)
+	if s.Successors = slices.Clone(s.Successors); index < len(s.Successors) {
+		conflicts := &s.Successors[index].Conflicts
+		*conflicts = slices.DeleteFunc(slices.Clone(*conflicts), func(c guard.Conflict) bool { return c.Unreadable })
+	}
 	verdict := guard.Judge(s, guard.Plan{Pod: index, PodBroken: true}).For(guard.ForEvict)
 	switch pod := s.Pod(index); {
 	case revision == pod.Revision && !pod.Ready && !s.Member(index).Reached: // the same pod cannot be worse off on another node

@@ -119,8 +119,8 @@ func (v *view) gateReason(verdict guard.Verdict) Reason {
 		return ReasonMemberUnreachable
 	case neverStarted:
 		return ReasonMemberNeverStarted
-	case !verdict.Get(guard.RevisionsConsistent).Passed:
-		return ReasonDataMismatch
+	case !verdict.Get(guard.RevisionsConsistent).Passed && slices.Contains(v.o.Record.BlockedBy, string(guard.RevisionsConsistent)):
+		return ReasonDataMismatch // in two probes, because etcd reads its revision and its index without a common lock
 	}
 	return ReasonGatesFailed
 }

@@ -155,7 +155,7 @@ func (v *view) notReady(step Step, pod guard.Pod) Decision {
 // unhealthy handles a replaced pod that is Ready while some member is not healthy. All
 // members must stay healthy, not only the new one. For HealthTimeout it only waits. Then:
 //
-//   - An alarm, or members with different data, halt the rollout at once.
+//   - An alarm halts the rollout at once.
 //   - Members that are only behind halt it when the slowest one has applied nothing more
 //     for another HealthTimeout. Loading a snapshot of a large database takes minutes.
 //   - Any other problem halts it when it lasts for ten more seconds, because one lost
@@ -168,8 +168,7 @@ func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 	if v.since(v.o.Pod(step.Index).UpSince()) < v.o.Limits.HealthTimeout {
 		return wait
 	}
-	alarm := len(v.o.Alarms) > 0 && len(health.Objections().Only(guard.NoAlarms)) > 0
-	if alarm || !health.Get(guard.RevisionsConsistent).Passed {
+	if len(v.o.Alarms) > 0 && len(health.Objections().Only(guard.NoAlarms)) > 0 {
 		return v.halt(ReasonNotHealthy, step.Index, problem)
 	}
 	mayLast := min(10*time.Second, v.o.Limits.HealthTimeout)
@@ -185,7 +184,9 @@ func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 	case sameProblem && v.since(step.ProblemAt) < mayLast:
 		return wait
 	case sameProblem && !catchingUp:
-		return passing(v.halt(ReasonNotHealthy, step.Index, fmt.Sprintf("still not healthy after %s: %s", mayLast, problem)))
+		d := v.halt(ReasonNotHealthy, step.Index, fmt.Sprintf("still not healthy after %s: %s", mayLast, problem))
+		d.Write.Record.PassingHalt = health.Get(guard.RevisionsConsistent).Passed // under load, different data is seldom seen
+		return d
 	}
 	d := v.waitVisibly(ReasonNotHealthy, step.Index, inASecond, problem)
 	d.Write.Record.Step.ProblemAt, d.Write.Record.Step.LowestApplied = v.o.Now, lowestApplied

@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"slices"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -25,6 +26,9 @@ func (v *view) since(t time.Time) time.Duration { return max(0, v.o.Now.Sub(t)) 
 func (v *view) cooldownLeft() time.Duration {
 	need := v.o.Limits.ReadyTime(v.o.Set.MinReady)
 	left := time.Duration(0)
+	if slices.ContainsFunc(v.o.Successors, func(s guard.Successor) bool { return s.Probation > 0 }) {
+		left = time.Second // the gate may wait longer than the cool-down
+	}
 	for i := range v.o.Set.PodCount() {
 		left = max(left, need-guard.ReadyFor(v.o.Snapshot, i))
 	}

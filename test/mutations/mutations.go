@@ -257,6 +257,12 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/guard.riskFindings", First: "return nil"},
 		TestPackage: observePackage, Test: "TestAnUnreadableScriptBlocksUntilExactlyThatScriptIsAccepted"},
 
+	{Case: "ET-45", Rule: "No member is upgraded to a version that would crash on its log.",
+		Edit:        Edit{Func: "internal/successor.comparison.upgradeTraps", First: "return"},
+		TestPackage: observePackage, Test: "TestAnUpgradeTo36WaitsUntilNoLogHasV2Requests"},
+	{Case: "ET-45", Rule: "No member stops for a pod that provably cannot start.",
+		Edit:        Edit{Func: "internal/successor.comparison.startable", First: "return"},
+		TestPackage: observePackage, Test: "TestWhatProvablyCannotStartIsRefused"},
 	{Case: "ET-46", Rule: "An eviction is judged by the revision that the pod will get.",
 		Edit:        Edit{Func: "pkg/roll.view.afterEviction", First: `return v.o.Snapshot, ""`},
 		TestPackage: observePackage, Test: "TestAnEvictionIsJudgedByTheRevisionThatThePodWillGet"},

@@ -30,7 +30,7 @@ func judge(facts adoptFacts) []check.Finding {
 	checks := []func(adoptFacts) []check.Finding{
 		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
 		checkClientAddress, checkPeers, checkDowntime,
-		checkTemplate, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkBudget, checkOldNames,
+		checkTemplate, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkVersionTag, checkBudget, checkOldNames,
 		checkMetadata,
 	}
 	if facts.configIsUnreadable() { // the other checks would be wrong without its settings

@@ -181,3 +181,13 @@ func checkImages(facts adoptFacts) []check.Finding {
 	}
 	return list
 }
+
+// checkVersionTag says that the gate UpgradeSupported cannot judge such images beforehand.
+func checkVersionTag(facts adoptFacts) []check.Finding {
+	if facts.observed.Template.Version != "" || facts.observed.Settings.Etcd.Container == nil {
+		return nil
+	}
+	return []check.Finding{{Severity: check.Note, Code: "VersionNotInTag",
+		What:   "the tag of the image names no version of etcd, so etcdroll notices an unsupported upgrade only after the first restart",
+		Remedy: "name the version in the tag, as in etcd:v3.6.5 or etcd:v3.6.5@sha256:DIGEST"}}
+}

@@ -138,13 +138,20 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 	if err != nil {
 		return err
 	}
-	observed, decision, err := cluster.Observe(ctx, name)
+	view := install.NewFunctionView(ctx, cluster)
+	observer := cluster.Observer(cluster.API)
+	observer.MayReadSecret = view.MayRead
+	observed, decision, err := observer.Measure(ctx, events.Target{Namespace: cluster.Namespace, Name: name})
 	if err != nil {
 		return plugin.WithRemedy("observe "+cluster.Namespace+"/"+name, err)
 	}
 	decision, aboutRights := withRightsOfFunction(ctx, cluster, observed.Observed, decision)
+	aboutSecrets, _ := view.Result()
 	p := newPlan(observed, decision, status.New(cluster.Flags, set, observed.Observed))
-	p.Notes = append(p.Notes, aboutRights...)
+	p.Notes = slices.Concat(p.Notes, aboutRights, aboutSecrets)
+	if observed.Blocked() && decision.Outcome != roll.Blocked {
+		p.Notes = append(p.Notes, "etcdroll itself has last reported a block: "+cluster.Flags.AddTo(observed.Status.Message))
+	}
 	if c.Structured() {
 		err = c.Encode(p)
 	} else {

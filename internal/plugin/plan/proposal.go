@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/podspec"
@@ -86,7 +87,10 @@ func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects,
 	defer cancel()
 	observer := c.Observer(overlay{API: c.API, set: afterApply(ctx, c, live, proposed), files: files})
 	observer.Present = c.API
-	observed, _, err := observer.Measure(ctx, events.Target{Namespace: live.Namespace, Name: live.Name})
+	view, target := install.NewFunctionView(ctx, c), events.Target{Namespace: live.Namespace, Name: live.Name}
+	limited := *observer
+	limited.MayReadSecret = view.MayRead
+	observed, _, err := limited.Measure(ctx, target)
 	if err != nil {
 		return proposal{}, err
 	}
@@ -96,6 +100,19 @@ func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects,
 	p.judgeMetadata(live, proposed)
 	p.judgeSpec(live, proposed)
 	p.addForecast(c.Flags, observed)
+	notes, denied := view.Result()
+	if p.Notes = append(p.Notes, notes...); denied { // the user may see a fault in a Secret that etcdroll would miss
+		if observed, _, err = observer.Measure(ctx, target); err != nil {
+			return proposal{}, err
+		}
+		var own proposal
+		own.addForecast(c.Flags, observed)
+		for _, f := range own.Findings {
+			if !slices.ContainsFunc(p.Findings, func(other status.Finding) bool { return other.Key == f.Key }) {
+				p.Findings = append(p.Findings, f)
+			}
+		}
+	}
 	p.Blocked = len(p.Findings) > 0
 	return p, nil
 }

@@ -97,7 +97,7 @@ func (s Status) why(style terminal.Style) string {
 		return s.Message
 	}
 	message := s.Message
-	newMeasurements := len(s.Gates) > 0 && s.Gates[0].Measured != ""
+	newMeasurements := len(s.Gates) > 0 && s.Gates[0].Measured != "" && !s.missesFinding
 	if s.Reason == roll.ReasonGatesFailed && newMeasurements {
 		var gates []string
 		for _, g := range s.Gates {

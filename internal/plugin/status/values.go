@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -67,8 +68,9 @@ type Status struct {
 
 	NotChecked []string `json:"notChecked,omitempty"` // by the rehearsals of this rollout
 
-	age   time.Duration
-	Flags plugin.ClusterFlags `json:"-"`
+	age           time.Duration
+	missesFinding bool                // the function has reported a cause that this command does not see
+	Flags         plugin.ClusterFlags `json:"-"`
 }
 
 // failedGate is a gate that prevents the next step.
@@ -245,6 +247,9 @@ func (s *Status) addPrediction(observed roll.Observed) {
 			s.Gates = append(s.Gates, failedGate{Name: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, CanBeOverridden: f.Kind == guard.Soft})
 		}
 		s.Findings = Findings(s.Flags, observed, prediction)
+		s.missesFinding = slices.ContainsFunc(observed.Record.Findings, func(key string) bool {
+			return !slices.ContainsFunc(s.Findings, func(f Finding) bool { return f.Key == key })
+		})
 	}
 }
 

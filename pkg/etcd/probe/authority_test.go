@@ -47,7 +47,7 @@ func askHosts(t *testing.T, e etcd.Endpoint, seen <-chan string) (hosts []string
 	}
 	defer client.close()
 	_, _ = client.status(t.Context()) // the recorder has no gRPC answer
-	readActivePeers(t.Context(), e, 0xa1)
+	readMetrics(t.Context(), e, 0xa1)
 	for len(seen) > 0 {
 		hosts = append(hosts, <-seen)
 	}
@@ -99,7 +99,7 @@ func TestRealMembersAnswerWithAHostWhitelist(t *testing.T) {
 			}
 			c.waitUntilHealthy(t, etcd.Credentials{})
 			for i, m := range c.probe(t, etcd.Credentials{}).Members {
-				peers := readActivePeers(t.Context(), c.endpoints[i], m.ID) // a probe gives this only a second
+				peers := readMetrics(t.Context(), c.endpoints[i], m.ID).activePeers // a probe gives this only a second
 				if wantMetrics := i < 2; !m.Reached || (peers != nil) != wantMetrics {
 					t.Errorf("member %d: reached %t, active peers %v", i, m.Reached, peers)
 				}

@@ -2,6 +2,7 @@ package probe
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto/tls"
 	"io"
@@ -23,21 +24,29 @@ const (
 // activePeer matches the line in which a member says whether it is connected to one peer.
 var activePeer = regexp.MustCompile(`^etcd_network_active_peers\{Local="([0-9a-f]+)",Remote="([0-9a-f]+)"\} (\S+)`)
 
-// readActivePeers asks the member which peers it is connected to. etcd's API does not say this, but the metrics on
-// the client port do. They need no login, so no password is sent. The result is nil if the member does not report it.
-func readActivePeers(ctx context.Context, e etcd.Endpoint, self guard.ID) []guard.ID {
-	peers, status := requestActivePeers(ctx, e, authorityOf(e), self)
-	if status == http.StatusMisdirectedRequest { // etcd's --host-whitelist lacks the name, but may have the address
-		peers, _ = requestActivePeers(ctx, e, e.Address, self)
-	}
-	return peers
+// snapshotCount begins the line in which a member counts the snapshots since its start.
+const snapshotCount = "etcd_debugging_snap_save_total_duration_seconds_count "
+
+// metrics are what only the metrics of a member say. The zero value says nothing.
+type metrics struct {
+	activePeers  []guard.ID
+	madeSnapshot guard.Answer
 }
 
-// requestActivePeers sends one request with this Host header. The status is 0 without a response.
-func requestActivePeers(ctx context.Context, e etcd.Endpoint, host string, self guard.ID) (peers []guard.ID, status int) {
+// readMetrics asks on the client port. The metrics need no login, so no password is sent.
+func readMetrics(ctx context.Context, e etcd.Endpoint, self guard.ID) metrics {
+	found, status := requestMetrics(ctx, e, authorityOf(e), self)
+	if status == http.StatusMisdirectedRequest { // etcd's --host-whitelist lacks the name, but may have the address
+		found, _ = requestMetrics(ctx, e, e.Address, self)
+	}
+	return found
+}
+
+// requestMetrics sends one request with this Host header. The status is 0 without a response.
+func requestMetrics(ctx context.Context, e etcd.Endpoint, host string, self guard.ID) (found metrics, status int) {
 	conn, err := new(connectionState).dialer(e)(ctx, e.Address)
 	if err != nil {
-		return nil, 0
+		return metrics{}, 0
 	}
 	closeConn := conn.Close
 	defer func() { _ = closeConn() }()
@@ -50,24 +59,29 @@ func requestActivePeers(ctx context.Context, e etcd.Endpoint, host string, self 
 	// Without an http.Client there is no proxy and no redirect, so the request reaches only this member.
 	request := &http.Request{Method: http.MethodGet, URL: &url.URL{Host: host, Path: "/metrics"}, Close: true}
 	if request.Write(conn) != nil {
-		return nil, 0
+		return metrics{}, 0
 	}
 	answer, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, maxMetrics)), request)
 	if err != nil {
-		return nil, 0
+		return metrics{}, 0
 	}
 	if answer.StatusCode != http.StatusOK {
-		return nil, answer.StatusCode
+		return metrics{}, answer.StatusCode
 	}
-	return parseActivePeers(answer.Body, self), answer.StatusCode
+	return parseMetrics(answer.Body, self), answer.StatusCode
 }
 
-// parseActivePeers returns the peers with a value above 0. A peer that was never connected has no line, so a text
+// parseMetrics counts a peer with a value above 0 as active. A peer that was never connected has no line, so a text
 // that breaks off says nothing.
-func parseActivePeers(metrics io.Reader, self guard.ID) []guard.ID {
-	var active []guard.ID
-	lines := bufio.NewScanner(metrics)
+func parseMetrics(text io.Reader, self guard.ID) (m metrics) {
+	lines := bufio.NewScanner(text)
 	for lines.Scan() {
+		if count, isCount := bytes.CutPrefix(lines.Bytes(), []byte(snapshotCount)); isCount {
+			m.madeSnapshot = guard.No
+			if n, _ := strconv.ParseFloat(string(count), 64); n > 0 {
+				m.madeSnapshot = guard.Yes
+			}
+		}
 		found := activePeer.FindSubmatch(lines.Bytes())
 		if found == nil || string(found[1]) != self.String() {
 			continue
@@ -75,17 +89,17 @@ func parseActivePeers(metrics io.Reader, self guard.ID) []guard.ID {
 		var peer guard.ID
 		value, err := strconv.ParseFloat(string(found[3]), 64)
 		if err != nil || peer.UnmarshalText(found[2]) != nil {
-			return nil
+			return metrics{}
 		}
-		if active == nil {
-			active = []guard.ID{}
+		if m.activePeers == nil {
+			m.activePeers = []guard.ID{}
 		}
 		if value > 0 {
-			active = append(active, peer)
+			m.activePeers = append(m.activePeers, peer)
 		}
 	}
 	if lines.Err() != nil {
-		return nil
+		return metrics{}
 	}
-	return active
+	return m
 }

@@ -34,7 +34,7 @@ func TestActivePeersAreReadFromTheMetrics(t *testing.T) {
 		"no number":           {strings.NewReader(peerMetrics + `etcd_network_active_peers{Local="a1",Remote="d4"} yes`), nil},
 		"the text breaks off": {io.MultiReader(strings.NewReader(peerMetrics), iotest.ErrReader(io.ErrUnexpectedEOF)), nil},
 	} {
-		if got := parseActivePeers(c.metrics, 0xa1); !reflect.DeepEqual(got, c.want) {
+		if got := parseMetrics(c.metrics, 0xa1).activePeers; !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %#v, want %#v", name, got, c.want)
 		}
 	}
@@ -59,11 +59,11 @@ func TestTheMetricsAreAskedOnlyFromTheVerifiedMember(t *testing.T) {
 	redirecting := httptest.NewServer(http.RedirectHandler(other.URL, http.StatusFound))
 	defer redirecting.Close()
 	for name, e := range map[string]etcd.Endpoint{"another name": named("etcd-1.example"), "a redirect": {Address: redirecting.Listener.Addr().String()}} {
-		if got := readActivePeers(t.Context(), e, 0xa1); got != nil || requests.Load() > 0 {
+		if got := readMetrics(t.Context(), e, 0xa1).activePeers; got != nil || requests.Load() > 0 {
 			t.Errorf("%s: %v after %d requests", name, got, requests.Load())
 		}
 	}
-	if got := readActivePeers(t.Context(), named("etcd-0.example"), 0xa1); len(got) != 2 {
+	if got := readMetrics(t.Context(), named("etcd-0.example"), 0xa1).activePeers; len(got) != 2 {
 		t.Errorf("the member: %v", got)
 	}
 }

@@ -82,7 +82,7 @@ func (p Prober) askInParallel(ctx context.Context, sessions []*session, r *etcd.
 		memberCalls.Go(func() { s.catchUp(ctx, r.Commit, p) })
 		memberCalls.Go(func() { s.listPeers(ctx) })
 		memberCalls.Go(func() { s.checkRead(ctx) })
-		memberCalls.Go(func() { s.listActivePeers(ctx) })
+		memberCalls.Go(func() { s.askMetrics(ctx) })
 		memberCalls.Wait()
 	})
 	clusterCalls.Wait()

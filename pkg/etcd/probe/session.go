@@ -91,13 +91,14 @@ func (s *session) listPeers(ctx context.Context) {
 	}
 }
 
-// listActivePeers asks which peers the member is connected to. A failure is not the member's fault, because etcd
+// askMetrics asks for the active peers and the snapshots. A failure is not the member's fault, because etcd
 // can serve its metrics on another port.
-func (s *session) listActivePeers(ctx context.Context) {
+func (s *session) askMetrics(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
 	defer cancel()
 	if s.identified {
-		s.member.ActivePeers = readActivePeers(ctx, s.endpoint, s.member.ID)
+		m := readMetrics(ctx, s.endpoint, s.member.ID)
+		s.member.ActivePeers, s.member.MadeSnapshot = m.activePeers, m.madeSnapshot
 	}
 }
 

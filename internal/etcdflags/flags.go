@@ -1,0 +1,125 @@
+// Package etcdflags knows which flags each version of etcd has, and which values it rejects. A test with the real
+// programs writes flags.txt: UPDATE_GOLDEN=1 make test-etcd.
+package etcdflags
+
+import (
+	_ "embed"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// text has a line for each flag, with its type in each version that the first line names; "-" if a version lacks it.
+//
+//go:embed flags.txt
+var text string
+
+// Table has the flags of one release of etcd. Earlier patch releases have no others.
+type Table struct {
+	Major, Minor, Patch int
+
+	types map[string]string
+}
+
+var tables = sync.OnceValue(func() (list []Table) {
+	header, rows, _ := strings.Cut(text, "\n")
+	for _, version := range strings.Fields(header)[1:] {
+		t := Table{types: map[string]string{}}
+		_, _ = fmt.Sscanf(version, "v%d.%d.%d", &t.Major, &t.Minor, &t.Patch) // a test reads each version
+		list = append(list, t)
+	}
+	for row := range strings.Lines(rows) {
+		words := strings.Fields(row)
+		for i, kind := range words[1:] {
+			if kind != "-" {
+				list[i].types[words[0]] = kind
+			}
+		}
+	}
+	return list
+})
+
+// For returns the table of this minor version, or else the newest one. It is only a guess unless covers is true.
+func For(major, minor, patch int) (t Table, covers bool) {
+	for _, t = range tables() {
+		if t.Major == major && t.Minor == minor {
+			return t, patch <= t.Patch
+		}
+	}
+	return t, false
+}
+
+// Has says that etcd knows the flag.
+func (t Table) Has(flag string) bool { return t.types[flag] != "" }
+
+// IsBool says that the flag takes a value only after an equals sign.
+func (t Table) IsBool(flag string) bool { return t.types[flag] == "bool" }
+
+// Wants says what etcd expects, if it cannot parse this value of the flag; otherwise "".
+func (t Table) Wants(flag, value string) (expected string) {
+	var err error
+	switch t.types[flag] {
+	case "bool":
+		_, err = strconv.ParseBool(value)
+		expected = "true or false"
+	case "int":
+		_, err = strconv.ParseInt(value, 0, 64)
+		expected = "a whole number"
+	case "uint":
+		_, err = strconv.ParseUint(value, 0, 64)
+		expected = "a whole number of 0 or more"
+	case "duration":
+		_, err = time.ParseDuration(value)
+		expected = "a duration such as 5s"
+	case "urls":
+		if value != "" && value != "*" && slices.ContainsFunc(strings.Split(value, ","), isNoURL) {
+			return "URLs such as http://HOST:PORT"
+		}
+	}
+	if err == nil {
+		return ""
+	}
+	return expected
+}
+
+// WantsLater is Wants for the texts that etcd checks wherever they come from, also from a configuration file.
+func WantsLater(flag, value string) (expected string) {
+	switch flag {
+	case "log-level":
+		return oneOf(strings.ToLower(value), "debug", "info", "warn", "warning", "error", "dpanic", "panic", "fatal")
+	case "initial-cluster-state":
+		return oneOf(value, "new", "existing")
+	case "auto-compaction-mode":
+		return oneOf(value, "periodic", "revision")
+	case "tls-min-version", "tls-max-version":
+		return oneOf(value, "TLS1.2", "TLS1.3")
+	case "auto-compaction-retention":
+		_, noNumber := strconv.Atoi(value)
+		if _, noDuration := time.ParseDuration(value); noNumber != nil && noDuration != nil {
+			return "a number, or a duration such as 1h"
+		}
+	}
+	return ""
+}
+
+// isNoURL follows etcd's package types, on which the trigger should not depend.
+func isNoURL(text string) bool {
+	u, err := url.Parse(strings.TrimSpace(text))
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" {
+		return err != nil || u.Scheme != "unix" && u.Scheme != "unixs"
+	}
+	_, _, err = net.SplitHostPort(u.Host)
+	return err != nil || u.Path != ""
+}
+
+func oneOf(value string, choices ...string) string {
+	if slices.Contains(choices, value) {
+		return ""
+	}
+	return "one of " + strings.Join(choices, ", ")
+}

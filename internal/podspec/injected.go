@@ -1,0 +1,71 @@
+package podspec
+
+import (
+	"encoding/json"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// owned is a part of a pod's managedFields, as each of its managers has it.
+type owned []map[string]json.RawMessage
+
+func (o owned) below(key string) (parts owned) {
+	for _, fields := range o {
+		var part map[string]json.RawMessage
+		if json.Unmarshal(fields[key], &part) == nil {
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+func (o owned) has(field string) bool { return len(o.below("f:"+field)) > 0 }
+
+func (o owned) item(key, value string) owned {
+	id, _ := json.Marshal(map[string]string{key: value}) // strings always encode
+	return o.below("k:" + string(id))
+}
+
+// ownedItems keeps the items of a list that a manager has written.
+func ownedItems[T any](list []T, o owned, key string, value func(T) string) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(one T) bool { return len(o.item(key, value(one))) == 0 })
+}
+
+// WithoutInjected returns the pod without the containers, volumes, variables and hooks that admission has added. The
+// API server records the managedFields before admission, so no manager has these. Without managedFields, all stays.
+func WithoutInjected(pod *corev1.Pod) *corev1.Pod {
+	var all owned
+	for _, e := range pod.ManagedFields {
+		var fields map[string]json.RawMessage
+		if e.FieldsV1 != nil && json.Unmarshal(e.FieldsV1.GetRawBytes(), &fields) == nil {
+			all = append(all, fields)
+		}
+	}
+	spec := all.below("f:spec")
+	if !spec.has("dnsPolicy") || !spec.has("containers") { // only the creator of a pod has its dnsPolicy
+		return pod
+	}
+	plain := *pod
+	plain.Spec.Containers = ownedContainers(pod.Spec.Containers, spec.below("f:containers"))
+	plain.Spec.InitContainers = ownedContainers(pod.Spec.InitContainers, spec.below("f:initContainers"))
+	plain.Spec.Volumes = ownedItems(pod.Spec.Volumes, spec.below("f:volumes"), "name", func(v corev1.Volume) string { return v.Name })
+	return &plain
+}
+
+func ownedContainers(list []corev1.Container, o owned) []corev1.Container {
+	list = ownedItems(list, o, "name", func(c corev1.Container) string { return c.Name })
+	for i := range list {
+		c := &list[i]
+		fields := o.item("name", c.Name)
+		c.Env = ownedItems(c.Env, fields.below("f:env"), "name", func(e corev1.EnvVar) string { return e.Name })
+		c.VolumeMounts = ownedItems(c.VolumeMounts, fields.below("f:volumeMounts"), "mountPath", func(m corev1.VolumeMount) string { return m.MountPath })
+		if !fields.has("envFrom") {
+			c.EnvFrom = nil
+		}
+		if c.Lifecycle != nil && !fields.below("f:lifecycle").has("preStop") {
+			c.Lifecycle = &corev1.Lifecycle{PostStart: c.Lifecycle.PostStart}
+		}
+	}
+	return list
+}

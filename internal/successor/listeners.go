@@ -1,0 +1,111 @@
+package successor
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/podspec"
+)
+
+// listener is a TCP address that etcd binds. From has its flag.
+type listener = podspec.ClientURL
+
+const clientFlag = "listen-client-urls"
+
+// listenersOf returns nothing unless all ports are known.
+func listenersOf(m podspec.Member) (all []listener) {
+	for _, f := range [][2]string{{listenFlag, defaultPeers}, {clientFlag, "http://localhost:2379"}, {"listen-client-http-urls"}, {"listen-metrics-urls"}} {
+		text := cmp.Or(m.Value(f[0]).Text, f[1])
+		list := podspec.ParseClientURLs(text)
+		unclear := text != "" && len(list)+strings.Count(text, "unix") <= strings.Count(text, ",")
+		if !m.IsExact() || unclear || slices.ContainsFunc(list, func(l listener) bool { return l.Port == 0 }) {
+			return nil
+		}
+		for _, l := range list {
+			l.From = podspec.Origin(f[0])
+			all = append(all, l)
+		}
+	}
+	return all
+}
+
+func listenerFlaws(m podspec.Member) (flaws []flaw) {
+	if reuse := m.Value("socket-reuse-port"); isTrue(reuse.Text) || !reuse.Known {
+		return nil
+	}
+	isAny := func(l listener) bool { return l.Host == "" || net.ParseIP(l.Host).IsUnspecified() }
+	all := listenersOf(m)
+	for i, b := range all {
+		for _, a := range all[:i] {
+			shared := a == b || a.From == b.From && a.Host == b.Host && strings.Contains(string(a.From), "client") // for both schemes
+			if a.Port == b.Port && !shared && (a.Host == b.Host || isAny(a) || isAny(b)) {
+				flaws = append(flaws, flaw{string(b.From), fmt.Sprintf("--%s and --%s would both bind port %d", a.From, b.From, a.Port)})
+			}
+		}
+	}
+	return flaws
+}
+
+// probeFlaws judges the probes that the kubelet sends to the address of the pod.
+func probeFlaws(m podspec.Member, hasInjected bool) (flaws []flaw) {
+	c, all := m.Etcd.Container, listenersOf(m)
+	probes := map[string]*corev1.Probe{"livenessProbe": c.LivenessProbe, "readinessProbe": c.ReadinessProbe, "startupProbe": c.StartupProbe}
+	for _, name := range lookup.SortedKeys(probes) {
+		port, scheme := targetOf(c, probes[name])
+		serving := slices.DeleteFunc(slices.Clone(all), func(l listener) bool { return l.Port != port || l.Loopback })
+		switch {
+		case port == 0 || len(all) == 0:
+		case len(serving) == 0 && !hasInjected && m.RunsOnlyEtcd():
+			flaws = append(flaws, flaw{name, fmt.Sprintf("nothing listens on port %d of the pod's address", port)})
+		case len(serving) > 0 && scheme != "" && !slices.ContainsFunc(serving, func(l listener) bool { return l.Scheme == scheme }):
+			flaws = append(flaws, flaw{name, fmt.Sprintf("it uses %s, and etcd serves %s on port %d", scheme, serving[0].Scheme, port)})
+		}
+	}
+	return flaws
+}
+
+// targetOf returns the port of a probe, or 0 if it has a host or no port. Only a probe by HTTP has a scheme.
+func targetOf(c *corev1.Container, p *corev1.Probe) (number int, scheme string) {
+	var port intstr.IntOrString
+	switch {
+	case p == nil:
+	case p.HTTPGet != nil && p.HTTPGet.Host == "":
+		port, scheme = p.HTTPGet.Port, strings.ToLower(string(cmp.Or(p.HTTPGet.Scheme, corev1.URISchemeHTTP)))
+	case p.TCPSocket != nil && p.TCPSocket.Host == "":
+		port = p.TCPSocket.Port
+	case p.GRPC != nil:
+		port = intstr.FromInt32(p.GRPC.Port)
+	}
+	if named := lookup.Find(c.Ports, func(p corev1.ContainerPort) bool { return p.Name != "" && p.Name == port.StrVal }); named != nil {
+		return int(named.ContainerPort), scheme
+	}
+	return port.IntValue(), scheme
+}
+
+// probation is how long a new pod must be Ready until its changed liveness probes would have killed it. Being Ready
+// proves its startup and readiness probes, and so each liveness probe that asks the same.
+func probation(old, next *corev1.PodSpec) (longest time.Duration) {
+	for _, c := range slices.Concat(next.Containers, next.InitContainers) {
+		p := c.LivenessProbe
+		before := lookup.Find(slices.Concat(old.Containers, old.InitContainers), func(o corev1.Container) bool { return o.Name == c.Name })
+		proves := func(other *corev1.Probe) bool {
+			return other != nil && equality.Semantic.DeepEqual(other.ProbeHandler, p.ProbeHandler) && max(1, other.TimeoutSeconds) <= max(1, p.TimeoutSeconds)
+		}
+		if p == nil || proves(c.ReadinessProbe) || proves(c.StartupProbe) || proves(ptr.Deref(before, corev1.Container{}).LivenessProbe) {
+			continue
+		}
+		each := time.Duration(max(cmp.Or(p.PeriodSeconds, 10), p.TimeoutSeconds))
+		longest = max(longest, (time.Duration(p.InitialDelaySeconds)+each*time.Duration(cmp.Or(p.FailureThreshold, 3)+1))*time.Second)
+	}
+	return longest
+}

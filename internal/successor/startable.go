@@ -1,0 +1,89 @@
+package successor
+
+import (
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/etcdflags"
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// flaw is a reason why a pod cannot start, or cannot become Ready.
+type flaw struct{ kind, what string }
+
+// startable reports the flaws that the new pod has and the running one has not. One that both have is evidently none.
+func (c *comparison) startable() {
+	running, target := guard.ParseVersion(c.Member(c.index).Version), guard.ParseVersion(c.next.Version())
+	if !target.Known() && c.old.Etcd.Container.Image == c.next.Etcd.Container.Image {
+		target = running
+	}
+	if !running.Known() {
+		running = guard.ParseVersion(c.old.Version())
+	}
+	table, covers := etcdflags.For(target.Major, target.Minor, target.Patch)
+	oldTable, _ := etcdflags.For(running.Major, running.Minor, running.Patch)
+	for _, f := range newFlaws(settingFlaws(c.next, table), settingFlaws(c.old, oldTable)) {
+		if covers {
+			c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
+		} else {
+			c.unreadable(false, "", "", "whether this version of etcd accepts --"+f.kind)
+		}
+	}
+	for _, f := range newFlaws(listenerFlaws(c.next), listenerFlaws(c.old)) {
+		c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
+	}
+	for _, f := range newFlaws(probeFlaws(c.next, c.HasInjected), probeFlaws(c.old, c.HasInjected)) {
+		c.conflict(guard.CodeProbeCannotPass, f.kind, "the %s of the new %s could not pass: %s", f.kind, c.pod(), f.what)
+	}
+	c.result.Probation = probation(c.old.Spec(), c.next.Spec())
+}
+
+func newFlaws(next, old []flaw) []flaw {
+	return slices.DeleteFunc(next, func(f flaw) bool { return slices.Contains(old, f) })
+}
+
+// settingFlaws reads the arguments as Go's package flag does, and then the variables. It leaves a quota to the check of
+// the quota, and a removed flag to the gate TemplateSafe.
+func settingFlaws(m podspec.Member, table etcdflags.Table) (flaws []flaw) {
+	add := func(flag, setting, expected string) {
+		if expected != "" && flag != quotaFlag {
+			flaws = append(flaws, flaw{flag, setting + " must be " + expected})
+		}
+	}
+	command := m.Command(&corev1.Pod{})
+arguments:
+	for _, words := range command.Flags {
+		flag, value, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(words[0], "-"), "-"), "=")
+		switch {
+		case !strings.HasPrefix(words[0], "-") || flag == "":
+			break arguments // such as a subcommand
+		case guard.Version{Major: table.Major, Minor: table.Minor}.HasRemoved(flag):
+		case !table.Has(flag):
+			flaws = append(flaws, flaw{flag, "it has no flag --" + flag})
+		case hasValue:
+			add(flag, "--"+flag, table.Wants(flag, value))
+		case table.IsBool(flag) && len(words) > 1:
+			flaws = append(flaws, flaw{flag, "--" + flag + " takes a value only after an equals sign"})
+		case len(words) > 1:
+			add(flag, "--"+flag, table.Wants(flag, words[1]))
+		case !table.IsBool(flag):
+			break arguments // the next word is its value, whatever it looks like
+		}
+	}
+	if !m.IsExact() || command.Program == "" {
+		return flaws
+	}
+	for _, flag := range lookup.SortedKeys(m.Etcd.Values()) {
+		if value := m.Value(flag); value.Known && table.Has(flag) {
+			if variable := podspec.VariableOf(flag); command.Env[variable] == value.Text && m.Value("config-file").Text == "" {
+				add(flag, variable, table.Wants(flag, value.Text))
+			}
+			add(flag, "--"+flag, etcdflags.WantsLater(flag, value.Text))
+		}
+	}
+	return flaws
+}

@@ -1,0 +1,93 @@
+package successor
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// trap is a kind of log entry on which a later version of etcd crashes. All members store such an entry, and each one
+// replays it at every start until it has made a snapshot.
+type trap struct {
+	name    string // in the record
+	crashes guard.Version
+	writes  func(c *Cluster, index int) bool // says that this running member may append such entries
+	code    guard.Code
+	entries string
+}
+
+var (
+	etcd36 = guard.Version{Major: 3, Minor: 6}
+
+	v2Trap = trap{"v2", etcd36, (*Cluster).servesV2, guard.CodeV2Entries, "requests of the v2 API (--enable-v2)"}
+	traps  = []trap{v2Trap, {"3.5", guard.Version{Major: 3, Minor: 7}, (*Cluster).runsBefore36, guard.CodeSnapshotNeeded, "entries of etcd 3.5"}}
+)
+
+func (c *Cluster) runsBefore36(index int) bool {
+	return guard.ParseVersion(c.Member(index).Version).Before(etcd36)
+}
+
+// servesV2 needs no client of that API: such a member writes an entry for each request to /health.
+func (c *Cluster) servesV2(index int) bool {
+	return c.runsBefore36(index) && c.Running[index] != nil && isTrue(c.running(index).Value("enable-v2").Text)
+}
+
+// exposed lists the members that have not made a snapshot since etcdroll has seen a source of these entries.
+func (c *Cluster) exposed(t trap) (members []guard.ID) {
+	hasSource := false
+	for i := range c.Running {
+		hasSource = hasSource || t.writes(c, i)
+	}
+	members = slices.Clone(c.OldEntries[t.name])
+	for _, m := range c.Members {
+		switch v := guard.ParseVersion(m.Version); {
+		case !m.Reached:
+		case v.AtLeast(t.crashes), !hasSource && m.MadeSnapshot == guard.Yes:
+			members = slices.DeleteFunc(members, func(id guard.ID) bool { return id == m.ID })
+		case hasSource && !slices.Contains(members, m.ID):
+			members = append(members, m.ID)
+		}
+	}
+	if leader := c.LeaderIndex(); leader >= 0 && c.Member(leader).Peers != nil { // forgets removed members
+		members = slices.DeleteFunc(members, func(id guard.ID) bool {
+			return !slices.ContainsFunc(c.Member(leader).Peers, func(p guard.Peer) bool { return p.ID == id })
+		})
+	}
+	return members
+}
+
+// Exposed returns what to remember about the traps, because a member's count of snapshots ends at its restart.
+func (c *Cluster) Exposed() map[string][]guard.ID {
+	all := map[string][]guard.ID{}
+	for _, t := range traps {
+		if members := c.exposed(t); len(members) > 0 {
+			all[t.name] = members
+		}
+	}
+	return all
+}
+
+// upgradeTraps reports a new version that would crash on the member's log.
+func (c *comparison) upgradeTraps() {
+	target, member := guard.ParseVersion(c.next.Version()), c.Member(c.index)
+	for _, t := range traps {
+		v := guard.ParseVersion(member.Version)
+		isNextMinor := v.Major == t.crashes.Major && v.Minor+1 == t.crashes.Minor // UpgradeSupported refuses a longer jump
+		if !isNextMinor || !slices.Contains(c.exposed(t), member.ID) || t.name == v2Trap.name && c.hasMemberOf(t.crashes) {
+			continue
+		}
+		switch image := c.next.Etcd.Container.Image; {
+		case target.Known() && target.MajorMinor() == t.crashes.MajorMinor():
+			c.conflict(t.code, "", "the log of %s may hold %s, on which etcd %s crashes", c.pod(), t.entries, target.MajorMinor())
+		case !target.Known() && t.name == v2Trap.name && !sameMinor(c.old.Etcd.Container.Image, image):
+			c.conflict(guard.CodeVersionUnknown, "", "the new %s would run image %s, whose tag names no version of etcd, and its log may hold %s, on which etcd 3.6 crashes",
+				c.pod(), image, t.entries)
+		}
+	}
+}
+
+// hasMemberOf says that the upgrade has begun. An old member with the v2 API can then crash the new ones, so it must
+// not stay.
+func (c *Cluster) hasMemberOf(version guard.Version) bool {
+	return slices.ContainsFunc(c.Members, func(m guard.Member) bool { return m.Reached && guard.ParseVersion(m.Version).AtLeast(version) })
+}
