@@ -34,6 +34,7 @@ func (c change) then(edits ...edit) change {
 	return c
 }
 
+// Case ET-45 in test/cases.
 func TestAnUpgradeTo36WaitsUntilNoLogHasV2Requests(t *testing.T) {
 	to36 := all(image("x/etcd:v3.6.16"), flags("--enable-v2="))
 	c := newChange(t, nil, nil)
@@ -137,6 +138,7 @@ func TestARefusalNamesThePrunedConfigMap(t *testing.T) {
 	}
 }
 
+// Case ET-45 in test/cases.
 func TestWhatProvablyCannotStartIsRefused(t *testing.T) {
 	get := func(scheme corev1.URIScheme, port int32) *corev1.Probe {
 		return &corev1.Probe{ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Scheme: scheme, Port: intstr.FromInt32(port)}}}
