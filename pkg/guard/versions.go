@@ -3,6 +3,8 @@ package guard
 import (
 	"cmp"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/version"
 )
@@ -17,7 +19,7 @@ func (v Version) String() string { return fmt.Sprintf("%d.%d.%d", v.Major, v.Min
 func (v Version) Known() bool { return v.Major > 0 }
 
 // MajorMinor gives "3.6".
-func (v Version) MajorMinor() string { return fmt.Sprintf("%d.%d", v.Major, v.Minor) }
+func (v Version) MajorMinor() string { return strconv.Itoa(v.Major) + "." + strconv.Itoa(v.Minor) }
 
 // minorsAbove is how many minor versions v is above w; negative when v is below w.
 // Another major version counts as 100 minor versions, because no upgrade path between
@@ -40,9 +42,23 @@ func (v Version) Before(w Version) bool { return v.Known() && !v.AtLeast(w) }
 // ParseVersion reads "v3.6.16", "3.6.16" or "3.6.16-rc.0+x". Anything else, such as
 // "latest" or a digest, gives the zero Version.
 func ParseVersion(text string) Version {
+	// A decision reads dozens of versions, and the regular expression of the library would take a tenth of its time.
+	major, rest, _ := strings.Cut(strings.TrimPrefix(text, "v"), ".")
+	minor, patch, _ := strings.Cut(rest, ".")
+	if v := (Version{plainNumber(major), plainNumber(minor), plainNumber(patch)}); min(v.Major, v.Minor, v.Patch) >= 0 {
+		return v
+	}
 	v, err := version.ParseSemantic(text)
 	if err != nil {
 		return Version{}
 	}
 	return Version{int(v.Major()), int(v.Minor()), int(v.Patch())}
+}
+
+// plainNumber is negative unless the text has only digits, and no leading zero.
+func plainNumber(text string) int {
+	if n, err := strconv.Atoi(text); err == nil && strconv.Itoa(n) == text {
+		return n
+	}
+	return -1
 }
