@@ -101,9 +101,6 @@ func (v *view) finish(d Decision) Decision {
 	if !d.Write.Status.WaitsForSchedule() {
 		r.WaitsUntil = time.Time{}
 	}
-	if !r.Done { // a pause or halt after the end is no part of the rollout
-		r.noteStop(v.o.Now, d.Write.Status)
-	}
 	r.UID, r.Seq = v.o.Set.UID, v.o.Record.Seq+1
 	r.Generation = v.o.Set.Generation
 	if d.Write.SetPartition && d.Write.Partition != v.o.Set.Partition {
@@ -113,7 +110,8 @@ func (v *view) finish(d Decision) Decision {
 		// With the sequence number in it, a late request to resume cannot end a newer halt.
 		d.Write.Status.HaltID = fmt.Sprintf("%s-%d", d.Write.Status.HaltedRevision, r.Seq)
 	}
-	if !r.Done {
+	if !r.Done { // a pause or halt after the end is no part of the rollout
+		r.noteStop(v.o.Now, d.Write.Status)
 		after := v.o
 		after.Status, after.Record = d.Write.Status, *r
 		r.noteUnwatched(after)

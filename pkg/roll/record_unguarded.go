@@ -61,8 +61,7 @@ func (r *Record) noteUnguardedRestarts(o Observed) {
 		case r.replacing(i) || namedToAPerson && !exposed:
 			revisions[i] = ""
 		case before != "" && before != r.Target && replaced:
-			kept := r.Unguarded[max(0, len(r.Unguarded)+1-maxUnguarded):]
-			r.Unguarded, revisions[i] = append(slices.Clone(kept), UnguardedRestart{Index: i, At: o.Now}), ""
+			r.Unguarded, revisions[i] = latest(maxUnguarded, append(slices.Clone(r.Unguarded), UnguardedRestart{Index: i, At: o.Now})), ""
 		}
 		if !pod.Missing() {
 			revisions[i] = pod.Revision

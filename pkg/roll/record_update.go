@@ -91,9 +91,9 @@ func (r Record) newRollout(o Observed) Record {
 	return next
 }
 
-// latest keeps only the last revisions, at most count. Otherwise the record would grow without end if a
+// latest keeps only the last entries, at most count. Otherwise the record would grow without end, for example if a
 // tool rewrites the template every second.
-func latest(count int, seen []SeenRevision) []SeenRevision { return seen[max(0, len(seen)-count):] }
+func latest[T any](count int, seen []T) []T { return seen[max(0, len(seen)-count):] }
 
 // scaled says that the StatefulSet was scaled: the number of recorded members differs from its replicas. It is
 // false for 0 replicas, because then there is nothing to roll out.

@@ -43,7 +43,7 @@ func (v *view) answerEviction() Decision {
 		return v.done(ReasonGone, "the pod to evict is gone")
 	case running != nil && running.Index != index && !running.hasBegun(v.o.Snapshot):
 		return v.refuse(ReasonEvicting, index, v.o.Set.PodName(running.Index)+" is being evicted")
-	case v.o.ConfigProblem != nil && v.o.Probed && !slices.ContainsFunc(v.o.Members, serves): // otherwise it holds only rollouts
+	case v.o.ConfigProblem != nil && v.o.Probed && !v.o.hasQuorum(): // otherwise it holds only rollouts
 		return v.refuse(v.o.ConfigProblem.Reason, index, v.o.ConfigProblem.Message)
 	case v.o.Limits.EvictWindow <= 0: // the limits could not be read
 		return v.refuse(ReasonConfigInvalid, index, "the limits are unknown")

@@ -148,9 +148,3 @@ func (v *view) reportRecovery(now *Recovery) Decision {
 	d.Write.Record.Recovery = now
 	return d
 }
-
-// passing marks a halt whose cause can end without any repair, such as a node that is still starting.
-func passing(halt Decision) Decision {
-	halt.Write.Record.PassingHalt = true
-	return halt
-}

@@ -111,7 +111,9 @@ func (v *view) waitForPod(step Step, checkAgainAfter time.Duration) Decision {
 	case !v.late(step):
 		return v.wait(ReasonPodMissing, step.Index, checkAgainAfter, name+" is being replaced")
 	case pod.Exists:
-		return passing(v.halt(ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q after %s", name, pod.Node, v.o.Limits.ReadyTimeout)))
+		d := v.halt(ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q after %s", name, pod.Node, v.o.Limits.ReadyTimeout))
+		d.Write.Record.PassingHalt = true
+		return d
 	}
 	return v.haltNotCreated(step.Index, fmt.Sprintf("%s was not created again within %s", name, v.o.Limits.ReadyTimeout))
 }

@@ -1,7 +1,6 @@
 package roll
 
 import (
-	"slices"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -25,10 +24,7 @@ func (v *view) since(t time.Time) time.Duration { return max(0, v.o.Now.Sub(t)) 
 // because with a wrong clock the computed time can be much too long.
 func (v *view) cooldownLeft() time.Duration {
 	need := v.o.Limits.ReadyTime(v.o.Set.MinReady)
-	left := time.Duration(0)
-	if slices.ContainsFunc(v.o.Successors, func(s guard.Successor) bool { return s.Probation > 0 }) {
-		left = time.Second // the gate may wait longer than the cool-down
-	}
+	left := time.Second // the gate may wait longer than the cool-down
 	for i := range v.o.Set.PodCount() {
 		left = max(left, need-guard.ReadyFor(v.o.Snapshot, i))
 	}
@@ -39,8 +35,5 @@ func (v *view) cooldownLeft() time.Duration {
 // part of the present second, SinceFullSecond, is already over.
 func (v *view) waitingTime(remaining time.Duration) time.Duration {
 	const margin = 50 * time.Millisecond // check just after the second has begun, not just before
-	if remaining <= 0 {
-		return soon
-	}
 	return max(remaining-v.o.SinceFullSecond+margin, margin)
 }
