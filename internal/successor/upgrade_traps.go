@@ -32,19 +32,26 @@ func (c *Cluster) servesV2(index int) bool {
 	return c.runsBefore36(index) && c.Running[index] != nil && isTrue(c.running(index).Value("enable-v2").Text)
 }
 
-// exposed lists the members that have not made a snapshot since etcdroll has seen a source of these entries.
-func (c *Cluster) exposed(t trap) (members []guard.ID) {
-	hasSource := false
+func (c *Cluster) hasSource(t trap) bool {
 	for i := range c.Running {
-		hasSource = hasSource || t.writes(c, i)
+		if t.writes(c, i) {
+			return true
+		}
 	}
+	return false
+}
+
+// exposed lists the members that have not made a snapshot since etcdroll has seen a source of these entries. It leaves
+// out a member whose metrics have never answered, because no cure would end its refusal.
+func (c *Cluster) exposed(t trap) (members []guard.ID) {
+	hasSource := c.hasSource(t)
 	members = slices.Clone(c.OldEntries[t.name])
 	for _, m := range c.Members {
 		switch v := guard.ParseVersion(m.Version); {
 		case !m.Reached:
 		case v.AtLeast(t.crashes), !hasSource && m.MadeSnapshot == guard.Yes:
 			members = slices.DeleteFunc(members, func(id guard.ID) bool { return id == m.ID })
-		case hasSource && !slices.Contains(members, m.ID):
+		case hasSource && m.MadeSnapshot != guard.Unknown && !slices.Contains(members, m.ID):
 			members = append(members, m.ID)
 		}
 	}
@@ -73,7 +80,8 @@ func (c *comparison) upgradeTraps() {
 	for _, t := range traps {
 		v := guard.ParseVersion(member.Version)
 		isNextMinor := v.Major == t.crashes.Major && v.Minor+1 == t.crashes.Minor // UpgradeSupported refuses a longer jump
-		if !isNextMinor || !slices.Contains(c.exposed(t), member.ID) || t.name == v2Trap.name && c.hasMemberOf(t.crashes) {
+		atRisk := c.hasSource(t) || slices.Contains(c.exposed(t), member.ID)
+		if !isNextMinor || !atRisk || t.name == v2Trap.name && c.hasMemberOf(t.crashes) {
 			continue
 		}
 		switch image := c.next.Etcd.Container.Image; {

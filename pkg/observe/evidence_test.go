@@ -70,6 +70,21 @@ func TestAnUpgradeTo37WaitsForASnapshotOfEachMemberThatHasRun35(t *testing.T) {
 	c.expect()
 }
 
+func TestOnlyAMemberThatHasShownItsSnapshotsIsAskedForOne(t *testing.T) {
+	to36, to37 := all(image("x/etcd:v3.6.16"), flags("--enable-v2=")), image("x/etcd:v3.7.3")
+	c := newChange(t, nil, nil)
+	c.runs("3.5.35", guard.Unknown, flags("--enable-v2"))
+	c.then(to36).expect("V2Entries")
+	c.runs("3.5.35", guard.Unknown)
+	c.then(to36).expect()
+	c.runs("3.6.16", guard.Unknown)
+	c.then(to37).expect()
+
+	c.runs("3.5.35", guard.No)
+	c.runs("3.6.16", guard.Unknown) // a lost answer
+	c.then(to37).expect("SnapshotNeeded")
+}
+
 func TestANewSecretThatCannotBeReadHoldsTheRolloutAndNoDrain(t *testing.T) {
 	ca := peerCA{}.sign(nil)
 	secure := flags("--listen-client-urls=https://0.0.0.0:2379", "--cert-file=/tls/tls.crt", "--key-file=/tls/tls.key")
