@@ -20,6 +20,10 @@ const (
 	// up to maxDelay. A change of the StatefulSet resets it.
 	firstDelay = time.Second
 	maxDelay   = time.Minute
+	// Time alone ends many blocks, such as healthTimeoutSeconds for an unready pod, and no object changes then. So the first
+	// earlyEvents about a blocked StatefulSet, which take about two minutes, are at most maxEarlyDelay apart.
+	earlyEvents   = 18
+	maxEarlyDelay = 8 * time.Second
 	// minInterval is the shortest time between two events about one StatefulSet. Therefore, a burst of changes causes only one
 	// or two events.
 	minInterval = 250 * time.Millisecond
@@ -278,7 +282,11 @@ func (t *Trigger) scheduleNext(key string, sent event.Event, response events.Res
 	case next != nil:
 		state.continueEvent, state.dueAt = next, now.Add(wait)
 	case state.continueEvent == nil:
-		state.dueAt = now.Add(t.delay.When(key))
+		delay := t.delay.When(key)
+		if state.metrics.blocked && t.delay.NumRequeues(key) <= earlyEvents {
+			delay = min(delay, maxEarlyDelay)
+		}
+		state.dueAt = now.Add(delay)
 	default: // the earlier continueEvent still has to be sent, and keeps its time
 	}
 	return state.dueAt.Sub(now)

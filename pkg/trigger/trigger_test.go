@@ -72,6 +72,18 @@ func TestEventsAreRepeatedWithGrowingDelays(t *testing.T) {
 	})
 }
 
+func TestABlockThatTimeEndsIsCheckedOftenAtFirst(t *testing.T) {
+	inSimulation(t, Limits{}, func(t *testing.T, sim *simulation) {
+		sim.addConverged(etcdSet)
+		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
+			changeTemplate(set)
+			setPhaseAndRecord(set, roll.PhaseBlocked, `{"uid":"`+etcdSet+`","seq":2,"target":"template2"}`)
+		})
+		time.Sleep(250 * time.Second)
+		sim.wantSendTimes(t, etcdSet, seconds(0, 1, 3, 7, 15, 23, 31, 39, 47, 55, 63, 71, 79, 87, 95, 103, 111, 119, 127, 187, 247)...)
+	})
+}
+
 // The pause between two events doubles each time. A change of the template after 20 s starts again with one second.
 func TestAChangeStartsTheDelayAgain(t *testing.T) {
 	inSimulation(t, Limits{}, func(t *testing.T, sim *simulation) {
