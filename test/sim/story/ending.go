@@ -10,8 +10,8 @@ import (
 // and for one last deadline that changes the phase.
 var mostWork = work{writes: 200, jobs: 30, backups: 1, restarts: 3, phases: 1}
 
-// end judges a story that has settled.
-func (s *story) end() {
+// end judges a story that has settled. goOn is as for settle, once all waits have ended.
+func (s *story) end(goOn func() bool) {
 	w := &s.ours
 	w.judgeWayOut()
 	w.watchForADay()
@@ -21,7 +21,7 @@ func (s *story) end() {
 	}
 	if w.replicas > 0 && s.twin.healthy() {
 		w.transcript.say(w, "> the twin is healthy; all waits and passing faults end")
-		w.finishWithHelp()
+		w.finishWithHelp(goOn)
 	} else {
 		w.transcript.say(w, "> P1 demands nothing, because the twin ends as %s", s.twin.describe())
 	}
@@ -79,7 +79,7 @@ func (w *world) watchForADay() {
 }
 
 // finishWithHelp is P1.
-func (w *world) finishWithHelp() {
+func (w *world) finishWithHelp(goOn func() bool) {
 	const patience = 3 // how often the person runs the same command
 	if w.paused || w.otherFirst || w.templateAwaitsApproval() {
 		w.paused, w.otherFirst, w.approved = false, false, pick(w.has(approval), w.update, 0)
@@ -88,7 +88,7 @@ func (w *world) finishWithHelp() {
 	w.jobsFail, w.jobsSlow = false, false
 	w.runUntil(max(w.now, w.opens))
 	tries, waited := map[string]int{}, false
-	for w.settle(nil); !w.healthy() || !w.converged(); w.settle(nil) {
+	for w.settle(goOn) && (!w.healthy() || !w.converged()) {
 		command := w.printedCommand()
 		switch {
 		case command != "" && tries[command] < patience:

@@ -67,7 +67,7 @@ func (e *enumeration) tell(s story, a *action) {
 	}
 	if e.isNew(&s) && s.settle(func() bool { return e.isNew(&s) }) {
 		if e.keep(s); e.isNew(&s) {
-			s.end()
+			s.end(func() bool { return e.isFirstIn(s.ours.endingKey()) })
 		}
 	}
 	e.report.add(line, &s)
@@ -95,8 +95,10 @@ func (e *enumeration) keepEachPoint(s story) {
 }
 
 // isNew says that no other story has been in this state.
-func (e *enumeration) isNew(s *story) bool {
-	key, number := s.key(), e.report.stories+1
+func (e *enumeration) isNew(s *story) bool { return e.isFirstIn(s.key()) }
+
+func (e *enumeration) isFirstIn(key uint64) bool {
+	number := e.report.stories + 1
 	if e.told[key] == 0 {
 		e.told[key] = number
 	}

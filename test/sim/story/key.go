@@ -19,6 +19,14 @@ func (s *story) key() uint64 {
 	return h.sum
 }
 
+// endingKey is key for the end of a story, which no longer depends on the twin.
+func (w *world) endingKey() uint64 {
+	h := hasher{sum: 1}
+	h.world(w)
+	h.etcdroll(w)
+	return h.sum
+}
+
 type hasher struct {
 	sum uint64
 	w   *world

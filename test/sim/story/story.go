@@ -83,6 +83,6 @@ func replay(line string, t *transcript) (*story, error) {
 		}
 	}
 	s.settle(nil)
-	s.end()
+	s.end(nil)
 	return &s, nil
 }

@@ -35,6 +35,6 @@ func walk(seed uint64, r *report) {
 	}
 	line := s.String()
 	s.settle(nil)
-	s.end()
+	s.end(nil)
 	r.add(line, &s)
 }
