@@ -63,7 +63,7 @@ func changeFindings(s Snapshot, p Plan) (causes Verdict) {
 	for _, i := range podsToCompare(s, p) {
 		for _, c := range s.Successors[i].Conflicts {
 			f := cause(s, Finding{Gate: ChangeSafe, Code: c.Code, Measured: c.What, Advice: Say(cmp.Or(c.SafeWay, safeWay(c.Code)))}, c.Kind)
-			if !slices.ContainsFunc(causes, func(earlier Finding) bool { return earlier.Key == f.Key }) {
+			if (!p.Evicts || !c.Unreadable) && !slices.ContainsFunc(causes, func(earlier Finding) bool { return earlier.Key == f.Key }) {
 				causes = append(causes, f)
 			}
 		}

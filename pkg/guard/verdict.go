@@ -9,6 +9,7 @@ import (
 type Plan struct {
 	Pod       int  // index of the pod to replace; -1 to ask only about the health of the cluster
 	PodBroken bool // the pod is already down, so it need not be healthy
+	Evicts    bool // another program evicts the pod, so an object that is merely unreadable is no objection
 
 	alsoDown          PodSet
 	ignoreUnreachable bool // only for messages, to find out whether a gate fails only because members do not answer

@@ -61,12 +61,9 @@ func (v *view) failedMoves(i int) int { return v.rec.MoveTries[v.o.Member(i).ID.
 // candidates lists the members that can take over the leadership from the pod at index, the
 // best first.
 func (v *view) candidates(index int) []int {
-	var list []int
-	for i := range v.o.Set.PodCount() {
-		if i != index && v.canLead(i) && !v.atBrokenLink(i) && v.followersReach(i) != guard.No {
-			list = append(list, i)
-		}
-	}
+	list := v.o.podsWhere(func(i int) bool {
+		return i != index && v.canLead(i) && !v.atBrokenLink(i) && v.followersReach(i) != guard.No
+	})
 	slices.SortStableFunc(list, v.prefer)
 	return list
 }

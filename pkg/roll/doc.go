@@ -43,7 +43,7 @@
 //
 //   - I1, at most one voter is down because of etcdroll. Only takeDown and allowEviction let a pod stop, while the
 //     StatefulSet is locked, and after the gates have passed: every other pod is up, every other member has caught up, and
-//     a quorum remains. A pod that is down already costs no voter, so others may be down too (planFor). The resourceVersion
+//     a quorum remains. A pod that is down, or whose member is no voter, costs none, so others may be down too. The resourceVersion
 //     lets only one of two functions write, and the caller reads the other pods again right before. No other step follows
 //     until the new pod is up.
 //   - I2, etcdroll never takes down a leader that has another member to hand over to (needsLeaderMove). Who leads is the

@@ -47,6 +47,10 @@ func TestAnEvictionIsAllowedOnlyIfTheOthersCanDoWithoutTheMember(t *testing.T) {
 		o.Commit, o.AlarmsRead = 0, guard.Unknown
 	}
 	onDelete := func(o *Observed) { o.Set.Strategy, o.Set.Partition = guard.OnDelete, 0 }
+	cutOff := func(i int) func(*Observed) {
+		return func(o *Observed) { o.Members[i].Leader, o.Members[i].Read = 0, guard.No }
+	}
+	learner := func(o *Observed) { o.Members[4].Learner, o.Members[4].Read = true, guard.No }
 	cases := []struct {
 		name string
 		o    Observed
@@ -60,6 +64,13 @@ func TestAnEvictionIsAllowedOnlyIfTheOthersCanDoWithoutTheMember(t *testing.T) {
 		{"the next one waits for the cool-down of the last one", with(converged(3), recreated(1, 10*time.Second)), 2, NoStep},
 		{"a member that is down may go, because the others have a quorum", with(converged(3), down(2)), 2, StepEvict},
 		{"a member that is down must stay if the quorum needs it", with(converged(3), down(1), down(2)), 2, NoStep},
+		{"one of two members that are down may go if three are left", with(converged(5), down(3), down(4)), 4, StepEvict},
+		{"one of two members that are cut off may go if three are left", with(converged(5), cutOff(3), cutOff(4)), 4, StepEvict},
+		{"a member that is cut off does not wait for a cool-down", with(converged(3), recreated(1, 10*time.Second), cutOff(2)), 2, StepEvict},
+		{"a learner may go", with(converged(5), learner), 4, StepEvict},
+		{"one lost answer does not show that a member is no voter", with(converged(5), down(3), silent(4)), 4, NoStep},
+		{"a voter stays while one of five is down", with(converged(5), down(3)), 4, NoStep},
+		{"a member that is down stays while the others name it as their leader", with(converged(3), down(0)), 0, NoStep},
 		{"a budget that allows none is respected before the leadership moves", with(converged(3), func(o *Observed) {
 			o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "strict"}
 		}), 0, NoStep},

@@ -68,9 +68,8 @@ func (v *view) answerEviction() Decision {
 	return v.prepareEviction(index, verdict)
 }
 
-// prepareEviction is called when all gates pass for the eviction of this pod. If the pod would lose its template, or its
-// member leads, etcdroll changes that first, and the tool that wants to evict the pod must ask again.
-// Otherwise it allows the eviction.
+// prepareEviction allows an eviction whose gates pass. If the pod would lose its template, or its member leads, etcdroll
+// changes that first, and the tool must ask again.
 func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
 	getsTarget := v.o.RecreatesWithNewTemplate() && v.o.OutdatedAt(index) && serves(v.o.Member(index))
 	canKeep := getsTarget && v.o.Set.Strategy == guard.RollingUpdate && v.o.Pod(index).Revision == v.rec.Base
@@ -83,7 +82,7 @@ func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
 	case getsTarget && w != noWait:
 		_, reason, why, _ := v.describe(w, index)
 		return v.refuse(reason, index, "it would get the new template, but "+why)
-	case v.needsLeaderMove(index) && !v.alreadyInterrupted(index):
+	case v.needsLeaderMove(index) && !v.alreadyInterrupted(index) && !v.o.isNoVoter(index):
 		if d = v.moveLeader(index); d.Outcome != Stepped {
 			return v.refuse(d.Reason, index, d.Message)
 		}
@@ -91,9 +90,7 @@ func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
 		if wait, justMoved := v.waitAfterMove(); justMoved {
 			return v.refuse(wait.Reason, index, wait.Message)
 		}
-		d = v.allowEviction(index, verdict)
-		d.Verdict = verdict
-		return v.withSameStatus(d) // an eviction is no rollout, so nothing changes for tools that wait for one
+		return v.withSameStatus(v.allowEviction(index, verdict)) // an eviction is no rollout, and tools wait for none
 	}
 	d.Verdict, d.Write.Record.Eviction = verdict, &Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now}
 	return v.withSameStatus(d)
@@ -112,25 +109,29 @@ func (v *view) wouldGetUnusedRevision() bool {
 	return !v.o.RecreatesWithNewTemplate() && !slices.ContainsFunc(v.o.Pods, runsCurrent)
 }
 
-// judgeEviction evaluates the gates for an eviction. The state of the member itself does
-// not matter, so an unhealthy member may leave its node at once.
+// judgeEviction evaluates the gates for an eviction. The health of the member itself does not matter. If it is no voter,
+// its eviction takes nothing from the others, so they need only be a quorum.
 func (v *view) judgeEviction(index int) guard.Verdict {
 	s, revision := v.afterEviction(index)
-	if s.Successors = slices.Clone(s.Successors); index < len(s.Successors) {
-		conflicts := &s.Successors[index].Conflicts
-		*conflicts = slices.DeleteFunc(slices.Clone(*conflicts), func(c guard.Conflict) bool { return c.Unreadable })
+	plan := guard.Plan{Pod: index, PodBroken: true, Evicts: true}
+	takesNothing := v.o.isNoVoter(index) && guard.JudgeGate(guard.QuorumRemains, s, plan).Passed
+	if takesNothing {
+		plan = plan.Despite(v.o.podsWhere(func(i int) bool { return i != index && !serves(s.Member(i)) })...)
 	}
-	verdict := guard.Judge(s, guard.Plan{Pod: index, PodBroken: true}).For(guard.ForEvict)
+	verdict := guard.Judge(s, plan).For(guard.ForEvict)
 	switch pod := s.Pod(index); {
 	case revision == pod.Revision && !pod.Ready && !s.Member(index).Reached: // the same pod cannot be worse off on another node
 		verdict = verdict.Without(guard.ChangeSafe)
 	case revision != "" && revision != pod.Revision:
 		// The member's own version counts: while it is the last old one, the others can still go back.
-		s.Set.UpdateRevision = revision
-		verdict = append(verdict, guard.JudgeGate(guard.UpgradeSupported, s, guard.Plan{Pod: index, PodBroken: !s.Member(index).Reached}))
+		s.Set.UpdateRevision, plan.PodBroken = revision, !s.Member(index).Reached
+		verdict = append(verdict, guard.JudgeGate(guard.UpgradeSupported, s, plan))
 	}
 	if v.alreadyInterrupted(index) { // there is no quorum left to lose; only the data and the other pod must be safe
 		return verdict.Only(guard.PodsReady, guard.TemplateSafe, guard.ChangeSafe)
+	}
+	if takesNothing {
+		verdict = verdict.Only(guard.StatusCurrent, guard.QuorumRemains, guard.LeaderAgreed, guard.UpgradeSupported, guard.TemplateSafe, guard.ChangeSafe)
 	}
 	if v.o.Pod(index).Ready { // only the eviction of a Ready pod uses up the PodDisruptionBudget
 		budget := guard.JudgeGate(guard.DisruptionAllowed, v.o.Snapshot, guard.Plan{Pod: index})
@@ -158,25 +159,20 @@ func (v *view) afterEviction(index int) (s guard.Snapshot, revision string) {
 // is down, and that the user accepts interruptions. Then there is no leader, and no member can
 // confirm anything. Only a new pod can end the interruption.
 func (v *view) alreadyInterrupted(index int) bool {
-	for i := range v.o.Set.PodCount() {
-		if v.o.Member(i).Reached == (i == index) {
-			return false
-		}
-	}
-	return !v.o.Pod(index).Ready && v.o.Set.Replicas <= 2 && v.o.Limits.AllowDowntime
+	silent := v.o.podsWhere(func(i int) bool { return !v.o.Member(i).Reached })
+	return slices.Equal(silent, []int{index}) && !v.o.Pod(index).Ready && v.o.Set.Replicas <= 2 && v.o.Limits.AllowDowntime
 }
 
-// allowEviction writes on the StatefulSet that the pod may be evicted. Kubernetes asks etcdroll's webhook before
-// each eviction, and the webhook finds the permission there. The caller has checked that all gates pass and that
-// the member does not lead.
+// allowEviction writes the permission on the StatefulSet, where the webhook finds it. The caller has checked that all
+// gates pass and that the member does not lead.
 func (v *view) allowEviction(index int, verdict guard.Verdict) Decision {
 	message := v.o.Set.PodName(index) + " may be evicted now"
 	d := v.step(StepEvict, ReasonEvicting, index, message)
 	if v.wouldGetUnusedRevision() { // so this is a step that replaces the pod, except that another program deletes it
 		d = v.takeDown(StepReplace, ReasonEvicting, index, verdict, message)
 	}
-	r := &d.Write.Record
-	r.rememberMembers(v.o.Snapshot)
-	r.Eviction = &Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now, AllowedRequest: v.o.Intent.Request}
+	d.Verdict, d.Unready = verdict, v.o.podsWhere(func(i int) bool { return i != index && !v.o.Pod(i).Usable() })
+	d.Write.Record.rememberMembers(v.o.Snapshot)
+	d.Write.Record.Eviction = &Eviction{Index: index, PodUID: v.o.Intent.PodUID, At: v.o.Now, AllowedRequest: v.o.Intent.Request}
 	return d
 }

@@ -92,7 +92,10 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 	if w.replicas > 1 && (!f.observed.Probed || f.wasLeader[pod]) {
 		w.violated(leaderStaysUp, "%s is taken down, but its member was the leader or was not asked", podName(pod))
 	}
-	w.checkNamesWereSettled(f, pod)
+	evictsNoVoter := f.intent.Kind == roll.Evict && !f.wasHealthy[pod]
+	if !evictsNoVoter {
+		w.checkNamesWereSettled(f, pod)
+	}
 	if w.replicas > 1 && w.leader == pod {
 		w.countSituation("I2: the pod to replace became the leader between the read and the write")
 	}
@@ -107,7 +110,7 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 			w.countSituation("a corrupt member was not noticed, because the members had applied different entries")
 		}
 		switch {
-		case i == pod:
+		case i == pod, evictsNoVoter && healthy > w.replicas/2:
 		case costsNoVoter && f.sawDown(i) && healthy > w.replicas/2: // neither pod is Ready, and a quorum of members is healthy
 		case !f.asked[i] || !f.wasHealthy[i] || !f.pods[i].usable():
 			w.violated(othersWereHealthy, "%s is taken down although %s was not healthy", podName(pod), podName(i))

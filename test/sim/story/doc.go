@@ -17,6 +17,8 @@
 //     waits for no other StatefulSet, window or hold. A pod that others delete gets the new template under OnDelete, and
 //     once a real repair or an unready sidecar has needed it.
 //   - P6: pods that wake from 0 replicas get the last template. If the manifest has a partition, a way out is printed.
+//   - P7: a change that still waits turns no allowed eviction into a refused one, unless the pod could not come back, or
+//     would get a template that the table withholds. drains_test.go tries it at the end of random stories.
 //
 // oracle.go and ending.go judge them by the truth of the world. [Exceptions] lists where they cannot hold.
 //

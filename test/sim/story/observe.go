@@ -93,6 +93,9 @@ func (w *world) read(o *roll.Observed, d *roll.Decision) {
 	case roll.Members:
 		w.askMembers(o)
 		w.compareSuccessors(o)
+		if w.templates[w.update].objection == noCredentials {
+			o.ConfigProblem = &roll.ConfigProblem{Reason: roll.ReasonCredentialsInvalid, Message: "a Secret is forbidden"}
+		}
 	case roll.RightToDelete:
 		o.MayDelete = pick(w.mayDelete(o.Pod(d.Pod).Ready), guard.Yes, guard.No)
 		o.MaySetRevision = pick(w.maySetRevision(), guard.Yes, guard.No)
@@ -152,6 +155,9 @@ func (w *world) compareSuccessors(o *roll.Observed) {
 	successor := func(i, revision int) (s guard.Successor) {
 		if quota := w.templates[revision].quota; w.slots[i].exists && quota > w.templateOf(i).quota {
 			s.HigherQuota = quotaBytes(quota)
+		}
+		if why := w.templates[revision].objection; why == conflicts || why == unreadableSecret {
+			s.Conflicts = []guard.Conflict{{Code: guard.CodeValueUnknown, Unreadable: why == unreadableSecret}}
 		}
 		return s
 	}

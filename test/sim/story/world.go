@@ -44,9 +44,20 @@ const (
 	failsHook  // the member serves, but hooks.afterEach fails
 )
 
+// objection is why etcdroll does not roll a template out.
+type objection uint8
+
+const (
+	unopposed        objection = iota
+	conflicts                  // the gate ChangeSafe proves that its pod could not come back
+	unreadableSecret           // that gate cannot check it
+	noCredentials              // its client certificate cannot be read
+)
+
 // template is one revision. Revisions count from 1, in the order of their first apply.
 type template struct {
 	flaw         flaw
+	objection    objection
 	minor, quota int // steps above those of the first template
 }
 

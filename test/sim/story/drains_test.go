@@ -1,0 +1,83 @@
+package story
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// obstacles keep a change from its first restart. begin happens with and without the change.
+var obstacles = []struct {
+	name      string
+	features  feature
+	objection objection
+	begin     func(*world)
+}{
+	{"pause", 0, unopposed, func(w *world) { w.paused = true }},
+	{"window", window, unopposed, func(w *world) { w.opens = w.now + longWait }},
+	{"wave", wave, unopposed, func(w *world) { w.otherFirst = true }},
+	{"approval", approval, unopposed, func(*world) {}},
+	{"rehearsal", rehearsal, unopposed, func(w *world) { w.jobsFail = true }},
+	{"backup", hookBefore, unopposed, func(w *world) { w.jobsSlow = true }},
+	{"conflict", 0, conflicts, func(*world) {}},
+	{"unreadable Secret", 0, unreadableSecret, func(*world) {}},
+	{"credentials", 0, noCredentials, func(*world) {}},
+}
+
+// drainOf asks for an eviction for two minutes, in a copy of the world. waited is false if etcdroll has begun a restart.
+func drainOf(w world, index int) (refusal string, waited bool) {
+	restarts, uid := w.work.restarts, uidName(w.slots[index].uid)
+	for end := w.now + 2*minute; w.now < end; w.runUntil(w.now + 6) {
+		d := w.function(roll.Intent{Kind: roll.Evict, PodUID: uid, Request: "request"})
+		if refusal = d.String(); d.Write != nil && d.Write.Record.Eviction != nil && d.Write.Record.Eviction.AllowedRequest != "" {
+			return "", w.work.restarts == restarts
+		}
+	}
+	return refusal, w.work.restarts == restarts
+}
+
+// mayRefuse has the exceptions of P7.
+func (w *world) mayRefuse(index int) bool {
+	gets := pick(w.onDelete || index >= w.partition, w.update, w.current)
+	cannotComeBack := w.templates[gets].objection == conflicts || w.templates[gets].minor < w.clusterMinor
+	return cannotComeBack || gets == w.update && (w.heldAsLast(index) || w.status.HaltID != "")
+}
+
+func TestAChangeThatWaitsHoldsNoDrain(t *testing.T) {
+	compared, excused := 0, 0
+	for seed := range uint64(pick(testing.Short(), 300, 2000)) {
+		random := rand.New(rand.NewPCG(seed, 7))
+		obstacle, c := obstacles[random.IntN(len(obstacles))], randomConfig(random)
+		c.features |= webhook | obstacle.features
+		s := newStory(c)
+		s.wander(random, random.IntN(5))
+		s.settle(nil)
+		without := s.ours
+		obstacle.begin(&without)
+		without.changed()
+		with, isMinor := without, random.IntN(2) == 0
+		with.applyNew(func(t *template) { t.objection, t.minor = obstacle.objection, pick(isMinor, 1, t.minor) })
+		wait := seconds(random.IntN(60))
+		without.runUntil(without.now + wait)
+		with.runUntil(with.now + wait)
+		for i := range with.replicas {
+			if with.work.restarts != s.ours.work.restarts || !with.alive(i) {
+				continue // a repair does not wait
+			}
+			before, _ := drainOf(without, i)
+			switch after, waited := drainOf(with, i); {
+			case before != "" || !waited:
+			case after == "":
+				compared++
+			case with.mayRefuse(i):
+				excused++
+			default:
+				t.Errorf("seed %d, pod %d, %s after %s: %s", seed, i, obstacle.name, &s, after)
+			}
+		}
+	}
+	if t.Logf("%d evictions stay allowed, %d are excused", compared, excused); compared < 10*excused || excused == 0 {
+		t.Error("the stories do not show the property")
+	}
+}
