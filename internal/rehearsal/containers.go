@@ -72,6 +72,7 @@ func (b *builder) tryFlags(pod *corev1.PodTemplateSpec) {
 			c.Args = append(c.Args, literal(word))
 		}
 	}
+	b.askVersion(&c)
 	pod.Spec.Containers = append(pod.Spec.Containers, c)
 	b.skipFlags(command.LeftOut)
 	b.skipOtherSettings()

@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // Facts are what the rehearsal for one member depends on.
@@ -24,6 +25,7 @@ type Facts struct {
 	Set        *appsv1.StatefulSet
 	Index      int                       // of the member, from 0
 	Pod        *corev1.Pod               // that runs now
+	Running    guard.Version             // of the member in Pod
 	Node       *corev1.Node              // of Pod; nil if it cannot be read
 	Volumes    []corev1.PersistentVolume // of Pod; nil if they cannot be read
 	ConfigMaps podspec.ConfigMaps

@@ -38,7 +38,7 @@ func factsOf(t testing.TB, podSpec string) Facts {
 func commandOf(pod *corev1.PodSpec) string {
 	for _, c := range pod.Containers {
 		if c.Command[0] != PullOnly {
-			return strings.Join(slices.Concat(c.Command, c.Args), " ")
+			return strings.TrimSuffix(strings.Join(slices.Concat(c.Command, c.Args), " "), " "+strings.Join(markerArguments(), " "))
 		}
 	}
 	return ""
@@ -105,7 +105,7 @@ func TestEachImageAndObjectOfTheTemplateIsTried(t *testing.T) {
 				volumeMounts: [{name: tls, mountPath: /etcdroll/tls, readOnly: true}], terminationMessagePolicy: FallbackToLogsOnError},
 			{name: etcd-flags, image: side, command: [/proc/etcdroll-pull-only], envFrom: [{secretRef: {name: env}}],
 				terminationMessagePolicy: FallbackToLogsOnError},
-			{name: etcd-flags-2, image: main, command: [etcd], args: [--version], env: [{name: PATH, value: /opt}],
+			{name: etcd-flags-2, image: main, command: [etcd], args: [--version, --discovery-proxy=0, --proxy-dial-timeout=0, --log-package-levels=0], env: [{name: PATH, value: /opt}],
 				securityContext: {privileged: false, runAsUser: 7, capabilities: {drop: [ALL]}}, terminationMessagePolicy: FallbackToLogsOnError}],
 		volumes: [{name: tls, projected: {sources: [{secret: {name: tls, optional: true}}]}}]}`)
 	spec.Template.Spec.Affinity = nil

@@ -41,7 +41,7 @@ const maxWords = 600
 func Judge(job *batchv1.Job, pods []corev1.Pod, events []corev1.Event) (State, string) {
 	var state State
 	var words string
-	if pod := lookup.Find(pods, func(p corev1.Pod) bool { return metav1.IsControlledBy(&p, job) }); pod != nil {
+	if pod := podOf(job, pods); pod != nil {
 		state, words = judgePod(&job.Spec.Template, pod, events)
 	} else {
 		state, words = judgeWithoutPod(job, events)
@@ -78,10 +78,7 @@ func judgePod(template *corev1.PodTemplateSpec, pod *corev1.Pod, events []corev1
 	}
 	found := map[State]string{}
 	for _, c := range template.Spec.Containers { // and not those that a webhook has added
-		state, words := Running, ""
-		if s := lookup.Find(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == c.Name }); s != nil {
-			state, words = judgeContainer(&c, s.State, template.Annotations[annotationMustStart] == c.Name)
-		}
+		state, words := judgeContainer(&c, stateOf(pod, c.Name), template.Annotations[annotationMustStart] == c.Name)
 		found[state] = cmp.Or(found[state], words)
 	}
 	if words, passed := found[Passed]; passed && len(found) == 1 {
@@ -122,7 +119,7 @@ func judgeContainer(c *corev1.Container, s corev1.ContainerState, mustStart bool
 	switch ended, waits := s.Terminated, s.Waiting; {
 	case ended != nil && ended.Reason == "ContainerStatusUnknown": // the pod was stopped, maybe before the pull
 		return Running, ""
-	case ended != nil && ended.ExitCode == 0:
+	case ended != nil && ended.ExitCode == 0, versionIn(c, s) != "":
 		return Passed, ""
 	case ended != nil:
 		words = cmp.Or(etcdError(ended.Message), fmt.Sprintf("%s, exit code %d", ended.Reason, ended.ExitCode))
@@ -170,6 +167,15 @@ func judgeSandbox(pod *corev1.Pod, events []corev1.Event) (State, string) {
 		}
 	}
 	return Running, "the pod starts on node " + pod.Spec.NodeName
+}
+
+func podOf(job *batchv1.Job, pods []corev1.Pod) *corev1.Pod {
+	return lookup.Find(pods, func(p corev1.Pod) bool { return metav1.IsControlledBy(&p, job) })
+}
+
+func stateOf(pod *corev1.Pod, container string) corev1.ContainerState {
+	found := lookup.Find(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == container })
+	return cmp.Or(found, &corev1.ContainerStatus{}).State
 }
 
 func condition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {

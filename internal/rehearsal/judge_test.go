@@ -140,6 +140,9 @@ func TestRealEtcdRejectsFlagsInItsOwnWords(t *testing.T) {
 				pods[0].Status.ContainerStatuses[2].State.Terminated = &corev1.ContainerStateTerminated{
 					ExitCode: int32(etcd.ProcessState.ExitCode()), Message: string(log[max(0, len(log)-keptByKubelet):])}
 				checkJudge(t, job, pods, "", map[bool]State{true: Passed, false: Failed}[words == ""], words)
+				if got, want := Version(job, pods), map[bool]string{true: version[1:4]}[words == ""]; got != want {
+					t.Errorf("version %q, want %q", got, want)
+				}
 			})
 		}
 	}

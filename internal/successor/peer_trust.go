@@ -29,7 +29,7 @@ func (c *comparison) peerCertificates() {
 		return
 	}
 	next := c.readPeerTLS(c.index, c.next, c.Future)
-	h := handshake{comparison: c, changed: next.configuration() != c.readPeerTLS(c.index, c.old, c.Present).configuration()}
+	h := handshake{comparison: c, changed: c.changesPeerTLS(next)}
 	// A flag that the running pod lacks too is set in a way that etcdroll does not see.
 	next.exact = next.exact && (h.changed || c.old.Value(listenFlag) != c.next.Value(listenFlag) || c.mayBeEdited(listenFlag))
 	if why := next.whyUnusable(); why != "" && listens {

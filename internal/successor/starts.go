@@ -61,7 +61,10 @@ func (c *Cluster) completed(index int, start roll.Start) roll.Start {
 		}
 	}
 	if start.Settings == nil && len(c.Present.ConfigMaps) > 0 && m.IsExact() && !maps.Equal(m.WithoutConfigMaps().Etcd.Values(), m.Etcd.Values()) {
-		start.Settings = map[string]string{}
+		start.Settings = map[string]string{allSettings: digest(m.Etcd.Values())}
+		if slices.ContainsFunc(c.peerURLsOf(index, m), podspec.ClientURL.UsesTLS) {
+			start.Settings[peerTLSSettings] = digest(c.readPeerTLS(index, m, c.Present).configuration())
+		}
 		for _, flag := range rememberedFlags {
 			if value := m.Value(flag); value.Text != "" {
 				start.Settings[flag] = value.Text

@@ -67,6 +67,11 @@ func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) 
 		own = podspec.MemberOf(next, index, c.Present.ConfigMaps)
 	}
 	best := c.compare(index, own, successor, c.recorded(index))
+	if edited := c.EditedConfigMap(index); edited != "" {
+		for i := range best.Conflicts {
+			best.Conflicts[i].What += " (" + edited + ")"
+		}
+	}
 	if len(best.Conflicts) == 0 || c.Member(index).Reached {
 		return best
 	}
@@ -149,7 +154,11 @@ func (c *comparison) conflict(code guard.Code, kind, format string, args ...any)
 func (c *comparison) unreadable(changed bool, code guard.Code, kind, what string) {
 	if changed {
 		c.conflict(code, kind, "the new %s differs from the running one, and etcdroll cannot check %s", c.pod(), what)
-		c.blamePrunedConfigMap()
+		if name := c.prunedConfigMap(c.old); name != "" { // the running pod only seems to differ
+			latest := &c.result.Conflicts[len(c.result.Conflicts)-1]
+			latest.What = fmt.Sprintf("ConfigMap %s, from which the running %s has its settings, no longer exists, so etcdroll cannot compare them with the new ones", name, c.pod())
+			latest.SafeWay = "create that ConfigMap again until the rollout has finished, or compare the settings yourself and override this finding"
+		}
 	} else if note := safetext.OneLine(what, 200); !slices.Contains(c.result.NotChecked, note) {
 		c.result.NotChecked = append(c.result.NotChecked, note)
 	}
@@ -161,19 +170,6 @@ func (c *comparison) markUnreadable(isSo bool) {
 		latest := &c.result.Conflicts[len(c.result.Conflicts)-1]
 		latest.Unreadable = true
 		latest.SafeWay = cmp.Or(latest.SafeWay, "let etcdroll read the Secret (chart value secrets), or check it yourself and override this finding")
-	}
-}
-
-// blamePrunedConfigMap names the real cause of the latest conflict, if the running pod seems to differ because its
-// settings can no longer be read.
-func (c *comparison) blamePrunedConfigMap() {
-	for _, name := range podspec.UsedObjects("ConfigMap", c.old.Spec()) {
-		if !c.old.IsExact() && c.Present.ConfigMaps[name] == nil && c.Present.Get("ConfigMap", name).Exists == guard.No {
-			latest := &c.result.Conflicts[len(c.result.Conflicts)-1]
-			latest.What = fmt.Sprintf("ConfigMap %s, from which the running %s has its settings, no longer exists, so etcdroll cannot compare them with the new ones", name, c.pod())
-			latest.SafeWay = "create that ConfigMap again until the rollout has finished, or compare the settings yourself and override this finding"
-			return
-		}
 	}
 }
 

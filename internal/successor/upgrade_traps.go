@@ -77,6 +77,9 @@ func (c *Cluster) Exposed() map[string][]guard.ID {
 // upgradeTraps reports a new version that would crash on the member's log.
 func (c *comparison) upgradeTraps() {
 	target, member := guard.ParseVersion(c.next.Version()), c.Member(c.index)
+	if c.next.Set == c.Template { // and not the current revision, which an evicted pod gets
+		target = c.TargetVersion()
+	}
 	for _, t := range traps {
 		v := guard.ParseVersion(member.Version)
 		isNextMinor := v.Major == t.crashes.Major && v.Minor+1 == t.crashes.Minor // UpgradeSupported refuses a longer jump

@@ -1,6 +1,10 @@
 package guard
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
 
 // upgradeRule is a condition for the upgrade to one minor version of etcd.
 type upgradeRule struct {
@@ -34,10 +38,9 @@ var upgradeRules = []upgradeRule{
 	},
 }
 
-// targetVersion is the etcd version that the rollout installs, read from the image tag.
-// If the tag is not a version, it is the highest version among the members that already
-// run the new revision.
-func targetVersion(s Snapshot) Version {
+// TargetVersion is the etcd version that the rollout installs, read from the image tag. If the tag is not a version, it
+// is the highest version among the members that already run the new revision, or else what a rehearsal has found.
+func (s Snapshot) TargetVersion() Version {
 	if v := ParseVersion(s.Template.Version); v.Known() {
 		return v
 	}
@@ -48,7 +51,7 @@ func targetVersion(s Snapshot) Version {
 			highest = v
 		}
 	}
-	return highest
+	return cmp.Or(highest, s.Template.Rehearsed)
 }
 
 // runningVersions is the lowest and the highest version that the members run. problems has
@@ -82,20 +85,24 @@ func upgradeSupported(s Snapshot, p Plan) Finding {
 		// The broken pod is the only member, so there is no version to compare with.
 		return pass("no other member", threshold)
 	}
-	target := targetVersion(s)
+	target := s.TargetVersion()
 	if highest.minorsAbove(lowest) > 1 {
 		return fail(fmt.Sprintf("members run %s and %s", lowest, highest), threshold)
 	}
 	if !target.Known() {
 		f := pass("members run "+lowest.String()+", target unknown", threshold)
-		f.Note = "the image tag names no version; etcdroll reads it from the first updated member"
+		f.Note = "the image tag names no version; etcdroll reads it from a rehearsal or the first updated member"
 		return f
-	}
-	if problem := upgradeProblem(s, p, lowest, target); problem != "" {
-		return fail(problem, threshold)
 	}
 	f := pass(fmt.Sprintf("%s to %s", lowest, target), threshold)
 	f.Note = upgradeAdvice(s, p, lowest, target)
+	if problem := upgradeProblem(s, p, lowest, target); problem != "" {
+		f = fail(problem, threshold)
+	}
+	if target == s.Template.Rehearsed {
+		f.Measured = strings.Replace(f.Measured, "to "+target.String(), "to "+target.MajorMinor(), 1) +
+			"; a rehearsal has found " + target.MajorMinor() + " in the image, and looks again only for a new template"
+	}
 	return f
 }
 

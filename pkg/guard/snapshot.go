@@ -189,6 +189,7 @@ type Template struct {
 	RestartRisk string   // Risk as one text; "" if there is none. SetRisk sets all three
 	Flags       []string // names of etcd flags, without dashes
 	Version     string   // parsed from the image tag; "" when it does not parse
+	Rehearsed   Version  // without its patch; zero unless a rehearsal has found it, because the tag names none
 	QuotaBytes  int64    // 0 when not set
 }
 

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
@@ -99,6 +101,43 @@ func TestANewSecretThatCannotBeReadHoldsTheRolloutAndNoDrain(t *testing.T) {
 	c.expectEviction("no right to get Secret")
 }
 
+func TestATemplateThatCannotBeUsedHoldsTheRolloutAndNoDrain(t *testing.T) {
+	for name, after := range map[string]edit{
+		"a forbidden ConfigMap": configMapAt("/conf", "hidden"),
+		"no etcd":               container(func(c *corev1.Container) { *c = corev1.Container{Name: "web", Image: "nginx"} }),
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newChange(t, nil, after)
+			c.forbid("get configmap hidden")
+			if _, d := c.decide(roll.Intent{}); d.Reason != roll.ReasonConfigInvalid {
+				t.Errorf("the rollout: %s", d)
+			}
+			c.expectEviction("")
+		})
+	}
+}
+
+func TestTheGatesUseTheVersionThatARehearsalHasFound(t *testing.T) {
+	c := newChange(t, nil, nil)
+	found := func(target, version string) {
+		record, _ := stored.ParseRecord(c.StatefulSet.Annotations[events.AnnotationRollout])
+		record.Target, record.Done, record.Jobs.Version = target, false, version
+		c.StatefulSet.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
+	}
+	c.runs("3.5.35", guard.No)
+	c.then(image("x/etcd:stable")).expect()
+	found(observetest.NewRevision, "3.7")
+	if _, d := c.decide(roll.Intent{}); !strings.Contains(d.Message, "3.5.35 to 3.7 skips a minor version; a rehearsal has found") {
+		t.Error(d)
+	}
+	c.expectEviction("")
+	found("etcd-earlier", "3.7")
+	c.expect()
+	c.runs("3.6.16", guard.No)
+	found(observetest.NewRevision, "3.7")
+	c.then(image("x/etcd:stable")).expect("SnapshotNeeded")
+}
+
 func TestAnUnreadableSecretOfTheTemplateThatThePodGetsHoldsNoDrain(t *testing.T) {
 	c := newChange(t, nil, variablesFrom("tracing"))
 	c.forbid("get secret tracing")
@@ -143,13 +182,55 @@ func TestWhatAWebhookInjectsHoldsNoDrain(t *testing.T) {
 	}
 }
 
-func TestARefusalNamesThePrunedConfigMap(t *testing.T) {
+// configuredByFile is a cluster with peer TLS, whose pods have their settings from the ConfigMap etcd-aaa.
+func configuredByFile(t *testing.T, after edit) change {
 	fromFile := container(func(c *corev1.Container) { c.Args = []string{"--config-file=/conf/etcd.yaml"} })
-	c := newChange(t, all(fromFile, configMapAt("/conf", "etcd-aaa")), configMapAt("/conf", "etcd-bbb"))
-	c.ConfigMaps["etcd-bbb"] = &corev1.ConfigMap{Data: map[string]string{"etcd.yaml": "name: {etcd-0: etcd-0, etcd-1: etcd-1, etcd-2: etcd-2}\n" +
-		"data-dir: /var/lib/etcd/data\nlisten-client-urls: http://0.0.0.0:2379\nlisten-peer-urls: http://0.0.0.0:2380"}}
-	if _, d := c.decide(roll.Intent{}); d.Outcome != roll.Blocked || !strings.Contains(d.Message, "ConfigMap etcd-aaa, from which") {
+	c := newChange(t, all(fromFile, configMapAt("/conf", "etcd-aaa"), secretAt("/tls", "peers")), after)
+	c.listPeersAs("https")
+	c.forbid("get secret peers")
+	c.ConfigMaps["etcd-aaa"] = configFile("/var/lib/etcd/data", "tls.crt")
+	return c
+}
+
+func configFile(dir, certificate string) *corev1.ConfigMap {
+	return &corev1.ConfigMap{Data: map[string]string{"etcd.yaml": "name: {etcd-0: etcd-0, etcd-1: etcd-1, etcd-2: etcd-2}\n" +
+		"listen-client-urls: http://0.0.0.0:2379\nlisten-peer-urls: https://0.0.0.0:2380\ndata-dir: " + dir +
+		"\npeer-transport-security: {key-file: /tls/tls.key, cert-file: /tls/" + certificate + "}"}}
+}
+
+func TestAfterAConfigMapIsPrunedTheRecordDecidesOrTheRefusalNamesIt(t *testing.T) {
+	for _, test := range []struct {
+		isRecorded         bool
+		certificate, words string
+	}{
+		{false, "tls.crt", "ConfigMap etcd-aaa, from which"},
+		{true, "tls.crt", "may now replace"},
+		{true, "other.crt", "PeerCertificateUnknown"},
+	} {
+		c := configuredByFile(t, nil)
+		if test.isRecorded {
+			c.converge()
+		}
+		c.ConfigMaps["etcd-bbb"] = configFile("/var/lib/etcd/data", test.certificate)
+		delete(c.ConfigMaps, "etcd-aaa")
+		_, d := c.then(configMapAt("/conf", "etcd-bbb")).decide(roll.Intent{})
+		if got := fmt.Sprint(d.Message, d.Write.Record.Findings); !strings.Contains(got, test.words) {
+			t.Errorf("%+v: %s", test, got)
+		}
+	}
+}
+
+func TestARefusalNamesTheEditedConfigMap(t *testing.T) {
+	const edited = "ConfigMap etcd-aaa was edited after etcd-2 had read it"
+	c := configuredByFile(t, nil)
+	c.converge()
+	c.ConfigMaps["etcd-aaa"] = configFile("/var/lib/etcd/other", "tls.crt")
+	if d := c.expect("DataMoves"); !strings.Contains(d.Message, edited) {
 		t.Error(d)
+	}
+	*c.Members[2] = observetest.Unreachable()
+	if s, _ := c.decide(roll.Intent{}); !strings.Contains(s.Members[2].Detail, edited) {
+		t.Error(s.Members[2].Detail)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/rehearsal"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -90,6 +91,7 @@ func draftHook(ctx context.Context, api JobReader, s *Observation, wanted roll.J
 
 func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observation, wanted roll.Job) (*batchv1.Job, error) {
 	facts := rehearsal.Facts{Set: s.Object, Index: wanted.Index, Pod: s.PodObjects[wanted.Index], ConfigMaps: s.configMaps}
+	facts.Running = guard.ParseVersion(s.Member(wanted.Index).Version)
 	var err error
 	if facts.Node, err = ifReadable(o.API.Node(ctx, facts.Pod.Spec.NodeName)); err != nil {
 		return nil, err

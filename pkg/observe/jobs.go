@@ -81,7 +81,7 @@ func (o *Observer) judgeJob(ctx context.Context, api JobReader, s *Observation, 
 		return nil
 	}
 	state, words := rehearsal.Judge(job, pods, warnings)
-	status.State, status.Words = rehearsalStates[state], words
+	status.State, status.Words, status.Version = rehearsalStates[state], words, rehearsal.Version(job, pods)
 	return nil
 }
 

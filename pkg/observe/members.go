@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/etcdroll/etcdroll/internal/credentials"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/members"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/settings"
@@ -60,11 +61,11 @@ func (o *Observer) readNodes(ctx context.Context, s *Observation) {
 	}
 }
 
-// askMembers reads the credentials and asks all members for their state. If the settings
-// or the credentials are invalid, the state stays unknown, and the gates do not pass.
+// askMembers reads the credentials and asks all members for their state. If the settings or the credentials of a pod
+// are invalid, the state of its member stays unknown, and the gates do not pass.
 func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 	s.Probed = true // also if no member can be asked; otherwise roll.Next would need the members again
-	if !s.settingsUsable {
+	if !s.configReadable {
 		return nil
 	}
 	future := o.newObjectCache(o.API)
@@ -72,21 +73,18 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 	if o.Present != nil {
 		present = o.newObjectCache(o.Present)
 	}
-	c, problem, err := credentials.Read(ctx, future, s.Object, s.Settings, s.Now)
+	ofTemplate, err := s.routeOfTemplate(ctx, future)
 	if err != nil {
 		return err
 	}
-	s.ConfigProblem = cmp.Or(s.ConfigProblem, problem)
+	s.ConfigProblem = cmp.Or(s.ConfigProblem, ofTemplate.problem)
 	future.api = cmp.Or(o.Optional, o.API)
-	routes, err := s.findRoutes(ctx, present, route{settings: s.Settings, credentials: c, problem: problem, unusable: problem != nil})
+	routes, err := s.findRoutes(ctx, present, ofTemplate)
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(routes, func(r route) bool { return !r.unusable }); i >= 0 || problem == nil {
-		if problem != nil {
-			c = routes[i].credentials
-		}
-		s.connection = members.Connection{API: o.NewEtcdAPI(s.Limits), Endpoints: s.findEndpoints(routes), Login: c.Login}
+	if first := lookup.Find(append([]route{ofTemplate}, routes...), func(r route) bool { return !r.unusable }); first != nil {
+		s.connection = members.Connection{API: o.NewEtcdAPI(s.Limits), Endpoints: s.findEndpoints(routes), Login: first.credentials.Login}
 		s.probe(ctx)
 		s.explainRefusals(routes)
 	}

@@ -60,7 +60,8 @@ type Observation struct {
 	configMaps     podspec.ConfigMaps // ConfigMaps that the pod template uses
 	presentMaps    podspec.ConfigMaps // those that the pods use
 	connection     members.Connection
-	settingsUsable bool      // the settings are valid, so etcdroll may connect to the members
+	configReadable bool      // config.yaml, taken alone, is valid, so the limits are known
+	settingsUsable bool      // it also fits the template, so etcdroll may connect to its pods
 	forPerson      bool      // the plugin reads, with the permissions of its user
 	readAt         time.Time // local time at the moment when the API server's time was Now
 }
@@ -219,12 +220,16 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 		return err
 	}
 	s.Template, s.configMaps = podspec.Template(s.Object, maps), maps
+	if s.Record.UID == s.Set.UID && s.Record.Target == s.Set.UpdateRevision && s.Record.Jobs.Version != "" {
+		s.Template.Rehearsed = guard.ParseVersion(s.Record.Jobs.Version + ".0")
+	}
 	configured := settings.Defaults()
 	if problem == nil {
 		configured, problem = settings.Configure(s.Object, configYAML, maps)
+		s.settingsUsable, s.configReadable = problem == nil, problem == nil || settings.IsReadable(configYAML)
 		problem = cmp.Or(forbidden, problem) // the missing right may have caused the other problem
 	}
-	s.Settings, s.Limits, s.settingsUsable = configured, configured.Limits, problem == nil
+	s.Settings, s.Limits = configured, configured.Limits
 	s.Schedule = configured.Schedule(s.Now)
 	s.ConfigProblem, s.Notes = cmp.Or(problem, s.ConfigProblem), append(s.Notes, configured.Notes...)
 	return nil

@@ -18,6 +18,14 @@ type route struct {
 	unusable    bool                // nor can those of the template, so the member is not asked
 }
 
+func (s *Observation) routeOfTemplate(ctx context.Context, objects credentials.API) (route, error) {
+	if !s.settingsUsable {
+		return route{settings: s.Settings, problem: s.ConfigProblem, unusable: true}, nil
+	}
+	c, problem, err := credentials.Read(ctx, objects, s.Object, s.Settings, s.Now)
+	return route{settings: s.Settings, credentials: c, problem: problem, unusable: problem != nil}, err
+}
+
 // findRoutes talks to each member as its own pod says, so that a template can change the port, TLS or the
 // certificates. If that is not possible, the template's route may still work, for example after the old Secret is gone.
 func (s *Observation) findRoutes(ctx context.Context, objects credentials.API, ofTemplate route) ([]route, error) {

@@ -38,6 +38,7 @@ type Jobs struct {
 	Rehearsal  *Rehearsal `json:"rehearsal,omitempty"`  // the latest result
 	Rehearsals int        `json:"rehearsals,omitempty"` // that have passed
 	NotChecked []string   `json:"notChecked,omitempty"` // by the rehearsals
+	Version    string     `json:"version,omitempty"`    // the minor one that they have found in an image whose tag names none
 	Before     time.Time  `json:"before,omitzero"`      // when hooks.before has passed
 	BeforeRuns int        `json:"beforeRuns,omitempty"` // how often
 	BeforeFor  time.Time  `json:"beforeFor,omitzero"`   // the opening of a window in which its result still counts
@@ -96,6 +97,7 @@ type JobStatus struct {
 	State    JobState
 	UID      string    // empty unless the Job was found
 	Words    string    // of Kubernetes or etcd, on one line
+	Version  string    // for Jobs.Version
 	Denied   bool      // etcdroll lacks a permission to read it
 	Finished time.Time // zero if unknown
 }

@@ -109,7 +109,7 @@ func (v *view) jobPassed(job Job) Decision {
 	r, at := &d.Write.Record, cmp.Or(v.o.Job.Finished, v.o.Now)
 	switch job.Kind {
 	case JobRehearsal:
-		r.Jobs.Rehearsal = &Rehearsal{PodUID: job.PodUID, At: v.o.Now}
+		r.Jobs.Rehearsal, r.Jobs.Version = &Rehearsal{PodUID: job.PodUID, At: v.o.Now}, v.o.Job.Version
 		r.Jobs.Rehearsals++
 		r.Jobs.addNotChecked(v.o.Job.Words)
 		if len(r.Jobs.NotChecked) > 0 {

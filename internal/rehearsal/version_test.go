@@ -1,0 +1,33 @@
+package rehearsal
+
+import (
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+func TestARejectedMarkerIsAVersionAndNoFailure(t *testing.T) {
+	for name, c := range map[string]struct{ tag, flag, running, rejected, want string }{
+		"3.7":                      {"stable", "--name=a", "3.6.16", "discovery-proxy", "3.7"},
+		"3.5":                      {"stable", "--enable-pprof", "3.6.16", "log-package-levels", "3.5"},
+		"a flag of the template":   {"stable", "--bogus=1", "3.6.16", "bogus", ""},
+		"a marker in the template": {"stable", "--proxy-dial-timeout=0", "3.5.35", "proxy-dial-timeout", ""},
+		"a flag without its value": {"stable", "--name", "3.6.16", "discovery-proxy", ""},
+		"a tag with a version":     {"v3.7.3", "--name=a", "3.6.16", "discovery-proxy", ""},
+		"members of a later etcd":  {"stable", "--name=a", "3.8.0", "discovery-proxy", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			facts := factsOf(t, `{containers: [{name: etcd, image: "etcd:`+c.tag+`", command: [etcd, `+c.flag+`]}]}`)
+			facts.Running = guard.ParseVersion(c.running)
+			job, pods := jobOf(facts), podWith(t, "own", statuses(pulled, pulled))
+			pods[0].Status.ContainerStatuses[2].State.Terminated = &corev1.ContainerStateTerminated{
+				ExitCode: 2, Message: "flag provided but not defined: -" + c.rejected + "\nUsage:\n"}
+			state, words := Judge(job, pods, nil)
+			if got := Version(job, pods); got != c.want || (state == Passed) != (c.want != "") {
+				t.Errorf("version %q, %s: %s", got, state, words)
+			}
+		})
+	}
+}
