@@ -50,7 +50,7 @@ func (s *Testbed) install(ctx context.Context) error {
 // startEtcdroll starts the function, the trigger, and the relay between them. The trigger
 // reviews evictions.
 func (s *Testbed) startEtcdroll(ctx context.Context) error {
-	reviewer, err := s.installReviews(ctx)
+	reviewer, err := s.Installation.InstallReviews(ctx, s.onClose)
 	if err != nil {
 		return err
 	}
