@@ -3,13 +3,16 @@ package plugin
 import (
 	"context"
 	"slices"
+	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -49,4 +52,12 @@ func (e evictor) evict(ctx context.Context, pod *corev1.Pod, dryRun bool) (warni
 		warnings = append(warnings, w.Text)
 	}
 	return warnings, result.Error()
+}
+
+// RefusedDrain returns the last refusal of an eviction, as long as its tool may still be asking; otherwise nil.
+func RefusedDrain(set *appsv1.StatefulSet, now time.Time) *stored.Refusal {
+	if !events.IsManaged(set.Labels) {
+		return nil
+	}
+	return stored.RefusalWithin(5*time.Minute, set.Annotations, now)
 }

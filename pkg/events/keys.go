@@ -71,8 +71,8 @@ const (
 	AnnotationRollout = Prefix + "rollout"
 	// AnnotationHistory has the last ten rollouts, as JSON, for people. No decision depends on it.
 	AnnotationHistory = Prefix + "history"
-	// AnnotationEvictionRefused says which request to evict a pod was refused last, and why. It is written only behind
-	// a broker, and removed with the next step.
+	// AnnotationEvictionRefused says which request to evict a pod was refused last, why, and when. It is removed
+	// with the next step.
 	AnnotationEvictionRefused = Prefix + "eviction-refused"
 )
 

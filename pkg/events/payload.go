@@ -35,7 +35,7 @@ type Eviction struct {
 	// Request is the UID of the AdmissionReview, with which the API server asks about this eviction.
 	Request string `json:"request"`
 	// NoResponse says that the trigger receives no response, because a broker is in between. The function then writes
-	// a refusal on the StatefulSet.
+	// each refusal on the StatefulSet.
 	NoResponse bool `json:"noResponse,omitempty"`
 }
 

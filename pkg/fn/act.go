@@ -13,7 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/internal/patch"
-	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -173,17 +173,22 @@ func (a *Actor) write(ctx context.Context, observed *observe.Observation, w *rol
 	return Nothing, fmt.Errorf("patch statefulset %s: %w", observed.Target, err)
 }
 
-// writeRefusal writes on the StatefulSet why a pod cannot be evicted yet, once for each request. Behind a
-// broker, this is the only sign for the trigger that roll-fn works. After a conflict, the trigger's next
+// refusalEvery limits the writes for a drain that asks every few seconds.
+const refusalEvery = 20 * time.Second
+
+// writeRefusal writes on the StatefulSet why a pod cannot be evicted yet, for people. Behind a broker, it writes once for
+// each request, because this is the only sign for the trigger that roll-fn works. After a conflict, the trigger's next
 // event leads to a new try.
 func (a *Actor) writeRefusal(ctx context.Context, observed *observe.Observation, e events.Eviction, why string) error {
 	if observed.Object == nil { // the StatefulSet was deleted meanwhile
 		return nil
 	}
-	if strings.HasPrefix(observed.Object.Annotations[events.AnnotationEvictionRefused], e.Refusal("")) {
+	annotations := observed.Object.Annotations
+	if strings.HasPrefix(annotations[events.AnnotationEvictionRefused], e.Refusal("")) ||
+		!e.NoResponse && stored.RefusalWithin(refusalEvery, annotations, observed.Now) != nil {
 		return nil
 	}
-	refusal := map[string]any{events.AnnotationEvictionRefused: e.Refusal(safetext.OneLine(why, 300))}
+	refusal := map[string]any{events.AnnotationEvictionRefused: stored.FormatRefusal(e, stored.Refusal{At: observed.Now, Why: why})}
 	body, err := patch.Merge(observed.Object, refusal, nil)
 	if err != nil {
 		return err

@@ -2,10 +2,12 @@ package fn
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cloudevents/sdk-go/v2/event"
 	appsv1 "k8s.io/api/apps/v1"
@@ -13,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
@@ -65,13 +68,24 @@ func TestADrainOfTheLeaderNeedsNoPermissionToReadNodes(t *testing.T) {
 	}
 }
 
-// The response has the reason, which kubectl drain then shows.
-func TestARefusedEvictionHasAReasonAndWritesNothing(t *testing.T) {
+// The response has the reason, which kubectl drain then shows. The StatefulSet has it for the users of other tools.
+func TestARefusedEvictionHasAReasonAndTakesNoStep(t *testing.T) {
 	cluster := newFakeCluster(3)
 	*cluster.Members[1] = unreachable()
-	got := sendEvent(t, newHandler(cluster), evictEvent("etcd-2"), preferReply)
-	if got.eventType() != events.TypeBlocked || !golden.Matches(t, "", string(got.event.Data())) || len(cluster.patches) != 0 {
-		t.Errorf("event %q, %d writes", got.eventType(), len(cluster.patches))
+	handler, record := newHandler(cluster), cluster.StatefulSet.Annotations[events.AnnotationRollout]
+	got := sendEvent(t, handler, evictEvent("etcd-2"), preferReply)
+	if got.eventType() != events.TypeBlocked || !golden.Matches(t, "", string(got.event.Data())) {
+		t.Errorf("event %q", got.eventType())
+	}
+	for i, want := range []int{1, 1, 2} {
+		cluster.Now = noon.Add(time.Duration(i) * refusalEvery / 2)
+		e := events.Eviction{PodUID: "uid-etcd-2", Request: fmt.Sprint("again-", i)}
+		sendEvent(t, handler, events.NewDiverged(events.Target{Namespace: "db", Name: "etcd"}, events.Diverged{Eviction: &e}, noon), preferReply)
+		annotations := cluster.StatefulSet.Annotations
+		refusal := stored.RefusalWithin(time.Minute, annotations, cluster.Now)
+		if len(cluster.patches) != want || refusal == nil || !strings.Contains(refusal.Why, "etcd-1") || annotations[events.AnnotationRollout] != record {
+			t.Errorf("request %d: %d writes, and %v", i, len(cluster.patches), annotations)
+		}
 	}
 }
 

@@ -116,15 +116,15 @@ func checkRights(facts adoptFacts) []check.Finding {
 	}
 	var list []check.Finding
 	for _, r := range facts.installation.Rights {
-		what := "delete pods"
+		what, value := "delete pods", "deletePods"
 		if r.Name != "" {
-			what = "read Secret " + r.Name
+			what, value = "read Secret "+r.Name, "secrets"
 		}
 		switch {
 		case r.Allowed == guard.Yes:
 		case r.Allowed == guard.No || facts.installation.Found == guard.No: // a new installation lacks the right too
 			list = append(list, check.Finding{Severity: check.Stop, Code: "RightMissing", What: fmt.Sprintf("etcdroll has no right to %s, which this StatefulSet needs", what),
-				Remedy: "give etcdroll this right with the commands", Commands: facts.grantCommands(r)})
+				Remedy: "give etcdroll this right with the chart value " + value + ", or with the commands", Commands: facts.grantCommands(r)})
 		default:
 			list = append(list, check.Finding{Severity: check.Stop, Code: "RightNotChecked", What: fmt.Sprintf("you have no right to check whether etcdroll may %s, which this StatefulSet needs", what), Remedy: facts.askAdministrator()})
 		}

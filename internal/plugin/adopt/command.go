@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -108,7 +109,7 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	facts.notes = append(claimed, optionalParts(ctx, cluster, facts)...)
+	facts.notes = slices.Concat(claimed, facts.notes, optionalParts(ctx, cluster, facts))
 	report := newReport(facts, change)
 	notAdopted := notReadyError(report)
 	if notAdopted == nil {

@@ -77,6 +77,12 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 	if err != nil {
 		return adoptFacts{}, plugin.WithRemedy("observe "+target.String(), err)
 	}
+	var notes []check.Finding
+	if len(o.source.Files) == 0 && len(observed.Outdated()) > 0 {
+		if notes, err = addViewOfFunction(ctx, c, observer, observed, slices.Clone(api.secrets)); err != nil {
+			return adoptFacts{}, plugin.WithRemedy("observe "+target.String(), err)
+		}
+	}
 	config := etcdrollConfig{
 		configMap: change.preview(set).Annotations[events.AnnotationConfig],
 		file:      o.configFile,
@@ -92,9 +98,30 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 		etcdFiles[flag] = observed.EtcdFile(ctx, c.API, flag) // c.api does not record these Secrets, because the function does not need them
 	}
 	return adoptFacts{
-		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, config: config, etcdFiles: etcdFiles,
+		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, config: config, etcdFiles: etcdFiles, notes: notes,
 		flags: o.ClusterFlags(), commandToAdopt: o.commandToAdopt(set), adoptPaused: o.adoptPaused, usedObjects: api.usedObjects,
 	}, nil
+}
+
+// addViewOfFunction adds the conflicts that only the function will have, because it may not read a Secret that the user
+// can. The needed Secrets count as readable, because checkRights demands them.
+func addViewOfFunction(ctx context.Context, c *plugin.Cluster, observer *observe.Observer, observed *observe.Observation, needed []string) (notes []check.Finding, err error) {
+	view := install.NewFunctionView(ctx, c)
+	observer.MayReadSecret = func(ctx context.Context, name string) bool {
+		return slices.Contains(needed, name) || view.MayRead(ctx, name)
+	}
+	limited, _, err := observer.Measure(ctx, observed.Target)
+	if err != nil {
+		return nil, err
+	}
+	for i := range min(len(observed.Successors), len(limited.Successors)) {
+		observed.Successors[i].Conflicts = append(observed.Successors[i].Conflicts, limited.Successors[i].Conflicts...)
+	}
+	texts, _ := view.Result()
+	for _, text := range texts {
+		notes = append(notes, check.Finding{Severity: check.Note, Code: "SecretNotGranted", What: text})
+	}
+	return notes, nil
 }
 
 // adoptedAPI reads from the cluster, but returns the StatefulSet as it will be after adopting. It

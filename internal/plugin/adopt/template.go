@@ -188,6 +188,6 @@ func checkVersionTag(facts adoptFacts) []check.Finding {
 		return nil
 	}
 	return []check.Finding{{Severity: check.Note, Code: "VersionNotInTag",
-		What:   "the tag of the image names no version of etcd, so etcdroll notices an unsupported upgrade only after the first restart",
+		What:   "the tag of the image names no version of etcd, so etcdroll notices an unsupported upgrade only in a rehearsal, or after the first restart",
 		Remedy: "name the version in the tag, as in etcd:v3.6.5 or etcd:v3.6.5@sha256:DIGEST"}}
 }

@@ -49,6 +49,7 @@ func judgeInstallation(facts doctorFacts) []check.Finding {
 		{"Served", "each StatefulSet with the label " + events.LabelManaged + " has an installation of etcdroll", always, checkServed},
 		{"Forgotten", "no StatefulSet is locked without reason", always, checkForgotten},
 		{"Evictions", "the API server asks the trigger before it evicts a pod", facts.mayReviewEvictions(), checkEvictions},
+		{"Drains", "", len(checkDrains(facts)) > 0, checkDrains},
 		{"Flux", "Flux leaves the labels and annotations of etcdroll alone", usesFlux, checkFlux},
 		{"Jobs", "", len(facts.jobNotes) > 0, func(f doctorFacts) []check.Finding { return f.jobNotes }},
 		{"Repair", "etcdroll may give a new template to a broken member", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.repairNotes }},

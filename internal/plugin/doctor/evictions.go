@@ -2,6 +2,8 @@ package doctor
 
 import (
 	"context"
+	"fmt"
+	"time"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -102,6 +104,19 @@ func checkEvictions(facts doctorFacts) []check.Finding {
 				"and NetworkPolicies. If it can, " + readLog}
 	}
 	return []check.Finding{found}
+}
+
+// checkDrains only warns, because a refusal is the installation at work.
+func checkDrains(facts doctorFacts) (list []check.Finding) {
+	for i := range facts.sets {
+		set := &facts.sets[i]
+		if r := plugin.RefusedDrain(set, facts.now); r != nil {
+			list = append(list, check.Finding{Severity: check.Warn, Code: "DrainRefused",
+				What:   fmt.Sprintf("a drain was refused for %s/%s %s ago: %s", set.Namespace, set.Name, max(0, facts.now.Sub(r.At)).Truncate(time.Second), r.Why),
+				Remedy: "if this does not end, look at the members: " + facts.flags.PluginCommand("status", set.Namespace, set.Name)})
+		}
+	}
+	return list
 }
 
 func lacksCertificate(configuration *admissionv1.ValidatingWebhookConfiguration) bool {

@@ -30,6 +30,9 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	if s.IsDegraded() {
 		add("down", strings.Join(s.Down, "; "))
 	}
+	if r := s.DrainRefused; r != nil {
+		add("drain", "refused "+ShortDuration(max(0, s.now.Sub(r.At).Seconds()))+" ago: "+r.Why)
+	}
 	if s.Step != nil && s.Phase != roll.PhaseHalted {
 		add("now", s.Step.String())
 	}
@@ -204,6 +207,8 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 	switch {
 	case s.IsDegraded():
 		reason, message = "MemberDown", strings.Join(s.Down, "; ")
+	case s.Converged && s.DrainRefused != nil:
+		reason, message = "DrainRefused", s.DrainRefused.Why
 	case s.Converged && s.Paused:
 		reason, message = "Paused", "to allow the next rollout, run: "+s.Command("resume")
 	case s.Converged:

@@ -7,6 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -42,6 +43,8 @@ type Status struct {
 	Healthy bool     `json:"healthy,omitempty"` // all pods are Ready, all members have answered with a leader, and etcd has no alarm
 	Down    []string `json:"down,omitempty"`    // each member that is down now, and why
 
+	DrainRefused *stored.Refusal `json:"drainRefused,omitempty"` // within the last five minutes
+
 	Replicas  int    `json:"replicas"`
 	Updated   int    `json:"updated"`
 	Ready     int    `json:"ready"`
@@ -68,6 +71,7 @@ type Status struct {
 
 	NotChecked []string `json:"notChecked,omitempty"` // by the rehearsals of this rollout
 
+	now           time.Time
 	age           time.Duration
 	missesFinding bool                // the function has reported a cause that this command does not see
 	Flags         plugin.ClusterFlags `json:"-"`
@@ -94,7 +98,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		CurrentRevision: observed.Set.CurrentRevision, UpdateRevision: observed.Set.UpdateRevision, Release: observed.Release,
 		Sequence: observed.Record.Seq, Notes: notes,
 		Updated: int(set.Status.UpdatedReplicas), Ready: int(set.Status.ReadyReplicas),
-		age: observed.Now.Sub(set.CreationTimestamp.Time), Flags: flags,
+		now: observed.Now, age: observed.Now.Sub(set.CreationTimestamp.Time), Flags: flags, DrainRefused: plugin.RefusedDrain(set, observed.Now),
 	}
 	if s.Standing = s.Phase; s.Phase == phaseNew {
 		s.Standing = "Unmarked"
