@@ -92,6 +92,16 @@ func WantsLater(flag, value string) (expected string) {
 	switch flag {
 	case "log-level":
 		return oneOf(strings.ToLower(value), "debug", "info", "warn", "warning", "error", "dpanic", "panic", "fatal")
+	case "log-format":
+		return oneOf(value, "json", "console")
+	case "log-outputs":
+		if outputs := strings.Split(value, ","); slices.Contains(outputs, "default") && slices.ContainsFunc(outputs, func(o string) bool { return o != "default" }) {
+			return "default alone, or other outputs"
+		}
+	case "listen-client-urls", "listen-client-http-urls", "listen-peer-urls", "listen-metrics-urls":
+		if slices.ContainsFunc(strings.Split(value, ","), cannotBeBound) {
+			return "URLs with an IP address or localhost"
+		}
 	case "initial-cluster-state":
 		return oneOf(value, "new", "existing")
 	case "auto-compaction-mode":
@@ -115,6 +125,15 @@ func isNoURL(text string) bool {
 	}
 	_, _, err = net.SplitHostPort(u.Host)
 	return err != nil || u.Path != ""
+}
+
+func cannotBeBound(text string) bool {
+	u, err := url.Parse(strings.TrimSpace(text))
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" {
+		return false
+	}
+	host, _, err := net.SplitHostPort(u.Host)
+	return err == nil && host != "localhost" && net.ParseIP(host) == nil
 }
 
 func oneOf(value string, choices ...string) string {

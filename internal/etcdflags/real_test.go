@@ -165,6 +165,7 @@ func TestRealEtcdExitsOnWhatItChecksLater(t *testing.T) {
 	for version, program := range programs(t) {
 		for _, setting := range []string{
 			"log-level=loud", "initial-cluster-state=old", "auto-compaction-mode=daily", "auto-compaction-retention=1d", "tls-min-version=1.2", "tls-max-version=TLS1.1",
+			"log-format=text", "log-outputs=default,stdout", "listen-metrics-urls=http://etcd:2381", "listen-metrics-urls=http://:2381",
 		} {
 			flag, value, _ := strings.Cut(setting, "=")
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)

@@ -1,6 +1,7 @@
 package patch
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 
@@ -20,6 +21,10 @@ func ForWrite(set *appsv1.StatefulSet, w *roll.Write) (Patch, error) {
 	annotations, err := AnnotationsFor(w)
 	if err != nil {
 		return Patch{}, err
+	}
+	lastEviction := cmp.Or(w.Record.Eviction, &roll.Eviction{}).At
+	if !w.Record.Done && stored.RefusalWithin(0, set.Annotations, lastEviction) != nil { // no eviction has followed it
+		delete(annotations, events.AnnotationEvictionRefused)
 	}
 	if w.GiveUpPartitionOwnership {
 		return patchThatGivesUpPartitionOwnership(set, annotations)

@@ -17,11 +17,14 @@ import (
 // listener is a TCP address that etcd binds. From has its flag.
 type listener = podspec.ClientURL
 
-const clientFlag = "listen-client-urls"
+const (
+	clientFlag     = "listen-client-urls"
+	clientHTTPFlag = "listen-client-http-urls"
+)
 
 // listenersOf returns nothing unless all ports are known.
 func listenersOf(m podspec.Member) (all []listener) {
-	for _, f := range [][2]string{{listenFlag, defaultPeers}, {clientFlag, "http://localhost:2379"}, {"listen-client-http-urls"}, {"listen-metrics-urls"}} {
+	for _, f := range [][2]string{{listenFlag, defaultPeers}, {clientFlag, "http://localhost:2379"}, {clientHTTPFlag}, {"listen-metrics-urls"}} {
 		text := cmp.Or(m.Value(f[0]).Text, f[1])
 		list := podspec.ParseClientURLs(text)
 		unclear := text != "" && len(list)+strings.Count(text, "unix") <= strings.Count(text, ",")
@@ -60,16 +63,29 @@ func probeFlaws(m podspec.Member, hasInjected bool) (flaws []flaw) {
 	for _, name := range lookup.SortedKeys(probes) {
 		port, scheme := targetOf(c, probes[name])
 		serving := slices.DeleteFunc(slices.Clone(all), func(l listener) bool { return l.Port != port || l.Loopback })
-		switch {
-		case port == 0 || len(all) == 0:
+		switch p := probes[name]; {
+		case port == undeclared && name != "livenessProbe": // the kubelet only logs an error for that one
+			flaws = append(flaws, flaw{name, "the container has no port with the name that it uses"})
+		case port <= 0 || len(all) == 0:
 		case len(serving) == 0 && !hasInjected && m.RunsOnlyEtcd():
 			flaws = append(flaws, flaw{name, fmt.Sprintf("nothing listens on port %d of the pod's address", port)})
 		case len(serving) > 0 && scheme != "" && !slices.ContainsFunc(serving, func(l listener) bool { return l.Scheme == scheme }):
 			flaws = append(flaws, flaw{name, fmt.Sprintf("it uses %s, and etcd serves %s on port %d", scheme, serving[0].Scheme, port)})
+		case len(serving) > 0 && !slices.ContainsFunc(serving, func(l listener) bool { return answers(l, p, all) }):
+			flaws = append(flaws, flaw{name, fmt.Sprintf("port %d belongs to --%s, which does not speak its protocol", port, serving[0].From)})
 		}
 	}
 	return flaws
 }
+
+// answers knows that only the client port speaks gRPC, and only gRPC if HTTP has listeners of its own.
+func answers(l listener, p *corev1.Probe, all []listener) bool {
+	onlyGRPC := l.From == clientFlag && slices.ContainsFunc(all, func(l listener) bool { return l.From == clientHTTPFlag })
+	return (p.GRPC == nil || l.From == clientFlag) && (p.HTTPGet == nil || !onlyGRPC || l.UsesTLS()) // with TLS, the kubelet may speak HTTP/2
+}
+
+// undeclared is the number of a port whose name the container does not have.
+const undeclared = -1
 
 // targetOf returns the port of a probe, or 0 if it has a host or no port. Only a probe by HTTP has a scheme.
 func targetOf(c *corev1.Container, p *corev1.Probe) (number int, scheme string) {
@@ -85,6 +101,9 @@ func targetOf(c *corev1.Container, p *corev1.Probe) (number int, scheme string) 
 	}
 	if named := lookup.Find(c.Ports, func(p corev1.ContainerPort) bool { return p.Name != "" && p.Name == port.StrVal }); named != nil {
 		return int(named.ContainerPort), scheme
+	}
+	if port.StrVal != "" && port.IntValue() == 0 {
+		return undeclared, scheme
 	}
 	return port.IntValue(), scheme
 }

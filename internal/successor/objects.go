@@ -17,7 +17,7 @@ func (c *comparison) requiredObjects() {
 		if ref.Kind == "PriorityClass" && c.Template.Spec.Template.Spec.PriorityClassName == "" {
 			mayBePruned = false // the pod has the default class of the cluster
 		}
-		isRoutine := slices.Contains(before, ref) && !mayBePruned
+		isRoutine := slices.Contains(before, ref) && !mayBePruned && !c.Evicts
 		if isRoutine && ref.Kind != "ConfigMap" && ref.Kind != "ServiceAccount" {
 			continue // etcdroll reads no Secret without a reason
 		}

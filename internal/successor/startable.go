@@ -26,17 +26,21 @@ func (c *comparison) startable() {
 	}
 	table, covers := etcdflags.For(target.Major, target.Minor, target.Patch)
 	oldTable, _ := etcdflags.For(running.Major, running.Minor, running.Patch)
-	for _, f := range newFlaws(settingFlaws(c.next, table), settingFlaws(c.old, oldTable)) {
+	old := c.old
+	if c.EditedConfigMap(c.index) != "" && old.WithoutConfigMaps().Etcd.Container != nil {
+		old = old.WithoutConfigMaps() // the member has not started with what they hold now
+	}
+	for _, f := range newFlaws(settingFlaws(c.next, table), settingFlaws(old, oldTable)) {
 		if covers {
 			c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
 		} else {
 			c.unreadable(false, "", "", "whether this version of etcd accepts --"+f.kind)
 		}
 	}
-	for _, f := range newFlaws(listenerFlaws(c.next), listenerFlaws(c.old)) {
+	for _, f := range newFlaws(listenerFlaws(c.next), listenerFlaws(old)) {
 		c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
 	}
-	for _, f := range newFlaws(probeFlaws(c.next, c.HasInjected), probeFlaws(c.old, c.HasInjected)) {
+	for _, f := range newFlaws(probeFlaws(c.next, c.HasInjected), probeFlaws(old, c.HasInjected)) {
 		c.conflict(guard.CodeProbeCannotPass, f.kind, "the %s of the new %s could not pass: %s", f.kind, c.pod(), f.what)
 	}
 	c.result.Probation = probation(c.old.Spec(), c.next.Spec())
@@ -55,8 +59,9 @@ func settingFlaws(m podspec.Member, table etcdflags.Table) (flaws []flaw) {
 		}
 	}
 	command := m.Command(&corev1.Pod{})
+	line := strings.Join(slices.Concat(m.Etcd.Container.Command, m.Etcd.Container.Args), " ")
 arguments:
-	for _, words := range command.Flags {
+	for i, words := range command.Flags {
 		flag, value, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(words[0], "-"), "-"), "=")
 		switch {
 		case !strings.HasPrefix(words[0], "-") || flag == "":
@@ -70,6 +75,8 @@ arguments:
 			flaws = append(flaws, flaw{flag, "--" + flag + " takes a value only after an equals sign"})
 		case len(words) > 1:
 			add(flag, "--"+flag, table.Wants(flag, words[1]))
+		case !table.IsBool(flag) && i == len(command.Flags)-1 && strings.HasSuffix(strings.TrimSpace(line), words[0]):
+			flaws = append(flaws, flaw{flag, "--" + flag + " needs a value"})
 		case !table.IsBool(flag):
 			break arguments // the next word is its value, whatever it looks like
 		}
@@ -84,6 +91,9 @@ arguments:
 			}
 			add(flag, "--"+flag, etcdflags.WantsLater(flag, value.Text))
 		}
+	}
+	if m.Value("tls-min-version").Text == "TLS1.3" && m.Value("tls-max-version").Text == "TLS1.2" {
+		add("tls-min-version", "--tls-min-version", "at most --tls-max-version")
 	}
 	return flaws
 }

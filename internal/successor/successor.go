@@ -38,6 +38,7 @@ type Cluster struct {
 
 	OldEntries  map[string][]guard.ID // as the record has them
 	HasInjected bool                  // admission adds containers to the pods
+	Evicts      bool                  // the comparison is for an eviction, which no rehearsal precedes
 
 	// Present are the objects that the running pods use, and Future those that a new pod will find. They differ only if
 	// a manifest is judged before it is applied.

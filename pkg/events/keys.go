@@ -72,7 +72,7 @@ const (
 	// AnnotationHistory has the last ten rollouts, as JSON, for people. No decision depends on it.
 	AnnotationHistory = Prefix + "history"
 	// AnnotationEvictionRefused says which request to evict a pod was refused last, why, and when. It is removed
-	// with the next step.
+	// when an eviction goes ahead, or a rollout ends.
 	AnnotationEvictionRefused = Prefix + "eviction-refused"
 )
 

@@ -168,3 +168,15 @@ func TestInterruptedRequestBodyIsNotABadRequest(t *testing.T) {
 		t.Errorf("status %d, %q", got.status, got.text)
 	}
 }
+
+func TestARefusalOutlivesTheStepsOfARollout(t *testing.T) {
+	cluster := newFakeCluster(3)
+	cluster.Outdated()
+	*cluster.Members[1] = unreachable()
+	handler := newHandler(cluster)
+	sendEvent(t, handler, evictEvent("etcd-2"), preferReply)
+	sendEvent(t, handler, events.NewDiverged(events.Target{Namespace: "db", Name: "etcd"}, events.Diverged{}, noon), preferReply)
+	if annotations := cluster.StatefulSet.Annotations; len(cluster.patches) != 2 || annotations[events.AnnotationEvictionRefused] == "" {
+		t.Errorf("%d writes, and %v", len(cluster.patches), annotations)
+	}
+}

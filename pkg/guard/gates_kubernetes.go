@@ -88,15 +88,22 @@ func readyLongEnough(s Snapshot, p Plan) Finding {
 		return pass("no other pod", threshold)
 	}
 	measured := fmt.Sprintf("%s Ready for %s", s.Set.PodName(newest), shortest.Truncate(time.Second))
+	if i, probation := onProbation(s, p); i >= 0 && s.Up(newest) {
+		measured = fmt.Sprintf("%s Ready for %s, and its new liveness probe needs %s to fail", s.Set.PodName(i), ReadyFor(s, i).Truncate(time.Second), probation)
+		f := failWith([]fault{{measured, podSet(i)}}, "Ready for "+probation.String())
+		if pod := s.Pod(i); !pod.Started.IsZero() && !pod.FirstRun {
+			f.Code, f.Measured = CodeRestartedOnProbation, measured+"; etcd was restarted in this pod, so check that probe"
+		}
+		return f
+	}
 	if !s.Up(newest) || shortest < need {
 		return failWith([]fault{{measured, podSet(newest)}}, threshold)
 	}
-	if i, probation := onProbation(s, p); i >= 0 {
-		measured = fmt.Sprintf("%s Ready for %s, and its new liveness probe needs %s to fail", s.Set.PodName(i), ReadyFor(s, i).Truncate(time.Second), probation)
-		return failWith([]fault{{measured, podSet(i)}}, "Ready for "+probation.String())
-	}
 	return pass(measured, threshold)
 }
+
+// CodeRestartedOnProbation says that ReadyLongEnough fails for a pod that its changed liveness probe may have killed.
+const CodeRestartedOnProbation Code = "RestartedOnProbation"
 
 // onProbation returns the updated pod that has been Ready longest, if a changed liveness probe could still kill it;
 // otherwise -1. A pod that is down does not wait for that.

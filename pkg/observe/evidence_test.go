@@ -146,6 +146,24 @@ func TestAnUnreadableSecretOfTheTemplateThatThePodGetsHoldsNoDrain(t *testing.T)
 	c.expectEviction("")
 }
 
+func TestADrainWaitsForWhatThePodProvablyLacks(t *testing.T) {
+	fromConfigMap := container(func(c *corev1.Container) {
+		c.EnvFrom = []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "tune"}}}}
+	})
+	c := newChange(t, all(secretAt("/extra", "extra"), fromConfigMap), nil)
+	c.Secrets["extra"], c.ConfigMaps["tune"] = &corev1.Secret{}, &corev1.ConfigMap{Data: map[string]string{"ETCD_SNAPSHOT_COUNT": "5"}}
+	c.converge()
+	c.expectEviction("")
+	c.ConfigMaps["tune"].Data["ETCD_SNAPSHOT_COUNT"] = "many"
+	c.expectEviction("ConfigMap tune was edited")
+	c.expect("FlagsInvalid/snapshot-count")
+	c.ConfigMaps["tune"].Data["ETCD_SNAPSHOT_COUNT"] = "6"
+	delete(c.Secrets, "extra")
+	c.expectEviction("Secret extra, which does not exist")
+	c.forbid("get secret extra")
+	c.expectEviction("")
+}
+
 func TestWhatAWebhookInjectsHoldsNoDrain(t *testing.T) {
 	const created = `{"f:spec":{"f:dnsPolicy":{},"f:containers":{"k:{\"name\":\"etcd\"}":{
 		"f:env":{"k:{\"name\":\"POD\"}":{}},"f:volumeMounts":{"k:{\"mountPath\":\"/var/lib/etcd\"}":{}}}}}}`
@@ -239,6 +257,7 @@ func TestWhatProvablyCannotStartIsRefused(t *testing.T) {
 	get := func(scheme corev1.URIScheme, port int32) *corev1.Probe {
 		return &corev1.Probe{ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Scheme: scheme, Port: intstr.FromInt32(port)}}}
 	}
+	named := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromString("absent")}}}
 	liveness := func(p *corev1.Probe) edit { return container(func(c *corev1.Container) { c.LivenessProbe = p }) }
 	sidecar := func(s *corev1.PodSpec) { s.Containers = append(s.Containers, corev1.Container{Name: "proxy"}) }
 	words := func(words ...string) edit {
@@ -257,7 +276,14 @@ func TestWhatProvablyCannotStartIsRefused(t *testing.T) {
 		"two listeners on one port": {nil, flags("--listen-metrics-urls=http://127.0.0.1:2380"), "FlagsInvalid/listen-metrics-urls"},
 		"a probe with HTTPS":        {nil, liveness(get("HTTPS", 2379)), "ProbeCannotPass/livenessProbe"},
 		"a probe without listener":  {nil, liveness(get("", 2382)), "ProbeCannotPass/livenessProbe"},
+		"a flag without its value":  {nil, words("--snapshot-count"), "FlagsInvalid/snapshot-count"},
+		"a name to listen on":       {nil, flags("--listen-metrics-urls=http://etcd:2381"), "FlagsInvalid/listen-metrics-urls"},
+		"no version of TLS":         {nil, flags("--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"), "FlagsInvalid/tls-min-version"},
+		"HTTP has moved":            {liveness(get("", 2379)), flags("--listen-client-http-urls=http://0.0.0.0:2390"), "ProbeCannotPass/livenessProbe"},
+		"gRPC on the peer port":     {nil, liveness(&corev1.Probe{ProbeHandler: corev1.ProbeHandler{GRPC: &corev1.GRPCAction{Port: 2380}}}), "ProbeCannotPass/livenessProbe"},
+		"a port without its name":   {nil, container(func(c *corev1.Container) { c.StartupProbe = named }), "ProbeCannotPass/startupProbe"},
 
+		"gRPC on the client port":   {nil, liveness(&corev1.Probe{ProbeHandler: corev1.ProbeHandler{GRPC: &corev1.GRPCAction{Port: 2379}}}), ""},
 		"a value in two words":      {nil, words("--snapshot-count", "5"), ""},
 		"an unknown variable":       {nil, variable("ETCD_BOGUS", "1"), ""},
 		"a flag that runs already":  {flags("--of-a-fork"), flags("--log-level=warn"), ""},

@@ -18,7 +18,7 @@ import (
 // looks at the current revision, which a locked StatefulSet gives to a missing pod.
 func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, present, future *objectCache) error {
 	c := successor.Cluster{
-		Snapshot: s.Snapshot, Template: s.Object, Running: make([]*appsv1.StatefulSet, len(s.PodObjects)),
+		Snapshot: s.Snapshot, Evicts: s.Intent.Kind == roll.Evict, Template: s.Object, Running: make([]*appsv1.StatefulSet, len(s.PodObjects)),
 		Present: successor.Objects{ConfigMaps: s.presentMaps, Get: present.finder(ctx, s.Target.Namespace)},
 		Future:  successor.Objects{ConfigMaps: s.configMaps, Get: future.finder(ctx, s.Target.Namespace)},
 	}

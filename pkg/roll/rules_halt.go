@@ -95,7 +95,7 @@ func (v *view) watchHalt() Decision {
 	}
 	verdict := v.withoutStaleAlarm(v.judge(guard.Plan{Pod: v.next.pod}))
 	now.Healthy = verdict.For(guard.ForHealth).Allows()
-	now.CauseGone = now.Healthy && v.podOfHaltRecovered()
+	now.CauseGone = now.Healthy && v.podOfHaltRecovered() && verdict.Get(guard.ReadyLongEnough).Code != guard.CodeRestartedOnProbation
 	now.AutoResume = now.CauseGone && v.rec.PassingHalt && v.o.Limits.AutoResume && !v.o.Paused && v.o.ConfigProblem == nil
 	if now.AutoResume && verdict.Allows() {
 		return v.resume(", because its cause is gone and all gates pass (autoResume)")
