@@ -157,7 +157,10 @@ func (s *testbed) runAdopt(command string, wantExitCode int) answer {
 	if exitCode != wantExitCode {
 		s.Fatalf("%v, want exit code %d", err, wantExitCode)
 	}
-	text, _ := run(s.Context(), command+" -o json 2>/dev/null") // it has the same exit code
+	text, again := run(s.Context(), command+" -o json 2>/dev/null")
+	if exit, failed := errors.AsType[*exec.ExitError](again); failed && exit.ExitCode() != wantExitCode {
+		s.Fatalf("with -o json: %v, want exit code %d\n%s", again, wantExitCode, text)
+	}
 	var a answer
 	must(s.T, json.Unmarshal([]byte(text), &a))
 	return a

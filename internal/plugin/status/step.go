@@ -97,5 +97,8 @@ func afterReady(observed roll.Observed, pod guard.Pod, index int) (state string,
 	if left > 0 {
 		return CoolingDown + " of " + observed.Set.PodName(index), observed.Now.Add(left)
 	}
+	if probation := guard.JudgeGate(guard.ReadyLongEnough, observed.Snapshot, guard.HealthOnly); probation.Blocks() {
+		return "waiting: " + probation.Measured, observed.Now
+	}
 	return observed.Set.PodName(index) + " is updated, and the next step begins", observed.Now
 }
