@@ -69,6 +69,8 @@ func TestAnEvictionIsAllowedOnlyIfTheOthersCanDoWithoutTheMember(t *testing.T) {
 		{"a member that is cut off does not wait for a cool-down", with(converged(3), recreated(1, 10*time.Second), cutOff(2)), 2, StepEvict},
 		{"a learner may go", with(converged(5), learner), 4, StepEvict},
 		{"one lost answer does not show that a member is no voter", with(converged(5), down(3), silent(4)), 4, NoStep},
+		{"nor does it in a pod whose sidecar fails", with(converged(5), down(3), down(4), func(o *Observed) { o.Pods[4].SidecarFails = true }), 4, NoStep},
+		{"a member that is down stays while the quorum is behind", with(converged(3), down(2), func(o *Observed) { o.Members[1].Last.Applied = 990 }), 2, NoStep},
 		{"a voter stays while one of five is down", with(converged(5), down(3)), 4, NoStep},
 		{"a member that is down stays while the others name it as their leader", with(converged(3), down(0)), 0, NoStep},
 		{"a budget that allows none is respected before the leadership moves", with(converged(3), func(o *Observed) {

@@ -88,10 +88,11 @@ func (r *Record) noteMissingPod(o Observed) {
 // serves says that the member answers linearizable reads, which proves that it is part of a quorum.
 func serves(m guard.Member) bool { return m.Reached && m.Read == guard.Yes }
 
-// isNoVoter needs a second sign besides a failed read, because one answer may be lost. It is false for a leader.
+// isNoVoter needs a sign besides a failed read, which may be one lost answer. A sidecar or NOSPACE explains an unready pod.
 func (o Observed) isNoVoter(i int) bool {
-	m := o.Member(i)
-	return m.Learner || !serves(m) && (m.Reached && m.Leader == 0 || !o.Pod(i).Ready && (!m.Reached || m.Leader != m.ID))
+	m, pod := o.Member(i), o.Pod(i)
+	unready := !pod.Ready && !pod.SidecarFails && (!o.OutOfSpace() || !runsUnready(pod))
+	return m.Learner || !serves(m) && (m.Reached && m.Leader == 0 || unready && (!m.Reached || m.Leader != m.ID))
 }
 
 func (o Observed) hasQuorum() bool { return slices.ContainsFunc(o.Members, serves) }

@@ -110,7 +110,7 @@ func (v *view) wouldGetUnusedRevision() bool {
 }
 
 // judgeEviction evaluates the gates for an eviction. The health of the member itself does not matter. If it is no voter,
-// its eviction takes nothing from the others, so they need only be a quorum.
+// its eviction takes nothing from the others, so they need only be a quorum that has caught up.
 func (v *view) judgeEviction(index int) guard.Verdict {
 	s, revision := v.afterEviction(index)
 	plan := guard.Plan{Pod: index, PodBroken: true, Evicts: true}
@@ -131,7 +131,7 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 		return verdict.Only(guard.PodsReady, guard.TemplateSafe, guard.ChangeSafe)
 	}
 	if takesNothing {
-		verdict = verdict.Only(guard.StatusCurrent, guard.QuorumRemains, guard.LeaderAgreed, guard.UpgradeSupported, guard.TemplateSafe, guard.ChangeSafe)
+		verdict = verdict.Only(guard.StatusCurrent, guard.QuorumRemains, guard.LeaderAgreed, guard.CaughtUp, guard.UpgradeSupported, guard.TemplateSafe, guard.ChangeSafe)
 	}
 	if v.o.Pod(index).Ready { // only the eviction of a Ready pod uses up the PodDisruptionBudget
 		budget := guard.JudgeGate(guard.DisruptionAllowed, v.o.Snapshot, guard.Plan{Pod: index})
@@ -140,8 +140,7 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 	return verdict
 }
 
-// afterEviction returns the snapshot with the template that Kubernetes will give to the evicted pod, and its
-// revision. The revision is "" if that template was not read.
+// afterEviction returns the snapshot with the template that the evicted pod will get, and its revision; "" if it was not read.
 func (v *view) afterEviction(index int) (s guard.Snapshot, revision string) {
 	s = v.o.Snapshot
 	switch r := v.o.Returning; {

@@ -93,6 +93,7 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 		w.violated(leaderStaysUp, "%s is taken down, but its member was the leader or was not asked", podName(pod))
 	}
 	evictsNoVoter := f.intent.Kind == roll.Evict && !f.wasHealthy[pod]
+	w.drains[pod].ofNoVoter = evictsNoVoter
 	if !evictsNoVoter {
 		w.checkNamesWereSettled(f, pod)
 	}

@@ -23,6 +23,8 @@ type drain struct {
 	request  int // the number of the current request to evict it
 	began    int // when the tool made this request
 	cachedAt int // the webhook reads the StatefulSet from a cache, which is as old as this tick
+
+	ofNoVoter bool // when etcdroll allowed it. The member may recover before the eviction, which then costs no quorum
 }
 
 func (w *world) draining(i int) bool { return w.tick < w.drains[i].until }
@@ -69,5 +71,9 @@ func (w *world) tryEviction(i int, d *drain) {
 	}
 	w.log("the eviction of " + podName(i) + " is allowed")
 	w.countSituation("a pod was evicted with the permission of etcdroll")
-	w.deletePod(i, byEtcdroll)
+	if d.ofNoVoter {
+		w.deletePod(i, byOthers)
+	} else {
+		w.deletePod(i, byEtcdroll)
+	}
 }
