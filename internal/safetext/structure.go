@@ -11,21 +11,27 @@ import (
 // MaxDepth is how deeply mappings and lists may be nested.
 const MaxDepth = 100
 
-// maxAliased is how many bytes the aliases of one document may stand for.
-const maxAliased = 1 << 20
+// How many bytes the aliases of one document, and of all documents of an input, may stand for.
+const (
+	maxAliased      = 1 << 20
+	maxAliasedInAll = 4 << 20
+)
 
 var errTooDeep = fmt.Errorf("it is nested deeper than the limit of %d levels", MaxDepth)
 
-// CheckLimits refuses a document that is nested too deeply, or that its aliases make too large.
-func CheckLimits(document *yamlv3.Node) error {
-	aliased := 0
+// CheckLimits refuses a document that is nested too deeply, or that its aliases make too large. aliased counts what the
+// aliases of the whole input stand for.
+func CheckLimits(document *yamlv3.Node, aliased *int) error {
+	before := *aliased
 	var walk func(n *yamlv3.Node, depth int, inAlias bool) error
 	walk = func(n *yamlv3.Node, depth int, inAlias bool) error {
 		if inAlias {
-			aliased += len(n.Value) + len(", ")
+			*aliased += len(n.Value) + len(", ")
 		}
 		switch {
-		case aliased > maxAliased:
+		case inAlias && *aliased > maxAliasedInAll:
+			return fmt.Errorf("the aliases (*) of the whole input stand for more than the limit of %d MiB", maxAliasedInAll>>20)
+		case *aliased-before > maxAliased:
 			return fmt.Errorf("its aliases (*) stand for more than the limit of %d MiB", maxAliased>>20)
 		case n.Kind == yamlv3.AliasNode:
 			return walk(n.Alias, depth, true)

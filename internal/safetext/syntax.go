@@ -40,6 +40,8 @@ func ExplainSyntax(text string, linesBefore int, err error) error {
 	return fmt.Errorf("line %d is no valid YAML: %s", linesBefore+line, cause)
 }
 
+var braceAndMore = regexp.MustCompile(`:\s+\{\w+\}[^\s,\]}]`)
+
 // oddLine looks near a line for what an editor or a web page has put there.
 func oddLine(text string, near int) (number int, fault string) {
 	for line := range strings.Lines(text) {
@@ -51,6 +53,8 @@ func oddLine(text string, near int) (number int, fault string) {
 		case number < near-1, strings.HasPrefix(strings.TrimSpace(line), "#"):
 		case number >= near && strings.HasPrefix(strings.TrimLeft(line, " -"), "\t"):
 			return number, "it is indented with a tab: indent with spaces"
+		case braceAndMore.MatchString(line):
+			return number, "a value begins with a brace: put the value in quotes"
 		case strings.HasPrefix(line, "```"):
 			return number, "it is a fence of Markdown: remove it"
 		case invisible >= 0:

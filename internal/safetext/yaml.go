@@ -1,9 +1,12 @@
 package safetext
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
@@ -37,6 +40,26 @@ func refuseAliases(text string) error {
 	return nil
 }
 
+// Octal finds a number that YAML reads as octal, and so as another one than it seems to be. The error says what to do.
+// The text must have passed ParseStrictly.
+func Octal(text string) error {
+	var document yamlv3.Node
+	_ = yamlv3.Unmarshal([]byte(text), &document)
+	var find func(n *yamlv3.Node) error
+	find = func(n *yamlv3.Node) (err error) {
+		for i, child := range n.Content {
+			read, _ := strconv.ParseInt(child.Value, 0, 64)
+			meant, notDecimal := strconv.ParseInt(strings.ReplaceAll(child.Value, "_", ""), 10, 64)
+			if n.Kind == yamlv3.MappingNode && i%2 == 1 && child.Tag == "!!int" && notDecimal == nil && read != meant {
+				return fmt.Errorf("key %s: YAML reads %s as the octal number %d: write %d or %[3]d", Quoted(n.Content[i-1].Value), child.Value, read, meant)
+			}
+			err = cmp.Or(err, find(child))
+		}
+		return err
+	}
+	return find(&document)
+}
+
 func hasAlias(n *yamlv3.Node) bool {
 	return n.Kind == yamlv3.AliasNode || slices.ContainsFunc(n.Content, hasAlias)
 }
@@ -61,7 +84,7 @@ func ParseStrictly(text string, into *any) error {
 		case hasAlias(&document):
 			return errAlias
 		}
-		if err := CheckLimits(&document); err != nil {
+		if err := CheckLimits(&document, new(int)); err != nil {
 			return err
 		}
 		if twice := KeysTwice(&document); len(twice) > 0 {

@@ -146,7 +146,7 @@ func (s *Settings) set(path string, value any) error {
 		}
 		*k.at(s).(*string) = joined
 	case isMapping:
-		return fmt.Errorf("key %s: write a single value, not a mapping", path)
+		return fmt.Errorf("key %s: write a single value, not a mapping; put a value with braces in quotes", path)
 	case isList:
 		return fmt.Errorf("key %s: write a single value, not a list", path)
 	default:

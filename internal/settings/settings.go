@@ -8,6 +8,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/window"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -39,7 +40,7 @@ type Settings struct {
 	LastMember roll.LastMemberHold
 
 	Limits guard.Limits
-	Notes  []string // about keys with old names
+	Notes  []string // about keys with old names, and Misread
 
 	configYAML string
 	origins    map[string]podspec.Origin // by key
@@ -98,10 +99,22 @@ func Configure(set *appsv1.StatefulSet, configYAML string, maps podspec.ConfigMa
 	}
 	s.configYAML, s.FirstPod = configYAML, podspec.OfTemplate(set, 0, maps)
 	s.Etcd = s.FirstPod.Etcd()
+	if misread := s.Misread(); misread != nil {
+		s.Notes = append(s.Notes, misread.Message)
+	}
 	if problem := s.deriveAll(set); problem != nil {
 		return s, problem
 	}
 	return s, s.validate(set)
+}
+
+// Misread says that a value of config.yaml hardly means what its author thinks. The function still uses it, because it
+// may have been stored long ago.
+func (s *Settings) Misread() *roll.ConfigProblem {
+	if err := safetext.Octal(s.configYAML); err != nil {
+		return Invalid("%s: %s", ConfigKey, err)
+	}
+	return nil
 }
 
 // Defaults returns the defaults.

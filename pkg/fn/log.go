@@ -3,6 +3,7 @@ package fn
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,7 +44,7 @@ func logReconciliation(log *slog.Logger, r events.Request, v *Reconciliation, st
 	level := slog.LevelInfo
 	if v.Observation != nil {
 		attrs = append(attrs, decisionAttrs(v)...)
-		if notes := v.gateNotes(); notes != "" {
+		if notes := v.notes(); notes != "" {
 			attrs = append(attrs, slog.String("notes", safetext.OneLine(notes, 500)))
 		}
 		if v.Decision.Outcome == roll.Blocked || v.Decision.Outcome == roll.Halted {
@@ -64,9 +65,9 @@ func logReconciliation(log *slog.Logger, r events.Request, v *Reconciliation, st
 	log.LogAttrs(context.Background(), level, "reconciliation", attrs...)
 }
 
-// gateNotes joins the notes of gates that passed although something is unusual.
-func (v *Reconciliation) gateNotes() string {
-	var list []string
+// notes joins what is unusual about the settings, and about gates that have passed.
+func (v *Reconciliation) notes() string {
+	list := slices.Clone(v.Observation.Notes)
 	for _, f := range v.Decision.Verdict.Notes() {
 		list = append(list, string(f.Gate)+": "+f.Note)
 	}

@@ -2,7 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
-- target: {group: networking.k8s.io, kind: NetworkPolicy, labelSelector: app.kubernetes.io/part-of=etcdroll} # yours stay
+- target: {group: networking.k8s.io, kind: NetworkPolicy, name: etcdroll-(roll-fn|trigger|outgoing)} # yours stay
   patch: |-
     $patch: delete
     apiVersion: networking.k8s.io/v1

@@ -30,7 +30,7 @@ func judge(facts adoptFacts) []check.Finding {
 	checks := []func(adoptFacts) []check.Finding{
 		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
 		checkClientAddress, checkPeers, checkDowntime,
-		checkTemplate, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkVersionTag, checkBudget, checkOldNames,
+		checkTemplate, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkVersionTag, checkBudget, checkNotes,
 		checkMetadata,
 	}
 	if facts.configIsUnreadable() { // the other checks would be wrong without its settings
@@ -297,10 +297,14 @@ func checkRunningUpdate(facts adoptFacts) []check.Finding {
 
 func checkMetadata(facts adoptFacts) []check.Finding { return check.Metadata(facts.set) }
 
-// checkOldNames gives the new name for each old one in config.yaml and in the annotations.
-func checkOldNames(facts adoptFacts) (list []check.Finding) {
+// checkNotes gives the new name for each old one in config.yaml and in the annotations.
+func checkNotes(facts adoptFacts) (list []check.Finding) {
 	for _, text := range facts.observed.Notes {
-		list = append(list, check.Finding{Severity: check.Note, Code: "OldName", What: text})
+		found := check.Finding{Severity: check.Note, Code: "OldName", What: text}
+		if misread := facts.observed.Settings.Misread(); misread != nil && misread.Message == text {
+			found = facts.configFinding(misread)
+		}
+		list = append(list, found)
 	}
 	return list
 }

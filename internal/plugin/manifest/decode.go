@@ -46,7 +46,7 @@ func (o *Objects) addDocument(d document, namespace string) {
 		return
 	}
 	d.template = helmTemplate(d.text)
-	content, twice, err := d.parse()
+	content, twice, err := d.parse(&o.aliased)
 	// Without a line --- between them, two objects are one, whose keys are given twice.
 	if i := slices.IndexFunc(twice, func(k safetext.KeyTwice) bool { return k.Path == "kind" || k.Path == "metadata" }); i >= 0 {
 		err = ambiguous{fmt.Errorf("%w, or add a line --- between two objects", twice[i])}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"regexp"
+	"slices"
 	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
@@ -85,12 +87,41 @@ func splitJSON(d document, yield func(document) bool) bool {
 			break
 		}
 		first, rest := d.text[:values.InputOffset()], d.text[values.InputOffset():]
-		if !yield(document{file: d.file, linesBefore: d.linesBefore, text: first}) {
+		if !splitList(document{file: d.file, linesBefore: d.linesBefore, text: first}, yield) {
 			return false
 		}
 		d.text, d.linesBefore = rest, d.linesBefore+strings.Count(first, "\n")
 	}
-	return yield(d)
+	return splitList(d, yield)
+}
+
+// itemsOfList finds the items of a List as kubectl prints it, and the dash of the first.
+var itemsOfList = regexp.MustCompile(`(?m)^items:[ \t]*\n( *- ).*\n(?:(?:[ #-].*)?\n)*`)
+
+// splitList yields a List that is too large for the parser as one List for each item, and any other document as it is.
+func splitList(d document, yield func(document) bool) bool {
+	if checkSize(d.text) == nil {
+		return yield(d)
+	}
+	var list struct {
+		APIVersion, Kind string
+		Items            []json.RawMessage
+	}
+	var parts []string
+	if json.Unmarshal([]byte(d.text), &list) == nil {
+		for _, item := range list.Items {
+			parts = append(parts, fmt.Sprintf(`{"apiVersion": %q, "kind": %q, "items": [%s]}`, list.APIVersion, list.Kind, item))
+		}
+	} else if at := itemsOfList.FindStringSubmatchIndex(d.text + "\n"); at != nil && at[0]+len(d.text)-at[1] < 4<<10 {
+		end, dash := min(at[1], len(d.text)), "\n"+d.text[at[2]:at[3]]
+		for item := range strings.SplitSeq(d.text[at[3]:end], dash) {
+			parts = append(parts, d.text[:at[3]]+item+"\n"+d.text[end:])
+		}
+	}
+	if len(parts) == 0 {
+		return yield(d)
+	}
+	return !slices.ContainsFunc(parts, func(text string) bool { return !yield(document{file: d.file, linesBefore: d.linesBefore, text: text}) })
 }
 
 // onlyInJSON replaces what JSON allows and the YAML parser does not: tabs, \/, and halves of UTF-16 pairs. The
@@ -98,7 +129,7 @@ func splitJSON(d document, yield func(document) bool) bool {
 var onlyInJSON = strings.NewReplacer("\t", " ", `\\`, `\\`, `\/`, "/", `\ud`, `\\ud`, `\uD`, `\\ud`)
 
 // parse returns the content as kubectl reads it, and the keys that it has with two values.
-func (d document) parse() (content any, twice []safetext.KeyTwice, err error) {
+func (d document) parse(aliased *int) (content any, twice []safetext.KeyTwice, err error) {
 	if err := checkSize(d.text); err != nil {
 		return nil, nil, err
 	}
@@ -117,7 +148,7 @@ func (d document) parse() (content any, twice []safetext.KeyTwice, err error) {
 	if err := decoder.Decode(new(yamlv3.Node)); !errors.Is(err, io.EOF) {
 		return nil, nil, errors.New("more text follows its end: correct the indentation, or add a line ---")
 	}
-	if err := safetext.CheckLimits(&tree); err != nil {
+	if err := safetext.CheckLimits(&tree, aliased); err != nil {
 		return nil, nil, err
 	}
 	for _, key := range safetext.KeysTwice(&tree) {
@@ -139,14 +170,14 @@ func (d document) parse() (content any, twice []safetext.KeyTwice, err error) {
 
 func checkSize(text string) error {
 	if len(text) > maxDocumentBytes {
-		return fmt.Errorf("it is larger than the limit of %d MiB for one object or List", maxDocumentBytes>>20)
+		return fmt.Errorf("it is larger than the limit of %d MiB for one object", maxDocumentBytes>>20)
 	}
 	parts := 0
 	for _, beginsValue := range []string{"\n", ",", "[", "{", "- "} {
 		parts += strings.Count(text, beginsValue)
 	}
 	if parts > maxDocumentParts {
-		return fmt.Errorf("it has more than the limit of %d lines and items for one object or List", maxDocumentParts)
+		return fmt.Errorf("it has more than the limit of %d lines and items for one object", maxDocumentParts)
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/kustomize/api/konfig"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
 // The limits for all inputs together.
@@ -35,11 +36,12 @@ type file struct {
 
 // loader reads what the arguments of -f name.
 type loader struct {
-	stdin   io.Reader
-	command string
-	loaded  []file
-	size    int
-	seen    map[string]bool // real paths, because links can form a circle
+	stdin    io.Reader
+	command  string
+	loaded   []file
+	warnings []string
+	size     int
+	seen     map[string]bool // real paths, because links can form a circle
 }
 
 func (l *loader) load(name string) error {
@@ -101,7 +103,7 @@ func (l *loader) loadPath(path string, inFolder bool) error {
 		return nil
 	case err != nil:
 		return fileError(path, err)
-	case isKustomization(path):
+	case isKustomization(path) && !inFolder:
 		return l.kustomizationError(path)
 	case inFolder && !info.IsDir() && (!hasManifestName || !info.Mode().IsRegular()):
 		return nil
@@ -129,7 +131,9 @@ func (l *loader) loadFolder(folder string) error {
 		return fileError(folder, err)
 	}
 	if i := slices.IndexFunc(entries, func(e fs.DirEntry) bool { return isKustomization(e.Name()) }); i >= 0 {
-		return l.kustomizationError(filepath.Join(folder, entries[i].Name())) // before those of the subfolders
+		if err := l.skipKustomization(filepath.Join(folder, entries[i].Name())); err != nil { // before those of the subfolders
+			return err
+		}
 	}
 	for _, entry := range entries {
 		if entry.Name() == ".git" {
@@ -144,6 +148,32 @@ func (l *loader) loadFolder(folder string) error {
 
 func isKustomization(path string) bool {
 	return slices.Contains(konfig.RecognizedKustomizationFileNames(), filepath.Base(path))
+}
+
+// skipKustomization lets adopt read the plain files, except the patches, which look like second copies of their objects.
+// plan compares with the cluster, so it needs the result of the kustomization.
+func (l *loader) skipKustomization(path string) error {
+	if l.command != "adopt" {
+		return l.kustomizationError(path)
+	}
+	var kustomization struct {
+		Patches               []struct{ Path string }
+		PatchesStrategicMerge []string
+	}
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() < maxDocumentBytes {
+		text, _ := os.ReadFile(path)
+		_ = safetext.ParseYAML(string(text), &kustomization) // at worst, a patch is read
+	}
+	skipped := append(kustomization.PatchesStrategicMerge, filepath.Base(path))
+	for _, p := range kustomization.Patches {
+		skipped = append(skipped, cmp.Or(p.Path, filepath.Base(path)))
+	}
+	for _, name := range skipped {
+		resolved, _ := filepath.EvalSymlinks(filepath.Join(filepath.Dir(path), name))
+		l.seen[resolved] = true
+	}
+	l.warnings = append(l.warnings, "only the plain files were read, because "+l.kustomizationError(path).Error())
+	return nil
 }
 
 func (l *loader) kustomizationError(path string) error {

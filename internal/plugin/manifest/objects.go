@@ -16,6 +16,7 @@ type Objects struct {
 	byID        map[id]*entry
 	filledLater map[id]bool // objects that will exist, but whose content the files lack
 	notes       []string
+	aliased     int // bytes that the YAML aliases of all documents stand for
 }
 
 // Notes says what was skipped although the user may expect it to count. A command prints them.

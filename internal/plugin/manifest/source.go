@@ -37,6 +37,9 @@ func (s Source) Read(stdin io.Reader, namespace string) (Objects, error) {
 		problems = append(problems, files.load(name))
 	}
 	objects := Objects{byID: map[id]*entry{}, filledLater: map[id]bool{}}
+	for _, warning := range files.warnings {
+		objects.note("%s", warning)
+	}
 	for _, f := range files.loaded {
 		text, err := safetext.Decode(f.content)
 		if err != nil && f.inFolder {

@@ -220,15 +220,46 @@ func TestFoldersPatternsAndURLsAreRead(t *testing.T) {
 	}
 }
 
-func TestAKustomizationMustBeBuiltFirst(t *testing.T) {
-	var err error
+func TestOnlyPlanNeedsAKustomizationToBeBuiltFirst(t *testing.T) {
+	var o Objects
+	var ofAdopt, ofPlan error
 	t.Run("read", func(t *testing.T) {
 		t.Chdir(t.TempDir())
-		writeFiles(t, map[string]string{"a/set.yaml": set, "a/prod/kustomization.yaml": "resources: [../set.yaml]"})
-		_, err = Source{Files: []string{"a"}}.Read(nil, "ns")
+		writeFiles(t, map[string]string{"a/set.yaml": set, "a/prod/more.yaml": changed("replicas: 3", "replicas: 5"),
+			"a/prod/kustomization.yaml": "resources: [../set.yaml]\npatches: [{path: more.yaml}, {patch: inline}]"})
+		o, ofAdopt = Source{Files: []string{"a"}}.Read(nil, "ns")
+		_, ofPlan = Source{Files: []string{"a"}, command: "plan"}.Read(nil, "ns")
 	})
-	if err == nil || !golden.Matches(t, "", plugin.ErrorText(err)) {
-		t.Error(err)
+	if ofAdopt != nil || !slices.Equal(names(o), []string{"ns/db"}) || !golden.Matches(t, "adopt", strings.Join(o.Notes(), "\n")) {
+		t.Error(ofAdopt, names(o), o.Notes())
+	}
+	if ofPlan == nil || !golden.Matches(t, "plan", plugin.ErrorText(ofPlan)) {
+		t.Error(ofPlan)
+	}
+}
+
+func TestALargeListIsReadItemByItem(t *testing.T) {
+	filler := `{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "` + strings.Repeat("x", 1<<20) + `"}}`
+	for name, text := range map[string]string{
+		"YAML": "apiVersion: v1\nitems:\n" + strings.Repeat("- "+filler+"\n", 4) + "- " + strings.ReplaceAll(strings.TrimSpace(set), "\n", "\n  ") + "\nkind: List\n",
+		"JSON": `{"apiVersion": "v1", "kind": "List", "items": [` + strings.Repeat(filler+",", 4) + setInJSON + "]}",
+	} {
+		if o, err := read(text); err != nil || !slices.Equal(names(o), []string{"ns/db"}) {
+			t.Errorf("%s: %v, %v", name, names(o), err)
+		}
+	}
+}
+
+func TestTheLimitOnAliasesHoldsForTheWholeInput(t *testing.T) {
+	aliases := "a: &a " + strings.Repeat("x", 1000) + "\nb: [" + strings.Repeat("*a,", 900) + "]\n"
+	for others, isRead := range map[int]bool{2: true, 6: false} {
+		text := ""
+		for i := range others {
+			text += object(kindConfigMap, fmt.Sprint("m", i), aliases)
+		}
+		if _, err := read(text + "---\n" + set + aliases); (err == nil) != isRead {
+			t.Errorf("after %d others: %v", others, err)
+		}
 	}
 }
 

@@ -34,8 +34,8 @@ var components = map[string]struct {
 	"function-changes": {},
 	"lock-policy":      {},
 
-	"pod-delete":           {map[string]string{"install": noRoles}, func(in installation) { in.wantRight("etcdroll", "delete", "pods") }},
-	"secrets":              {map[string]string{"install": noRoles}, func(in installation) { in.wantRight("etcdroll", "get", "secrets") }},
+	"pod-delete":           {nil, func(in installation) { in.wantRight("etcdroll", "delete", "pods") }},
+	"secrets":              {nil, func(in installation) { in.wantRight("etcdroll", "get", "secrets") }},
 	"set-current-revision": {map[string]string{"install": noRoles}, func(in installation) { in.wantRight("etcdroll", "patch", "statefulsets/status") }},
 	"repair-pods": {map[string]string{"install": noRoles}, func(in installation) {
 		in.wantRight("etcdroll", "delete", "pods")
@@ -181,7 +181,7 @@ func TestComponentsKeepTheirEffectsTogether(t *testing.T) {
 
 func TestAWrongOrderOfComponentsFailsToBuild(t *testing.T) {
 	for _, base := range modes {
-		wantBuildError(t, overlayOf(base, "all-namespaces", "secrets"), noRoles)
+		wantBuildError(t, overlayOf(base, "all-namespaces", "repair-pods"), noRoles)
 		wantBuildError(t, overlayOf(base, "all-namespaces", "namespaces"), "either the component namespaces or all-namespaces")
 		wantBuildError(t, overlayOf(base, "namespaces", "all-namespaces"), "either the component namespaces or all-namespaces")
 	}
@@ -198,4 +198,12 @@ func TestNoNetworkPolicyLeavesThePoliciesOfTheUser(t *testing.T) {
 	must(t, os.WriteFile(dir+"/policy.yaml", []byte("{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: etcd}}"), 0o600))
 	in := installation{t, parse(t, kustomize(t, overlayOf("direct, ../"+filepath.Base(dir), "no-network-policy")))}
 	in.want("NetworkPolicies", in.keys("NetworkPolicy"), []string{"NetworkPolicy etcdroll/etcd"})
+}
+
+func TestNoNetworkPolicyWorksIfTheBaseHasItsOwnLabel(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir+"/config", os.DirFS(root+"config")))
+	must(t, os.WriteFile(dir+"/kustomization.yaml", []byte("resources: [config/direct]\nlabels: [{pairs: {app.kubernetes.io/part-of: shop}}]"), 0o600))
+	in := installation{t, parse(t, kustomize(t, "resources: [../"+filepath.Base(dir)+"]\ncomponents: [config/components/no-network-policy]"))}
+	in.want("NetworkPolicies", len(in.keys("NetworkPolicy")), 0)
 }
