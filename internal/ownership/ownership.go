@@ -14,20 +14,15 @@ import (
 // Partition is the path of the partition field in a StatefulSet.
 var Partition = fieldpath.MakePathOrDie("spec", "updateStrategy", "rollingUpdate", "partition")
 
-// PartitionOwners reports whether etcdroll owns the field partition, and returns the names
-// of the other field managers that own it. Such a tool may undo what etcdroll writes.
-func PartitionOwners(entries []metav1.ManagedFieldsEntry) (ownedByEtcdroll bool, others []string) {
+// OtherOwners names the field managers besides etcdroll that own the partition. Such a tool may undo what etcdroll writes.
+func OtherOwners(entries []metav1.ManagedFieldsEntry) (others []string) {
 	for _, e := range entries {
-		switch {
-		case !OwnedFields(e).Has(Partition):
-		case e.Manager == events.FieldManager:
-			ownedByEtcdroll = true
-		default:
+		if e.Manager != events.FieldManager && OwnedFields(e).Has(Partition) {
 			others = append(others, safetext.OneLine(e.Manager, 80))
 		}
 	}
 	slices.Sort(others)
-	return ownedByEtcdroll, slices.Compact(others)
+	return slices.Compact(others)
 }
 
 // OwnedFields returns the fields that a field manager owns, or no fields if the entry is

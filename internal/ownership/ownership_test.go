@@ -13,14 +13,14 @@ import (
 // Another tool that owns the partition may undo what etcdroll writes, so etcdroll names these tools:
 // each once, in alphabetical order. It ignores entries that it cannot read.
 func TestPartitionOwnersAreReadFromManagedFields(t *testing.T) {
-	ours, others := PartitionOwners([]metav1.ManagedFieldsEntry{
+	others := OtherOwners([]metav1.ManagedFieldsEntry{
 		observetest.PartitionSetBy("pulumi"), observetest.PartitionSetBy(events.FieldManager), observetest.PartitionSetBy("argocd"), observetest.PartitionSetBy("argocd"),
 		{Manager: "kube-controller-manager", FieldsV1: metav1.NewFieldsV1(`{"f:status":{"f:replicas":{}}}`)}, {Manager: "broken", FieldsV1: metav1.NewFieldsV1("{")}, {Manager: "empty"},
 	})
-	if !ours || !cmp.Equal(others, []string{"argocd", "pulumi"}) {
-		t.Errorf("ours %t, others %v", ours, others)
+	if !cmp.Equal(others, []string{"argocd", "pulumi"}) {
+		t.Errorf("others %v", others)
 	}
-	if ours, others := PartitionOwners(nil); ours || others != nil {
-		t.Errorf("no entries: %t, %v", ours, others)
+	if others := OtherOwners(nil); others != nil {
+		t.Errorf("no entries: %v", others)
 	}
 }

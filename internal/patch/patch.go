@@ -6,8 +6,11 @@ import (
 	"fmt"
 
 	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"github.com/etcdroll/etcdroll/internal/ownership"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -26,18 +29,30 @@ func ForWrite(set *appsv1.StatefulSet, w *roll.Write) (Patch, error) {
 	if !w.Record.Done && stored.RefusalWithin(0, set.Annotations, lastEviction) != nil { // no eviction has followed it
 		delete(annotations, events.AnnotationEvictionRefused)
 	}
-	if w.GiveUpPartitionOwnership {
-		return patchThatGivesUpPartitionOwnership(set, annotations)
-	}
+	metadata := map[string]any{"annotations": annotations}
 	if w.CurrentRevision != "" { // the subresource accepts annotations too, so this is still one write
-		p, err := merge(set, annotations, "status", map[string]any{"currentRevision": w.CurrentRevision})
+		p, err := merge(set, metadata, "status", map[string]any{"currentRevision": w.CurrentRevision})
 		p.Subresource = "status"
 		return p, err
 	}
-	if w.SetPartition {
-		return Merge(set, annotations, SpecWithPartition(w.Partition))
+	// The partition goes in the same request: once the annotations show the end of the rollout, a tool such as Argo CD
+	// may apply its own partition, and must get no conflict.
+	var givenUp []fieldpath.Path
+	if w.GiveUpPartitionOwnership {
+		givenUp = append(givenUp, ownership.Partition)
 	}
-	return Merge(set, annotations, nil)
+	if owners, changed := ownership.Anchored(set, events.FieldManager, givenUp...); changed {
+		metadata["managedFields"] = owners
+	}
+	if w.SetPartition {
+		return merge(set, metadata, "spec", SpecWithPartition(w.Partition))
+	}
+	return merge(set, metadata, "spec", nil)
+}
+
+// Owners replaces the managedFields. No value changes.
+func Owners(set *appsv1.StatefulSet, entries []metav1.ManagedFieldsEntry) (Patch, error) {
+	return merge(set, map[string]any{"managedFields": entries}, "spec", nil)
 }
 
 // SpecWithPartition is the part of a merge patch that sets the partition of a StatefulSet.
@@ -48,15 +63,12 @@ func SpecWithPartition(partition int) map[string]any {
 // Merge changes annotations and parts of the spec. An annotation with the value nil
 // is removed.
 func Merge(set *appsv1.StatefulSet, annotations, spec map[string]any) (Patch, error) {
-	return merge(set, annotations, "spec", spec)
+	return merge(set, map[string]any{"annotations": annotations}, "spec", spec)
 }
 
-func merge(set *appsv1.StatefulSet, annotations map[string]any, part string, fields map[string]any) (Patch, error) {
-	body := map[string]any{"metadata": map[string]any{
-		"resourceVersion": set.ResourceVersion,
-		"uid":             set.UID,
-		"annotations":     annotations,
-	}}
+func merge(set *appsv1.StatefulSet, metadata map[string]any, part string, fields map[string]any) (Patch, error) {
+	metadata["resourceVersion"], metadata["uid"] = set.ResourceVersion, set.UID
+	body := map[string]any{"metadata": metadata}
 	if fields != nil {
 		body[part] = fields
 	}

@@ -12,7 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/internal/patch"
+	"github.com/etcdroll/etcdroll/internal/ownership"
+	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 var dryRunChoices = []string{"none", "client", "server"}
@@ -50,26 +51,18 @@ func PatchStatefulSet(ctx context.Context, cluster *Cluster, set *appsv1.Statefu
 	return GiveUpPartitionField(ctx, cluster, written)
 }
 
-// GiveUpPartitionField removes the plugin from the field managers of the partition. Otherwise the
-// tool that applies the manifest would get a conflict. The value of the partition stays.
+// GiveUpPartitionField removes the plugin from the field managers of the partition. Otherwise the tool that applies the
+// manifest would get a conflict. The value stays, and so do the anchors while etcdroll manages the StatefulSet.
 func GiveUpPartitionField(ctx context.Context, cluster *Cluster, set *appsv1.StatefulSet) error {
 	set, err := cluster.ClaimFields(ctx, set) // the plugin may own the partition under its old name
 	if err != nil {
 		return err
 	}
-	for {
-		disown, owned, err := patch.DisownPartition(set, FieldManager)
-		if err != nil || !owned {
-			return err
+	_, err = cluster.changeOwners(ctx, set, func(set *appsv1.StatefulSet) ([]metav1.ManagedFieldsEntry, bool) {
+		if events.IsManaged(set.Labels) {
+			return ownership.Anchored(set, FieldManager, ownership.Partition)
 		}
-		_, err = cluster.Client.AppsV1().StatefulSets(set.Namespace).Patch(ctx, set.Name, disown.Type, disown.Body, metav1.PatchOptions{FieldManager: FieldManager})
-		if !apierrors.IsConflict(err) {
-			return WithRemedy(fmt.Sprintf("remove field manager %s of partition from statefulset %s/%s", FieldManager, set.Namespace, set.Name), err)
-		}
-		// Another client has changed the StatefulSet: read it again, and repeat.
-		set, err = cluster.StatefulSet(ctx, set.Name)
-		if err != nil {
-			return err
-		}
-	}
+		return ownership.Released(set.ManagedFields, FieldManager)
+	})
+	return err
 }

@@ -145,13 +145,7 @@ func IsMarked(set *appsv1.StatefulSet) bool {
 // KeysOfEtcdroll returns the keys of the labels or annotations that belong to etcdroll, in alphabetical
 // order.
 func KeysOfEtcdroll(values map[string]string) []string {
-	var keys []string
-	for _, key := range slices.Sorted(maps.Keys(values)) {
-		if strings.HasPrefix(key, events.Prefix) {
-			keys = append(keys, key)
-		}
-	}
-	return keys
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(values)), func(key string) bool { return !strings.HasPrefix(key, events.Prefix) })
 }
 
 func NamespaceText(namespace string) string {

@@ -2,7 +2,6 @@ package plugin
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,17 +9,17 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"github.com/etcdroll/etcdroll/internal/credentials"
 	"github.com/etcdroll/etcdroll/internal/ownership"
+	"github.com/etcdroll/etcdroll/internal/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // FieldManager is the field manager of the plugin, and of the kubectl commands that it prints. It must not begin
 // with "kubectl": Flux takes over the fields of all such managers, and removes those that are not in Git.
-// roll-fn uses another name, because it removes the fields of its own name after each rollout.
+// roll-fn uses another name, because it gives up the partition after each rollout.
 const FieldManager = credentials.FieldManager
 
 // FieldManagerFlag belongs into each printed kubectl command that sets a field.
@@ -89,19 +88,21 @@ func KeysThatFluxRemoves(set *appsv1.StatefulSet) []string {
 // ClaimFields makes FieldManager the owner of what a person or an earlier version of the plugin has set for
 // etcdroll. No value changes. It returns the StatefulSet as it is afterwards.
 func (c *Cluster) ClaimFields(ctx context.Context, set *appsv1.StatefulSet) (*appsv1.StatefulSet, error) {
+	return c.changeOwners(ctx, set, withClaimedFields)
+}
+
+// changeOwners replaces the managedFields, and begins again if another client has changed the StatefulSet.
+func (c *Cluster) changeOwners(ctx context.Context, set *appsv1.StatefulSet,
+	change func(*appsv1.StatefulSet) (entries []metav1.ManagedFieldsEntry, changed bool)) (*appsv1.StatefulSet, error) {
 	for {
-		entries, changed, err := withClaimedFields(set.ManagedFields)
+		entries, changed := change(set)
+		p, err := patch.Owners(set, entries)
 		if err != nil || !changed {
 			return set, err
 		}
-		// The patch replaces the whole list, so it must fail if the list has changed.
-		body, err := json.Marshal(map[string]any{"metadata": map[string]any{"resourceVersion": set.ResourceVersion, "managedFields": entries}})
-		if err != nil {
-			return nil, err
-		}
-		written, err := c.Client.AppsV1().StatefulSets(set.Namespace).Patch(ctx, set.Name, types.MergePatchType, body, metav1.PatchOptions{FieldManager: FieldManager})
+		written, err := c.Client.AppsV1().StatefulSets(set.Namespace).Patch(ctx, set.Name, p.Type, p.Body, metav1.PatchOptions{FieldManager: FieldManager})
 		if !apierrors.IsConflict(err) {
-			return written, WithRemedy(fmt.Sprintf("move fields of statefulset %s/%s to field manager %s", set.Namespace, set.Name, FieldManager), err)
+			return written, WithRemedy(fmt.Sprintf("change the field managers of statefulset %s/%s", set.Namespace, set.Name), err)
 		}
 		if set, err = c.StatefulSet(ctx, set.Name); err != nil {
 			return nil, err
@@ -111,10 +112,10 @@ func (c *Cluster) ClaimFields(ctx context.Context, set *appsv1.StatefulSet) (*ap
 
 // withClaimedFields moves the exposed fields into one entry of FieldManager. The API server would keep only
 // one of several such entries.
-func withClaimedFields(entries []metav1.ManagedFieldsEntry) (result []metav1.ManagedFieldsEntry, changed bool, err error) {
+func withClaimedFields(set *appsv1.StatefulSet) (result []metav1.ManagedFieldsEntry, changed bool) {
 	var ours metav1.ManagedFieldsEntry
 	claimed := fieldpath.NewSet()
-	for _, e := range entries {
+	for _, e := range set.ManagedFields {
 		owned, moved := ownership.OwnedFields(e), exposedFields(e)
 		switch {
 		case e.Manager == FieldManager && isUpdate(e):
@@ -127,18 +128,10 @@ func withClaimedFields(entries []metav1.ManagedFieldsEntry) (result []metav1.Man
 		}
 		ours, claimed = e, claimed.Union(moved)
 		if rest := owned.Difference(moved); !rest.Empty() {
-			if e.FieldsV1, err = toFieldsV1(rest); err != nil {
-				return nil, false, err
-			}
+			e.FieldsV1 = ownership.FieldsV1(rest)
 			result = append(result, e)
 		}
 	}
-	ours.Manager = FieldManager
-	ours.FieldsV1, err = toFieldsV1(claimed)
-	return append(result, ours), changed, err
-}
-
-func toFieldsV1(fields *fieldpath.Set) (*metav1.FieldsV1, error) {
-	text, err := fields.ToJSON()
-	return metav1.NewFieldsV1(string(text)), err
+	ours.Manager, ours.FieldsV1 = FieldManager, ownership.FieldsV1(claimed)
+	return append(result, ours), changed
 }

@@ -3,6 +3,7 @@ package fn
 import (
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/ownership"
 	"github.com/etcdroll/etcdroll/internal/patch"
 )
 
@@ -16,7 +17,9 @@ func SpecWithPartition(partition int) map[string]any { return patch.SpecWithPart
 
 // DisownPartition returns a patch after which this field manager no longer owns the partition field.
 func DisownPartition(set *appsv1.StatefulSet, manager string) (p Patch, owned bool, err error) {
-	return patch.DisownPartition(set, manager)
+	entries, owned := ownership.Without(set.ManagedFields, manager, ownership.Partition)
+	p, err = patch.Owners(set, entries)
+	return p, owned, err
 }
 
 // WritesAnnotation reports whether roll-fn writes the annotation with this key.

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/ownership"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -146,6 +147,13 @@ func (h *Handler) recordEvents(ctx context.Context, result *Reconciliation, inte
 		list = append(list, result.kubeEvent(text, at, h.Instance))
 	}
 	if e := result.ignoredResumeEvent(intent, at, h.Instance); e != nil && !answered {
+		list = append(list, e)
+	}
+	if o := result.Observation; o != nil && o.Object != nil && ownership.LostLabel(o.Object) {
+		note := "the label " + events.LabelManaged + " is gone, so Kubernetes replaces pods without the gates of etcdroll. Put it into the manifest, " +
+			"and run: kubectl etcdroll adopt " + o.Target.Name + " -n " + o.Target.Namespace
+		e := result.kubeEvent(kubeEventText{reason: "LabelLost", action: "Observe", note: note, warning: true}, at, h.Instance)
+		e.Name += fmt.Sprintf(".%d", at.Truncate(time.Minute).Unix()) // several events may be under way
 		list = append(list, e)
 	}
 	ctx, cancel := context.WithTimeout(ctx, kubeEventsTimeout)

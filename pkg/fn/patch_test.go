@@ -107,7 +107,7 @@ func TestAfterARolloutEtcdrollGivesUpOnlyThePartitionField(t *testing.T) {
 	set.Annotations = map[string]string{"theirs": "kept", events.AnnotationPhase: "Rolling", events.AnnotationReason: "x"}
 	set.ManagedFields = []metav1.ManagedFieldsEntry{entry("kubectl", onlyPartition), entry(events.FieldManager, withAnnotation), entry(events.FieldManager, withOtherFields)}
 	p, err := patch.ForWrite(set, &roll.Write{GiveUpPartitionOwnership: true, Record: roll.Record{Seq: 4}, Status: roll.Status{Phase: roll.PhaseConverged}})
-	if err != nil || p.Type != types.JSONPatchType {
+	if err != nil || p.Type != types.MergePatchType {
 		t.Fatal(p.Type, err)
 	}
 	cluster := newFakeCluster(3)
@@ -119,7 +119,9 @@ func TestAfterARolloutEtcdrollGivesUpOnlyThePartitionField(t *testing.T) {
 	for _, e := range cluster.StatefulSet.ManagedFields {
 		owned = append(owned, e.FieldsV1.GetRawString())
 	}
-	want := []string{onlyPartition, `{"f:metadata":{"f:annotations":{"f:etcdroll.dev/phase":{}}}}`, `{"f:spec":{"f:replicas":{},"f:updateStrategy":{"f:rollingUpdate":{"f:maxUnavailable":{}}}}}`}
+	want := []string{onlyPartition,
+		`{"f:metadata":{"f:annotations":{"f:etcdroll.dev/phase":{}}},"f:spec":{"f:updateStrategy":{".":{},"f:rollingUpdate":{}}}}`,
+		`{"f:spec":{"f:replicas":{},"f:updateStrategy":{".":{},"f:rollingUpdate":{".":{},"f:maxUnavailable":{}}}}}`}
 	if diff := cmp.Diff(want, owned); diff != "" {
 		t.Error(diff)
 	}
@@ -176,5 +178,19 @@ func TestTheAdmissionPolicyAllowsTheFunctionsAnnotations(t *testing.T) {
 	list, _, _ = strings.Cut(list, "validations:")
 	if diff := cmp.Diff(slices.Sorted(maps.Keys(written)), regexp.MustCompile(`etcdroll\.dev/[a-z-]+`).FindAllString(list, -1)); diff != "" {
 		t.Errorf("the function's annotations (-) and those of the policy (+) differ:\n%s", diff)
+	}
+}
+
+func TestAStatefulSetThatAnEarlierVersionHasAdoptedGetsItsAnchorsInOneWrite(t *testing.T) {
+	cluster := newFakeCluster(3)
+	handler := newHandler(cluster)
+	sendEvent(t, handler, divergedEvent(), preferReply)
+	cluster.StatefulSet.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "creator", FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:updateStrategy":{"f:rollingUpdate":{}}}}`)}}
+	for range 2 {
+		sendEvent(t, handler, divergedEvent(), preferReply)
+	}
+	owners := cluster.StatefulSet.ManagedFields
+	if len(cluster.patches) != 2 || len(owners) != 2 || owners[1].FieldsV1.GetRawString() != `{"f:spec":{"f:updateStrategy":{".":{},"f:rollingUpdate":{}}}}` {
+		t.Errorf("%d writes, and the owners %v", len(cluster.patches), owners)
 	}
 }

@@ -44,8 +44,9 @@ func TemplateFindings(s Snapshot) (causes Verdict) {
 			fmt.Sprintf("set terminationGracePeriodSeconds to %d or more, so that etcd can stop cleanly", int(s.Limits.MinGrace.Seconds())), Setting{})
 	}
 	causes = append(causes, riskFindings(s)...)
-	if flags := removedFlags(t.Flags, s.TargetVersion()); len(flags) > 0 {
-		add(CodeFlagRemoved, "flags unknown to the target version: "+strings.Join(flags, ", "), "remove these flags from the pod template", Setting{})
+	target := s.TargetVersion()
+	if flags := slices.DeleteFunc(slices.Clone(t.Flags), func(flag string) bool { return !target.HasRemoved(flag) }); len(flags) > 0 {
+		add(CodeFlagRemoved, "flags unknown to the target version: --"+strings.Join(flags, ", --"), "remove these flags from the pod template", Setting{})
 	}
 	return causes
 }

@@ -13,21 +13,15 @@ var removedFlagPatterns = map[Version][]string{
 }
 
 // HasRemoved says that an earlier version of etcd had this flag, and that this one rejects it.
-func (v Version) HasRemoved(flag string) bool { return len(removedFlags([]string{flag}, v)) > 0 }
-
-// removedFlags lists the flags of the pod template that the target version no longer accepts.
-func removedFlags(flags []string, target Version) (removed []string) {
-	for _, flag := range flags {
-		matches := func(pattern string) bool {
-			prefix, isPrefix := strings.CutSuffix(pattern, "*")
-			return flag == pattern || isPrefix && strings.HasPrefix(flag, prefix)
-		}
-		for since, patterns := range removedFlagPatterns {
-			if target.Known() && target.AtLeast(since) && slices.ContainsFunc(patterns, matches) {
-				removed = append(removed, "--"+flag)
-				break
-			}
+func (v Version) HasRemoved(flag string) bool {
+	matches := func(pattern string) bool {
+		prefix, isPrefix := strings.CutSuffix(pattern, "*")
+		return flag == pattern || isPrefix && strings.HasPrefix(flag, prefix)
+	}
+	for since, patterns := range removedFlagPatterns {
+		if v.AtLeast(since) && slices.ContainsFunc(patterns, matches) {
+			return true
 		}
 	}
-	return removed
+	return false
 }

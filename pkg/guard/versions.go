@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/util/version"
 )
@@ -42,23 +41,9 @@ func (v Version) Before(w Version) bool { return v.Known() && !v.AtLeast(w) }
 // ParseVersion reads "v3.6.16", "3.6.16" or "3.6.16-rc.0+x". Anything else, such as
 // "latest" or a digest, gives the zero Version.
 func ParseVersion(text string) Version {
-	// A decision reads dozens of versions, and the regular expression of the library would take a tenth of its time.
-	major, rest, _ := strings.Cut(strings.TrimPrefix(text, "v"), ".")
-	minor, patch, _ := strings.Cut(rest, ".")
-	if v := (Version{plainNumber(major), plainNumber(minor), plainNumber(patch)}); min(v.Major, v.Minor, v.Patch) >= 0 {
-		return v
-	}
 	v, err := version.ParseSemantic(text)
 	if err != nil {
 		return Version{}
 	}
 	return Version{int(v.Major()), int(v.Minor()), int(v.Patch())}
-}
-
-// plainNumber is negative unless the text has only digits, and no leading zero.
-func plainNumber(text string) int {
-	if n, err := strconv.Atoi(text); err == nil && strconv.Itoa(n) == text {
-		return n
-	}
-	return -1
 }

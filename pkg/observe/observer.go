@@ -150,7 +150,8 @@ func (o *Observer) copyMetadata(s *Observation) {
 	s.Paused, s.Approved = events.IsPaused(annotations), annotations[events.AnnotationApproved]
 	s.LastMemberApproved = annotations[events.AnnotationLastMemberApproved]
 	s.Release, s.ResumeToken = annotations[events.AnnotationRelease], annotations[events.AnnotationResume]
-	s.OwnsPartitionField, s.OtherManagers = ownership.PartitionOwners(s.Object.ManagedFields)
+	s.OtherManagers = ownership.OtherOwners(s.Object.ManagedFields)
+	_, s.OwnsPartitionField = ownership.Anchored(s.Object, events.FieldManager, ownership.Partition)
 	var problem *roll.ConfigProblem
 	s.Overrides, s.Notes, problem = stored.Overrides(annotations[events.AnnotationOverride])
 	s.ConfigProblem = cmp.Or(problem, stored.ReleaseProblem(s.Release))

@@ -106,7 +106,7 @@ type Observed struct {
 	OnlyMetadata bool // of the pods was read, as in the trigger; so it is unknown whether they are Ready
 
 	Unauthenticated    bool         // the function accepts events without a token; an annotation shows this
-	OwnsPartitionField bool         // etcdroll is a field manager that owns partition
+	OwnsPartitionField bool         // etcdroll is a field manager that owns partition, or does not own the objects around it yet
 	OtherManagers      []string     // other field managers that own partition
 	MayDelete          guard.Answer // the right to delete pods
 	MaySetRevision     guard.Answer // the right to patch the status of the StatefulSet; read together with MayDelete

@@ -37,6 +37,9 @@ func (r Record) lastRevisions() map[int]string {
 
 // noteUnguardedRestarts finds outdated pods that Kubernetes has replaced, or is replacing, without a step of etcdroll.
 func (r *Record) noteUnguardedRestarts(o Observed) {
+	if o.Set.Unlocked() && !r.Step.loweredPartition() { // also after the end: the status may not show the new template yet
+		r.FoundUnlockedAt = o.Now
+	}
 	if r.Done || o.Set.UID == "" || !o.Set.Managed || o.Set.Deleting || len(o.Pods) < o.Set.PodCount() {
 		return
 	}
@@ -45,14 +48,13 @@ func (r *Record) noteUnguardedRestarts(o Observed) {
 		revisions = revisionsBeforeTheRecordWasLost(o)
 	}
 	maps.DeleteFunc(revisions, func(i int, _ string) bool { return i >= o.Set.Replicas })
-	if o.Set.Unlocked() && !r.Step.loweredPartition() {
-		r.FoundUnlockedAt = o.Now
-	}
 	for i := range o.Set.PodCount() {
 		pod, before := o.Pod(i), revisions[i]
 		// The controller may still delete a pod after the lock, because of what it has read before.
 		exposed := o.Set.Unlocked() && i >= o.Set.Partition || !o.Set.Unlocked() && o.Now.Sub(r.FoundUnlockedAt) < o.Limits.ReplaceWindow
-		replaced := pod.Missing() && exposed || !pod.Missing() && pod.Revision == r.Target && o.Set.Strategy == guard.RollingUpdate
+		isReported := slices.ContainsFunc(r.Unguarded, func(u UnguardedRestart) bool { return u.Index == i && !u.At.Before(r.FoundUnlockedAt) })
+		cameBack := !o.Set.Unlocked() && !pod.Created.Before(r.FoundUnlockedAt) && !isReported // on its old revision, after the lock
+		replaced := (pod.Missing() || cameBack) && exposed || !pod.Missing() && pod.Revision == r.Target && o.Set.Strategy == guard.RollingUpdate
 		namedToAPerson := (o.Record.Command != "" || o.Status.Phase == PhaseHalted) && slices.Contains(o.Record.About, i)
 		switch {
 		case r.Target == "": // the StatefulSet is new, and has no status yet

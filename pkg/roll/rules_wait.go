@@ -9,15 +9,13 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// alreadyConverged handles an idle StatefulSet at no cost: it asks no member, and writes only to
-// give up the ownership of the field partition. A pod that fails later needs no help from
-// etcdroll, because Kubernetes creates it again on the same revision. If it ever gets another
-// revision, it is outdated, and the rollout begins again.
+// alreadyConverged handles an idle StatefulSet at no cost: it asks no member, and writes only to change the owners of the
+// lock. A pod that fails later needs no help from etcdroll, because Kubernetes creates it again on the same revision.
 func alreadyConverged(v *view) (Decision, bool) {
 	if !v.o.Converged() {
 		return Decision{}, false
 	}
-	if v.o.OwnsPartitionField { // etcdroll had to lock the StatefulSet again after it converged
+	if v.o.OwnsPartitionField { // etcdroll has locked the StatefulSet again since, or an earlier version has adopted it
 		d := v.step(StepGiveUpPartitionOwnership, ReasonPartitionHandedBack, noPod, "etcdroll no longer owns the field partition, so that other tools can apply it without a conflict")
 		d.Write.Status, d.Write.GiveUpPartitionOwnership = v.o.Status, true
 		return d, true

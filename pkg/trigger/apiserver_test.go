@@ -261,7 +261,7 @@ func asRequested(r *http.Request, object metav1.Object) any {
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: object.GetNamespace(), Name: object.GetName(), UID: object.GetUID(), Labels: object.GetLabels(),
 			ResourceVersion: object.GetResourceVersion(), OwnerReferences: object.GetOwnerReferences(),
-			DeletionTimestamp: object.GetDeletionTimestamp(), Annotations: object.GetAnnotations(),
+			DeletionTimestamp: object.GetDeletionTimestamp(), Annotations: object.GetAnnotations(), ManagedFields: object.GetManagedFields(),
 		},
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic/dynamicinformer"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/metadata/metadatainformer"
 	"k8s.io/client-go/tools/cache"
 
@@ -49,12 +50,13 @@ func (s Scope) namespaces() []string {
 // Cache keeps the managed StatefulSets and the metadata of their pods in memory. It keeps only what a decision needs.
 type Cache struct {
 	sets, pods       []cache.SharedIndexInformer // one for each namespace that is watched
-	permissionErrors chan error                  // receives the error if the API server refuses a list or a watch
+	metadata         metadata.Interface
+	permissionErrors chan error // receives the error if the API server refuses a list or a watch
 }
 
 // newCache starts to fill a cache. The cache follows all changes until ctx ends.
 func newCache(ctx context.Context, clients apiClients, scope Scope) (*Cache, error) {
-	c := &Cache{permissionErrors: make(chan error, 1)}
+	c := &Cache{metadata: clients.metadata, permissionErrors: make(chan error, 1)}
 	for _, namespace := range scope.namespaces() {
 		sets := dynamicinformer.NewFilteredDynamicInformer(clients.dynamic, setsResource, namespace, 0, nil,
 			func(o *metav1.ListOptions) { o.LabelSelector = events.ManagedSelector }).Informer()
@@ -216,7 +218,7 @@ func slimSet(object any) (any, error) {
 		return strings.HasPrefix(name, events.Prefix) && name != events.AnnotationHistory
 	})
 	if !observe.Read(set, nil, time.Time{}).OwnsPartitionField {
-		set.ManagedFields = nil // they are only needed to see that roll-fn owns the partition field
+		set.ManagedFields = nil // they are only needed to see that roll-fn must change the owners of the lock
 	}
 	return set, nil
 }

@@ -98,6 +98,7 @@ var (
 	unauthenticatedGauge = gauge("unauthenticated", "1 if the function accepts events about the StatefulSet from anybody (--authentication=none).")
 	electionsGauge       = gauge("unplanned_elections", "Leader elections during the last rollout that etcdroll did not cause.")
 	unguardedGauge       = gauge("unguarded_restart_timestamp_seconds", "When Kubernetes last replaced a pod without the gates, because the lock was dropped.")
+	labelLostGauge       = gauge("label_lost_timestamp_seconds", "When the StatefulSet lost its label other than by kubectl etcdroll remove.")
 
 	// These exist only until the StatefulSet has converged. Otherwise the metrics of ten thousand idle StatefulSets
 	// would need more memory than everything else.
@@ -117,7 +118,7 @@ var (
 func (t *Trigger) Describe(descriptions chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		phaseGauge, stateGauge, seqGauge, unauthenticatedGauge, electionsGauge, unguardedGauge, outdatedGauge, openGauge, divergedGauge, haltedGauge, blockedGauge,
-		waitingGauge, progressGauge, movesGauge, reasonGauge, gateGauge,
+		labelLostGauge, waitingGauge, progressGauge, movesGauge, reasonGauge, gateGauge,
 	} {
 		descriptions <- d
 	}
@@ -128,6 +129,11 @@ func (t *Trigger) Collect(metrics chan<- prometheus.Metric) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()
+	for key, set := range t.vanished {
+		if namespace, name, _ := strings.Cut(key, "/"); now.Sub(set.lostAt) < lostLabelLasts {
+			metrics <- prometheus.MustNewConstMetric(labelLostGauge, prometheus.GaugeValue, float64(set.lostAt.Unix()), namespace, name)
+		}
+	}
 	for key, state := range t.states {
 		namespace, name, _ := strings.Cut(key, "/")
 		show := func(d *prometheus.Desc, value float64, label ...string) {

@@ -109,6 +109,7 @@ func New(store Store, sink Poster, options Options, health *Health, metrics *Met
 		queue:           workqueue.NewTypedDelayingQueue[string](),
 		delay:           workqueue.NewTypedItemExponentialFailureRateLimiter[string](firstDelay, maxDelay),
 		states:          map[string]*setState{},
+		vanished:        map[string]vanished{},
 	}
 	metrics.Registry.MustRegister(t)
 	return t

@@ -61,9 +61,10 @@ type Trigger struct {
 	queue workqueue.TypedDelayingInterface[string]
 	delay workqueue.TypedRateLimiter[string]
 
-	mu     sync.Mutex
-	states map[string]*setState
-	holds  map[string]roll.Hold // for each StatefulSet whose rollout waits for another one
+	mu       sync.Mutex
+	states   map[string]*setState
+	vanished map[string]vanished
+	holds    map[string]roll.Hold // for each StatefulSet whose rollout waits for another one
 }
 
 // setState is what the trigger remembers about a StatefulSet.
@@ -120,6 +121,10 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 	set, observed, found := t.Store.Observe(key, time.Now())
 	state := t.states[key]
 	if !found {
+		if _, canLook := t.Store.(*Cache); canLook && state != nil {
+			t.vanished[key] = vanished{}
+			t.queue.Add(key)
+		}
 		delete(t.states, key)
 		t.queueStartable()
 		return observed, decision, true
@@ -127,6 +132,7 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 	if state == nil {
 		state = &setState{unseen: true}
 		t.states[key] = state
+		delete(t.vanished, key)
 	}
 	observed.Unauthenticated, observed.OnlyMetadata = t.Unauthenticated, true
 	observed.Intent.Hold = &roll.Hold{RequireApproval: t.Limits.RequireApproval} // takeDueEvent finds out whether it must wait
@@ -189,6 +195,7 @@ func (t *Trigger) sendIfDue(ctx context.Context, key string) {
 	observed, decision, idle := t.refresh(key)
 	if idle {
 		t.Health.forgetFailure(key)
+		t.reportIfLabelLost(ctx, key)
 		return
 	}
 	e, wait := t.takeDueEvent(key, observed, decision)

@@ -72,6 +72,20 @@ tests:
         summary: Kubernetes has restarted a member of db/a without the gates
         description: Another tool has dropped the lock of the StatefulSet. The chart value lockPolicy prevents this.
         runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrollunguardedrestart
+- name: a lost label causes an alert for an hour
+  interval: 1m
+  input_series:
+  - {series: 'etcdroll_set_label_lost_timestamp_seconds{namespace="db",name="a"}', values: '_x5 300x80'}
+  alert_rule_test:
+  - {eval_time: 70m, alertname: EtcdrollLabelLost, exp_alerts: []}
+  - eval_time: 7m
+    alertname: EtcdrollLabelLost
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: db, name: a}
+      exp_annotations:
+        summary: db/a has lost the label of etcdroll
+        description: Kubernetes replaces its pods without the gates, or not at all if it is still locked.
+        runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrolllabellost
 - name: of six StatefulSets without progress, only the one without a reason causes an alert
   interval: 1m
   input_series:

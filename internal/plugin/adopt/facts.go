@@ -117,8 +117,7 @@ func addViewOfFunction(ctx context.Context, c *plugin.Cluster, observer *observe
 	for i := range min(len(observed.Successors), len(limited.Successors)) {
 		observed.Successors[i].Conflicts = append(observed.Successors[i].Conflicts, limited.Successors[i].Conflicts...)
 	}
-	texts, _ := view.Result()
-	for _, text := range texts {
+	for _, text := range view.Notes {
 		notes = append(notes, check.Finding{Severity: check.Note, Code: "SecretNotGranted", What: text})
 	}
 	return notes, nil

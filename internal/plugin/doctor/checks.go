@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/ownership"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
@@ -265,7 +266,7 @@ func checkServed(facts doctorFacts) []check.Finding {
 }
 
 // checkForgotten reports StatefulSets that are locked without the label of etcdroll: the partition prevents
-// Kubernetes from replacing any pod.
+// Kubernetes from replacing any pod. It also reports those that have lost both.
 func checkForgotten(facts doctorFacts) []check.Finding {
 	var list []check.Finding
 	for i := range facts.sets {
@@ -273,10 +274,15 @@ func checkForgotten(facts doctorFacts) []check.Finding {
 		s := plugin.ReadSet(set)
 		runsEtcd := slices.ContainsFunc(set.Spec.Template.Spec.Containers, func(c corev1.Container) bool { return strings.Contains(c.Image, "etcd") })
 		forEtcdroll := plugin.IsMarked(set) || runsEtcd // a StatefulSet of another program may have a partition for its own reasons
+		adopt := facts.flags.PluginCommand("adopt", s.Namespace, s.Name)
+		if ownership.LostLabel(set) && !s.LockedByPartition() {
+			list = append(list, check.Finding{Severity: check.Warn, Code: "LabelLost", Commands: []string{adopt},
+				What:   fmt.Sprintf("%s/%s has lost the label %s, so Kubernetes replaces its pods without the gates", s.Namespace, s.Name, events.LabelManaged),
+				Remedy: "if you want that, run: " + facts.flags.PluginCommand("remove", s.Namespace, s.Name) + ". Otherwise put the label into the manifest, and run the command"})
+		}
 		if !s.LockedByPartition() || !forEtcdroll || s.Managed {
 			continue
 		}
-		adopt := facts.flags.PluginCommand("adopt", s.Namespace, s.Name)
 		found := check.Finding{Severity: check.Stop, Code: "LockedButUnmanaged",
 			What:     fmt.Sprintf("changes of the template of %s/%s do not reach its pods, because its partition locks it, and etcdroll does not manage it", s.Namespace, s.Name),
 			Remedy:   "if another tool lowers the partition for its rollouts, retire that tool first. Then let etcdroll manage the StatefulSet, with the command",

@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
@@ -85,7 +86,7 @@ func checkEvictions(facts doctorFacts) []check.Finding {
 	case e.webhookExists == guard.No:
 		found = in.Restore(facts.flags, check.Finding{Severity: check.Stop, Code: "WebhookMissing",
 			What: "ValidatingWebhookConfiguration " + facts.webhookName() + " is missing, so etcdroll does not review node drains"})
-	case e.webhookExists == guard.Yes && lacksCertificate(e.webhook):
+	case e.webhookExists == guard.Yes && slices.ContainsFunc(e.webhook.Webhooks, lacksCertificate):
 		found = check.Finding{Severity: check.Stop, Code: "WebhookUntrusted", Remedy: readLog,
 			What: "the API server does not trust the trigger yet, so etcdroll does not review node drains"}
 	case e.pod == "":
@@ -119,11 +120,4 @@ func checkDrains(facts doctorFacts) (list []check.Finding) {
 	return list
 }
 
-func lacksCertificate(configuration *admissionv1.ValidatingWebhookConfiguration) bool {
-	for _, webhook := range configuration.Webhooks {
-		if len(webhook.ClientConfig.CABundle) == 0 {
-			return true
-		}
-	}
-	return false
-}
+func lacksCertificate(w admissionv1.ValidatingWebhook) bool { return len(w.ClientConfig.CABundle) == 0 }

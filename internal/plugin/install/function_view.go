@@ -2,7 +2,6 @@ package install
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 
@@ -15,9 +14,8 @@ type FunctionView struct {
 	cluster *plugin.Cluster
 	find    func() (*Installation, error)
 
-	mu     sync.Mutex
-	notes  []string
-	denied bool
+	Notes  []string // where the permissions have mattered
+	Denied bool     // a Secret was hidden
 }
 
 // NewFunctionView looks for the installation only when a Secret is read.
@@ -32,22 +30,14 @@ func (v *FunctionView) MayRead(ctx context.Context, secret string) bool {
 	if err == nil && in.knowsAccount() {
 		_ = in.checkRight(ctx, v.cluster, &right) // after an error, the answer stays Unknown
 	}
-	switch {
-	case right.Allowed == guard.No:
-		v.note(true, fmt.Sprintf("etcdroll may not read Secret %s. To allow it, %s", secret, in.Change("add it to secrets", "list it in the component secrets")))
-	case right.Allowed == guard.Unknown && (err != nil || in.Found != guard.No):
-		v.note(false, "this command cannot check whether etcdroll may read Secret "+secret+" (chart value secrets), and assumes it")
+	note := ""
+	if right.Allowed == guard.No {
+		v.Denied, note = true, "etcdroll may not read Secret "+secret+". To allow it, "+in.Change("add it to secrets", "list it in the component secrets")
+	} else if right.Allowed == guard.Unknown && (err != nil || in.Found != guard.No) {
+		note = "this command cannot check whether etcdroll may read Secret " + secret + " (chart value secrets), and assumes it"
+	}
+	if note != "" && !slices.Contains(v.Notes, note) {
+		v.Notes = append(v.Notes, note)
 	}
 	return right.Allowed != guard.No
 }
-
-func (v *FunctionView) note(denied bool, text string) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if v.denied = v.denied || denied; !slices.Contains(v.notes, text) {
-		v.notes = append(v.notes, text)
-	}
-}
-
-// Result says where the permissions have mattered, and whether a Secret was hidden.
-func (v *FunctionView) Result() (notes []string, denied bool) { return v.notes, v.denied }

@@ -146,9 +146,8 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 		return plugin.WithRemedy("observe "+cluster.Namespace+"/"+name, err)
 	}
 	decision, aboutRights := withRightsOfFunction(ctx, cluster, observed.Observed, decision)
-	aboutSecrets, _ := view.Result()
 	p := newPlan(observed, decision, status.New(cluster.Flags, set, observed.Observed))
-	p.Notes = slices.Concat(p.Notes, aboutRights, aboutSecrets)
+	p.Notes = slices.Concat(p.Notes, aboutRights, view.Notes)
 	if observed.Blocked() && decision.Outcome != roll.Blocked {
 		p.Notes = append(p.Notes, "etcdroll itself has last reported a block: "+cluster.Flags.AddTo(observed.Status.Message))
 	}

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -100,8 +101,7 @@ func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects,
 	p.judgeMetadata(live, proposed)
 	p.judgeSpec(live, proposed)
 	p.addForecast(c.Flags, observed)
-	notes, denied := view.Result()
-	if p.Notes = append(p.Notes, notes...); denied { // the user may see a fault in a Secret that etcdroll would miss
+	if p.Notes = append(p.Notes, view.Notes...); view.Denied { // the user may see a fault in a Secret that etcdroll would miss
 		if observed, _, err = observer.Measure(ctx, target); err != nil {
 			return proposal{}, err
 		}
@@ -145,7 +145,7 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 		p.LeaderMoves = &forecast.Moves
 	}
 	forecast.Verdict = forecast.Verdict.For(guard.ForAdopt)
-	if problem := observed.ConfigProblem; problem != nil {
+	if problem := cmp.Or(observed.ConfigProblem, observed.Settings.Misread()); problem != nil {
 		code := guard.Code(problem.Reason)
 		p.Findings = append(p.Findings, status.Finding{Code: code, Key: string(code), What: flags.AddTo(problem.Message), Remedy: roll.Explain(problem.Reason).Remedy, Setting: problem.Setting})
 		forecast.Verdict = forecast.Verdict.Only(guard.ForAdopt.Gates(guard.ReadsPods)...) // no member may have answered

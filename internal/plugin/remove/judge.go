@@ -112,7 +112,9 @@ func (f removeFacts) change() removeChange {
 	if count > 0 {
 		c.lines = append(c.lines, fmt.Sprintf("annotations that etcdroll wrote: %d -> removed", count))
 	}
+	owners, _ := ownership.Released(f.set.ManagedFields, plugin.FieldManager)
 	c.patch = map[string]any{"metadata": map[string]any{
+		"managedFields":   owners,                // in this request, or the label would count as lost
 		"resourceVersion": f.set.ResourceVersion, // the API server refuses the patch if the template has changed since the pods were read
 		"uid":             f.set.UID,
 		"labels":          removedLabels,

@@ -144,7 +144,7 @@ var Registry = map[string]Proof{
 
 	"docs/runbooks.md | Runbooks | kubectl etcdroll status NAME":   showsStatus,
 	"docs/runbooks.md | EtcdrollSetOpen | kubectl etcdroll doctor": runsDoctor,
-	"docs/runbooks.md | EtcdrollSetOpen | kubectl patch statefulset NAME --type=merge -p '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":3}}}}'": {Run: true},
+	"docs/runbooks.md | EtcdrollSetOpen | kubectl patch statefulset NAME --type=merge --field-manager=etcdroll-plugin -p '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":3}}}}'": {Run: true},
 	"docs/runbooks.md | EtcdrollRollHalted | kubectl etcdroll status NAME":                                                                                        showsStatus,
 	"docs/runbooks.md | EtcdrollRollHalted | kubectl etcdroll resume NAME":                                                                                        runs("test/e2e/runbooks_test.go: TestTheRunbooksLockAStatefulSetAndResumeAHalt", "etcdroll resume NAME"),
 	"docs/runbooks.md | EtcdrollRollBlocked | kubectl etcdroll status NAME":                                                                                       showsStatus,
@@ -163,7 +163,7 @@ var Registry = map[string]Proof{
 	"docs/runbooks.md | Without the plugin | kubectl annotate statefulset NAME --field-manager=etcdroll-plugin --overwrite etcdroll.dev/resume=\"$(kubectl get statefulset NAME -o jsonpath='{.metadata.annotations.etcdroll\\.dev/halt-id}')\"": {Run: true},
 
 	"docs/runbooks.md | Pods that need the new template | kubectl patch statefulset NAME --subresource=status --type=merge \\":                                                                runs("test/e2e/runbooks_test.go: TestAPersonGivesABrokenPodTheNewTemplate", "--subresource=status"),
-	"docs/runbooks.md | If you may not patch the status | kubectl patch statefulset NAME --type=merge -p '{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}' &&": runs("test/e2e/runbooks_test.go: TestAPersonGivesABrokenPodTheNewTemplate", "OnDelete"),
+	"docs/runbooks.md | If you may not patch the status | kubectl patch statefulset NAME --type=merge --field-manager=etcdroll-plugin -p '{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}' &&": runs("test/e2e/runbooks_test.go: TestAPersonGivesABrokenPodTheNewTemplate", "OnDelete"),
 	"docs/runbooks.md | etcd is out of space | kubectl etcdroll status NAME":                                                                                                                  runs("test/e2e/incidents_test.go: TestAHigherQuotaRollsOutUnderTheAlarm", "etcdroll status NAME"),
 	"docs/runbooks.md | etcd is out of space | kubectl etcdroll disarm NAME":                                                                                                                  runs("test/e2e/incidents_test.go: TestAHigherQuotaRollsOutUnderTheAlarm", "etcdroll disarm NAME"),
 	"docs/runbooks.md | EtcdrollUnguardedRestart | kubectl etcdroll history NAME":                                                                                                             runs("test/e2e/incidents_test.go: TestARestartWithoutTheGatesIsReported", "etcdroll history NAME"),

@@ -54,6 +54,13 @@ spec:
         summary: "Kubernetes has restarted a member of {{ $labels.namespace }}/{{ $labels.name }} without the gates"
         description: Another tool has dropped the lock of the StatefulSet. The chart value lockPolicy prevents this.
         runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrollunguardedrestart
+    - alert: EtcdrollLabelLost
+      expr: time() - etcdroll_set_label_lost_timestamp_seconds < 3600
+      labels: {severity: warning}
+      annotations:
+        summary: "{{ $labels.namespace }}/{{ $labels.name }} has lost the label of etcdroll"
+        description: Kubernetes replaces its pods without the gates, or not at all if it is still locked.
+        runbook_url: https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#etcdrolllabellost
     - alert: EtcdrollNoProgress
       # Rollouts that wait for a known reason have other alerts, or need none. A hook ends at its own deadline.
       expr: |
