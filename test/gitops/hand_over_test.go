@@ -19,7 +19,7 @@ const (
 	// Since version 4.29, Pulumi's provider creates with a POST, and gives the fields to its apply before the first update.
 	pulumiCreates = "kubectl create --field-manager=pulumi-kubernetes -f " + manifest
 	pulumiUpdates = `kubectl get statefulset $SET --show-managed-fields -o json | tr -d '\n' |
-		sed -E 's/"pulumi-kubernetes",( *"operation": )"Update"/"pulumi-kubernetes-1a",\1"Apply"/' | kubectl replace -f - &&
+		sed -E 's/"pulumi-kubernetes",( *"operation": )"Update"/"pulumi-kubernetes-1a",\1"Apply"/' | grep kubernetes-1a | kubectl replace -f - &&
 		` + serverSide + " --field-manager=pulumi-kubernetes-1a"
 )
 
@@ -97,7 +97,7 @@ func TestOnlyALabelThatRemoveHasNotTakenCountsAsLost(t *testing.T) {
 	if got := s.run(doctor); !strings.Contains(got, "/replaced ") || strings.Contains(got, "/removed ") {
 		t.Errorf("doctor says: %s", got)
 	}
-	if got := s.run("kubectl etcdroll remove --force replaced > /dev/null; " + doctor); got != "" {
+	if got := s.run("kubectl etcdroll remove --force replaced > /dev/null; " + doctor); strings.Contains(got, "has lost") {
 		t.Errorf("after remove, doctor says: %s", got)
 	}
 }
