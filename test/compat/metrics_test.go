@@ -32,6 +32,7 @@ func TestTheTriggerKeepsItsMetrics(t *testing.T) {
 	set, observed := readState(t, "c3e97f3", "rolling-cooldown")
 	observed.Status.Phase, observed.Status.Unauthenticated = roll.PhaseBlocked, true
 	observed.Record.BlockedBy, observed.Record.UnplannedElections = []string{"PodsReady"}, 1
+	observed.Record.Unguarded = []roll.UnguardedRestart{{At: observed.Now}}
 	metrics := trigger.NewMetrics()
 	running := trigger.New(oneSet{set, observed}, nil, trigger.Options{}, &trigger.Health{}, metrics, slog.New(slog.DiscardHandler))
 	running.Changed(set.Namespace+"/"+set.Name, false)

@@ -70,6 +70,9 @@ func checkStates(t *testing.T, version string, states map[string]meaning, transl
 	for name, want := range states {
 		t.Run(name, func(t *testing.T) {
 			set, observed := readState(t, version, name)
+			if observed.Converged() && observed.OwnsPartitionField {
+				observed = afterAnchoring(t, observed)
+			}
 			if got := meaningOf(observed); got != want {
 				t.Errorf("understood as %+v, want %+v", got, want)
 			}
@@ -77,6 +80,21 @@ func checkStates(t *testing.T, version string, states map[string]meaning, transl
 			checkNothingIsLost(t, set.Annotations, observed)
 		})
 	}
+}
+
+// afterAnchoring takes the one step that a converged StatefulSet of an earlier version needs, so that no other tool
+// prunes its lock. The step must change only the field managers.
+func afterAnchoring(t *testing.T, o roll.Observed) roll.Observed {
+	t.Helper()
+	d := roll.Next(o)
+	if d.Reason != roll.ReasonPartitionHandedBack || d.Write.SetPartition || d.Write.Status != o.Status || d.Effect != (roll.Effect{}) {
+		t.Fatalf("the first step is %+v with %+v", d, d.Write)
+	}
+	if !reflect.DeepEqual(d.Write.Record.History, o.Record.History) {
+		t.Errorf("the history becomes %+v, was %+v", d.Write.Record.History, o.Record.History)
+	}
+	o.OwnsPartitionField = false
+	return o
 }
 
 func meaningOf(o roll.Observed) meaning {

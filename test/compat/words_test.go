@@ -35,7 +35,8 @@ func TestAnnotationsAndLabelsKeepTheirNames(t *testing.T) {
 		events.LabelManaged, events.AnnotationConfig, events.AnnotationPaused, events.AnnotationRelease, events.AnnotationResume,
 		events.AnnotationOverride, events.AnnotationWave, events.AnnotationPriority, events.AnnotationApproved,
 		events.AnnotationStatefulSet, events.AnnotationRollout, events.AnnotationHistory, events.AnnotationEvictionRefused,
-		events.AnnotationOnlyReviewed,
+		events.AnnotationOnlyReviewed, events.AnnotationLastMemberApproved, events.LabelJob, events.LabelCronJob,
+		events.AnnotationRevision, events.AnnotationPod,
 	}, maps.Keys(observe.StatusAnnotations(roll.Status{})))
 	checkNames(t, "annotationsAndLabels", "etcdroll.dev/invented", isAmong(names...))
 }
@@ -56,6 +57,7 @@ func TestEveryEventTypeIsStillSent(t *testing.T) {
 	target, now := events.Target{Namespace: "db", Name: "etcd"}, time.Now()
 	sent := []string{
 		events.NewDiverged(target, events.Diverged{}, now).Type(),
+		events.NewHeld(target, events.Diverged{}, now).Type(),
 		events.NewContinue(target, 1, now, now, nil).Type(),
 		events.NewResume(target, "etcd-a-1", now).Type(),
 	}
