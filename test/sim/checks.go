@@ -92,7 +92,9 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 	if w.replicas > 1 && (!f.observed.Probed || f.wasLeader[pod]) {
 		w.violated(leaderStaysUp, "%s is taken down, but its member was the leader or was not asked", podName(pod))
 	}
-	evictsNoVoter := f.intent.Kind == roll.Evict && !f.wasHealthy[pod]
+	// Nobody can tell a healthy member from one that is down if its pod is not Ready and it serves no read.
+	seemsDown := !f.pods[pod].usable() && f.observed.Probed && f.observed.Member(pod).Read != guard.Yes
+	evictsNoVoter := f.intent.Kind == roll.Evict && (!f.wasHealthy[pod] || seemsDown)
 	w.drains[pod].ofNoVoter = evictsNoVoter
 	if !evictsNoVoter {
 		w.checkNamesWereSettled(f, pod)
