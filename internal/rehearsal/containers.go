@@ -39,10 +39,14 @@ func (b *builder) pullOnly(c corev1.Container, volumes []corev1.Volume) corev1.C
 			tried.VolumeMounts = append(tried.VolumeMounts, mount)
 		}
 	}
-	if slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return p.HostPort != 0 }) {
+	if hasHostPort(c) {
 		b.skip("host ports")
 	}
 	return tried
+}
+
+func hasHostPort(c corev1.Container) bool {
+	return slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return p.HostPort != 0 })
 }
 
 // versionFlag could undo --version, and etcd would then start a member.

@@ -29,6 +29,7 @@ type Facts struct {
 	Node       *corev1.Node              // of Pod; nil if it cannot be read
 	Volumes    []corev1.PersistentVolume // of Pod; nil if they cannot be read
 	ConfigMaps podspec.ConfigMaps
+	Optional   bool // rehearse is merely the default
 }
 
 // annotationMustStart names the container that runs etcd, if the member starts it in the same way. If it does not run,
@@ -80,6 +81,10 @@ func JobSpec(f Facts) (spec batchv1.JobSpec, notChecked []string) {
 	for _, c := range slices.Concat(t.Containers, t.InitContainers) {
 		pod.Spec.Containers = append(pod.Spec.Containers, b.pullOnly(c, pod.Spec.Volumes))
 	}
+	if f.Optional {
+		pod.Annotations[annotationOptional] = "true"
+	}
+	b.addStandIn(&pod)
 	b.tryFlags(&pod)
 	b.place(&pod)
 	b.skipPodFields()

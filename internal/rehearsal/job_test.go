@@ -101,7 +101,7 @@ func TestEachImageAndObjectOfTheTemplateIsTried(t *testing.T) {
 		restartPolicy: Never, automountServiceAccountToken: false, terminationGracePeriodSeconds: 1,
 		containers: [
 			{name: etcd, image: main, command: [/proc/etcdroll-pull-only], env: [{name: PATH, value: /opt}],
-				securityContext: {privileged: true, runAsUser: 7, capabilities: {add: [IPC_LOCK], drop: [ALL]}},
+				securityContext: {privileged: true, runAsUser: 7, capabilities: {add: [IPC_LOCK], drop: [ALL]}, seccompProfile: {type: Unconfined}},
 				volumeMounts: [{name: tls, mountPath: /etcdroll/tls, readOnly: true}], terminationMessagePolicy: FallbackToLogsOnError},
 			{name: etcd-flags, image: side, command: [/proc/etcdroll-pull-only], envFrom: [{secretRef: {name: env}}],
 				terminationMessagePolicy: FallbackToLogsOnError},

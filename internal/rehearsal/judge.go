@@ -49,12 +49,7 @@ func Judge(job *batchv1.Job, pods []corev1.Pod, events []corev1.Event) (State, s
 	return state, safetext.OneLine(words, maxWords)
 }
 
-var (
-	// noRoomInNamespace matches the refusals of a ResourceQuota or LimitRange that this pod gets because it is one
-	// more, or because of its lowered requests. They say nothing about the successor.
-	noRoomInNamespace = regexp.MustCompile(`exceeded quota: |minimum \S+ usage per |max limit to request ratio per |maximum \S+ usage per Pod`)
-	noRoomOnNode      = regexp.MustCompile(`Too many pods|Insufficient `)
-)
+var noRoomOnNode = regexp.MustCompile(`Too many pods|Insufficient `)
 
 func judgeWithoutPod(job *batchv1.Job, events []corev1.Event) (State, string) {
 	for _, c := range job.Status.Conditions {
@@ -63,13 +58,10 @@ func judgeWithoutPod(job *batchv1.Job, events []corev1.Event) (State, string) {
 		}
 	}
 	refusal, _ := latest(events, job.UID, "FailedCreate")
-	switch {
-	case refusal == "" || job.Status.Active > 0:
+	if refusal == "" || job.Status.Active > 0 {
 		return Running, "the pod is not created yet"
-	case noRoomInNamespace.MatchString(refusal):
-		return Passed, "the whole template, because the namespace does not admit the extra pod (" + refusal + ")"
 	}
-	return Stuck, refusal
+	return judgeRefusal(&job.Spec.Template, refusal)
 }
 
 func judgePod(template *corev1.PodTemplateSpec, pod *corev1.Pod, events []corev1.Event) (State, string) {

@@ -10,13 +10,10 @@ import (
 func (b *builder) volumes() (kept []corev1.Volume) {
 	containers := slices.Concat(b.template.Containers, b.template.InitContainers)
 	for _, v := range b.template.Volumes {
-		replaced := slices.ContainsFunc(b.Set.Spec.VolumeClaimTemplates, func(c corev1.PersistentVolumeClaim) bool {
-			return c.Name == v.Name
-		})
 		mounted := slices.ContainsFunc(containers, func(c corev1.Container) bool { return mounts(c, v.Name) })
 		switch {
-		case replaced, v.EmptyDir != nil, v.VolumeSource == corev1.VolumeSource{}, b.usesClaimAlready(v):
-		case v.Secret == nil && v.ConfigMap == nil && v.DownwardAPI == nil && v.Projected == nil && v.Image == nil:
+		case b.isReplaced(v), v.EmptyDir != nil, v.VolumeSource == corev1.VolumeSource{}, b.usesClaimAlready(v):
+		case !showsObjects(v):
 			b.skip("volume " + v.Name)
 		case mounted: // the kubelet ignores the others
 			if v.Projected != nil {
@@ -26,6 +23,25 @@ func (b *builder) volumes() (kept []corev1.Volume) {
 		}
 	}
 	return kept
+}
+
+func showsObjects(v corev1.Volume) bool {
+	return v.Secret != nil || v.ConfigMap != nil || v.DownwardAPI != nil || v.Projected != nil || v.Image != nil
+}
+
+// isReplaced says that Kubernetes gives the pod a claim of the StatefulSet instead of this volume.
+func (f Facts) isReplaced(v corev1.Volume) bool {
+	return slices.ContainsFunc(f.Set.Spec.VolumeClaimTemplates, func(c corev1.PersistentVolumeClaim) bool { return c.Name == v.Name })
+}
+
+// Claims names the claims that the successor needs, and that Kubernetes does not create.
+func (f Facts) Claims() (names []string) {
+	for _, v := range f.Set.Spec.Template.Spec.Volumes {
+		if v.PersistentVolumeClaim != nil && !f.isReplaced(v) {
+			names = append(names, v.PersistentVolumeClaim.ClaimName)
+		}
+	}
+	return names
 }
 
 func mounts(c corev1.Container, volume string) bool {

@@ -108,6 +108,11 @@ func Configure(set *appsv1.StatefulSet, configYAML string, maps podspec.ConfigMa
 	return s, s.validate(set)
 }
 
+// RehearseByDefault turns rehearse on, unless config.yaml sets it.
+func (s *Settings) RehearseByDefault() {
+	s.derive("rehearse", "the installation", func() { s.Limits.Rehearse = true })
+}
+
 // Misread says that a value of config.yaml hardly means what its author thinks. The function still uses it, because it
 // may have been stored long ago.
 func (s *Settings) Misread() *roll.ConfigProblem {

@@ -1,6 +1,7 @@
 package fn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,6 +37,10 @@ type jobCluster struct {
 	failing  string   // the next Job with this line in the story fails
 	failed   types.UID
 	newPods  int
+
+	rehearses   bool          // by default
+	beforeTakes time.Duration // longer than other Jobs
+	claimError  error
 
 	checkpoint Checkpoint
 }
@@ -90,8 +95,8 @@ func (c *jobCluster) ListPods(ctx context.Context, _, selector string) ([]corev1
 	return pods, c.StartCall(ctx, "list pods")
 }
 
-func (*jobCluster) Claim(context.Context, string, string) (*corev1.PersistentVolumeClaim, error) {
-	return nil, forbidden("persistentvolumeclaims")
+func (c *jobCluster) Claim(context.Context, string, string) (*corev1.PersistentVolumeClaim, error) {
+	return nil, cmp.Or(c.claimError, forbidden("persistentvolumeclaims"))
 }
 
 func (*jobCluster) Volume(context.Context, string) (*corev1.PersistentVolume, error) {
@@ -139,7 +144,11 @@ const tick = 3 * time.Second
 func (c *jobCluster) runControllers() {
 	c.Now = c.Now.Add(tick)
 	for _, job := range c.jobs {
-		if len(job.Status.Conditions) == 0 && c.Now.Sub(job.CreationTimestamp.Time) >= 2*tick {
+		takes := 2 * tick
+		if job.Labels[events.LabelJob] == "before" {
+			takes += c.beforeTakes
+		}
+		if len(job.Status.Conditions) == 0 && c.Now.Sub(job.CreationTimestamp.Time) >= takes {
 			result := batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue}
 			if job.UID == c.failed {
 				result.Type, result.Reason, result.Message = batchv1.JobFailed, "BackoffLimitExceeded", "Job has reached the specified backoff limit"
@@ -175,7 +184,7 @@ func (c *jobCluster) send(e event.Event) {
 		}
 	}()
 	h := newHandler(c.fakeCluster)
-	h.Observer.API, h.Actor = c, Actor{API: c, Checkpoint: c.checkpoint}
+	h.Observer.API, h.Observer.Rehearse, h.Actor = c, c.rehearses, Actor{API: c, Checkpoint: c.checkpoint}
 	if got := sendEvent(c.t, h, e); got.status >= 300 {
 		c.t.Fatalf("status %d: %s", got.status, got.text)
 	}

@@ -9,6 +9,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -47,7 +48,34 @@ func judgeHook(job *batchv1.Job, pods []corev1.Pod, warnings []corev1.Event) (st
 			return roll.JobFailed, strings.TrimSuffix(c.Reason+": "+c.Message+"; "+words, "; "), c.LastTransitionTime.Time
 		}
 	}
+	passed := int32(0)
+	for i := range pods {
+		switch ended, failed := ownContainersEnded(job, &pods[i]); {
+		case failed && pods[i].Spec.RestartPolicy == corev1.RestartPolicyNever: // Kubernetes retries only a pod that has ended
+			return roll.JobFailed, words, time.Time{}
+		case ended && !failed:
+			passed++
+		}
+	}
+	if passed > 0 && passed+job.Status.Succeeded >= ptr.Deref(job.Spec.Completions, ptr.Deref(job.Spec.Parallelism, 1)) {
+		return roll.JobPassed, "", time.Time{}
+	}
 	return roll.JobRunning, words, time.Time{}
+}
+
+// ownContainersEnded says that only containers which a webhook has injected keep the pod, and so the Job, from ending.
+func ownContainersEnded(job *batchv1.Job, pod *corev1.Pod) (ended, failed bool) {
+	own, over, injectedRuns := job.Spec.Template.Spec.Containers, 0, false
+	for _, c := range pod.Status.ContainerStatuses {
+		end := c.State.Terminated
+		if !slices.ContainsFunc(own, func(o corev1.Container) bool { return o.Name == c.Name }) {
+			injectedRuns = injectedRuns || end == nil
+		} else if end != nil {
+			over, failed = over+1, failed || end.ExitCode != 0
+		}
+	}
+	ended = over == len(own) && injectedRuns && pod.DeletionTimestamp == nil
+	return ended, ended && failed
 }
 
 // hookTrouble says what is wrong with the latest pod, or why there is none. It is "" if nothing is.

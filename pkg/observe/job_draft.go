@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -24,7 +25,7 @@ const jobTTLSeconds = 24 * 3600
 
 // draftJob builds the Job, and asks the API server whether it would accept it.
 func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted roll.Job) error {
-	s.Draft = &roll.JobDraft{Name: wanted.Name}
+	s.Draft = &roll.JobDraft{Name: wanted.Name, NotChecked: cmp.Or(s.Draft, &roll.JobDraft{}).NotChecked}
 	var job *batchv1.Job
 	var err error
 	api, readsJobs := o.API.(JobReader)
@@ -55,8 +56,15 @@ func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted roll.Job
 	}
 	// The name changes with each write. In the message, it would cause the next write.
 	words := strings.ReplaceAll(err.Error(), wanted.Name, string(wanted.Kind))
-	if apierrors.IsForbidden(err) && strings.Contains(words, " cannot ") && strings.Contains(words, " resource ") {
+	lacksPermission := apierrors.IsForbidden(err) && strings.Contains(words, " cannot ") && strings.Contains(words, " resource ")
+	if lacksPermission {
 		words = grantJobs + ": " + words
+	}
+	isRefused := job != nil && (apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)) // a webhook's default is 400
+	if isRefused && wanted.Kind == roll.JobRehearsal && rehearsal.PolicyMayRefuse(&job.Spec.Template) && (!lacksPermission || !s.Settings.IsConfigured("rehearse")) {
+		s.Limits.Rehearse = false // for this step only
+		s.Draft.NotChecked = []string{safetext.OneLine("the whole template, because the Job is refused ("+words+")", maxWords)}
+		return nil
 	}
 	s.Draft.Problem = safetext.OneLine(words, maxWords)
 	return nil
@@ -92,6 +100,16 @@ func draftHook(ctx context.Context, api JobReader, s *Observation, wanted roll.J
 func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observation, wanted roll.Job) (*batchv1.Job, error) {
 	facts := rehearsal.Facts{Set: s.Object, Index: wanted.Index, Pod: s.PodObjects[wanted.Index], ConfigMaps: s.configMaps}
 	facts.Running = guard.ParseVersion(s.Member(wanted.Index).Version)
+	facts.Optional = !s.Settings.IsConfigured("rehearse")
+	for _, name := range facts.Claims() {
+		claim, err := api.Claim(ctx, s.Target.Namespace, name)
+		if apierrors.IsNotFound(err) || err == nil && claim.DeletionTimestamp != nil {
+			s.Draft.Failure = fmt.Sprintf("persistentvolumeclaim %q does not exist, or is being deleted", safetext.OneLine(name, maxWords))
+			return nil, nil
+		} else if err != nil && !apierrors.IsForbidden(err) {
+			return nil, err
+		}
+	}
 	var err error
 	if facts.Node, err = ifReadable(o.API.Node(ctx, facts.Pod.Spec.NodeName)); err != nil {
 		return nil, err

@@ -43,6 +43,8 @@ type Observer struct {
 	// Unauthenticated means that roll-fn accepts events from every sender. The Observer adds this to each observation,
 	// because etcdroll warns people with an annotation of the StatefulSet.
 	Unauthenticated bool
+	// Rehearse is the default of the setting rehearse.
+	Rehearse bool
 }
 
 // Observation has everything that etcdroll has read about one StatefulSet, and the
@@ -229,6 +231,9 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 		configured, problem = settings.Configure(s.Object, configYAML, maps)
 		s.settingsUsable, s.configReadable = problem == nil, problem == nil || settings.IsReadable(configYAML)
 		problem = cmp.Or(forbidden, problem) // the missing right may have caused the other problem
+	}
+	if o.Rehearse {
+		configured.RehearseByDefault()
 	}
 	s.Settings, s.Limits = configured, configured.Limits
 	s.Schedule = configured.Schedule(s.Now)

@@ -42,10 +42,8 @@ func (v *view) about(r Reason, index int, verdict guard.Verdict) (pods []int) {
 			pods = append(pods, i)
 		}
 	}
-	for i := range v.o.Set.PodCount() {
-		if r == ReasonMemberUnreachable && v.o.Pod(i).Ready && !v.o.Member(i).Reached {
-			add(i) // the command deletes it
-		}
+	if r == ReasonMemberUnreachable { // the command deletes the first of these
+		pods = v.o.podsWhere(func(i int) bool { return v.o.Pod(i).Ready && !v.o.Member(i).Reached })
 	}
 	for _, f := range verdict.Causes() {
 		for _, i := range f.Pods.Indexes() {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -27,6 +28,8 @@ const RehearsalGate guard.Gate = "Rehearsal"
 const (
 	// rehearsalLasts is how long a result counts. An autoscaler removes an empty node, and a person repairs a cause.
 	rehearsalLasts = 5 * time.Minute
+	// emptyNodeLasts is how long Karpenter keeps the node of a rehearsal. A longer hooks.before needs another one.
+	emptyNodeLasts = 30 * time.Second
 	// beforeLasts is how old a backup may be when the first member stops.
 	beforeLasts = time.Hour
 )
@@ -106,6 +109,7 @@ type JobStatus struct {
 type JobDraft struct {
 	Name       string
 	Problem    string // empty if it can
+	Failure    string // of a rehearsal, if it is known without a Job
 	NotChecked []string
 }
 
@@ -134,7 +138,7 @@ func (v *view) jobName(kind JobKind) string {
 // rehearsalOverride is the reason for which a person has overridden the rehearsal, or "".
 func (o Observed) rehearsalOverride() string {
 	for _, override := range o.Overrides {
-		if override.Gate == RehearsalGate && override.ValidFor(o.Snapshot) {
+		if o.Limits.Rehearse && override.Gate == RehearsalGate && override.ValidFor(o.Snapshot) {
 			return override.Reason
 		}
 	}
@@ -172,9 +176,7 @@ func (j *Jobs) addNotChecked(texts ...string) {
 	const most, longest, more = 8, 200, "and more"
 	j.NotChecked = slices.Clone(j.NotChecked)
 	for _, text := range texts {
-		if runes := []rune(text); len(runes) > longest {
-			text = string(runes[:longest]) + "..."
-		}
+		text = safetext.OneLine(text, longest)
 		switch {
 		case text == "" || slices.Contains(j.NotChecked, text):
 		case len(j.NotChecked) < most:

@@ -39,8 +39,9 @@ func (r Record) updated(o Observed) Record {
 		r.Asleep, r.Woke = false, true
 	}
 	r.carryBackup(o)
-	if o.Limits.Rehearse {
-		r.noteOverride(RehearsalGate, o.rehearsalOverride())
+	r.noteOverride(RehearsalGate, o.rehearsalOverride())
+	if o.Draft != nil {
+		r.Jobs.addNotChecked(o.Draft.NotChecked...)
 	}
 	r.noteOwedHooks(o)
 	return r

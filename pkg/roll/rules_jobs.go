@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -43,7 +44,8 @@ func (v *view) dueJob(index int) (job Job, due bool) {
 		return job, true
 	}
 	job = Job{Kind: JobRehearsal, Index: index, PodUID: v.o.Pod(index).UID}
-	if result := v.lastRehearsal(job); v.rehearses() && (result == nil || result.Failure != "" || !v.counts(result.At, rehearsalLasts)) {
+	result := v.lastRehearsal(job)
+	if v.rehearses() && (result == nil || result.Failure != "" || !v.counts(result.At, rehearsalLasts) || v.rec.Jobs.Before.Sub(result.At) > emptyNodeLasts) {
 		return job, true
 	}
 	return Job{Kind: JobBefore, Index: noPod, CronJob: v.o.Limits.BeforeHook}, v.o.Limits.BeforeHook != "" && !v.beforeHasPassed()
@@ -125,15 +127,15 @@ func (v *view) createJob(job Job) Decision {
 		d := v.readFirst(JobAdmission)
 		d.Job = &job
 		return d
+	case draft.Failure != "":
+		return v.blockRehearsal(job, draft.Failure)
 	case draft.Problem != "":
 		return v.withLatestWords(v.report(ReasonJobRefused, job.Index, nil, job.Describe(v.o.Set)+" cannot start: "+draft.Problem))
 	}
 	job.Announced = v.o.Now
 	d := v.step(StepCreateJob, job.reason(), job.Index, v.running(job))
 	d.Effect = Effect{Kind: CreateJob, Job: job.Name}
-	r := &d.Write.Record
-	r.Jobs.Current = &job
-	r.Jobs.addNotChecked(draft.NotChecked...)
+	d.Write.Record.Jobs.Current = &job
 	if v.retries(job) && v.o.Status.Reason == ReasonRehearsalFailed {
 		d.Write.Status, d.Write.ClearResume = v.o.Status, v.o.ResumeToken != ""
 	}
@@ -174,10 +176,7 @@ func (v *view) awaitJob(job Job) Decision {
 		}
 		return d
 	}
-	message := v.running(job)
-	if status.Words != "" {
-		message += ": " + status.Words
-	}
+	message := strings.TrimSuffix(v.running(job)+": "+status.Words, ": ")
 	return v.withLatestWords(v.waitVisibly(job.reason(), job.Index, inASecond, message))
 }
 

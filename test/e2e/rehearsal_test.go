@@ -31,7 +31,15 @@ var badTemplates = []badTemplate{
 	{func(t *corev1.PodTemplateSpec) {
 		t.Spec.Containers[0].SecurityContext = &corev1.SecurityContext{Privileged: new(true)}
 	}, `violates PodSecurity "baseline:latest": privileged`},
+	{withVolume(corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/var/log"}}), `violates PodSecurity "baseline:latest": hostPath volume more`},
+	{withVolume(corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "absent"}}), `persistentvolumeclaim "absent"`},
 	{etcdset.ToPool("none"), "didn't match Pod's node affinity/selector"},
+}
+
+func withVolume(source corev1.VolumeSource) func(*corev1.PodTemplateSpec) {
+	return func(t *corev1.PodTemplateSpec) {
+		t.Spec.Volumes = append(t.Spec.Volumes, corev1.Volume{Name: "more", VolumeSource: source})
+	}
 }
 
 // Case SS-45 in test/cases.

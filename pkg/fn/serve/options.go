@@ -31,6 +31,7 @@ type Options struct {
 	Getenv     func(string) string // for settings that other packages read from the environment
 
 	TokenReview bool // ask the API server about each token, instead of reading its keys
+	Rehearse    bool // the default of the setting rehearse
 }
 
 const intro = `roll-fn takes one guarded step of an etcd rolling restart for each CloudEvent posted to it.
@@ -72,11 +73,12 @@ func Parse(args []string, getenv func(string) string, help io.Writer) (Options, 
 		values[t.name] = flags.String(t.name, t.value, t.usage)
 	}
 	tokenReview := flags.Bool("token-review", false, "check tokens with a TokenReview, for an API server that publishes no keys; needs the permission to create tokenreviews")
+	rehearse := flags.Bool("rehearse", false, "the default of the setting rehearse; needs the permission to create Jobs")
 	if err := flags.Read(args, getenv, help); err != nil {
 		return Options{}, err
 	}
 	options, err := parseValues(values, getenv)
-	options.TokenReview = *tokenReview
+	options.TokenReview, options.Rehearse = *tokenReview, *rehearse
 	return options, err
 }
 

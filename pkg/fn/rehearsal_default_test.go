@@ -1,0 +1,80 @@
+package fn
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+const withoutJobs = "restart etcd-2, restart etcd-1, restart etcd-0"
+
+// rehearsingByDefault has no hooks, and this line about rehearsals.
+func rehearsingByDefault(t *testing.T, setting string) *jobCluster {
+	c := newJobCluster(t)
+	c.rehearses = true
+	c.ConfigMaps["roll"].Data["config.yaml"] = setting + allJobs[strings.Index(allJobs, "\ncooldownSeconds"):]
+	return c
+}
+
+func (c *jobCluster) wantRollout(want string) {
+	c.t.Helper()
+	c.runUntil(nil)
+	c.wantStatus(roll.PhaseConverged, "", "", 0)
+	if story := strings.Join(c.story, ", "); story != want {
+		c.t.Errorf("\n got %s\nwant %s", story, want)
+	}
+}
+
+func TestTheSettingWinsOverTheDefaultOfTheInstallation(t *testing.T) {
+	rehearsingByDefault(t, "").wantRollout(strings.ReplaceAll(withoutJobs, "restart", "rehearsal, restart"))
+	rehearsingByDefault(t, "rehearse: false").wantRollout(withoutJobs)
+}
+
+func TestARefusedRehearsalThatNobodyAskedForIsANote(t *testing.T) {
+	for words, refusal := range map[string]error{
+		"exceeded quota":  apierrors.NewForbidden(batchv1.Resource("jobs"), "", errors.New("exceeded quota: count/jobs.batch")),
+		"set jobs: true":  apierrors.NewForbidden(batchv1.Resource("jobs"), "", errors.New(`User "fn" cannot create resource "jobs"`)),
+		"webhook says no": apierrors.NewBadRequest("the webhook says no"),
+	} {
+		t.Run(words, func(t *testing.T) {
+			c := rehearsingByDefault(t, "")
+			c.Fails["try job"] = slices.Repeat([]error{refusal}, 1000)
+			c.wantRollout(withoutJobs)
+			if summary := c.observed().Record.Last(); len(summary.Stops) > 0 || len(summary.Jobs.NotChecked) != 1 || !strings.Contains(summary.Jobs.NotChecked[0], words) {
+				t.Errorf("history %+v", summary)
+			}
+		})
+	}
+}
+
+func TestAnErrorThatIsNoRefusalSkipsNoRehearsal(t *testing.T) {
+	c := rehearsingByDefault(t, "")
+	c.Fails["try job"] = []error{apierrors.NewTooManyRequests("later", 1)}
+	c.wantRollout(strings.ReplaceAll(withoutJobs, "restart", "rehearsal, restart"))
+}
+
+func TestAMissingClaimFailsTheRehearsal(t *testing.T) {
+	c := rehearsingByDefault(t, "")
+	spec := &c.StatefulSet.Spec.Template.Spec
+	spec.Volumes = append(spec.Volumes, corev1.Volume{Name: "backups", VolumeSource: corev1.VolumeSource{
+		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "backups"}}})
+	c.claimError = notFound("persistentvolumeclaims", "backups")
+	c.runUntil(func() bool { return c.observed().Blocked() })
+	c.wantStatus(roll.PhaseBlocked, roll.ReasonRehearsalFailed, `persistentvolumeclaim "backups" does not exist`, 0)
+	c.claimError = nil
+	c.wantRollout(strings.ReplaceAll(withoutJobs, "restart", "rehearsal, restart"))
+}
+
+func TestALongFirstHookIsFollowedByAnotherRehearsal(t *testing.T) {
+	c := newJobCluster(t)
+	c.beforeTakes = time.Minute
+	c.wantRollout(strings.Replace(wholeRollout, "before", "before, rehearsal", 1))
+}
