@@ -111,8 +111,9 @@ test-promises: nodes-programs release-tool ## A real rollout for each guarantee 
 	$(ON_NODES) $(E2E_FLAGS) ./test/config -run TestTheReadmesCommands
 
 .PHONY: test-oldest
-test-oldest: ## The rollouts of test-promises on the oldest supported Kubernetes (root)
+test-oldest: ## The rollouts of test-promises, and the installations of an administrator and an owner, on the oldest supported Kubernetes (root)
 	KUBERNETES=oldest $(MAKE) test-promises
+	KUBERNETES=oldest $(ON_NODES) $(E2E_FLAGS) ./test/config -run 'TestTheReadmesInstallation|TestMakeInstall'
 
 .PHONY: test-e2e
 test-e2e: nodes-programs release-tool ## All rollouts of real etcd, and the installation, on real nodes (root)
@@ -120,7 +121,7 @@ test-e2e: nodes-programs release-tool ## All rollouts of real etcd, and the inst
 	ETCDROLL_E2E_FEATURE_GATES=MaxUnavailableStatefulSet=false $(ON_NODES) $(E2E_FLAGS) ./test/e2e -run 'TestABrokenTemplateUnderParallel|TestMaxUnavailableTwo'
 
 .PHONY: test-upgrade
-test-upgrade: nodes-programs release-tool ## An earlier commit of etcdroll begins a rollout, and this one finishes it (root)
+test-upgrade: nodes-programs release-tool ## Each released commit of etcdroll begins a rollout, and this one finishes it (root)
 	$(ON_NODES) ./test/config -run TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt -args -upgrade
 
 .PHONY: test-charts

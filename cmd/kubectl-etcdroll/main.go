@@ -5,6 +5,8 @@ package main
 import (
 	"os"
 	"os/signal"
+	"runtime/debug"
+	"strings"
 	"syscall"
 	"time"
 
@@ -28,10 +30,19 @@ func exitAfterSignal(signals <-chan os.Signal) {
 	os.Exit(128 + int(received))
 }
 
+// describe prefers the linker's values. go install sets none, but Go records the version of the module.
+func describe(info *debug.BuildInfo) string {
+	if version == "dev" && info != nil && strings.HasPrefix(info.Main.Version, "v") {
+		return info.Main.Version
+	}
+	return version + " " + commit
+}
+
 func main() {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
 	go exitAfterSignal(signals)
 	streams := genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr}
-	os.Exit(kubectl.Main(os.Args[1:], version+" "+commit, streams))
+	info, _ := debug.ReadBuildInfo()
+	os.Exit(kubectl.Main(os.Args[1:], describe(info), streams))
 }

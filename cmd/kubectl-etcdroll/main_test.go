@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
+	"runtime/debug"
 	"syscall"
 	"testing"
 )
@@ -34,6 +35,14 @@ func TestASignalEndsThePluginWhileItReads(t *testing.T) {
 		}
 		if err := plugin.Wait(); err == nil || !plugin.ProcessState.Exited() {
 			t.Errorf("%s: got %v", signal, err)
+		}
+	}
+}
+
+func TestGoInstallGivesTheVersionOfTheModule(t *testing.T) {
+	for module, want := range map[string]string{"v1.2.3": "v1.2.3", "(devel)": "dev unknown"} {
+		if got := describe(&debug.BuildInfo{Main: debug.Module{Version: module}}); got != want {
+			t.Errorf("%s: %q, want %q", module, got, want)
 		}
 	}
 }

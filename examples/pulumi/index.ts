@@ -13,7 +13,7 @@ const etcdroll = new Etcdroll("etcdroll", {
   namespace: namespace("etcdroll"),
   namespaces: [admin, tenants],
   mode: "knative",
-  values: { repairPods: true, image: { registry: config.require("registry") } },
+  values: { recommended: true, image: { registry: config.require("registry") } },
 });
 
 const [cert, key] = [readFileSync("tls.crt", "utf8"), readFileSync("tls.key", "utf8")];

@@ -233,7 +233,7 @@ func TestAdviceGoesThroughTheToolThatInstalledEtcdroll(t *testing.T) {
 				cluster.add(t, newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, oldRevision))
 				_, ofAdopt := findingsOf(t, cluster, "adopt", "etcd", "--dry-run=client")
 				all := fmt.Sprint(findings, ofAdopt)
-				for _, unsafe := range []string{"kubectl kustomize", "create serviceaccount", "set env", "etcdroll remove"} {
+				for _, unsafe := range []string{"make install", "create serviceaccount", "set env", "etcdroll remove"} {
 					if strings.Contains(all, unsafe) {
 						t.Errorf("%s: %q in %s", broken, unsafe, all)
 					}
@@ -248,7 +248,7 @@ func TestAdviceGoesThroughTheToolThatInstalledEtcdroll(t *testing.T) {
 
 func TestNoInstallationIsPrintedOverObjectsThatTheUserCannotSee(t *testing.T) {
 	cluster := newTestCluster()
-	if findingsOf(t, cluster, "doctor"); !strings.Contains(cluster.out.String(), "kubectl kustomize") {
+	if findingsOf(t, cluster, "doctor"); !strings.Contains(cluster.out.String(), "make install") {
 		t.Errorf("an empty namespace: %s", cluster.out.String())
 	}
 	cluster.forbid("get", "deployments")

@@ -52,7 +52,7 @@ func denyRollFn(c *testCluster, right string) {
 	})
 }
 
-// notesAboutOptionalParts runs the command, which must succeed, and returns the notes that name a value of the chart.
+// notesAboutOptionalParts runs the command, which must succeed, and returns the notes that explain one value of the chart.
 func notesAboutOptionalParts(t *testing.T, c *testCluster, args ...string) (codes string, notes []check.Finding) {
 	t.Helper()
 	if code, says := c.run(t, append(args, "-o", "json")...); code != plugin.ExitDone {
@@ -63,7 +63,7 @@ func notesAboutOptionalParts(t *testing.T, c *testCluster, args ...string) (code
 		t.Fatal(err)
 	}
 	for _, f := range slices.Concat(report.Findings, report.Checks) {
-		if f.Severity == check.Note && strings.Contains(f.What+f.Remedy, "=true") {
+		if f.Severity == check.Note && f.Code != "ProtectionsOff" && strings.Contains(f.What+f.Remedy, "=true") {
 			codes, notes = strings.TrimSpace(codes+" "+string(f.Code)), append(notes, f)
 		}
 	}

@@ -13,7 +13,7 @@ export interface EtcdrollArgs {
   namespaces?: pulumi.Input<pulumi.Input<string>[]>;
   /** `knative` needs Knative Serving in the cluster, and `broker` also Knative Eventing. Default: `direct`. */
   mode?: pulumi.Input<"direct" | "knative" | "broker">;
-  /** Any other values of the Helm chart, for example `{ repairPods: true }`. */
+  /** Any other values of the Helm chart, for example `{ recommended: true }`. */
   values?: Record<string, unknown>;
 }
 

@@ -5,6 +5,8 @@
 //   - pkg.api is its Go API. The module in apidiff/ compares pkg/ with it.
 //   - names.yaml lists the flags, settings, metrics and other names that it offers.
 //   - states/ has StatefulSets as it stored them.
+//   - chart.tgz and kustomizations.txt, since 93d91fcb, say what it installed. test/gitops/engines/chart has the libraries to
+//     compare the present installation with them.
 //
 // For a new release, make a folder, and write pkg.api in a checkout of that release:
 //

@@ -379,8 +379,8 @@ func (s *session) restartNatively() {
 // make install stands for other code: it must replace the pods, and keep the value of the first.
 func (s *session) installPresentChart() {
 	s.types("rm ~/bin/kubectl-etcdroll")
-	out := s.types(s.installs[0] + " SET=logLevel=debug")
-	s.reads(out, "kubectl etcdroll adopt NAME --namespace=etcd", "/bin/kubectl-etcdroll", "SET=repairPods=false")
+	out := s.types(s.installs[0] + ",logLevel=debug")
+	s.reads(out, "kubectl etcdroll adopt NAME --namespace=etcd", "/bin/kubectl-etcdroll")
 	if strings.Contains(out, "export PATH=") {
 		s.Errorf("the plugin is not in the PATH:\n%s", out)
 	}
@@ -391,6 +391,12 @@ func (s *session) installPresentChart() {
 	s.types("kubectl -n etcd get role/etcdroll-repair-pods role/etcdroll-set-current-revision validatingadmissionpolicy/etcdroll-repair-pods-etcd")
 	s.reads(s.types("kubectl -n etcd get pods -o jsonpath='{..containerStatuses[?(@.ready==true)].image}'"), "/trigger:next-", "/roll-fn:next-")
 	s.waitNoProblem()
+	if out := s.types(doctorAsJSON); strings.Contains(out, "ProtectionsOff") {
+		s.Errorf("after the README's installation: %s", out)
+	}
+	for _, kind := range []string{"validatingadmissionpolicies", "validatingadmissionpolicybindings"} {
+		s.before[kind+" /etcdroll-hooks-etcd"] = "kept, as the tutorial says"
+	}
 	s.remove()
 }
 

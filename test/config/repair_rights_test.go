@@ -7,10 +7,14 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	eventsv1 "k8s.io/api/events/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/fn/apiserver"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -121,14 +125,10 @@ func TestAnUpgradeKeepsTheStatusRightButNeverGainsIt(t *testing.T) {
 	})
 }
 
-// TestTheReadmesCommands shows that make install passes these values to Helm.
 func TestMakeInstallOptsInOnlyAtFirst(t *testing.T) {
 	u, ns := newUser(t), newNamespace(t)
 	u.types("kubectl create serviceaccount owner --namespace " + ns)
 	u.types("kubectl create rolebinding owner --clusterrole=admin --serviceaccount=" + ns + ":owner --namespace " + ns)
-	// In Kubernetes 1.34, the ClusterRole admin lacks this right of the function.
-	u.types("kubectl create role events --verb=create --resource=events.events.k8s.io --namespace " + ns)
-	u.types("kubectl create rolebinding events --role=events --serviceaccount=" + ns + ":owner --namespace " + ns)
 	eventually(t, "the owner has no rights", func() bool { return isAllowed(t, cluster.ServiceAccountUser(ns, "owner"), "list", "", "secrets", ns) })
 	kubeconfig, err := shared.ServiceAccountKubeconfig(t.Context(), ns, "owner")
 	must(t, err)
@@ -148,7 +148,31 @@ func TestMakeInstallOptsInOnlyAtFirst(t *testing.T) {
 	check("", "", `{"logLevel": "debug", "repairPods": false}`, "")
 	check(asOwner, "", "", "deletePods=true,setCurrentRevision=false")
 	check(asOwner, "", "setCurrentRevision: true", "deletePods=true")
+	check(asOwner, "deletePods=false", "", "")
+	check("", "deletePods=true", "", "")
+	check("", "recommended=true", "", "")
+	check("", "", "recommended: false", "repairPods=true")
+	const firstRights = `deploy/first-rights.sh "$(kubectl config current-context)" `
+	u.reads(u.types(asOwner+firstRights+ns+" deletePods=true ''"), "\nsetCurrentRevision=false\n")
+	u.reads(u.typesAndGets(1, asOwner+firstRights+ns+" recommended=true ''"), "Ask an administrator")
+	// Before Kubernetes 1.35, the owner cannot grant the group events.k8s.io.
 	u.types(asOwner + "helm install etcdroll deploy/charts/etcdroll --namespace " + ns +
 		" --set trigger.replicas=0,function.replicas=0,deletePods=true,setCurrentRevision=false")
+	u.types(asOwner + "helm upgrade etcdroll deploy/charts/etcdroll --reuse-values --set logLevel=debug --namespace " + ns)
 	check("", "", "", "")
+	checkEventsAreWritten(t, ns)
+}
+
+func checkEventsAreWritten(t *testing.T, ns string) {
+	t.Helper()
+	config := rest.CopyConfig(shared.Config)
+	config.Impersonate.UserName = cluster.ServiceAccountUser(ns, product.FunctionAccount)
+	function, err := apiserver.New(config)
+	must(t, err)
+	eventually(t, "the function cannot write an Event", func() bool {
+		return function.RecordEvent(t.Context(), &eventsv1.Event{
+			ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "etcd.1"}, EventTime: metav1.NowMicro(), Type: "Normal", Action: "Wait", Reason: "Blocked",
+			ReportingController: events.ReportingController, ReportingInstance: "test", Regarding: corev1.ObjectReference{Namespace: ns, Name: "etcd"},
+		}) == nil
+	})
 }

@@ -21,13 +21,12 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
 )
 
-var fromRelease = flag.Bool("upgrade", false, "also test the upgrade from "+releasedCommit+", which needs the history of this repository")
+var fromRelease = flag.Bool("upgrade", false, "also test the upgrade from each released commit, which needs the history of this repository")
 
 // The tags of the images. Kubernetes pulls no image that a node has, unless its tag is latest.
-const (
-	releasedCommit = "c3e97f3"
-	presentTag     = "present"
-)
+var releasedCommits = []string{"c3e97f3", "93d91fcb"}
+
+const presentTag = "present"
 
 // The programs and the chart of the released version replace the first pod. Then Helm upgrades etcdroll, and the
 // present programs go on from the record of that step.
@@ -38,6 +37,12 @@ func TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt(t *testing.T) {
 	if !shared.OnNodes() {
 		t.Fatal("a test cannot load images into the nodes of this cluster")
 	}
+	for _, commit := range releasedCommits {
+		t.Run(commit, func(t *testing.T) { upgradeDuringARollout(t, commit) })
+	}
+}
+
+func upgradeDuringARollout(t *testing.T, releasedCommit string) {
 	u, ns := newUser(t), newNamespace(t)
 	defer func() {
 		if t.Failed() {
@@ -49,7 +54,7 @@ func TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt(t *testing.T) {
 		Namespace: ns, MoreArgs: []string{etcdset.LongElectionTimeout}, Config: map[string]any{"cooldownSeconds": 1},
 	})
 	must(t, err)
-	releasedChart := loadBothVersions(u) // the members start meanwhile
+	releasedChart := loadBothVersions(u, releasedCommit) // the members start meanwhile
 	u.types("helm install etcdroll '" + releasedChart + "' --namespace " + ns + " --set-string image.tag=" + releasedCommit + " --wait")
 	watch, err := observer.Start(u.ctx, shared.Client, ns, set.Name)
 	must(t, err)
@@ -97,7 +102,7 @@ func TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt(t *testing.T) {
 
 // loadBothVersions builds the images of the released and of the present version, and loads them into the nodes. It
 // returns the directory of the released chart.
-func loadBothVersions(u *user) string {
+func loadBothVersions(u *user, releasedCommit string) string {
 	u.Helper()
 	dir := u.TempDir()
 	if out, code := u.tries("git archive --output '" + dir + "/source.tar' " + releasedCommit); code != 0 {

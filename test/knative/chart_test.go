@@ -30,6 +30,20 @@ func TestTheChartWithKnativeRollsASetOfAnotherNamespace(t *testing.T) {
 	home.waitForNoFunction()
 }
 
+func TestRecommendedRehearsesAndReviewsEvictionsWithKnative(t *testing.T) {
+	t.Parallel()
+	needsServing(t)
+	home, s := newRelease(t, "knative", "recommended=true")
+	home.waitForNoFunction()
+	s.checkEvictionIsReviewed()
+	s.startRollout(etcdset.ToVersion("3.7.3"))
+	s.waitCleanRollout()
+	if history := s.observer.Set().Annotations[events.AnnotationHistory]; !strings.Contains(history, `"rehearsals":3`) {
+		t.Errorf("want a rehearsal for each member: %s", history)
+	}
+	home.waitForNoFunction()
+}
+
 func TestTheChartWithABrokerRollsASetOfAnotherNamespace(t *testing.T) {
 	needsEventing(t)
 	authenticate(t, true)

@@ -17,6 +17,9 @@ patches:
     - {op: replace, path: /roleRef/kind, value: ClusterRole}
     - {op: add, path: /metadata/namespace, value: any}
     - {op: remove, path: /metadata/namespace}
+- target: {kind: ValidatingAdmissionPolicyBinding, name: etcdroll-hooks-.*}
+  patch: |-
+    - {op: remove, path: /spec/matchResources/namespaceSelector}
 - patch: |-
     apiVersion: apps/v1
     kind: Deployment

@@ -32,7 +32,7 @@ patches:
 - target: {kind: ValidatingAdmissionPolicy, name: etcdroll-(jobs|hooks)-.*}
   patch: |-
     - {op: replace, path: /spec/matchConditions/0/expression, value: "request.userInfo.username == 'system:serviceaccount:etcdroll:etcdroll-roll-fn'"}
-- target: {kind: ValidatingAdmissionPolicyBinding, name: etcdroll-(jobs|hooks)-.*}
+- target: {kind: ValidatingAdmissionPolicyBinding, name: etcdroll-jobs-.*}
   patch: |-
     - op: add
       path: /spec/matchResources/namespaceSelector

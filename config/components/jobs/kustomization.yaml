@@ -10,6 +10,12 @@ resources:
 - anchor.yaml
 components:
 - ../../checks/roles
+patches:
+- target: {kind: ValidatingAdmissionPolicyBinding, name: etcdroll-hooks-.*} # as far as the Role reaches
+  patch: |-
+    - op: add
+      path: /spec/matchResources/namespaceSelector
+      value: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: ["$(JOBS_NAMESPACE)"]}]}
 vars: # config/broker says why these are no `replacements`
 - name: JOBS_NAMESPACE
   objref: {apiVersion: v1, kind: ConfigMap, name: etcdroll-jobs}

@@ -14,11 +14,16 @@ clusterDomain: cluster.local
 # ["*"]  all namespaces; etcdroll then gets ClusterRoles instead of Roles
 namespaces: []
 
+# Turn on each protection that is null below: repairPods, lockPolicy, jobs, evictions and functionChanges.
+# With jobs, the setting rehearse then defaults to true. Installing this needs Kubernetes 1.30 and an
+# administrator of the cluster.
+recommended: false
+
 # Let etcdroll give the new template to a broken pod, for example after you have reverted a bad
 # image. It may then delete pods, and set the current revision of StatefulSets. An admission policy
 # allows only pods of StatefulSets that are not Ready, so installing this needs an administrator
 # of the cluster. Without it, the rollout stops and shows the command that you have to run.
-repairPods: false
+repairPods: null
 
 # Allow etcdroll to delete any pod, without that admission policy. It needs this for
 # StatefulSets with the update strategy OnDelete.
@@ -33,11 +38,16 @@ setCurrentRevision: null
 # Keep other tools from unlocking a managed StatefulSet, for example by kubectl replace. An admission
 # policy puts the partition back. If the cluster has no MutatingAdmissionPolicy, a policy refuses
 # the request instead. Installing this needs an administrator of the cluster.
-lockPolicy: false
+lockPolicy: null
+
+# An admission policy lets the function's token change only the partition, the current revision and
+# etcdroll's annotations of a StatefulSet. null also turns it on for all namespaces. Installing this
+# needs Kubernetes 1.30 and an administrator of the cluster.
+functionChanges: null
 
 # Let etcdroll create the Jobs of the settings rehearse and hooks. Admission policies refuse all
 # other Jobs. Installing this needs Kubernetes 1.30 and an administrator of the cluster.
-jobs: false
+jobs: null
 
 # With jobs, the names of the CronJobs that hooks may run. For example: [etcd-snapshot, etcd-check]
 cronJobs: []
@@ -45,7 +55,7 @@ cronJobs: []
 # Let node drains wait until etcd can lose the member. If the member is the leader, etcdroll first
 # moves the leadership. Two triggers run, so that one is left while a node is drained. Installing
 # the webhook and its admission policy needs Kubernetes 1.30 and an administrator of the cluster.
-evictions: false
+evictions: null
 
 # The webhook that reviews evictions. It runs in the trigger.
 webhook:

@@ -150,7 +150,7 @@ func optionalParts(ctx context.Context, c *plugin.Cluster, facts adoptFacts) []c
 	if in.Found == guard.No {
 		return nil
 	}
-	notes := in.JobNotes(ctx, c, facts.set.Name, facts.observed.Limits)
+	notes := append(in.JobNotes(ctx, c, facts.set.Name, facts.observed.Limits), in.OffNotes(ctx, c)...)
 	if facts.observed.Set.Strategy == guard.OnDelete { // has no lock, and checkRights demands the right to delete pods
 		return append(notes, in.OnDeleteNotes(ctx, c)...)
 	}

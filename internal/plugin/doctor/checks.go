@@ -55,6 +55,7 @@ func judgeInstallation(facts doctorFacts) []check.Finding {
 		{"Jobs", "", len(facts.jobNotes) > 0, func(f doctorFacts) []check.Finding { return f.jobNotes }},
 		{"Repair", "etcdroll may give a new template to a broken member", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.repairNotes }},
 		{"Lock", "an admission policy protects the lock", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.lockNotes }},
+		{"Off", "", len(facts.offNotes) > 0, func(f doctorFacts) []check.Finding { return f.offNotes }},
 	} {
 		if !c.when {
 			continue
@@ -101,7 +102,7 @@ func checkInstalled(facts doctorFacts) []check.Finding {
 		found := in.NotInstalled(facts.flags, facts.namespace)
 		found.What += " (" + in.Missing + ")"
 		if !in.HasObjects() {
-			found.Remedy = "to check another namespace, add -n NAMESPACE. To use etcdroll here, " + found.Remedy
+			found.Remedy += ". To check another namespace, add -n NAMESPACE"
 		}
 		return []check.Finding{found}
 	case !seesFunction:

@@ -29,6 +29,7 @@ type doctorFacts struct {
 	broker        []brokerPart
 	repairNotes   []check.Finding
 	lockNotes     []check.Finding
+	offNotes      []check.Finding
 	jobNotes      []check.Finding
 
 	sets          []appsv1.StatefulSet
@@ -95,7 +96,7 @@ func gatherDoctorFacts(ctx context.Context, c *plugin.Cluster, allNamespaces boo
 		}
 	}
 	if in.Found != guard.No {
-		f.repairNotes, f.lockNotes = in.RepairNotes(ctx, c), in.LockNotes(ctx, c)
+		f.repairNotes, f.lockNotes, f.offNotes = in.RepairNotes(ctx, c), in.LockNotes(ctx, c), in.OffNotes(ctx, c)
 	}
 	f.jobNotes = f.readJobNotes(ctx, c)
 	f.broker, err = f.readBroker(ctx, c)

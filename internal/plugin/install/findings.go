@@ -2,19 +2,22 @@ package install
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-const configGuide = "https://github.com/etcdroll/etcdroll/blob/main/config/README.md"
+const repository = "https://github.com/etcdroll/etcdroll"
+
+const configGuide = repository + "/blob/main/config/README.md"
 
 // SeveralNamespaces explains how one installation manages several namespaces.
 const SeveralNamespaces = configGuide + "#several-namespaces"
 
-// NotInstalled is the finding for a namespace without a whole etcdroll. It prints the commands for a new installation
-// only if there is no trace of another one, whose settings they would overwrite.
+// NotInstalled is the finding for a namespace without a whole etcdroll. It advises a new installation
+// only if there is no trace of another one, whose settings it would overwrite.
 func (in *Installation) NotInstalled(flags plugin.ClusterFlags, namespace string) check.Finding {
 	found := check.Finding{Severity: check.Stop, Code: "NotInstalled",
 		What: fmt.Sprintf("etcdroll is not installed for namespace %s, so a rollout would never start", namespace)}
@@ -27,12 +30,17 @@ func (in *Installation) NotInstalled(flags plugin.ClusterFlags, namespace string
 	case in.hasHiddenObjects:
 		found.Remedy = "you may not see whether parts of an installation are left, so ask an administrator to run: " + flags.DoctorCommand(namespace)
 	default:
-		found.Remedy = "if etcdroll runs in another namespace, add this one to its namespaces, in the Helm values, the Pulumi program or the kustomization (" +
-			SeveralNamespaces + "). Otherwise install it with the commands"
-		found.Commands = []string{
-			flags.AddTo(fmt.Sprintf("kubectl kustomize https://github.com/etcdroll/etcdroll//config/direct | sed 's/namespace: etcd$/namespace: %s/' | kubectl apply -f -", in.Namespace)),
-			in.waitForPod(flags, FunctionName), in.waitForPod(flags, TriggerName),
+		found.Remedy = "if etcdroll runs in another namespace, add this one to its namespaces"
+		if len(in.others) > 0 {
+			found.Remedy = "etcdroll runs in namespace " + strings.Join(in.others, ", ") + ". Check it with " + flags.DoctorCommand(in.others[0]) + ", or add this namespace to it"
 		}
+		makeInstall := "make install NAMESPACE=" + in.Namespace
+		found.Remedy += " (" + SeveralNamespaces + "). For a new installation, run " + makeInstall + " in a clone of " + repository + ", with this cluster as " +
+			"the current context. Add REGISTRY=registry.example/etcdroll except for kind, k3d and minikube, and SET=recommended=true as an administrator"
+		if flags == "" { // otherwise it would install into another cluster
+			found.Commands = []string{makeInstall}
+		}
+		found.Commands = append(found.Commands, in.waitForPod(flags, FunctionName), in.waitForPod(flags, TriggerName))
 	}
 	return found
 }

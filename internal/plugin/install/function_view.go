@@ -9,7 +9,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// FunctionView says which Secrets the function may read, so that a command judges as the function will.
+// FunctionView says which Secrets the function may read and what its defaults are, so that a command judges as the function will.
 type FunctionView struct {
 	cluster *plugin.Cluster
 	find    func() (*Installation, error)
@@ -18,26 +18,32 @@ type FunctionView struct {
 	Denied bool     // a Secret was hidden
 }
 
-// NewFunctionView looks for the installation only when a Secret is read.
+// NewFunctionView looks for the installation only when it is asked.
 func NewFunctionView(ctx context.Context, c *plugin.Cluster) *FunctionView {
 	return &FunctionView{cluster: c, find: sync.OnceValues(func() (*Installation, error) { return Find(ctx, c, nil) })}
 }
 
+// Rehearses says that rehearse is known to be the default.
+func (v *FunctionView) Rehearses() bool {
+	in, err := v.find()
+	return err == nil && in.rehearses()
+}
+
 // MayRead is false only if the API server says so.
 func (v *FunctionView) MayRead(ctx context.Context, secret string) bool {
-	right := Right{Verb: "get", Resource: "secrets", Name: secret}
+	allowed := guard.Unknown
 	in, err := v.find()
-	if err == nil && in.knowsAccount() {
-		_ = in.checkRight(ctx, v.cluster, &right) // after an error, the answer stays Unknown
+	if err == nil {
+		allowed = in.may(ctx, v.cluster, Right{Verb: "get", Resource: "secrets", Name: secret})
 	}
 	note := ""
-	if right.Allowed == guard.No {
+	if allowed == guard.No {
 		v.Denied, note = true, "etcdroll may not read Secret "+secret+". To allow it, "+in.Change("add it to secrets", "list it in the component secrets")
-	} else if right.Allowed == guard.Unknown && (err != nil || in.Found != guard.No) {
+	} else if allowed == guard.Unknown && (err != nil || in.Found != guard.No) {
 		note = "this command cannot check whether etcdroll may read Secret " + secret + " (chart value secrets), and assumes it"
 	}
 	if note != "" && !slices.Contains(v.Notes, note) {
 		v.Notes = append(v.Notes, note)
 	}
-	return right.Allowed != guard.No
+	return allowed != guard.No
 }

@@ -7,6 +7,7 @@ import (
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
+	eventsv1 "k8s.io/api/events/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -36,6 +37,7 @@ type Installation struct {
 	Settings  Settings                  // of the trigger
 	Rights    []Right
 
+	others           []string // namespaces with other installations, if there is none for this one
 	unavailable      []string // Deployments without an available pod
 	functionSettings Settings
 	installer        installer
@@ -110,7 +112,8 @@ func getTriggerBinding(ctx context.Context, c *plugin.Cluster) (*rbacv1.RoleBind
 	return &rbacv1.RoleBinding{ObjectMeta: forAll.ObjectMeta, Subjects: forAll.Subjects}, nil
 }
 
-// findRemains looks for the other objects of a broken installation, because they show who has installed it.
+// findRemains looks for the other objects of a broken installation, because they show who has installed it. It also
+// looks for installations elsewhere, if the user may.
 func (in *Installation) findRemains(ctx context.Context, c *plugin.Cluster) {
 	found := func(o metav1.Object, err error) {
 		if err == nil {
@@ -126,6 +129,11 @@ func (in *Installation) findRemains(ctx context.Context, c *plugin.Cluster) {
 		found(c.Client.CoreV1().ServiceAccounts(in.Namespace).Get(ctx, name, get))
 		found(c.Client.RbacV1().Roles(c.Namespace).Get(ctx, name, get))
 		found(c.Client.RbacV1().RoleBindings(c.Namespace).Get(ctx, name, get))
+	}
+	if triggers, err := c.Client.AppsV1().Deployments(metav1.NamespaceAll).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + TriggerName}); err == nil {
+		for _, d := range triggers.Items {
+			in.others = append(in.others, d.Namespace)
+		}
 	}
 }
 
@@ -214,6 +222,9 @@ func (in *Installation) checkRight(ctx context.Context, c *plugin.Cluster, r *Ri
 		return plugin.WithRemedy("check the rights of "+account, err)
 	case review.Status.Allowed:
 		r.Allowed = guard.Yes
+	case r.Group == eventsv1.GroupName: // the function then uses the core group
+		r.Group = ""
+		return in.checkRight(ctx, c, r)
 	default:
 		r.Allowed = guard.No
 	}

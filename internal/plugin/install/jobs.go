@@ -25,12 +25,8 @@ func (in *Installation) JobNotes(ctx context.Context, c *plugin.Cluster, set str
 	if len(used) == 0 {
 		return nil
 	}
-	create := Right{Verb: "create", Group: "batch", Resource: "jobs"}
-	if in.knowsAccount() {
-		_ = in.checkRight(ctx, c, &create)
-	}
 	uses := fmt.Sprintf("%s/%s uses %s", c.Namespace, set, strings.Join(used, " and "))
-	switch create.Allowed {
+	switch in.may(ctx, c, createJobs) {
 	case guard.Yes:
 		return nil
 	case guard.No:

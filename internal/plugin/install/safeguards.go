@@ -2,6 +2,7 @@ package install
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,15 +20,45 @@ import (
 // This file has the optional parts of an installation. Rollouts work without them, so each finding is a note,
 // and an error only makes the answer unknown.
 
+var (
+	deletePods  = Right{Verb: "delete", Resource: "pods"}
+	setRevision = Right{Verb: "patch", Group: "apps", Resource: "statefulsets", Subresource: "status"}
+	createJobs  = Right{Verb: "create", Group: "batch", Resource: "jobs"}
+)
+
+func (in *Installation) may(ctx context.Context, c *plugin.Cluster, r Right) guard.Answer {
+	if in.knowsAccount() {
+		_ = in.checkRight(ctx, c, &r)
+	}
+	return r.Allowed
+}
+
 // RepairRights says whether the function may delete pods, and whether it may patch statefulsets/status.
 func (in *Installation) RepairRights(ctx context.Context, c *plugin.Cluster) (mayDelete, maySetRevision guard.Answer) {
-	deletePods := Right{Verb: "delete", Resource: "pods"}
-	setRevision := Right{Verb: "patch", Group: "apps", Resource: "statefulsets", Subresource: "status"}
-	if in.knowsAccount() {
-		_ = in.checkRight(ctx, c, &deletePods)
-		_ = in.checkRight(ctx, c, &setRevision)
+	return in.may(ctx, c, deletePods), in.may(ctx, c, setRevision)
+}
+
+// OffNotes names the protections of the chart value recommended that are known to be off.
+func (in *Installation) OffNotes(ctx context.Context, c *plugin.Cluster) []check.Finding {
+	lacks := func(binding string) bool {
+		_, err := c.Client.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, binding, metav1.GetOptions{})
+		return apierrors.IsNotFound(err)
 	}
-	return deletePods.Allowed, setRevision.Allowed
+	_, seesFunction := in.Pods[FunctionName]
+	isOff := map[string]bool{
+		"repairPods":          in.may(ctx, c, deletePods) == guard.No,
+		"jobs":                in.may(ctx, c, createJobs) == guard.No,
+		"lockPolicy":          hasLockPolicy(ctx, c) == guard.No,
+		"functionChanges":     in.knowsAccount() && lacks("etcdroll-function-changes") && lacks("etcdroll-function-changes-"+in.Namespace),
+		"evictions":           in.Found == guard.Yes && !in.Settings.ReviewsEvictions(),
+		"rehearse by default": seesFunction && !in.rehearses(),
+	}
+	maps.DeleteFunc(isOff, func(_ string, off bool) bool { return !off })
+	if len(isOff) == 0 {
+		return nil
+	}
+	return []check.Finding{{Severity: check.Note, Code: "ProtectionsOff", What: "these protections are off: " + strings.Join(slices.Sorted(maps.Keys(isOff)), ", "),
+		Remedy: in.Change("set recommended=true", "add their components to your kustomization")}}
 }
 
 // knowsAccount reports whether the function's ServiceAccount is known.
@@ -70,14 +101,10 @@ func (in *Installation) OnDeleteNotes(ctx context.Context, c *plugin.Cluster) []
 
 // LockNotes says what can restart pods without etcdroll, unless a lock policy covers the namespace.
 func (in *Installation) LockNotes(ctx context.Context, c *plugin.Cluster) []check.Finding {
-	mutating, mutatingErr := hasMutatingLock(ctx, c)
-	validating, validatingErr := hasValidatingLock(ctx, c)
-	// NotFound: the binding has no policy, or this version of Kubernetes has no such policies.
-	isUnknown := func(err error) bool { return err != nil && !apierrors.IsNotFound(err) }
-	switch {
-	case mutating || validating:
+	switch hasLockPolicy(ctx, c) {
+	case guard.Yes:
 		return nil
-	case isUnknown(mutatingErr) || isUnknown(validatingErr):
+	case guard.Unknown:
 		return []check.Finding{{Severity: check.Note, Code: "LockPolicyNotChecked",
 			What: "not checked whether an admission policy protects the lock (lockPolicy=true), because you cannot read the policies"}}
 	}
@@ -85,6 +112,20 @@ func (in *Installation) LockNotes(ctx context.Context, c *plugin.Cluster) []chec
 		What: "no admission policy protects the lock in namespace " + c.Namespace + ". So Kubernetes restarts pods without the checks of etcdroll if a new " +
 			"template comes with partition: 0, with a StatefulSet that is deleted with --cascade=orphan and created again, or with kubectl replace",
 		Remedy: in.Change("set lockPolicy=true", "apply config/components/lock-policy")}}
+}
+
+func hasLockPolicy(ctx context.Context, c *plugin.Cluster) guard.Answer {
+	mutating, mutatingErr := hasMutatingLock(ctx, c)
+	validating, validatingErr := hasValidatingLock(ctx, c)
+	// NotFound: the binding has no policy, or this version of Kubernetes has no such policies.
+	isUnknown := func(err error) bool { return err != nil && !apierrors.IsNotFound(err) }
+	switch {
+	case mutating || validating:
+		return guard.Yes
+	case isUnknown(mutatingErr) || isUnknown(validatingErr):
+		return guard.Unknown
+	}
+	return guard.No
 }
 
 // ofEtcdroll leaves out the lock policy of earlier versions, which has no label, and lets an unlocked create pass.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -103,6 +104,13 @@ func (in *Installation) FunctionRefuses(namespace string) bool {
 	}
 	allowed := strings.Split(strings.ReplaceAll(cmp.Or(list, in.Namespace), " ", ""), ",")
 	return in.Settings.Watches(namespace) == guard.Yes && !slices.Contains(allowed, namespace) && !slices.Contains(allowed, "*")
+}
+
+// rehearses reports whether the function makes rehearse the default.
+func (in *Installation) rehearses() bool {
+	value, hasFlag := in.functionSettings["--rehearse"]
+	on, _ := strconv.ParseBool(in.functionSettings.first("--rehearse", "ETCDROLL_REHEARSE"))
+	return on || hasFlag && value == ""
 }
 
 // Sink returns the address to which the trigger sends its events.

@@ -140,7 +140,7 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 	}
 	view := install.NewFunctionView(ctx, cluster)
 	observer := cluster.Observer(cluster.API)
-	observer.MayReadSecret = view.MayRead
+	observer.MayReadSecret, observer.Rehearse = view.MayRead, view.Rehearses()
 	observed, decision, err := observer.Measure(ctx, events.Target{Namespace: cluster.Namespace, Name: name})
 	if err != nil {
 		return plugin.WithRemedy("observe "+cluster.Namespace+"/"+name, err)

@@ -90,7 +90,7 @@ func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects,
 	observer.Present = c.API
 	view, target := install.NewFunctionView(ctx, c), events.Target{Namespace: live.Namespace, Name: live.Name}
 	limited := *observer
-	limited.MayReadSecret = view.MayRead
+	limited.MayReadSecret, limited.Rehearse = view.MayRead, view.Rehearses()
 	observed, _, err := limited.Measure(ctx, target)
 	if err != nil {
 		return proposal{}, err

@@ -17,6 +17,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -211,9 +212,16 @@ func (c *Client) DeletePod(ctx context.Context, namespace, name string, expected
 	return addMissingPermission(err, "delete", "pods", namespace)
 }
 
-// RecordEvent writes a Kubernetes Event.
+// RecordEvent writes a Kubernetes Event. Before Kubernetes 1.35, the owner of a namespace can allow this only in the core
+// group, which stores the same objects.
 func (c *Client) RecordEvent(ctx context.Context, e *eventsv1.Event) error {
 	err := c.events.Post().Namespace(e.Namespace).Resource("events").MaxRetries(0).Body(e).Do(ctx).Error()
+	if apierrors.IsForbidden(err) {
+		err = c.core.Post().Namespace(e.Namespace).Resource("events").MaxRetries(0).Body(&corev1.Event{
+			ObjectMeta: e.ObjectMeta, EventTime: e.EventTime, ReportingController: e.ReportingController, ReportingInstance: e.ReportingInstance,
+			Type: e.Type, Action: e.Action, Reason: e.Reason, Message: e.Note, InvolvedObject: e.Regarding, Related: e.Related,
+		}).Do(ctx).Error()
+	}
 	return addMissingPermission(err, "create", "events", e.Namespace)
 }
 

@@ -38,11 +38,11 @@ func runs(test, text string) Proof {
 var Registry = map[string]Proof{
 	"README.md | etcdroll | make demo    # three upgrades of etcd under load: two native, one with etcdroll": {
 		WhyUntested: "the demo measures upgrades and needs the machine for itself; make test is what CI runs"},
-	"README.md | Install | make install":                                                                                       {Test: install, MustContain: []string{"s.installs[0]"}},
+	"README.md | Install | make install SET=recommended=true":                                                                  {Test: install, MustContain: []string{"s.installs[0]"}},
 	"README.md | Install | kubectl etcdroll adopt etcd --namespace etcd":                                                       {Test: install, MustContain: []string{"s.adopts[0]"}},
 	"README.md | Your first rollout | kubectl set image statefulset/etcd etcd=quay.io/coreos/etcd:v3.7.3 --namespace etcd":     {Test: install, MustContain: []string{"s.upgrades[0]"}},
 	"docs/tutorial.md | 1. Create an etcd cluster | kubectl apply -k config/etcd":                                              {Test: install, MustContain: []string{"kubectl apply -k config/etcd", "kubectl -n etcd rollout status statefulset/etcd --timeout=3m"}},
-	"docs/tutorial.md | 2. Install etcdroll | make install":                                                                    {Test: install, MustContain: []string{"s.installs[0]"}},
+	"docs/tutorial.md | 2. Install etcdroll | make install SET=recommended=true":                                               {Test: install, MustContain: []string{"s.installs[0]"}},
 	"docs/tutorial.md | 3. Let etcdroll manage the StatefulSet | kubectl etcdroll adopt etcd --namespace etcd":                 {Test: install, MustContain: []string{"s.adopts[0]"}},
 	"docs/tutorial.md | 4. Upgrade etcd | kubectl set image statefulset/etcd etcd=quay.io/coreos/etcd:v3.7.3 --namespace etcd": {Test: install, MustContain: []string{"s.upgrades[0]", "s.follows"}},
 	"docs/tutorial.md | 4. Upgrade etcd | kubectl etcdroll status etcd --namespace etcd --watch":                               {Test: install, MustContain: []string{"s.follows"}},

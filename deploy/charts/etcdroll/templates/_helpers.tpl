@@ -1,5 +1,5 @@
-{{/* The values that older charts lack, as JSON. After helm upgrade --reuse-values, Helm has only the defaults of the older
-chart. So these repeat those of values.yaml. */}}
+{{/* The values that older charts lack, and those that follow recommended, as JSON. After helm upgrade --reuse-values, Helm has
+only the defaults of the older chart. So these repeat those of values.yaml. */}}
 {{- define "etcdroll.newValues" }}
 {{- $values := dict "mode" "direct" "clusterDomain" "cluster.local" "metricsPort" 8080 "authentication" "serviceaccount" "tokenReview" false
   "webhook" (dict "port" 10250 "hostNetwork" false) "monitoring" (dict "enabled" false "labels" dict)
@@ -12,6 +12,13 @@ chart. So these repeat those of values.yaml. */}}
     {{- $_ := set $values $name $given }}
   {{- end }}
 {{- end }}
+{{- $recommended := eq (toString (get .Values "recommended")) "true" }}
+{{- range $name, $default := dict "repairPods" $recommended "evictions" $recommended "lockPolicy" $recommended "jobs" $recommended
+  "functionChanges" (or $recommended (has "*" .Values.namespaces)) }}
+  {{- $given := get $.Values $name }}
+  {{- $_ := set $values $name (ternary $given $default (kindIs "bool" $given)) }}
+{{- end }}
+{{- $_ := set $values "rehearse" (and $recommended $values.jobs) }}
 {{- toJson $values }}
 {{- end }}
 
@@ -78,7 +85,7 @@ So an upgrade only keeps it: it must gain nothing silently, and the owner of a n
 {{- define "etcdroll.setCurrentRevision" }}
 {{- $granted := get .Values "setCurrentRevision" }}
 {{- if not (kindIs "bool" $granted) }}
-  {{- $granted = or (get .Values "repairPods") (and .Values.deletePods .Release.IsInstall) }}
+  {{- $granted = or (include "etcdroll.newValues" . | fromJson).repairPods (and .Values.deletePods .Release.IsInstall) }}
   {{- if and .Values.deletePods (not $granted) }}
     {{- $all := has "*" .Values.namespaces }}
     {{- range ternary (list "") (.Values.namespaces | default (list .Release.Namespace)) $all }}
@@ -87,6 +94,27 @@ So an upgrade only keeps it: it must gain nothing silently, and the owner of a n
   {{- end }}
 {{- end }}
 {{- if $granted }}true{{ end }}
+{{- end }}
+
+{{/* The API group in which the function creates Events. Arguments: the root, and the namespace of the Role, or "" for all. Before
+Kubernetes 1.35, the owner of a namespace can grant only the core group. So a Role that Helm is about to create in such a cluster gets
+that group. A Role that exists keeps its group, and a chart that is only rendered has the usual one: neither may need a new permission. */}}
+{{- define "etcdroll.eventsGroup" }}
+{{- $group := "events.k8s.io" }}
+{{- if and .namespace (semverCompare "<1.35.0-0" .root.Capabilities.KubeVersion.Version) (lookup "v1" "ServiceAccount" .root.Release.Namespace "default") }}
+  {{- $role := lookup "rbac.authorization.k8s.io/v1" "Role" .namespace "etcdroll-roll-fn" }}
+  {{- $group = ternary $group "" (contains $group (toJson (get $role "rules"))) }}
+{{- end }}
+{{- quote $group }}
+{{- end }}
+
+{{/* The part of a policy's binding that limits it to the namespaces of the release. */}}
+{{- define "etcdroll.namespaceSelector" }}
+{{- if not (has "*" .Values.namespaces) }}
+    namespaceSelector:
+      matchExpressions:
+      - {key: kubernetes.io/metadata.name, operator: In, values: {{ .Values.namespaces | default (list .Release.Namespace) | toJson }}}
+{{- end }}
 {{- end }}
 
 {{/* What the function's container has in each mode, except its image. */}}
@@ -110,6 +138,10 @@ env:
 {{- end }}
 {{- if $new.tokenReview }}
 - name: ETCDROLL_TOKEN_REVIEW
+  value: "true"
+{{- end }}
+{{- if and $new.rehearse (not (hasKey (.Values.function.env | default dict) "ETCDROLL_REHEARSE")) }}
+- name: ETCDROLL_REHEARSE
   value: "true"
 {{- end }}
 {{- include "etcdroll.env" (dict "logLevel" .Values.logLevel "env" .Values.function.env) }}

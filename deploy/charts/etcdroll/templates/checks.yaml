@@ -2,12 +2,12 @@
 {{- $new := include "etcdroll.newValues" . | fromJson }}
 {{- $ports := dict "webhook.port" $new.webhook.port "metricsPort" $new.metricsPort }}
 
-{{- if and .Values.evictions (eq (int $new.webhook.port) (int $new.metricsPort)) }}
+{{- if and $new.evictions (eq (int $new.webhook.port) (int $new.metricsPort)) }}
 {{- fail (printf "webhook.port and metricsPort are both %v. The trigger listens on both: change one of them" $new.metricsPort) }}
 {{- end }}
 
 {{- if $new.webhook.hostNetwork }}
-{{- if not .Values.evictions }}
+{{- if not $new.evictions }}
 {{- fail "webhook.hostNetwork is set, but there is no webhook. Set evictions=true, or webhook.hostNetwork=false" }}
 {{- end }}
 {{- range $name, $port := $ports }}
@@ -24,7 +24,7 @@
 {{- fail "tokenReview is set, but with authentication=none the function checks no token. Remove one of them" }}
 {{- end }}
 
-{{- if and (get .Values "cronJobs") (not (get .Values "jobs")) }}
+{{- if and (get .Values "cronJobs") (not $new.jobs) }}
 {{- fail "cronJobs is set, but etcdroll may not create Jobs. Set jobs=true, or remove cronJobs" }}
 {{- end }}
 

@@ -1,8 +1,7 @@
 {{- /* `make generate` copies these files from config/. After helm upgrade --reuse-values from an older chart, new values are
 missing. Then networkPolicy counts as true, its default. */}}
 {{- $new := include "etcdroll.newValues" . | fromJson }}
-{{- $files := dict "network-policy" (ne .Values.networkPolicy false) "function-changes" (has "*" .Values.namespaces) "evictions" .Values.evictions
-  "token-review" $new.tokenReview }}
+{{- $files := dict "network-policy" (ne .Values.networkPolicy false) "evictions" $new.evictions "token-review" $new.tokenReview }}
 {{- range $name, $wanted := $files }}
 {{- if $wanted }}
 {{- $text := $.Files.Get (printf "files/%s.yaml" $name) | replace "$(ETCDROLL_NAMESPACE)" $.Release.Namespace | replace "$(TOKEN_REVIEW_NAMESPACE)" $.Release.Namespace }}

@@ -1,5 +1,6 @@
 {{- /* What jobs=true adds, except the Roles of rights.yaml. config/components/jobs has the reasons, and `make generate` copies its files. */}}
-{{- if get .Values "jobs" }}
+{{- $new := include "etcdroll.newValues" . | fromJson }}
+{{- if $new.jobs }}
 {{- $cronJobs := get .Values "cronJobs" | default list | uniq }}
 {{- $policy := printf "etcdroll-hooks-%s" .Release.Namespace }}
 {{- range list "nodes" "policy" }}
@@ -15,7 +16,9 @@ spec:
   policyName: {{ $policy }}
   validationActions: [Deny]
   paramRef: {name: {{ quote . }}, parameterNotFoundAction: Deny}
-  matchResources: {objectSelector: {matchLabels: {etcdroll.dev/cronjob: {{ quote . }}}}}
+  matchResources:
+    {{- include "etcdroll.namespaceSelector" $ }}
+    objectSelector: {matchLabels: {etcdroll.dev/cronjob: {{ quote . }}}}
 {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -25,6 +28,7 @@ spec:
   policyName: {{ $policy }}
   validationActions: [Deny]
   matchResources:
+    {{- include "etcdroll.namespaceSelector" . }}
     objectSelector:
       matchExpressions:
       - {key: etcdroll.dev/job, operator: In, values: [before, after-each]}

@@ -1,14 +1,15 @@
 {{- /* The rights in each namespace with StatefulSets. Rights in all namespaces need ClusterRoles, which have no namespace. */}}
+{{- $new := include "etcdroll.newValues" . | fromJson }}
 {{- $all := has "*" .Values.namespaces }}
 {{- $cluster := ternary "Cluster" "" $all }}
 {{- $optional := dict }}
-{{- if or .Values.deletePods (get .Values "repairPods") }}
+{{- if or .Values.deletePods $new.repairPods }}
 {{- $_ := set $optional (ternary "etcdroll-pod-delete" "etcdroll-repair-pods" (.Values.deletePods | default false)) `{apiGroups: [""], resources: [pods], verbs: [delete]}` }}
 {{- end }}
 {{- if include "etcdroll.setCurrentRevision" . }}
 {{- $_ := set $optional "etcdroll-set-current-revision" `{apiGroups: [apps], resources: [statefulsets/status], verbs: [patch]}` }}
 {{- end }}
-{{- if get .Values "jobs" }}
+{{- if $new.jobs }}
 {{- $_ := set $optional "etcdroll-jobs" `{apiGroups: [batch], resources: [jobs], verbs: [create, get, delete]}
 - {apiGroups: [batch], resources: [cronjobs], verbs: [get]}
 - {apiGroups: [""], resources: [pods], verbs: [list]}
@@ -38,7 +39,7 @@ rules:
 - {apiGroups: [""], resources: [configmaps], verbs: [get]}
 - {apiGroups: [""], resources: [serviceaccounts], verbs: [get]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list]}
-- {apiGroups: [events.k8s.io], resources: [events], verbs: [create]}
+- {apiGroups: [{{ include "etcdroll.eventsGroup" (dict "root" $ "namespace" $namespace) }}], resources: [events], verbs: [create]}
 - {apiGroups: [""], resources: [events], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -5,7 +5,7 @@
   "knative" (printf "http://etcdroll-roll-fn.%s.svc.%s" .Release.Namespace $new.clusterDomain)
   "broker" (printf "http://broker-ingress.knative-eventing.svc.%s/%s/etcdroll" $new.clusterDomain .Release.Namespace)) $new.mode }}
 {{- $audience := ternary (printf "eventing.knative.dev/broker/%s/etcdroll" .Release.Namespace) "etcdroll-roll-fn" (eq $new.mode "broker") }}
-{{- $replicas := ternary (max 2 .Values.trigger.replicas) (int .Values.trigger.replicas) (.Values.evictions | default false) }}
+{{- $replicas := ternary (max 2 .Values.trigger.replicas) (int .Values.trigger.replicas) $new.evictions }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -34,7 +34,7 @@ spec:
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet # the resolver of the node does not know the sink
       {{- end }}
-      {{- if .Values.evictions }}
+      {{- if $new.evictions }}
       topologySpreadConstraints: # one trigger must be left while a node is drained
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -68,7 +68,7 @@ spec:
         - name: ETCDROLL_LISTEN
           value: ":{{ $new.metricsPort }}"
         {{- end }}
-        {{- if .Values.evictions }}
+        {{- if $new.evictions }}
         - name: ETCDROLL_LISTEN_EVICTIONS
           value: ":{{ $new.webhook.port }}"
         {{- end }}

@@ -211,7 +211,7 @@ func TestTheChartInstallsTheSameAsConfig(t *testing.T) {
 func TestTheChartHasTheLockPoliciesOfConfig(t *testing.T) {
 	for component, apis := range map[string][]string{"admission": nil, "lock-policy": {"admissionregistration.k8s.io/v1/MutatingAdmissionPolicy"}} {
 		c := load(t, chartDir)
-		values, err := chartutil.ToRenderValues(c, map[string]any{"lockPolicy": true, "namespaces": []any{"*"}},
+		values, err := chartutil.ToRenderValues(c, map[string]any{"lockPolicy": true, "functionChanges": false, "namespaces": []any{"*"}},
 			chartutil.ReleaseOptions{Namespace: "prod"}, &chartutil.Capabilities{APIVersions: apis})
 		must(t, err)
 		files, err := engine.Render(c, values)

@@ -143,7 +143,7 @@ func TestAnUpgradeWithTheDefaultsOfAnOlderChartInstallsTheSame(t *testing.T) {
 	}
 	for _, values := range []string{
 		``, `evictions: true`, `mode: knative`, `{mode: broker, monitoring: {enabled: true}}`, `{evictions: true, webhook: {port: 9443}}`,
-		`jobs: true`, `{jobs: true, cronJobs: [backup]}`,
+		`jobs: true`, `{jobs: true, cronJobs: [backup]}`, `{recommended: true, evictions: true}`,
 	} {
 		want, _, err := render(load(t, chartDir), values)
 		must(t, err)

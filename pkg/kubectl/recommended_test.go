@@ -1,0 +1,85 @@
+package kubectl
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	clienttesting "k8s.io/client-go/testing"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+)
+
+// recommendedInstallation has what the chart value recommended adds, except the variable or policy with this name.
+func recommendedInstallation(except string) []runtime.Object {
+	objects := installationIn("db")
+	variables := map[string]corev1.EnvVar{
+		"etcdroll-trigger": {Name: "ETCDROLL_LISTEN_EVICTIONS", Value: ":10250"}, "etcdroll-roll-fn": {Name: "ETCDROLL_REHEARSE", Value: "true"},
+	}
+	for _, object := range objects {
+		if d, ok := object.(*appsv1.Deployment); ok && variables[d.Name].Name != except {
+			d.Spec.Template.Spec.Containers = append(d.Spec.Template.Spec.Containers, corev1.Container{Env: []corev1.EnvVar{variables[d.Name]}})
+		}
+	}
+	for _, policy := range []string{"etcdroll-lock-db", "etcdroll-function-changes-db"} {
+		if policy != except {
+			objects = append(objects, validatingLock(policy, admissionv1.Deny)...)
+		}
+	}
+	return objects
+}
+
+func TestAdoptAndDoctorSayInOneLineWhatIsOff(t *testing.T) {
+	for lacking, want := range map[string]string{
+		"nothing": "", "delete pods/": "repairPods", "create jobs/": "jobs", "etcdroll-lock-db": "lockPolicy",
+		"etcdroll-function-changes-db": "functionChanges", "ETCDROLL_LISTEN_EVICTIONS": "evictions", "ETCDROLL_REHEARSE": "rehearse by default",
+	} {
+		for _, command := range []string{"adopt etcd", "doctor"} {
+			cluster := newTestCluster(append(withPods(unmanagedStatefulSet(), oldRevision), recommendedInstallation(lacking)...)...)
+			setRollFnRights(cluster, granted)
+			denyRollFn(cluster, lacking)
+			_, findings := findingsOf(t, cluster, strings.Fields(command)...)
+			got := ""
+			if i := slices.IndexFunc(findings, func(f check.Finding) bool { return f.Code == "ProtectionsOff" }); i >= 0 {
+				got = strings.TrimPrefix(findings[i].What, "these protections are off: ")
+			}
+			if got != want {
+				t.Errorf("%s without %s: %q is off, want %q", command, lacking, got, want)
+			}
+		}
+	}
+}
+
+func TestPlanKnowsThatTheInstallationRehearses(t *testing.T) {
+	for except, want := range map[string]bool{"": true, "ETCDROLL_REHEARSE": false} {
+		cluster := newTestCluster(append(withPods(newStatefulSet(changeTemplate), oldRevision), recommendedInstallation(except)...)...)
+		cluster.run(t, "plan", "etcd")
+		if out := cluster.out.String(); strings.Contains(out, "a rehearsal before each member") != want {
+			t.Errorf("without %q:\n%s", except, out)
+		}
+	}
+}
+
+func TestDoctorFindsAnInstallationElsewhere(t *testing.T) {
+	_, findings := findingsOf(t, newTestCluster(installationIn("prod")...), "doctor")
+	found := wantFinding(t, findings, "NotInstalled")
+	if !strings.Contains(found.Remedy, "kubectl etcdroll doctor -n prod") || found.Commands[0] != "make install NAMESPACE=db" {
+		t.Errorf("%+v", found)
+	}
+}
+
+func TestDoctorAcceptsEventsOfTheCoreGroup(t *testing.T) {
+	cluster := doctorCluster(nil)
+	cluster.client.PrependReactor("create", "localsubjectaccessreviews", func(a clienttesting.Action) (bool, runtime.Object, error) {
+		asked := a.(clienttesting.CreateAction).GetObject().(*authorizationv1.LocalSubjectAccessReview).Spec.ResourceAttributes
+		return asked.Group == "events.k8s.io", &authorizationv1.LocalSubjectAccessReview{}, nil
+	})
+	if code, _ := cluster.run(t, "doctor"); code != 0 {
+		t.Error(cluster.out.String())
+	}
+}
