@@ -10,11 +10,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
 
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -32,11 +33,6 @@ type memberClient struct {
 	token       string // from the login; "" without one
 
 	hasSentCall atomic.Bool // at least one call was sent over the connection
-
-	maintenance clientv3.Maintenance
-	cluster     clientv3.Cluster
-	kv          clientv3.KV
-	auth        clientv3.Auth
 }
 
 // newClient makes a client for one member, without clientv3.New, whose client may send a call to another
@@ -53,13 +49,7 @@ func newClient(e etcd.Endpoint, credentials etcd.Credentials, timeout time.Durat
 	if err != nil {
 		return nil, &Failure{Problem: guard.OtherProblem, Call: "connect", Text: err.Error(), cause: err}
 	}
-	return &memberClient{
-		endpoint: e, credentials: credentials, timeout: timeout, conn: conn, state: state,
-		maintenance: clientv3.NewMaintenanceFromMaintenanceClient(etcdserverpb.NewMaintenanceClient(conn), nil),
-		cluster:     clientv3.NewClusterFromClusterClient(etcdserverpb.NewClusterClient(conn), nil),
-		kv:          clientv3.NewKVFromKVClient(etcdserverpb.NewKVClient(conn), nil),
-		auth:        clientv3.NewAuthFromAuthClient(etcdserverpb.NewAuthClient(conn), nil),
-	}, nil
+	return &memberClient{endpoint: e, credentials: credentials, timeout: timeout, conn: conn, state: state}, nil
 }
 
 // close closes the connection. Calls that still use it fail.
@@ -89,24 +79,26 @@ func authorityOf(e etcd.Endpoint) string {
 
 // call makes one call to the member, with the client's timeout and token. name is the name of
 // the call in etcd's API, for messages.
-func call[R any](ctx context.Context, c *memberClient, name string, ask func(context.Context) (R, error)) (R, *Failure) {
-	var none R
+func call[Request, Response any](ctx context.Context, c *memberClient, name string,
+	method func(context.Context, Request, ...grpc.CallOption) (*Response, error), request Request,
+) (*Response, *Failure) {
 	if err := ctx.Err(); err != nil {
-		return none, c.notAsked(name, err)
+		return nil, c.notAsked(name, err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	if c.token != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, c.token)
 	}
-	ctx, sent := watchSending(ctx) // if the call is never sent, the state of the connection explains why
+	var receiver peer.Peer // gRPC fills it only if it has sent the call
 	start := time.Now()
-	answer, err := ask(ctx)
-	if sent.Load() {
+	answer, err := method(ctx, request, grpc.Peer(&receiver))
+	sent := receiver.Addr != nil // otherwise the state of the connection explains the failure
+	if sent {
 		c.hasSentCall.Store(true) // so a later timeout is not explained as a missing connection
 	}
 	if err != nil {
-		return none, c.explainError(name, time.Since(start), sent.Load(), err)
+		return nil, c.explainError(name, time.Since(start), sent, clientv3.ContextError(ctx, err))
 	}
 	return answer, nil
 }
@@ -120,9 +112,8 @@ func (c *memberClient) logIn(ctx context.Context) (enabled guard.Answer, failure
 	if c.credentials.Password == "" {
 		return guard.Unknown, nil
 	}
-	answer, failure := call(ctx, c, authenticate, func(ctx context.Context) (*clientv3.AuthenticateResponse, error) {
-		return c.auth.Authenticate(ctx, c.credentials.User, c.credentials.Password)
-	})
+	answer, failure := call(ctx, c, authenticate, pb.NewAuthClient(c.conn).Authenticate,
+		&pb.AuthenticateRequest{Name: c.credentials.User, Password: c.credentials.Password})
 	switch {
 	case failure == nil:
 		c.token = answer.Token
@@ -136,10 +127,8 @@ func (c *memberClient) logIn(ctx context.Context) (enabled guard.Answer, failure
 }
 
 // status asks the member for its own state, which needs no quorum.
-func (c *memberClient) status(ctx context.Context) (*clientv3.StatusResponse, *Failure) {
-	answer, failure := call(ctx, c, "Status", func(ctx context.Context) (*clientv3.StatusResponse, error) {
-		return c.maintenance.Status(ctx, c.endpoint.Address)
-	})
+func (c *memberClient) status(ctx context.Context) (*pb.StatusResponse, *Failure) {
+	answer, failure := call(ctx, c, "Status", pb.NewMaintenanceClient(c.conn).Status, &pb.StatusRequest{})
 	if failure == nil && guard.ParseVersion(answer.Version).Before(guard.Version{Major: 3, Minor: 4}) {
 		answer.RaftAppliedIndex = answer.RaftIndex // these versions report only the applied index, under this name
 	}
@@ -149,9 +138,7 @@ func (c *memberClient) status(ctx context.Context) (*clientv3.StatusResponse, *F
 // peers returns the member list of this member. The read is serializable, so this member
 // answers it alone, and even without a quorum.
 func (c *memberClient) peers(ctx context.Context) ([]guard.Peer, *Failure) {
-	answer, failure := call(ctx, c, "MemberList", func(ctx context.Context) (*clientv3.MemberListResponse, error) {
-		return c.cluster.MemberList(ctx, clientv3.WithSerializable())
-	})
+	answer, failure := call(ctx, c, "MemberList", pb.NewClusterClient(c.conn).MemberList, &pb.MemberListRequest{Linearizable: false})
 	if failure != nil {
 		return nil, failure
 	}
@@ -170,9 +157,7 @@ const readKey = "etcdroll"
 // a login, this error can also mean that the name in the client certificate is not an etcd
 // user. Then isUser decides.
 func (c *memberClient) read(ctx context.Context) (guard.Answer, *Failure) {
-	_, failure := call(ctx, c, "Range", func(ctx context.Context) (*clientv3.GetResponse, error) {
-		return c.kv.Get(ctx, readKey, clientv3.WithCountOnly())
-	})
+	_, failure := call(ctx, c, "Range", pb.NewKVClient(c.conn).Range, &pb.RangeRequest{Key: []byte(readKey), CountOnly: true})
 	switch {
 	case failure == nil:
 		return guard.Yes, nil
@@ -187,9 +172,7 @@ func (c *memberClient) read(ctx context.Context) (guard.Answer, *Failure) {
 // isUser says whether a denied read was made by an etcd user, because only then does it prove a quorum. It asks
 // for the list of users: the error "permission denied" means that the name in our client certificate is a user.
 func (c *memberClient) isUser(ctx context.Context) (guard.Answer, *Failure) {
-	_, failure := call(ctx, c, "UserList", func(ctx context.Context) (*clientv3.AuthUserListResponse, error) {
-		return c.auth.UserList(ctx)
-	})
+	_, failure := call(ctx, c, "UserList", pb.NewAuthClient(c.conn).UserList, &pb.AuthUserListRequest{})
 	if failure == nil || failure.Problem == guard.PermissionDenied {
 		return guard.Yes, nil
 	}
@@ -198,9 +181,7 @@ func (c *memberClient) isUser(ctx context.Context) (guard.Answer, *Failure) {
 
 // alarms returns the alarms of the whole cluster.
 func (c *memberClient) alarms(ctx context.Context) ([]guard.Alarm, *Failure) {
-	answer, failure := call(ctx, c, "Alarm", func(ctx context.Context) (*clientv3.AlarmResponse, error) {
-		return c.maintenance.AlarmList(ctx)
-	})
+	answer, failure := call(ctx, c, "Alarm", pb.NewMaintenanceClient(c.conn).Alarm, &pb.AlarmRequest{Action: pb.AlarmRequest_GET})
 	if failure != nil {
 		return nil, failure
 	}
@@ -213,11 +194,11 @@ func (c *memberClient) alarms(ctx context.Context) ([]guard.Alarm, *Failure) {
 }
 
 // alarmKind returns the kind of the alarm, and its name for messages.
-func alarmKind(t etcdserverpb.AlarmType) (guard.AlarmKind, string) {
+func alarmKind(t pb.AlarmType) (guard.AlarmKind, string) {
 	switch t {
-	case etcdserverpb.AlarmType_NOSPACE:
+	case pb.AlarmType_NOSPACE:
 		return guard.AlarmNoSpace, t.String()
-	case etcdserverpb.AlarmType_CORRUPT:
+	case pb.AlarmType_CORRUPT:
 		return guard.AlarmCorrupt, t.String()
 	}
 	return guard.AlarmOther, fmt.Sprintf("unknown alarm type %d", t)
@@ -227,9 +208,7 @@ func alarmKind(t etcdserverpb.AlarmType) (guard.AlarmKind, string) {
 // must not call AuthStatus, which adds an entry to the raft log: members before 3.5 end with a panic when they
 // read this entry, also after each restart.
 func (c *memberClient) authEnabled(ctx context.Context) guard.Answer {
-	_, failure := call(ctx, c, authenticate, func(ctx context.Context) (*clientv3.AuthenticateResponse, error) {
-		return c.auth.Authenticate(ctx, "", "")
-	})
+	_, failure := call(ctx, c, authenticate, pb.NewAuthClient(c.conn).Authenticate, &pb.AuthenticateRequest{})
 	switch {
 	case failure != nil && errors.Is(failure, rpctypes.ErrAuthNotEnabled):
 		return guard.No

@@ -5,14 +5,12 @@ import (
 	"errors"
 	"net"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
-	"google.golang.org/grpc/stats"
 )
 
 // connectionState remembers why a connection failed. gRPC reports the reason only as a text,
@@ -65,7 +63,6 @@ func (s *connectionState) dialOptions(e etcd.Endpoint) []grpc.DialOption {
 		grpc.WithAuthority(authorityOf(e)),
 		grpc.WithDisableServiceConfig(), // a service config could make gRPC repeat a call, and so move the leader twice
 		grpc.WithDisableRetry(),
-		grpc.WithStatsHandler(sentDetector{}),
 	}
 }
 
@@ -128,37 +125,3 @@ func isAlert(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "remote error"
 }
-
-// sentDetector notices when gRPC sends a call. If a call fails before that, it certainly had no
-// effect on the member.
-type sentDetector struct{}
-
-// sentKey is the context key under which sentDetector finds the flag that it must set.
-type sentKey struct{}
-
-// watchSending returns a context for one call, and a flag that becomes true when the call is sent. A call
-// that failed without being sent has certainly changed nothing on the member.
-func watchSending(ctx context.Context) (context.Context, *atomic.Bool) {
-	sent := new(atomic.Bool)
-	return context.WithValue(ctx, sentKey{}, sent), sent
-}
-
-// HandleRPC is called by gRPC at each stage of a call. It notes that the headers were sent: from then on, the
-// member may carry out the call, even if its answer never arrives.
-func (sentDetector) HandleRPC(ctx context.Context, s stats.RPCStats) {
-	if _, isSent := s.(*stats.OutHeader); !isSent {
-		return
-	}
-	if sent, ok := ctx.Value(sentKey{}).(*atomic.Bool); ok {
-		sent.Store(true)
-	}
-}
-
-// TagRPC does nothing, but gRPC demands this method.
-func (sentDetector) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
-
-// TagConn does nothing, but gRPC demands this method.
-func (sentDetector) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
-
-// HandleConn does nothing, but gRPC demands this method.
-func (sentDetector) HandleConn(context.Context, stats.ConnStats) {}

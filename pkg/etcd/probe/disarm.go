@@ -3,8 +3,7 @@ package probe
 import (
 	"context"
 
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -13,7 +12,7 @@ import (
 // DisarmNoSpace asks the member at the endpoint to disarm the NOSPACE alarm that the member with the ID
 // raisedBy has raised. It needs a quorum. It is no error if the alarm is gone already.
 //
-// The request always names the type, because without one etcd's client disarms all alarms, also CORRUPT.
+// The request always names the type, so that it never disarms CORRUPT.
 func (p Prober) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, credentials etcd.Credentials, raisedBy guard.ID) error {
 	client, failure := newClient(e, credentials, p.withDefaults().CallTimeout)
 	if failure != nil {
@@ -23,10 +22,8 @@ func (p Prober) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, credentials 
 	if _, failure := client.logIn(ctx); failure != nil {
 		return failure
 	}
-	alarm := &clientv3.AlarmMember{MemberID: uint64(raisedBy), Alarm: etcdserverpb.AlarmType_NOSPACE}
-	_, failure = call(ctx, client, "Alarm", func(ctx context.Context) (*clientv3.AlarmResponse, error) {
-		return client.maintenance.AlarmDisarm(ctx, alarm)
-	})
+	request := &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(raisedBy), Alarm: pb.AlarmType_NOSPACE}
+	_, failure = call(ctx, client, "Alarm", pb.NewMaintenanceClient(client.conn).Alarm, request)
 	if failure != nil {
 		return failure
 	}

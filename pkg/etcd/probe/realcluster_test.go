@@ -14,6 +14,10 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -212,8 +216,15 @@ func leaderOf(t *testing.T, r etcd.Reading) int {
 	return i
 }
 
+type adminClient struct {
+	conn    *grpc.ClientConn
+	cluster clientv3.Cluster
+	kv      clientv3.KV
+	auth    clientv3.Auth
+}
+
 // newAdminClient returns a client with which the test can change the cluster.
-func (c *realCluster) newAdminClient(t *testing.T, credentials etcd.Credentials) *memberClient {
+func (c *realCluster) newAdminClient(t *testing.T, credentials etcd.Credentials) adminClient {
 	t.Helper()
 	client, failure := newClient(c.endpoints[0], credentials, 10*time.Second)
 	if failure != nil {
@@ -223,7 +234,12 @@ func (c *realCluster) newAdminClient(t *testing.T, credentials etcd.Credentials)
 	if _, failure := client.logIn(t.Context()); failure != nil {
 		t.Fatal(failure)
 	}
-	return client
+	return adminClient{
+		conn:    client.conn,
+		cluster: clientv3.NewClusterFromClusterClient(pb.NewClusterClient(client.conn), nil),
+		kv:      clientv3.NewKVFromKVClient(pb.NewKVClient(client.conn), nil),
+		auth:    clientv3.NewAuthFromAuthClient(pb.NewAuthClient(client.conn), nil),
+	}
 }
 
 func mustSucceed(t *testing.T, err error) {

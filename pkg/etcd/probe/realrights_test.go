@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -37,9 +37,7 @@ var documentedCalls = []struct {
 		return f
 	}},
 	{"MoveLeader", func(ctx context.Context, client *memberClient, newLeader uint64) *Failure {
-		_, f := call(ctx, client, "MoveLeader", func(ctx context.Context) (*clientv3.MoveLeaderResponse, error) {
-			return client.maintenance.MoveLeader(ctx, newLeader)
-		})
+		_, f := call(ctx, client, "MoveLeader", pb.NewMaintenanceClient(client.conn).MoveLeader, &pb.MoveLeaderRequest{TargetID: newLeader})
 		return f
 	}},
 }

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -171,7 +171,7 @@ func (s *session) readLastStatus(ctx context.Context) {
 
 // lastStatus asks for Status again at the end of the probe, because the leader may have changed meanwhile. If the
 // member has never answered, lastStatus opens a new connection, because gRPC would only repeat the old error.
-func (s *session) lastStatus(ctx context.Context) (*clientv3.StatusResponse, *Failure) {
+func (s *session) lastStatus(ctx context.Context) (*pb.StatusResponse, *Failure) {
 	hasAnswered := s.identified || credentialsRefused(s.statusFailure)
 	if hasAnswered {
 		return s.client.status(ctx)
@@ -185,12 +185,12 @@ func (s *session) lastStatus(ctx context.Context) (*clientv3.StatusResponse, *Fa
 }
 
 // toSample returns the progress that Status reports.
-func toSample(s *clientv3.StatusResponse) guard.Sample {
+func toSample(s *pb.StatusResponse) guard.Sample {
 	return guard.Sample{Applied: s.RaftAppliedIndex, Revision: s.Header.GetRevision()}
 }
 
 // storeStatus stores what Status says about the member.
-func (s *session) storeStatus(status *clientv3.StatusResponse) {
+func (s *session) storeStatus(status *pb.StatusResponse) {
 	m := &s.member
 	m.Reached = true
 	m.ID, m.Cluster = guard.ID(status.Header.GetMemberId()), guard.ID(status.Header.GetClusterId())

@@ -3,7 +3,7 @@ package probe
 import (
 	"context"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -25,9 +25,7 @@ func (p Prober) MoveLeader(ctx context.Context, leader etcd.Endpoint, credential
 		return failure
 	}
 	client.timeout = p.MoveTimeout // the leader answers only after the move, which may take longer than other calls
-	_, failure = call(ctx, client, "MoveLeader", func(ctx context.Context) (*clientv3.MoveLeaderResponse, error) {
-		return client.maintenance.MoveLeader(ctx, uint64(to))
-	})
+	_, failure = call(ctx, client, "MoveLeader", pb.NewMaintenanceClient(client.conn).MoveLeader, &pb.MoveLeaderRequest{TargetID: uint64(to)})
 	if failure != nil {
 		return failure
 	}
