@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -42,13 +43,9 @@ var credentialErrors = []error{
 // isUnauthenticated says that etcd does not accept the credentials. Some 3.5 versions return
 // these errors only as texts.
 func isUnauthenticated(err error) bool {
-	for _, known := range credentialErrors {
-		if errors.Is(err, known) {
-			return true
-		}
-	}
 	text := err.Error()
-	return status.Code(err) == codes.Unauthenticated ||
+	return slices.ContainsFunc(credentialErrors, func(known error) bool { return errors.Is(err, known) }) ||
+		status.Code(err) == codes.Unauthenticated ||
 		strings.Contains(text, "auth: user name is empty") || strings.Contains(text, "auth: invalid auth token")
 }
 
@@ -178,11 +175,9 @@ func dialErrorText(address string, cause error) string {
 func (c *memberClient) explainHandshake(cause error) (guard.Problem, string) {
 	refused := fmt.Sprintf("certificate of %s at %s refused", serverName(c.endpoint), c.endpoint.Address)
 	var (
-		invalid       x509.CertificateInvalidError
-		unknownIssuer x509.UnknownAuthorityError
-		wrongName     x509.HostnameError
-		notTLS        tls.RecordHeaderError
-		other         *tls.CertificateVerificationError
+		invalid   x509.CertificateInvalidError
+		wrongName x509.HostnameError
+		other     *tls.CertificateVerificationError
 	)
 	switch {
 	case isAlert(cause):
@@ -190,13 +185,13 @@ func (c *memberClient) explainHandshake(cause error) (guard.Problem, string) {
 		return guard.CertificateRefused, fmt.Sprintf("%s refused our client certificate: %s; set tls.secretName to the Secret with a certificate that etcd accepts from clients", c.endpoint.Address, alert)
 	case errors.As(cause, &invalid) && invalid.Reason == x509.Expired:
 		return guard.CertificateRefused, refused + ": " + whyInvalid(invalid.Cert)
-	case errors.As(cause, &unknownIssuer):
+	case errors.As(cause, new(x509.UnknownAuthorityError)):
 		return guard.CertificateRefused, refused + ": signed by an unknown authority"
 	case errors.As(cause, &wrongName):
 		return guard.CertificateRefused, refused + ": name mismatch, " + strings.TrimPrefix(wrongName.Error(), "x509: ") + "; set tls.serverName to a name in the certificate"
 	case errors.As(cause, &other):
 		return guard.CertificateRefused, refused + ": " + strings.TrimPrefix(other.Err.Error(), "x509: ")
-	case errors.As(cause, &notTLS):
+	case errors.As(cause, new(tls.RecordHeaderError)):
 		return guard.OtherProblem, c.endpoint.Address + " does not speak TLS; if etcd serves plain HTTP, set tls.enabled to false"
 	case errors.Is(cause, io.EOF), errors.Is(cause, syscall.ECONNRESET): // etcd closes a connection whose protocol it does not know
 		return guard.Unreachable, c.endpoint.Address + " closed the connection in the TLS handshake; if etcd serves plain HTTP, set tls.enabled to false"

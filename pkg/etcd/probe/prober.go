@@ -73,11 +73,11 @@ func (p Prober) Probe(ctx context.Context, endpoints []etcd.Endpoint, credential
 // askInParallel runs the second step of Probe: the calls that need the answers of the first step, such as
 // who leads. All calls run at the same time, and store their results in different fields.
 func (p Prober) askInParallel(ctx context.Context, sessions []*session, r *etcd.Reading) {
-	answering := leaderFirst(sessions)
-	var clusterCalls sync.WaitGroup // their answers are the same for all members, so one member is asked
+	answering := leaderFirst(sessions) // a member that did not even answer Status is not asked
+	var clusterCalls sync.WaitGroup    // their answers are the same for all members, so one member is asked
 	clusterCalls.Go(func() { r.AlarmsRead, r.Alarms = readAlarms(ctx, answering) })
 	clusterCalls.Go(func() { r.Auth = readAuth(ctx, sessions, answering) })
-	askAll(sessions, func(s *session) {
+	askAll(answering, func(s *session) {
 		var memberCalls sync.WaitGroup
 		memberCalls.Go(func() { s.catchUp(ctx, r.Commit, p) })
 		memberCalls.Go(func() { s.listPeers(ctx) })
@@ -95,9 +95,7 @@ func leaderCommit(sessions []*session) uint64 {
 	for _, s := range sessions {
 		m := s.member
 		switch {
-		case !s.identified:
-			continue
-		case m.Leader == 0: // it has lost its peers; the gates decide whether that matters
+		case m.Leader == 0: // it has not answered, or has lost its peers; the gates decide whether that matters
 			continue
 		case leader != 0 && m.Leader != leader:
 			return 0

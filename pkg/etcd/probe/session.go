@@ -83,12 +83,9 @@ func (s *session) identify(ctx context.Context) {
 	s.storeStatus(status)
 }
 
-// listPeers asks for the member list, because all members must list the same ones before a pod is replaced. It
-// skips a member that did not even answer Status.
+// listPeers asks for the member list, because all members must list the same ones before a pod is replaced.
 func (s *session) listPeers(ctx context.Context) {
-	if s.identified {
-		s.member.Peers, s.peersFailure = s.client.peers(ctx)
-	}
+	s.member.Peers, s.peersFailure = s.client.peers(ctx)
 }
 
 // askMetrics asks for the active peers and the snapshots. A failure is not the member's fault, because etcd
@@ -96,10 +93,8 @@ func (s *session) listPeers(ctx context.Context) {
 func (s *session) askMetrics(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
 	defer cancel()
-	if s.identified {
-		m := readMetrics(ctx, s.endpoint, s.member.ID)
-		s.member.ActivePeers, s.member.MadeSnapshot = m.activePeers, m.madeSnapshot
-	}
+	m := readMetrics(ctx, s.endpoint, s.member.ID)
+	s.member.ActivePeers, s.member.MadeSnapshot = m.activePeers, m.madeSnapshot
 }
 
 // credentialsRefused says that etcd does not accept the credentials, or that the user lacks a
@@ -111,9 +106,6 @@ func credentialsRefused(f *Failure) bool {
 // checkRead makes a linearizable read, which succeeds only with a quorum. After a failed login, it reports No without
 // a read. With a valid client certificate, the read could succeed and hide the wrong password.
 func (s *session) checkRead(ctx context.Context) {
-	if !s.identified {
-		return
-	}
 	if s.loginFailure != nil {
 		s.member.Read = guard.No
 		return
@@ -127,9 +119,6 @@ func (s *session) checkRead(ctx context.Context) {
 // does not wait if the member is too far behind. It stores nothing: readLastStatus reads the
 // progress afterwards.
 func (s *session) catchUp(ctx context.Context, commit uint64, p Prober) {
-	if !s.identified {
-		return
-	}
 	ctx, cancel := context.WithTimeout(ctx, p.CatchUpWindow)
 	defer cancel()
 	applied := s.member.First.Applied
