@@ -129,8 +129,7 @@ func describeChanging(variable string) string {
 // deleted.
 func isPersistent(set *appsv1.StatefulSet, name string) bool {
 	volume := volumeNamed(&set.Spec.Template.Spec, name)
-	return volume != nil && volume.PersistentVolumeClaim != nil ||
-		slices.ContainsFunc(set.Spec.VolumeClaimTemplates, func(c corev1.PersistentVolumeClaim) bool { return c.Name == name })
+	return volume != nil && volume.PersistentVolumeClaim != nil || hasClaimTemplate(set, name)
 }
 
 // mayKeepData reports whether the container mounts a persistent volume or a directory of the node.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 )
@@ -53,8 +54,8 @@ func (pod Start) SecretOrConfigMapOf(c *corev1.Container, file string) (KeyRef, 
 	return KeyRef{}, fmt.Errorf("lies on volume %s, which has no Secret or ConfigMap for %s", mount.Name, inVolume)
 }
 
-// projection is a Secret or ConfigMap that a volume shows as files. If items is empty, the
-// files have the names of the keys.
+// projection is a Secret or ConfigMap that a pod sees as files or as variables. If items is empty, it sees all keys
+// under their own names.
 type projection struct {
 	kind, name string
 	items      []corev1.KeyToPath
@@ -90,6 +91,28 @@ func projections(v *corev1.Volume) []projection {
 		}
 	}
 	return append(withItems, others...)
+}
+
+// variableSources lists the Secrets and ConfigMaps from which a container gets variables.
+func variableSources(c corev1.Container) (list []projection) {
+	for _, from := range c.EnvFrom {
+		if r := from.SecretRef; r != nil {
+			list = append(list, projection{"Secret", r.Name, nil, r.Optional})
+		}
+		if r := from.ConfigMapRef; r != nil {
+			list = append(list, projection{"ConfigMap", r.Name, nil, r.Optional})
+		}
+	}
+	for _, e := range c.Env {
+		from := ptr.Deref(e.ValueFrom, corev1.EnvVarSource{})
+		if r := from.SecretKeyRef; r != nil {
+			list = append(list, projection{"Secret", r.Name, []corev1.KeyToPath{{Key: r.Key}}, r.Optional})
+		}
+		if r := from.ConfigMapKeyRef; r != nil {
+			list = append(list, projection{"ConfigMap", r.Name, []corev1.KeyToPath{{Key: r.Key}}, r.Optional})
+		}
+	}
+	return list
 }
 
 // keyOf finds the key of a Secret or ConfigMap that a volume shows as this file, because etcdroll reads the object and
@@ -128,33 +151,17 @@ func volumeNamed(spec *corev1.PodSpec, name string) *corev1.Volume {
 // environment variables. etcdroll reads these ConfigMaps, and may use these Secrets. kind says which
 // of the two to return.
 func UsedObjects(kind string, spec *corev1.PodSpec) []string {
-	var names []string
-	add := func(objectKind, name string) {
-		if objectKind == kind && name != "" && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
+	var used []projection
 	for i := range spec.Volumes {
-		for _, p := range projections(&spec.Volumes[i]) {
-			add(p.kind, p.name)
-		}
+		used = append(used, projections(&spec.Volumes[i])...)
 	}
 	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
-		for _, from := range c.EnvFrom {
-			if from.SecretRef != nil {
-				add("Secret", from.SecretRef.Name)
-			}
-			if from.ConfigMapRef != nil {
-				add("ConfigMap", from.ConfigMapRef.Name)
-			}
-		}
-		for _, e := range c.Env {
-			if e.ValueFrom != nil && e.ValueFrom.SecretKeyRef != nil {
-				add("Secret", e.ValueFrom.SecretKeyRef.Name)
-			}
-			if e.ValueFrom != nil && e.ValueFrom.ConfigMapKeyRef != nil {
-				add("ConfigMap", e.ValueFrom.ConfigMapKeyRef.Name)
-			}
+		used = append(used, variableSources(c)...)
+	}
+	var names []string
+	for _, p := range used {
+		if p.kind == kind && p.name != "" && !slices.Contains(names, p.name) {
+			names = append(names, p.name)
 		}
 	}
 	return names

@@ -143,18 +143,12 @@ func expandWithin(text string, env map[string]string, room *int) string {
 	var out strings.Builder
 	afterLastEnd := len(text) - 1 - strings.LastIndexByte(text, ')')
 	for {
-		dollar := strings.IndexByte(text, '$')
-		if dollar < 0 || dollar == len(text)-1 {
-			out.WriteString(text)
-			return out.String()
-		}
-		out.WriteString(text[:dollar])
-		rest := text[dollar+1:]
+		before, rest, found := strings.Cut(text, "$")
+		out.WriteString(before)
 		switch {
-		case rest[0] == '$':
-			out.WriteByte('$')
-			text = rest[1:]
-		case rest[0] == '(' && len(rest) > afterLastEnd:
+		case !found:
+			return out.String()
+		case strings.HasPrefix(rest, "(") && len(rest) > afterLastEnd:
 			end := strings.IndexByte(rest, ')')
 			if value, known := env[rest[1:end]]; len(value) > *room {
 				out.WriteString(script.TooLong)
@@ -165,9 +159,9 @@ func expandWithin(text string, env map[string]string, room *int) string {
 				out.WriteString("$" + rest[:end+1])
 			}
 			text = rest[end+1:]
-		default:
+		default: // $$, or a $ that begins no variable
 			out.WriteByte('$')
-			text = rest
+			text = strings.TrimPrefix(rest, "$")
 		}
 	}
 }

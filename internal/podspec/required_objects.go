@@ -26,22 +26,8 @@ func RequiredObjects(spec *corev1.PodSpec) []KeyRef {
 	add("PriorityClass", spec.PriorityClassName, nil)
 	add("RuntimeClass", ptr.Deref(spec.RuntimeClassName, ""), nil)
 	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
-		for _, from := range c.EnvFrom {
-			if r := from.SecretRef; r != nil {
-				add("Secret", r.Name, r.Optional)
-			}
-			if r := from.ConfigMapRef; r != nil {
-				add("ConfigMap", r.Name, r.Optional)
-			}
-		}
-		for _, e := range c.Env {
-			from := ptr.Deref(e.ValueFrom, corev1.EnvVarSource{})
-			if r := from.SecretKeyRef; r != nil {
-				add("Secret", r.Name, r.Optional, corev1.KeyToPath{Key: r.Key})
-			}
-			if r := from.ConfigMapKeyRef; r != nil {
-				add("ConfigMap", r.Name, r.Optional, corev1.KeyToPath{Key: r.Key})
-			}
+		for _, p := range variableSources(c) {
+			add(p.kind, p.name, p.optional, p.items...)
 		}
 		for _, mount := range c.VolumeMounts { // the kubelet ignores a volume that nothing mounts
 			v := ptr.Deref(volumeNamed(spec, mount.Name), corev1.Volume{})

@@ -101,24 +101,24 @@ func (pod Start) scriptsAtRestart(dataDir func() volumePath) iter.Seq[startScrip
 
 // membershipRisks finds settings that separate a member from the others when it restarts: it would form a new cluster,
 // or the others would not know its new address.
-func (pod Start) membershipRisks(set *appsv1.StatefulSet, etcd Process) (risks []guard.Risk) {
+func (pod Start) membershipRisks(set *appsv1.StatefulSet, etcd Process) (risks []scriptRisk) {
 	if Replicas(set) < 2 {
 		return nil
 	}
 	value, from := etcd.Setting("force-new-cluster")
 	if forced, _ := strconv.ParseBool(value); forced {
-		risks = append(risks, guard.Risk{Kind: kindForceNewCluster, What: fmt.Sprintf("each member that restarts forms a cluster of its own (%s)", from), Remedy: "remove this setting"})
+		risks = append(risks, scriptRisk{Risk: guard.Risk{Kind: kindForceNewCluster, What: fmt.Sprintf("each member that restarts forms a cluster of its own (%s)", from), Remedy: "remove this setting"}})
 	}
 	peers, from := etcd.Setting("initial-cluster")
 	if service, _ := etcd.Setting("discovery"); service != "" { // each member then announces its own address
 		peers, from = etcd.Setting("initial-advertise-peer-urls")
 	}
 	if variable := variableChangedByRestart(set, etcd.Container, peers); variable != "" && !pod.updatesPeerAddress(etcd) {
-		risks = append(risks, guard.Risk{
+		risks = append(risks, scriptRisk{Risk: guard.Risk{
 			Kind:   kindPeerAddress,
 			What:   fmt.Sprintf("the other members no longer find a member that restarts, because its peer address contains %s (%s)", describeChanging(variable), from),
 			Remedy: "use the DNS names of the pods, and correct the existing members with etcdctl member update",
-		})
+		}})
 	}
 	return risks
 }

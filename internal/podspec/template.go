@@ -29,14 +29,11 @@ func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 	}
 	processes := firstPod.etcdProcesses()
 	etcd := firstPod.mainEtcd(processes)
-	var atStop, ofSettings, atStart []scriptRisk
+	var atStop, atStart []scriptRisk
 	for _, pod := range pods {
 		atStop, atStart = append(atStop, pod.risksAtStop()...), append(atStart, pod.risksAtStart()...)
 	}
-	for _, risk := range firstPod.membershipRisks(set, etcd) {
-		ofSettings = append(ofSettings, scriptRisk{Risk: risk})
-	}
-	for _, risk := range sumUpRisks(slices.Concat(atStop, ofSettings, atStart)) {
+	for _, risk := range sumUpRisks(slices.Concat(atStop, firstPod.membershipRisks(set, etcd), atStart)) {
 		t.SetRisk(risk)
 	}
 	if etcd.Container == nil {
