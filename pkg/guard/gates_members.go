@@ -223,11 +223,10 @@ func leaderAgreed(s Snapshot, p Plan) Finding {
 // caused by moving the leader.
 func noRecentElection(s Snapshot, _ Plan) Finding {
 	threshold := "none for " + s.Limits.NoElectionFor.String()
-	at := s.Baseline.UnplannedAt
-	if at.IsZero() {
+	if s.Baseline.UnplannedAt.IsZero() {
 		return pass("no unexplained election seen", threshold)
 	}
-	age := max(0, s.Now.Sub(at))
+	age := max(0, s.Now.Sub(s.Baseline.UnplannedAt))
 	measured := fmt.Sprintf("unexplained election %s ago", age.Truncate(time.Second))
 	if age < s.Limits.NoElectionFor {
 		return fail(measured, threshold)

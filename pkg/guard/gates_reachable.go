@@ -37,13 +37,6 @@ type Name struct {
 	Address string // the other address
 }
 
-func (d DNS) name(i int) Name {
-	if i < 0 || i >= len(d.Names) {
-		return Name{}
-	}
-	return d.Names[i]
-}
-
 // dnsCache is how long clients and peers may still use an old answer, and how etcdroll knows this.
 func dnsCache(s Snapshot) (time.Duration, string) {
 	if s.Limits.DNSCache > 0 {
@@ -136,7 +129,7 @@ func nameObstacles(s Snapshot, staying []int) []obstacle {
 	dnsWorks := slices.ContainsFunc(s.DNS.Names, func(n Name) bool { return n.Current != Unknown })
 	var list []obstacle
 	for _, i := range staying {
-		switch pod, name := s.Set.PodName(i), s.DNS.name(i); {
+		switch pod, name := s.Set.PodName(i), at(s.DNS.Names, i); {
 		case !nameSettled(s, i):
 			list = append(list, obstacle{fault: fault{fmt.Sprintf("DNS caches may have the old address of %s until it has been Ready for %s (%s)", pod, cache, source), podSet(i)}})
 		case name.Current == No:

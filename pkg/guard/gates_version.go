@@ -8,7 +8,6 @@ import (
 
 // upgradeRule is a condition for the upgrade to one minor version of etcd.
 type upgradeRule struct {
-	to           string  // the minor version
 	from         Version // every member must run at least this version first; zero: any version
 	recommended  Version // running less than this version adds a note; zero: no note
 	needsAuthOff bool    // authentication must be disabled
@@ -17,21 +16,21 @@ type upgradeRule struct {
 	note         string  // what a person has to check, because the members do not report it
 }
 
-// upgradeRules has the conditions of etcd for particular minor versions. upgradeProblem
+// upgradeRules has the conditions of etcd for the upgrades to particular minor versions. upgradeProblem
 // also checks the general rule that an upgrade skips no minor version.
-var upgradeRules = []upgradeRule{
-	{
-		to: "3.5", needsAuthOff: true,
-		because: "3.5 changed the log entries of authentication, which 3.4 members cannot read",
-		source:  "https://etcd.io/docs/v3.5/upgrades/upgrade_3_5/",
+var upgradeRules = map[string]upgradeRule{
+	"3.5": {
+		needsAuthOff: true,
+		because:      "3.5 changed the log entries of authentication, which 3.4 members cannot read",
+		source:       "https://etcd.io/docs/v3.5/upgrades/upgrade_3_5/",
 	},
-	{
-		to: "3.6", from: Version{3, 5, 26}, recommended: Version{3, 5, 32},
+	"3.6": {
+		from: Version{3, 5, 26}, recommended: Version{3, 5, 32},
 		because: "earlier 3.5 patches leave removed members and unpromoted learners in the v3 store, which 3.6 trusts",
 		source:  "https://etcd.io/docs/v3.6/upgrades/upgrade_3_6/",
 	},
-	{
-		to: "3.7", from: Version{3, 6, 11},
+	"3.7": {
+		from:    Version{3, 6, 11},
 		because: "earlier 3.6 patches may not run in one cluster with 3.7",
 		source:  "https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/",
 		note:    "if this cluster ever ran etcd 3.5 or older, first roll out ETCD_SNAPSHOT_COUNT=1 with 3.6, or 3.7 may crash at its start",
@@ -116,16 +115,12 @@ func upgradeProblem(s Snapshot, p Plan, lowest, target Version) string {
 	case minorsUp < 0:
 		return downgradeProblem(s, p, lowest, target)
 	}
-	for _, rule := range upgradeRules {
-		if rule.to != target.MajorMinor() {
-			continue
-		}
-		if rule.needsAuthOff && minorsUp == 1 && s.Auth != No {
-			return fmt.Sprintf("%s to %s with authentication enabled or unknown: %s", lowest, target, rule.because)
-		}
-		if old := membersToUpgradeFirst(s, p, target, rule.from); len(old) > 0 {
-			return fmt.Sprintf("%s; %s needs at least %s on every member: %s (%s)", joined(old), rule.to, rule.from, rule.because, rule.source)
-		}
+	rule := upgradeRules[target.MajorMinor()]
+	if rule.needsAuthOff && minorsUp == 1 && s.Auth != No {
+		return fmt.Sprintf("%s to %s with authentication enabled or unknown: %s", lowest, target, rule.because)
+	}
+	if old := membersToUpgradeFirst(s, p, target, rule.from); len(old) > 0 {
+		return fmt.Sprintf("%s; %s needs at least %s on every member: %s (%s)", joined(old), target.MajorMinor(), rule.from, rule.because, rule.source)
 	}
 	return ""
 }
@@ -170,14 +165,12 @@ func downgradeProblem(s Snapshot, p Plan, lowest, target Version) string {
 
 // upgradeAdvice says what a person should do before the upgrade; "" when there is nothing.
 func upgradeAdvice(s Snapshot, p Plan, lowest, target Version) string {
-	for _, rule := range upgradeRules {
-		if rule.to != target.MajorMinor() || target.minorsAbove(lowest) != 1 {
-			continue
-		}
-		if old := membersToUpgradeFirst(s, p, target, rule.recommended); len(old) > 0 {
-			return fmt.Sprintf("%s; %s is recommended before %s", joined(old), rule.recommended, rule.to)
-		}
-		return rule.note
+	if target.minorsAbove(lowest) != 1 {
+		return ""
 	}
-	return ""
+	rule := upgradeRules[target.MajorMinor()]
+	if old := membersToUpgradeFirst(s, p, target, rule.recommended); len(old) > 0 {
+		return fmt.Sprintf("%s; %s is recommended before %s", joined(old), rule.recommended, target.MajorMinor())
+	}
+	return rule.note
 }

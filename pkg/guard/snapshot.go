@@ -138,13 +138,7 @@ func (p Pod) Missing() bool { return !p.Exists || p.Terminating }
 // later. Both times come from the clock of the node, which may be slow. So the result is
 // never before the creation of the pod, a time that the API server sets.
 func (p Pod) UpSince() time.Time {
-	since := p.ReadyChanged
-	for _, later := range []time.Time{p.Started, p.Created} {
-		if later.After(since) {
-			since = later
-		}
-	}
-	return since
+	return slices.MaxFunc([]time.Time{p.ReadyChanged, p.Started, p.Created}, time.Time.Compare)
 }
 
 // Trouble is why a pod will not become Ready by waiting.
@@ -236,23 +230,21 @@ type Snapshot struct {
 }
 
 // Pod gives the pod at index i, or the zero Pod when it was not read.
-func (s Snapshot) Pod(i int) Pod {
-	if i < 0 || i >= len(s.Pods) {
-		return Pod{}
+func (s Snapshot) Pod(i int) Pod { return at(s.Pods, i) }
+
+// at gives the element at index i, or the zero value if there is none.
+func at[T any](list []T, i int) (none T) {
+	if i < 0 || i >= len(list) {
+		return none
 	}
-	return s.Pods[i]
+	return list[i]
 }
 
 // Up says that clients and peers can count on pod i: it is usable, or among Serving.
 func (s Snapshot) Up(i int) bool { return s.Pod(i).Usable() || slices.Contains(s.Serving, i) }
 
 // Member gives the member at index i, or the zero Member when it was not read.
-func (s Snapshot) Member(i int) Member {
-	if i < 0 || i >= len(s.Members) {
-		return Member{}
-	}
-	return s.Members[i]
-}
+func (s Snapshot) Member(i int) Member { return at(s.Members, i) }
 
 // LeaderIndex is the index of the pod whose member leads; -1 when it is not known. Every
 // member that answered must name the same leader, and exactly one pod must answer as that
