@@ -174,8 +174,7 @@ func (c Converged) Sequence() int64 { return c.Seq }
 // shortened halves the message, for an event that is too large. The second result is false if
 // the message is too short for that.
 func (s Stepped) shortened() (Report, bool) {
-	shorter, ok := halve(s.Message)
-	s.Message = shorter
+	ok := halve(&s.Message)
 	return s, ok
 }
 
@@ -187,8 +186,7 @@ func (b Blocked) shortened() (Report, bool) {
 		b.Omitted++
 		return b, true
 	}
-	if shorter, ok := halve(b.Message); ok {
-		b.Message = shorter
+	if halve(&b.Message) {
 		return b, true
 	}
 	if len(b.Objections) == 1 {
@@ -200,13 +198,11 @@ func (b Blocked) shortened() (Report, bool) {
 
 // shortened halves the longer one of message and remedy, for an event that is too large.
 func (h Halted) shortened() (Report, bool) {
-	if len(h.Message) >= len(h.Remedy) {
-		shorter, ok := halve(h.Message)
-		h.Message = shorter
-		return h, ok
+	longer := &h.Message
+	if len(h.Remedy) > len(h.Message) {
+		longer = &h.Remedy
 	}
-	shorter, ok := halve(h.Remedy)
-	h.Remedy = shorter
+	ok := halve(longer)
 	return h, ok
 }
 
@@ -227,13 +223,11 @@ func (c Converged) shortened() (Report, bool) {
 }
 
 // halve cuts a text to half its length and ends it with dots. It returns false if the text was empty already.
-func halve(text string) (string, bool) {
-	runes := []rune(text)
-	if len(runes) == 0 {
-		return "", false
+func halve(text *string) bool {
+	runes := []rune(*text)
+	*text = ""
+	if len(runes) >= 8 { // long enough for half of the text and the dots
+		*text = string(runes[:len(runes)/2-3]) + "..."
 	}
-	if len(runes) < 8 { // too short for half of the text and the dots
-		return "", true
-	}
-	return string(runes[:len(runes)/2-3]) + "...", true
+	return len(runes) > 0
 }

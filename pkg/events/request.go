@@ -211,9 +211,6 @@ func Extension(e event.Event, name string) (string, bool) {
 	if !ok || value == nil {
 		return "", false
 	}
-	text, err := types.Format(value)
-	if err != nil {
-		return "", true // the event has the attribute, but with a value of an invalid type
-	}
+	text, _ := types.Format(value) // "" for a value of an invalid type
 	return text, true
 }

@@ -166,18 +166,12 @@ func readResponse(resp *http.Response) Response {
 // clocks of the two machines may differ.
 func retryAfter(h http.Header) time.Duration {
 	text := strings.TrimSpace(h.Get("Retry-After"))
-	if text == "" {
-		return 0
-	}
 	if seconds, err := strconv.ParseInt(text, 10, 32); err == nil {
 		return time.Duration(max(seconds, 0)) * time.Second
 	}
-	until, err := http.ParseTime(text)
-	if err != nil {
-		return 0
-	}
-	now, err := http.ParseTime(h.Get("Date"))
-	if err != nil {
+	until, untilErr := http.ParseTime(text)
+	now, nowErr := http.ParseTime(h.Get("Date"))
+	if untilErr != nil || nowErr != nil {
 		return 0
 	}
 	return max(until.Sub(now), 0)

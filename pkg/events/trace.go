@@ -59,9 +59,6 @@ func childTrace(id string, parent *event.Event) Trace {
 
 // setTrace stores the trace context in the attributes of the event.
 func setTrace(e *event.Event, t Trace) {
-	if t.Parent == "" {
-		return
-	}
 	e.SetExtension(ExtTraceParent, t.Parent)
 	if t.State != "" {
 		e.SetExtension(ExtTraceState, t.State)
