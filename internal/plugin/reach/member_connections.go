@@ -34,12 +34,11 @@ type connector struct {
 	via     string
 	forward dialPod // through the API server
 
-	mu          sync.Mutex
-	unreachable map[string]bool // addresses that need a port-forward
+	unreachable sync.Map // has the addresses that need a port-forward, so that they are not tried again
 }
 
 func NewConnector(via string, forward dialPod) *connector {
-	return &connector{via: via, forward: forward, unreachable: map[string]bool{}}
+	return &connector{via: via, forward: forward}
 }
 
 // memberClient asks the members as roll-fn does. But it connects in the way that --via chooses, because
@@ -85,20 +84,12 @@ func (c *connector) withDial(e etcd.Endpoint) etcd.Endpoint {
 		return e // the probe reports the wrong address
 	}
 	e.Dial = func(ctx context.Context) (net.Conn, error) {
-		if c.via == viaPortForward || c.isUnreachable(e.Address) {
+		if _, unreachable := c.unreachable.Load(e.Address); unreachable || c.via == viaPortForward {
 			return c.forward(ctx, e.PodName, port)
 		}
 		return c.dialAuto(ctx, e, port)
 	}
 	return e
-}
-
-// isUnreachable reports whether an earlier connection to the address failed, so that it is not
-// tried again.
-func (c *connector) isUnreachable(address string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.unreachable[address]
 }
 
 // directTimeout is how long to try the pod's address before the port-forward. Pods that
@@ -120,8 +111,6 @@ func (c *connector) dialAuto(ctx context.Context, e etcd.Endpoint, port int) (ne
 	if forwardErr != nil {
 		return nil, fmt.Errorf("%w; and through the API server: %w", err, forwardErr)
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.unreachable[e.Address] = true
+	c.unreachable.Store(e.Address, true)
 	return conn, nil
 }
