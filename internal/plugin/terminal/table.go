@@ -1,10 +1,8 @@
 package terminal
 
 import (
-	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"unicode/utf8"
 )
 
@@ -47,57 +45,50 @@ func (t *Table) Lines(s Style, all bool) []string {
 		titles[i] = Cell{c.Title, Faint}
 	}
 	t.Rows = slices.Insert(t.Rows, 0, titles)
-	lines := t.align()
-	for !all && s.Width > 0 && t.neededWidth(lines) > s.Width {
+	for _, row := range t.Rows {
+		for i := range row {
+			row[i].Text = OneLine(row[i].Text)
+		}
+	}
+	for !all && s.Width > 0 && t.neededWidth() > s.Width {
 		leastImportant := slices.MaxFunc(t.Columns, func(a, b Column) int { return a.Optional - b.Optional })
 		if leastImportant.Optional == NeverLeftOut {
 			break
 		}
 		t.Drop(slices.Index(t.Columns, leastImportant))
-		lines = t.align()
 	}
-	for i, row := range t.Rows {
-		lines[i] = s.Fit(t.Indent + strings.TrimRight(s.paintCells(lines[i], row), " "))
+	lines, widths := make([]string, len(t.Rows)), t.widths()
+	for n, row := range t.Rows {
+		line := ""
+		for i, c := range row {
+			line += s.Paint(c.Colour, c.Text) + strings.Repeat(" ", widths[i]-utf8.RuneCountInString(c.Text)+gap)
+		}
+		lines[n] = s.Fit(t.Indent + strings.TrimRight(line, " "))
 	}
 	return lines
 }
 
-// align pads the columns. The text must have no colours yet, because text/tabwriter
-// would count their codes as characters.
-func (t *Table) align() []string {
-	var text strings.Builder
-	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+// gap is the number of spaces between two columns.
+const gap = 2
+
+// widths returns the length of the longest text in each column.
+func (t *Table) widths() []int {
+	widths := make([]int, len(t.Columns))
 	for _, row := range t.Rows {
-		texts := make([]string, len(row))
-		for i := range row {
-			row[i].Text = OneLine(row[i].Text)
-			texts[i] = row[i].Text
+		for i, c := range row {
+			widths[i] = max(widths[i], utf8.RuneCountInString(c.Text))
 		}
-		_, _ = fmt.Fprintln(w, strings.Join(texts, "\t"))
 	}
-	_ = w.Flush()
-	return strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n")
+	return widths
 }
 
 // neededWidth returns the width at which all columns fit and enough of the last one is readable.
-func (t *Table) neededWidth(lines []string) int {
-	lastTitle := utf8.RuneCountInString(t.Columns[len(t.Columns)-1].Title)
-	lastStart := utf8.RuneCountInString(lines[0]) - lastTitle // the first line has the titles
-	longest := 0
-	for _, line := range lines {
-		longest = max(longest, utf8.RuneCountInString(line)-lastStart)
-	}
+func (t *Table) neededWidth() int {
+	widths, last := t.widths(), len(t.Columns)-1
 	const shortest = 16 // a text that is cut after fewer characters says too little
-	return len(t.Indent) + lastStart + min(longest, max(lastTitle, t.MinLastWidth, shortest))
-}
-
-// paintCells adds colours to a line that align has made.
-func (s Style) paintCells(line string, row []Cell) string {
-	var b strings.Builder
-	for _, c := range row {
-		at := strings.Index(line, c.Text) // there are only spaces before it
-		b.WriteString(line[:at] + s.Paint(c.Colour, c.Text))
-		line = line[at+len(c.Text):]
+	needed := len(t.Indent) + min(widths[last], max(utf8.RuneCountInString(t.Columns[last].Title), t.MinLastWidth, shortest))
+	for _, width := range widths[:last] {
+		needed += width + gap
 	}
-	return b.String() + line
+	return needed
 }
