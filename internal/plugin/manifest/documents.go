@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"regexp"
-	"slices"
 	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
@@ -37,29 +35,27 @@ func (d document) place() string { return fmt.Sprintf("%s:%d", d.file, d.linesBe
 // helmMessages turns what Helm prints between or into the manifests into comments.
 var helmMessages = strings.NewReplacer("\nPulled: ", "\n# ", "\nDigest: ", "\n# ", "\nWARNING: ", "\n# ")
 
-// documents splits a file. Each document is parsed alone, so that a broken one does not hide the next.
-func documents(file, text string) iter.Seq[document] {
+// forEachDocument splits a file. Each document is parsed alone, so that a broken one does not hide the next.
+func forEachDocument(file, text string, add func(document)) {
 	text = helmMessages.Replace("\n" + text)[1:]
-	return func(yield func(document) bool) {
-		start, end, lines, linesBefore := 0, 0, 0, 0
-		isProse := false
-		flush := func() bool {
-			return isProse || start == end || splitJSON(document{file: file, linesBefore: linesBefore, text: text[start:end]}, yield)
+	start, end, lines, linesBefore := 0, 0, 0, 0
+	isProse := false
+	flush := func() {
+		if !isProse && start != end {
+			splitJSON(document{file: file, linesBefore: linesBefore, text: text[start:end]}, add)
 		}
-		for line := range strings.Lines(text) {
-			if length, proseFollows := separator(line); length > 0 {
-				if !flush() {
-					return
-				}
-				start, linesBefore, isProse = end+length, lines, proseFollows
-				if length == len(line) {
-					linesBefore++
-				}
-			}
-			end, lines = end+len(line), lines+1
-		}
-		flush()
 	}
+	for line := range strings.Lines(text) {
+		if length, proseFollows := separator(line); length > 0 {
+			flush()
+			start, linesBefore, isProse = end+length, lines, proseFollows
+			if length == len(line) {
+				linesBefore++
+			}
+		}
+		end, lines = end+len(line), lines+1
+	}
+	flush()
 }
 
 // separator returns how much of the line ends a document. Besides the markers of YAML, these are the headings that
@@ -79,29 +75,28 @@ func separator(line string) (length int, proseFollows bool) {
 	return 0, false
 }
 
-// splitJSON yields each of several JSON objects in a row, as jq prints them, and any other document as it is.
-func splitJSON(d document, yield func(document) bool) bool {
+// splitJSON adds each of several JSON objects in a row, as jq prints them, and any other document as it is.
+func splitJSON(d document, add func(document)) {
 	for strings.HasPrefix(strings.TrimLeft(d.text, " \t\n"), "{") {
 		values := json.NewDecoder(strings.NewReader(d.text))
 		if values.Decode(new(json.RawMessage)) != nil {
 			break
 		}
 		first, rest := d.text[:values.InputOffset()], d.text[values.InputOffset():]
-		if !splitList(document{file: d.file, linesBefore: d.linesBefore, text: first}, yield) {
-			return false
-		}
+		splitList(document{file: d.file, linesBefore: d.linesBefore, text: first}, add)
 		d.text, d.linesBefore = rest, d.linesBefore+strings.Count(first, "\n")
 	}
-	return splitList(d, yield)
+	splitList(d, add)
 }
 
 // itemsOfList finds the items of a List as kubectl prints it, and the dash of the first.
 var itemsOfList = regexp.MustCompile(`(?m)^items:[ \t]*\n( *- ).*\n(?:(?:[ #-].*)?\n)*`)
 
-// splitList yields a List that is too large for the parser as one List for each item, and any other document as it is.
-func splitList(d document, yield func(document) bool) bool {
+// splitList adds a List that is too large for the parser as one List for each item, and any other document as it is.
+func splitList(d document, add func(document)) {
 	if checkSize(d.text) == nil {
-		return yield(d)
+		add(d)
+		return
 	}
 	var list struct {
 		APIVersion, Kind string
@@ -119,9 +114,11 @@ func splitList(d document, yield func(document) bool) bool {
 		}
 	}
 	if len(parts) == 0 {
-		return yield(d)
+		add(d)
 	}
-	return !slices.ContainsFunc(parts, func(text string) bool { return !yield(document{file: d.file, linesBefore: d.linesBefore, text: text}) })
+	for _, text := range parts {
+		add(document{file: d.file, linesBefore: d.linesBefore, text: text})
+	}
 }
 
 // onlyInJSON replaces what JSON allows and the YAML parser does not: tabs, \/, and halves of UTF-16 pairs. The

@@ -47,9 +47,7 @@ func (s Source) Read(stdin io.Reader, namespace string) (Objects, error) {
 		} else if err != nil {
 			problems = append(problems, fmt.Errorf("%s: %w", f.name, err))
 		}
-		for d := range documents(f.name, text) {
-			objects.addDocument(d, namespace)
-		}
+		forEachDocument(f.name, text, func(d document) { objects.addDocument(d, namespace) })
 	}
 	problems = append(problems, objects.faultsThatMatter()...)
 	if err := Refusal(problems...); err != nil {
