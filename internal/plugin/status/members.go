@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -71,9 +72,7 @@ func (m *memberStatus) addAnswer(s guard.Snapshot, i, leader int) {
 	answer := s.Member(i)
 	if !answer.Reached {
 		m.Role = "silent"
-		if m.Detail == "" {
-			m.Detail = answer.Detail
-		}
+		m.Detail = cmp.Or(m.Detail, answer.Detail)
 		return
 	}
 	m.Role, m.Version, m.ID = "follower", answer.Version, answer.ID.String()

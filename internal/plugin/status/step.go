@@ -77,10 +77,8 @@ func WhyNotReady(name string, pod guard.Pod) string {
 		return "waiting until Kubernetes creates the new " + name
 	case pod.Terminating:
 		return "waiting until the old " + name + " has stopped"
-	case pod.Detail != "":
-		return "waiting until the new " + name + " is Ready: " + pod.Detail
 	}
-	return "waiting until the new " + name + " is Ready"
+	return withDetail("waiting until the new "+name+" is Ready", pod.Detail)
 }
 
 // afterReady describes a new pod that is Ready. Before the next step, all members must

@@ -30,10 +30,8 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 	watch := plugin.WatchSets(ctx, c, c.Namespace, plugin.OnlyNamed(o.name))
 	newAddresses, answers := make(chan struct{}, 1), make(chan membersAnswer)
 	go keepAsking(ctx, c, o.name, newAddresses, answers)
-	redraw := time.NewTicker(redrawEvery)
-	defer redraw.Stop()
-	unready := time.NewTicker(readUnreadyPodsEvery)
-	defer unready.Stop()
+	redraw := time.Tick(redrawEvery)
+	unready := time.Tick(readUnreadyPodsEvery)
 	printer := o.changePrinter()
 	key := ""
 	for {
@@ -47,8 +45,8 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-redraw.C: // the durations have changed
-		case <-unready.C:
+		case <-redraw: // the durations have changed
+		case <-unready:
 			readPods = slices.ContainsFunc(current.Members, func(m memberStatus) bool { return m.Ready != "yes" })
 		case live.Answer = <-answers:
 		case <-watch.Changed:
@@ -69,8 +67,7 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 // keepAsking asks the members every second and sends their answers. It runs in the background,
 // because a member that is down delays the answer by seconds.
 func keepAsking(ctx context.Context, c *plugin.Cluster, name string, newAddresses <-chan struct{}, answers chan<- membersAnswer) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
+	tick := time.Tick(time.Second)
 	var last membersAnswer
 	for {
 		select {
@@ -78,7 +75,7 @@ func keepAsking(ctx context.Context, c *plugin.Cluster, name string, newAddresse
 			return
 		case <-newAddresses:
 			last = AskMembers(ctx, c, name)
-		case <-tick.C:
+		case <-tick:
 			if last.observed != nil {
 				last.observed = last.observed.AskMembersAgain(ctx)
 			}
@@ -96,13 +93,12 @@ func keepAsking(ctx context.Context, c *plugin.Cluster, name string, newAddresse
 func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster, namespace string) error {
 	watch := plugin.WatchSets(ctx, c, namespace, metav1.ListOptions{LabelSelector: events.ManagedSelector})
 	printer := o.changePrinter()
-	redraw := time.NewTicker(redrawEvery)
-	defer redraw.Stop()
+	redraw := time.Tick(redrawEvery)
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-redraw.C:
+		case <-redraw:
 		case <-watch.Changed:
 		}
 		sets, listed := watch.List()
