@@ -76,7 +76,7 @@ func (c *memberClient) explainError(call string, took time.Duration, sent bool, 
 		text = "failed with code " + code.String() // another program may have answered, and its text may contain the password
 	}
 	f := &Failure{Problem: guard.OtherProblem, Call: call, Text: text, cause: err}
-	var noConnection connectionFailure
+	var noConnection Failure
 	if !sent {
 		noConnection = c.explainNoConnection(code, took)
 	}
@@ -87,8 +87,8 @@ func (c *memberClient) explainError(call string, took time.Duration, sent bool, 
 		f.Problem, f.Text = guard.PermissionDenied, fmt.Sprintf("permission denied (asked %s)", c.credentials)
 	case code == codes.Canceled:
 		f.Text = "cancelled by the caller"
-	case noConnection.text != "":
-		f.Problem, f.Text, f.cause = noConnection.problem, noConnection.text, errors.Join(err, noConnection.cause)
+	case noConnection.Text != "":
+		f.Problem, f.Text, f.cause = noConnection.Problem, noConnection.Text, errors.Join(err, noConnection.cause)
 		if c.endpoint.TLS != nil && mayBePlainHTTP(noConnection.cause) {
 			f.Setting = guard.Setting{Key: "tls.enabled", Value: "false"}
 		}
@@ -111,35 +111,28 @@ func (c *memberClient) notAsked(call string, err error) *Failure {
 	return f
 }
 
-// connectionFailure says why there is no connection to a member.
-type connectionFailure struct {
-	problem guard.Problem
-	text    string // "" if the connection has not failed, or if the reason is not known
-	cause   error  // nil if the member did not answer in time
-}
-
 // explainNoConnection says why a call found no connection to the member. The result is empty if the call failed
 // for another reason. code is the gRPC code of the call, and took is how long the call took.
-func (c *memberClient) explainNoConnection(code codes.Code, took time.Duration) connectionFailure {
+func (c *memberClient) explainNoConnection(code codes.Code, took time.Duration) Failure {
 	if code != codes.Unavailable && code != codes.DeadlineExceeded {
-		return connectionFailure{}
+		return Failure{}
 	}
 	tcpConnected, cause := c.state.get()
 	address := c.endpoint.Address
 	switch {
 	case isDialError(cause):
-		return connectionFailure{guard.Unreachable, dialErrorText(address, cause), cause}
+		return Failure{Problem: guard.Unreachable, Text: dialErrorText(address, cause), cause: cause}
 	case cause != nil:
 		problem, text := c.explainHandshake(cause)
-		return connectionFailure{problem, text, cause}
+		return Failure{Problem: problem, Text: text, cause: cause}
 	case c.hasSentCall.Load(): // an earlier call found a connection
-		return connectionFailure{}
+		return Failure{}
 	case !tcpConnected:
-		return connectionFailure{problem: guard.TimedOut, text: fmt.Sprintf("no connection to %s within %s", address, roundedText(took))}
+		return Failure{Problem: guard.TimedOut, Text: fmt.Sprintf("no connection to %s within %s", address, roundedText(took))}
 	case code == codes.DeadlineExceeded:
-		return connectionFailure{problem: guard.TimedOut, text: fmt.Sprintf("%s accepted the connection but did not answer within %s", address, roundedText(took))}
+		return Failure{Problem: guard.TimedOut, Text: fmt.Sprintf("%s accepted the connection but did not answer within %s", address, roundedText(took))}
 	}
-	return connectionFailure{}
+	return Failure{}
 }
 
 // explainBroken explains why a connection broke. text is gRPC's explanation.
