@@ -75,9 +75,7 @@ func publishWebhook(ctx context.Context, client dynamic.Interface, name string, 
 	if !changed {
 		return nil
 	}
-	if err := unstructured.SetNestedSlice(config.Object, webhooks, "webhooks"); err != nil {
-		return err
-	}
+	config.Object["webhooks"] = webhooks
 	if _, err := api.Update(ctx, config, metav1.UpdateOptions{}); err != nil {
 		return fmt.Errorf("update ValidatingWebhookConfiguration %s: %w", name, err)
 	}
