@@ -2,6 +2,7 @@ package config
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -63,8 +64,11 @@ func TestTheReadmesInstallationMakesFourBadDaysHarmless(t *testing.T) {
 		u.reads(u.typesAndGets(1, replace), "partition")
 	}
 	u.types(wait)
-	must(t, readmeEtcd().MoveLeader(u.ctx, 1))
-	drainNodeOf(u, "etcd-1", watch, writes)
+	leader := slices.IndexFunc([]int{0, 1, 2}, func(i int) bool {
+		last, _ := watch.Member(i)
+		return last.Leader == last.ID
+	})
+	drainNodeOf(u, readmeEtcd().PodName(leader), watch, writes)
 	u.types(wait)
 
 	must(t, writes.Stop(u.ctx))
