@@ -29,7 +29,7 @@ type exampleStack struct {
 	sets map[string]*observer.Observer // by NAMESPACE/NAME
 }
 
-// The only change to the example is a shorter readyTimeoutSeconds, so that the two halts come sooner.
+// For the two halts, the test turns off the rehearsals that would prevent them, and shortens readyTimeoutSeconds.
 func TestTheExampleRunsOnKnative(t *testing.T) {
 	if !*example {
 		t.Skip("needs -example, for a cluster of its own with Knative and a real DNS cache")
@@ -53,8 +53,14 @@ func TestTheExampleRunsOnKnative(t *testing.T) {
 		s.Errorf("one set was rolled after the other: %+v, %+v", a, b)
 	}
 	s.checkApp("green", s.image)
+	for id, set := range s.sets {
+		if history := set.Set().Annotations[events.AnnotationHistory]; !strings.Contains(history, `"rehearsals":`) {
+			s.Errorf("%s was not rehearsed: %s", id, history)
+		}
+	}
 
 	s.Log("a bad image fails with the reason, and the revert repairs it")
+	s.edit("index.ts", "  readyTimeoutSeconds:", "  rehearse: false,\n  readyTimeoutSeconds:")
 	from = s.marks()
 	s.configure("readyTimeoutSeconds 45", "image registry.example/etcd:v3.6.99")
 	s.up().mustFail(exampleTimeout, "Halted: PodBroken")
