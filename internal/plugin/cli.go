@@ -93,6 +93,15 @@ func (c *CLI) Encode(value any) error {
 	return err
 }
 
+// Print prints the value if the output is for programs, and otherwise the lines that describe it.
+func (c *CLI) Print(value any, lines []string) error {
+	if c.Structured() {
+		return c.Encode(value)
+	}
+	c.PrintLines(lines)
+	return nil
+}
+
 func (c *CLI) Style() terminal.Style { return terminal.StyleOf(c.Out, c.Getenv) }
 
 func (c *CLI) Printf(format string, args ...any) { _, _ = fmt.Fprintf(c.Out, format+"\n", args...) }

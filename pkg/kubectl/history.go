@@ -105,11 +105,7 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 	if err != nil {
 		h.Notes = append(h.Notes, terminal.OneLine(plugin.WithRemedy("list events", err).Error()))
 	}
-	if c.Structured() {
-		return c.Encode(h)
-	}
-	c.PrintLines(h.lines(c.Style()))
-	return nil
+	return c.Print(h, h.lines(c.Style()))
 }
 
 // latestEvents returns the latest Events of roll-fn about the StatefulSet, the oldest first. It

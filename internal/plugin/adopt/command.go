@@ -121,12 +121,7 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 			"to see a rollout, run: " + facts.statusCommand(),
 		}
 	}
-	if o.Structured() {
-		err = o.Encode(report)
-	} else {
-		o.PrintLines(report.lines(o.Style()))
-	}
-	return errors.Join(notAdopted, err)
+	return errors.Join(notAdopted, o.Print(report, report.lines(o.Style())))
 }
 
 // claimFields protects a StatefulSet that is adopted already from Flux. This changes no value, so it does not

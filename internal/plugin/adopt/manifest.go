@@ -63,14 +63,11 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 	case len(others) > 0:
 		_, _ = fmt.Fprintf(o.ErrOut, "note: these StatefulSets were not checked, because they do not seem to run etcd: %s\n", strings.Join(others, ", "))
 	}
-	if o.Structured() {
-		err = o.Encode(reports)
-	} else {
-		for _, r := range reports {
-			o.PrintLines(r.lines(o.Style()))
-		}
+	var lines []string
+	for _, r := range reports {
+		lines = append(lines, r.lines(o.Style())...)
 	}
-	return errors.Join(notReadyError(reports...), err)
+	return errors.Join(notReadyError(reports...), o.Print(reports, lines))
 }
 
 // manifestFacts gathers the facts about one StatefulSet in the files.

@@ -51,12 +51,7 @@ func (o doctorOptions) run(ctx context.Context) error {
 		return err
 	}
 	report := newDoctorReport(facts)
-	if o.Structured() {
-		err = o.Encode(report)
-	} else {
-		o.PrintLines(report.lines(o.Style()))
-	}
-	if err != nil || report.OK {
+	if err := o.Print(report, report.lines(o.Style())); err != nil || report.OK {
 		return err
 	}
 	return plugin.Fail(plugin.ExitStop, "not every check for namespace %s is ok. Do what the output says", report.Namespace)

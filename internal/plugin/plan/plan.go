@@ -151,12 +151,7 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 	if observed.Blocked() && decision.Outcome != roll.Blocked {
 		p.Notes = append(p.Notes, "etcdroll itself has last reported a block: "+cluster.Flags.AddTo(observed.Status.Message))
 	}
-	if c.Structured() {
-		err = c.Encode(p)
-	} else {
-		c.PrintLines(p.Lines(c.Style(), c.Wide()))
-	}
-	if err != nil {
+	if err := c.Print(p, p.Lines(c.Style(), c.Wide())); err != nil {
 		return err
 	}
 	if reason := p.blockingReason(); reason != "" {

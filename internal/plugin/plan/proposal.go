@@ -47,7 +47,7 @@ func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, name
 		return err
 	}
 	var proposals []proposal
-	var blocked []string
+	var lines, blocked []string
 	skipped := files.Notes()
 	for _, set := range files.StatefulSets() {
 		if len(names) > 0 && set.Name != names[0] {
@@ -66,7 +66,8 @@ func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, name
 			if err != nil {
 				return plugin.WithRemedy("observe "+name, err)
 			}
-			if proposals = append(proposals, p); p.Blocked {
+			proposals, lines = append(proposals, p), append(lines, p.lines(c.Style())...)
+			if p.Blocked {
 				blocked = append(blocked, name)
 			}
 		}
@@ -77,7 +78,7 @@ func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, name
 	if len(proposals) == 0 {
 		return fmt.Errorf("-f: %s has no StatefulSet that runs in the cluster and that etcdroll manages. Check the name, -n and --context", strings.Join(source.Files, ", "))
 	}
-	if err := printProposals(c, proposals); err != nil || len(blocked) == 0 {
+	if err := c.Print(proposals, lines); err != nil || len(blocked) == 0 {
 		return err
 	}
 	return plugin.Fail(plugin.ExitStop, "do not apply these manifests: the rollout of %s would not be safe, or would be blocked", strings.Join(blocked, ", "))

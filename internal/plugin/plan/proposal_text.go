@@ -1,21 +1,10 @@
 package plan
 
 import (
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 )
-
-func printProposals(c *plugin.CLI, proposals []proposal) error {
-	if c.Structured() {
-		return c.Encode(proposals)
-	}
-	for _, p := range proposals {
-		c.PrintLines(p.lines(c.Style()))
-	}
-	return nil
-}
 
 func (p proposal) lines(style terminal.Style) []string {
 	verdict := style.Paint(terminal.Good, "etcdroll would roll this out")
