@@ -51,43 +51,31 @@ func New(config *rest.Config) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("API server client: %w", err)
 	}
-	codecs, err := newCodecs()
-	if err != nil {
-		return nil, err
-	}
+	scheme := runtime.NewScheme()
+	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"})
+	codecs := serializer.NewCodecFactory(scheme) // also knows the types that are added later
 	c := &Client{}
 	for _, g := range []struct {
-		version schema.GroupVersion
-		to      *rest.Interface
+		version  schema.GroupVersion
+		addTypes func(*runtime.Scheme) error
+		to       *rest.Interface
 	}{
-		{appsv1.SchemeGroupVersion, &c.apps},
-		{batchv1.SchemeGroupVersion, &c.batch},
-		{corev1.SchemeGroupVersion, &c.core},
-		{policyv1.SchemeGroupVersion, &c.policy},
-		{eventsv1.SchemeGroupVersion, &c.events},
-		{authenticationv1.SchemeGroupVersion, &c.authentication},
-		{authorizationv1.SchemeGroupVersion, &c.authorization},
+		{appsv1.SchemeGroupVersion, appsv1.AddToScheme, &c.apps},
+		{batchv1.SchemeGroupVersion, batchv1.AddToScheme, &c.batch},
+		{corev1.SchemeGroupVersion, corev1.AddToScheme, &c.core},
+		{policyv1.SchemeGroupVersion, policyv1.AddToScheme, &c.policy},
+		{eventsv1.SchemeGroupVersion, eventsv1.AddToScheme, &c.events},
+		{authenticationv1.SchemeGroupVersion, authenticationv1.AddToScheme, &c.authentication},
+		{authorizationv1.SchemeGroupVersion, authorizationv1.AddToScheme, &c.authorization},
 	} {
+		if err := g.addTypes(scheme); err != nil {
+			return nil, fmt.Errorf("register API types: %w", err)
+		}
 		if *g.to, err = clientFor(config, g.version, codecs, connection); err != nil {
 			return nil, fmt.Errorf("API server client for %s: %w", g.version, err)
 		}
 	}
 	return c, nil
-}
-
-// newCodecs returns what encodes and decodes the objects of the API groups.
-func newCodecs() (serializer.CodecFactory, error) {
-	scheme := runtime.NewScheme()
-	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"})
-	for _, add := range []func(*runtime.Scheme) error{
-		appsv1.AddToScheme, corev1.AddToScheme, policyv1.AddToScheme, eventsv1.AddToScheme, authorizationv1.AddToScheme,
-		authenticationv1.AddToScheme, batchv1.AddToScheme,
-	} {
-		if err := add(scheme); err != nil {
-			return serializer.CodecFactory{}, fmt.Errorf("register API types: %w", err)
-		}
-	}
-	return serializer.NewCodecFactory(scheme), nil
 }
 
 // clientFor makes the client of one API group. All groups share the connection.
