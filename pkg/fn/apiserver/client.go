@@ -123,16 +123,21 @@ func (c *Client) ServiceAccount(ctx context.Context, namespace, name string) (*c
 	return get[corev1.ServiceAccount](ctx, c.core, "serviceaccounts", namespace, name)
 }
 
+// read sends a request that changes nothing, and waits at most readTimeout for the whole response.
+func read(ctx context.Context, request *rest.Request) rest.Result {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	return request.Do(ctx)
+}
+
 // get reads one object by name. The request has no resourceVersion, so the API server reads
 // the object from etcd and not from its cache. T is the type of the object, and P is *T.
 func get[T any, P interface {
 	*T
 	runtime.Object
 }](ctx context.Context, client rest.Interface, resource, namespace, name string) (P, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
 	object := P(new(T))
-	if err := client.Get().NamespaceIfScoped(namespace, namespace != "").Resource(resource).Name(name).Do(ctx).Into(object); err != nil {
+	if err := read(ctx, client.Get().NamespaceIfScoped(namespace, namespace != "").Resource(resource).Name(name)).Into(object); err != nil {
 		return nil, addMissingPermission(err, "get", resource, namespace)
 	}
 	return object, nil
@@ -140,10 +145,8 @@ func get[T any, P interface {
 
 // Budgets lists the PodDisruptionBudgets of a namespace.
 func (c *Client) Budgets(ctx context.Context, namespace string) ([]policyv1.PodDisruptionBudget, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
 	var list policyv1.PodDisruptionBudgetList
-	err := c.policy.Get().Namespace(namespace).Resource("poddisruptionbudgets").Do(ctx).Into(&list)
+	err := read(ctx, c.policy.Get().Namespace(namespace).Resource("poddisruptionbudgets")).Into(&list)
 	return list.Items, addMissingPermission(err, "list", "poddisruptionbudgets", namespace)
 }
 
@@ -169,18 +172,14 @@ func (c *Client) MayPatchStatus(ctx context.Context, namespace, name string) (bo
 
 // TryDeletePod deletes the pod as a dry run.
 func (c *Client) TryDeletePod(ctx context.Context, namespace, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
 	options := &metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}
 	// The API server reads only the body. The parameter shows the dry run in the audit log.
-	return c.core.Delete().Namespace(namespace).Resource("pods").Name(name).Param("dryRun", metav1.DryRunAll).Body(options).Do(ctx).Error()
+	return read(ctx, c.core.Delete().Namespace(namespace).Resource("pods").Name(name).Param("dryRun", metav1.DryRunAll).Body(options)).Error()
 }
 
 func (c *Client) may(ctx context.Context, request *authorizationv1.ResourceAttributes) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
 	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: request}}
-	err := c.authorization.Post().Resource("selfsubjectaccessreviews").Body(review).Do(ctx).Into(review)
+	err := read(ctx, c.authorization.Post().Resource("selfsubjectaccessreviews").Body(review)).Into(review)
 	return review.Status.Allowed, err
 }
 

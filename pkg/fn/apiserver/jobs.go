@@ -36,18 +36,14 @@ func (c *Client) Volume(ctx context.Context, name string) (*corev1.PersistentVol
 
 // ListPods lists the pods of a namespace that match the selector.
 func (c *Client) ListPods(ctx context.Context, namespace, labelSelector string) ([]corev1.Pod, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
 	var list corev1.PodList
-	err := c.core.Get().Namespace(namespace).Resource("pods").Param("labelSelector", labelSelector).Do(ctx).Into(&list)
+	err := read(ctx, c.core.Get().Namespace(namespace).Resource("pods").Param("labelSelector", labelSelector)).Into(&list)
 	return list.Items, addMissingPermission(err, "list", "pods", namespace)
 }
 
 // TryCreateJob creates the Job as a dry run.
 func (c *Client) TryCreateJob(ctx context.Context, job *batchv1.Job) error {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	err := c.postJob(job).Param("dryRun", metav1.DryRunAll).Do(ctx).Error()
+	err := read(ctx, c.postJob(job).Param("dryRun", metav1.DryRunAll)).Error()
 	return addMissingPermission(err, "create", "jobs", job.Namespace)
 }
 

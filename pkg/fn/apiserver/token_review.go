@@ -134,11 +134,9 @@ func checkClaimedAudience(token string) error {
 
 // reviewToken sends one request. The sender of the event retries, so a retry here would only multiply the load.
 func (c *Client) reviewToken(ctx context.Context, token string) (authenticationv1.TokenReviewStatus, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
 	review := &authenticationv1.TokenReview{
 		Spec: authenticationv1.TokenReviewSpec{Token: token, Audiences: []string{fn.TokenAudience}},
 	}
-	err := c.authentication.Post().Resource("tokenreviews").MaxRetries(0).Body(review).Do(ctx).Into(review)
+	err := read(ctx, c.authentication.Post().Resource("tokenreviews").MaxRetries(0).Body(review)).Into(review)
 	return review.Status, err
 }

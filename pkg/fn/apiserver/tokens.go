@@ -143,9 +143,7 @@ func (c *Client) readIssuer(ctx context.Context) (*oidc.IDTokenVerifier, error) 
 
 // readJSON reads a document of the API server that is not a Kubernetes object.
 func (c *Client) readJSON(ctx context.Context, path string, to any) error {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	text, err := c.core.Get().AbsPath(path).SetHeader("Accept", "*/*").Do(ctx).Raw()
+	text, err := read(ctx, c.core.Get().AbsPath(path).SetHeader("Accept", "*/*")).Raw()
 	if err != nil {
 		return fmt.Errorf("get %s: %w", path, err)
 	}
