@@ -1,9 +1,10 @@
 package fn
 
 import (
-	"bytes"
 	"context"
+	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -141,34 +142,17 @@ func (v *Reconciliation) reportEvent(at time.Time, parent *event.Event) *event.E
 // send writes the whole response at once, with its length. So the sender need not wait
 // until the handler has written the Kubernetes Events.
 func (r Response) send(ctx context.Context, w http.ResponseWriter) {
-	whole := &bufferedResponse{header: w.Header(), status: http.StatusOK}
-	r.write(ctx, whole)
-	w.Header().Set("Content-Length", strconv.Itoa(whole.body.Len()))
-	w.WriteHeader(whole.status)
-	_, _ = w.Write(whole.body.Bytes())        // fails if the sender hung up; it will send the event again
+	r.write(ctx, w)
 	_ = http.NewResponseController(w).Flush() // without support for this, the response is sent when the handler ends
 }
 
-// bufferedResponse collects a response to learn its length. With the header Content-Length, the sender need not
-// wait until the handler has also written the Kubernetes Events.
-type bufferedResponse struct {
-	header http.Header
-	status int
-	body   bytes.Buffer
-}
-
-func (b *bufferedResponse) Header() http.Header            { return b.header }
-func (b *bufferedResponse) WriteHeader(status int)         { b.status = status }
-func (b *bufferedResponse) Write(text []byte) (int, error) { return b.body.Write(text) }
-
-// write writes the status, the headers and the body.
+// write writes the status, the headers and the body. The headers always have the length of the body.
 func (r Response) write(ctx context.Context, w http.ResponseWriter) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	if r.Event != nil {
-		// This fails only for an invalid event, and etcdroll's own events are valid. If it failed, the response would have no event.
-		if err := cehttp.WriteResponseWriter(ctx, binding.ToMessage(r.Event), r.Status, w); err == nil {
-			return
-		}
+		// etcdroll's own events are valid, so this fails only if the sender hung up. It will send its event again.
+		_ = cehttp.WriteResponseWriter(ctx, binding.ToMessage(r.Event), r.Status, w)
+		return
 	}
 	switch r.Status {
 	case http.StatusServiceUnavailable:
@@ -178,23 +162,19 @@ func (r Response) write(ctx context.Context, w http.ResponseWriter) {
 	case http.StatusMethodNotAllowed:
 		w.Header().Set("Allow", http.MethodPost)
 	}
-	if r.Text == "" {
-		w.WriteHeader(r.Status)
-		return
+	body := ""
+	if r.Text != "" { // http.Error would remove the length
+		body = safetext.OneLine(r.Text, maxNoteLength) + "\n"
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	}
-	http.Error(w, safetext.OneLine(r.Text, maxNoteLength), r.Status)
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	w.WriteHeader(r.Status)
+	_, _ = fmt.Fprint(w, body)
 }
 
 // wantsReply reports whether the sender accepts an event in the response. Such a sender
 // sets the header "Prefer: reply".
 func wantsReply(h http.Header) bool {
-	for _, value := range h.Values("Prefer") {
-		preferences := strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r == ';' || r == ' ' })
-		for _, preference := range preferences {
-			if strings.EqualFold(preference, "reply") {
-				return true
-			}
-		}
-	}
-	return false
+	preferences := strings.FieldsFunc(strings.Join(h.Values("Prefer"), ","), func(r rune) bool { return r == ',' || r == ';' || r == ' ' })
+	return slices.ContainsFunc(preferences, func(p string) bool { return strings.EqualFold(p, "reply") })
 }
