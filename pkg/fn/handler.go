@@ -62,9 +62,6 @@ type Namespaces struct {
 // Allows says whether etcdroll may change StatefulSets in the namespace.
 func (n Namespaces) Allows(namespace string) bool { return n.All || n.Named[namespace] }
 
-// errStopped is the reason why a request that still waits ends when the process shuts down.
-var errStopped = errors.New("the function is shutting down")
-
 // ServeHTTP handles one event: it takes a step if one is due, and reports it.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	start := h.Clock()
@@ -191,7 +188,7 @@ func (h *Handler) handle(ctx context.Context, target events.Target, intent roll.
 		if result.Execution.Result == Conflict { // each change of the StatefulSet or its pods leads to a new event
 			return result
 		}
-		if h.waitForNextCheck(ctx, result.Decision.After, start, turn.newerEvent) != nil || turn.wait(ctx, until) != nil {
+		if !h.waitForNextCheck(ctx, result.Decision.After, start, turn.newerEvent) || turn.wait(ctx, until) != nil {
 			return result
 		}
 	}
@@ -239,25 +236,21 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// waitForNextCheck waits for the given time. It returns an error if there must be no next
+// waitForNextCheck waits for the given time. It returns false if there must be no next
 // check, for example because the request has no time left.
-func (h *Handler) waitForNextCheck(ctx context.Context, wait time.Duration, start time.Time, newerEvent <-chan struct{}) error {
+func (h *Handler) waitForNextCheck(ctx context.Context, wait time.Duration, start time.Time, newerEvent <-chan struct{}) bool {
 	wait = max(wait, minPause)
 	if h.Clock().Add(wait).After(start.Add(h.MaxWait)) {
-		return context.DeadlineExceeded
+		return false
 	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
-		return nil
+	case <-time.After(wait):
+		return true
 	case <-ctx.Done():
-		return ctx.Err()
 	case <-newerEvent:
-		return errNewerEvent
 	case <-h.Stopping:
-		return errStopped
 	}
+	return false
 }
 
 // postToSink sends the events of a step to the sink. Errors are only logged, because the
