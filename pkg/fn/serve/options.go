@@ -3,6 +3,7 @@
 package serve
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -42,71 +43,48 @@ Each flag can be given as an environment variable instead; the flag wins.
 
 `
 
-// flagText describes one flag. value is its default.
-type flagText struct{ name, value, usage string }
-
-// flagTexts lists the flags that take a text.
-func flagTexts(getenv func(string) string) []flagText {
-	listen := ":8080"
-	if port := getenv("PORT"); port != "" {
-		listen = ":" + port // Knative Serving sets PORT
-	}
-	return []flagText{
-		{"listen", listen, "address to serve events, /healthz and /readyz on; the port defaults to $PORT"},
-		{"namespaces", "", "comma-separated namespaces whose StatefulSets the function may change, or * for all; default: the namespace of the pod"},
-		{"authentication", events.AuthenticationServiceAccount, "serviceaccount: each event needs the token of a ServiceAccount named in --senders or --resumers; none: anybody who reaches the port may start rollouts"},
-		{"senders", "etcdroll-trigger", "comma-separated ServiceAccounts that may start, continue and resume rollouts: NAMESPACE/NAME, or NAME in the namespace of the pod"},
-		{"resumers", "etcdroll-resumer", "ServiceAccounts, written like --senders, that may only resume halted rollouts"},
-		{"max-wait", "0s", "how long to poll inside a request while a step is under way; 0s if the trigger calls the function directly, 20s if a broker is between them"},
-		{"continue", "reply", "where the event for the next step goes: reply (the HTTP answer, if the sender prefers one) or sink (posted to $K_SINK)"},
-		{"kubeconfig", "", "kubeconfig file; default: the pod's service account"},
-		{"log-level", "info", "debug, info, warn or error"},
-	}
-}
-
 // Parse reads the command line. It returns flag.ErrHelp after it has printed the
 // help.
 func Parse(args []string, getenv func(string) string, help io.Writer) (Options, error) {
 	flags := commandline.NewFlags("roll-fn", intro)
-	values := map[string]*string{}
-	for _, t := range flagTexts(getenv) {
-		values[t.name] = flags.String(t.name, t.value, t.usage)
-	}
-	tokenReview := flags.Bool("token-review", false, "check tokens with a TokenReview, for an API server that publishes no keys; needs the permission to create tokenreviews")
-	rehearse := flags.Bool("rehearse", false, "the default of the setting rehearse; needs the permission to create Jobs")
-	if err := flags.Read(args, getenv, help); err != nil {
+	o := Options{Getenv: getenv}
+	flags.StringVar(&o.Listen, "listen", ":"+cmp.Or(getenv("PORT"), "8080"), "address to serve events, /healthz and /readyz on; the port defaults to $PORT") // Knative Serving sets PORT
+	namespaces := flags.String("namespaces", "", "comma-separated namespaces whose StatefulSets the function may change, or * for all; default: the namespace of the pod")
+	authentication := flags.String("authentication", events.AuthenticationServiceAccount, "serviceaccount: each event needs the token of a ServiceAccount named in --senders or --resumers; none: anybody who reaches the port may start rollouts")
+	senders := flags.String("senders", "etcdroll-trigger", "comma-separated ServiceAccounts that may start, continue and resume rollouts: NAMESPACE/NAME, or NAME in the namespace of the pod")
+	resumers := flags.String("resumers", "etcdroll-resumer", "ServiceAccounts, written like --senders, that may only resume halted rollouts")
+	maxWait := flags.String("max-wait", "0s", "how long to poll inside a request while a step is under way; 0s if the trigger calls the function directly, 20s if a broker is between them")
+	continueBy := flags.String("continue", "reply", "where the event for the next step goes: reply (the HTTP answer, if the sender prefers one) or sink (posted to $K_SINK)")
+	flags.StringVar(&o.Kubeconfig, "kubeconfig", "", "kubeconfig file; default: the pod's service account")
+	logLevel := flags.String("log-level", "info", "debug, info, warn or error")
+	flags.BoolVar(&o.TokenReview, "token-review", false, "check tokens with a TokenReview, for an API server that publishes no keys; needs the permission to create tokenreviews")
+	flags.BoolVar(&o.Rehearse, "rehearse", false, "the default of the setting rehearse; needs the permission to create Jobs")
+	err := flags.Read(args, getenv, help)
+	if err != nil {
 		return Options{}, err
 	}
-	options, err := parseValues(values, getenv)
-	options.TokenReview, options.Rehearse = *tokenReview, *rehearse
-	return options, err
-}
 
-// parseValues checks the values of the flags and converts them.
-func parseValues(values map[string]*string, getenv func(string) string) (Options, error) {
-	o := Options{Listen: *values["listen"], Kubeconfig: *values["kubeconfig"], Getenv: getenv}
-	var err error
-	o.MaxWait, err = time.ParseDuration(*values["max-wait"])
+	o.MaxWait, err = time.ParseDuration(*maxWait)
 	if err != nil || o.MaxWait < 0 || o.MaxWait > 4*time.Minute {
-		return o, fmt.Errorf("--max-wait %q: write a duration from 0s to 4m", *values["max-wait"])
+		return o, fmt.Errorf("--max-wait %q: write a duration from 0s to 4m", *maxWait)
 	}
-	switch *values["continue"] {
+	switch *continueBy {
 	case "reply":
 	case "sink":
 		o.ToSink = true
 	default:
-		return o, fmt.Errorf("--continue %q: write reply or sink", *values["continue"])
+		return o, fmt.Errorf("--continue %q: write reply or sink", *continueBy)
 	}
 	// At levels below debug, the Kubernetes client would log whole Secrets.
-	err = o.LogLevel.UnmarshalText([]byte(*values["log-level"]))
+	err = o.LogLevel.UnmarshalText([]byte(*logLevel))
 	if err != nil || o.LogLevel < slog.LevelDebug {
-		return o, fmt.Errorf("--log-level %q: write debug, info, warn or error", *values["log-level"])
+		return o, fmt.Errorf("--log-level %q: write debug, info, warn or error", *logLevel)
 	}
-	o.Namespaces, err = parseNamespaces(*values["namespaces"])
+	o.Namespaces, err = parseNamespaces(*namespaces)
 	if err != nil {
 		return o, err
 	}
-	o.Senders, err = parseSenders(*values["authentication"], *values["senders"], *values["resumers"])
+	o.Senders, err = parseSenders(*authentication, *senders, *resumers)
 	return o, err
 }
 

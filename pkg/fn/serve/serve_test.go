@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -45,10 +46,12 @@ func TestHelpExplainsEachFlag(t *testing.T) {
 	if _, err := Parse([]string{"--help"}, noEnv, &help); !errors.Is(err, flag.ErrHelp) {
 		t.Fatal(err)
 	}
-	for _, f := range flagTexts(noEnv) {
-		variable := strings.ToUpper(strings.ReplaceAll(f.name, "-", "_")) + "]"
-		if !strings.Contains(help.String(), "-"+f.name) || !strings.Contains(help.String(), variable) || !strings.Contains(help.String(), f.usage) {
-			t.Errorf("--%s is not explained", f.name)
+	for _, name := range []string{
+		"listen", "namespaces", "authentication", "senders", "resumers", "max-wait", "continue", "kubeconfig", "log-level", "token-review", "rehearse",
+	} {
+		variable := strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
+		if !regexp.MustCompile(`--` + name + ` .*\n +\w.* \[(ETCDROLL_)?` + variable + `\]`).MatchString(help.String()) {
+			t.Errorf("--%s is not explained", name)
 		}
 	}
 }
