@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
+	"sync/atomic"
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,16 +12,15 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
+	"k8s.io/utils/ptr"
 )
 
 // StatefulSetWatch keeps a list of StatefulSets up to date with one watch, and starts the
 // watch again when it ends. The list can be some seconds old.
 type StatefulSetWatch struct {
 	informer cache.SharedIndexInformer
-	Changed  chan struct{} // receives a value after one or several changes
-
-	mu      sync.Mutex
-	lastErr error
+	Changed  chan struct{}         // receives a value after one or several changes
+	lastErr  atomic.Pointer[error] // of the last request
 }
 
 // OnlyNamed selects the StatefulSet with that name.
@@ -37,13 +36,13 @@ func WatchSets(ctx context.Context, c *Cluster, namespace string, only metav1.Li
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 			o.FieldSelector, o.LabelSelector = only.FieldSelector, only.LabelSelector
 			list, err := api.List(ctx, o)
-			w.setErr(err)
+			w.lastErr.Store(&err)
 			return list, err
 		},
 		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
 			o.FieldSelector, o.LabelSelector = only.FieldSelector, only.LabelSelector
 			events, err := api.Watch(ctx, o)
-			w.setErr(err)
+			w.lastErr.Store(&err)
 			return events, err
 		},
 	}
@@ -55,7 +54,7 @@ func WatchSets(ctx context.Context, c *Cluster, namespace string, only metav1.Li
 		DeleteFunc: func(any) { Notify(w.Changed) },
 	})
 	_ = w.informer.SetWatchErrorHandlerWithContext(func(_ context.Context, _ *cache.Reflector, err error) {
-		w.setErr(err)
+		w.lastErr.Store(&err)
 		Notify(w.Changed)
 	})
 	go w.informer.RunWithContext(ctx)
@@ -78,19 +77,8 @@ func Notify(changed chan<- struct{}) {
 	}
 }
 
-// setErr stores the result of the last request; nil means that it succeeded.
-func (w *StatefulSetWatch) setErr(err error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.lastErr = err
-}
-
 // Err returns why the watch is interrupted, or nil while it works.
-func (w *StatefulSetWatch) Err() error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.lastErr
-}
+func (w *StatefulSetWatch) Err() error { return ptr.Deref(w.lastErr.Load(), nil) }
 
 // List returns the StatefulSets, sorted by namespace and name. complete is false until the
 // API server has sent the first list.
