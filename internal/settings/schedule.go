@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -99,9 +98,7 @@ func readClock(value any, latest string) (time.Duration, error) {
 	if parts == nil || fmt.Sprintf("%05s", text) > latest {
 		return 0, fmt.Errorf(`write a time of day from "00:00" to %q, in quotes`, latest)
 	}
-	hours, _ := strconv.Atoi(parts[1])
-	minutes, _ := strconv.Atoi(parts[2])
-	return time.Duration(hours)*time.Hour + time.Duration(minutes)*time.Minute, nil
+	return time.ParseDuration(parts[1] + "h" + parts[2] + "m")
 }
 
 func readDays(value any) (days []time.Weekday, err error) {

@@ -1,9 +1,7 @@
 package successor
 
 import (
-	"crypto/sha256"
 	"crypto/x509"
-	"encoding/hex"
 	"maps"
 	"slices"
 	"strings"
@@ -80,10 +78,7 @@ func (c *Cluster) completed(index int, start roll.Start) roll.Start {
 }
 
 // fingerprint identifies a CA by its key, so that a renewed one stays the same.
-func fingerprint(ca *x509.Certificate) string {
-	sum := sha256.Sum256(ca.RawSubjectPublicKeyInfo)
-	return hex.EncodeToString(sum[:4])
-}
+func fingerprint(ca *x509.Certificate) string { return digest(string(ca.RawSubjectPublicKeyInfo)) }
 
 func fingerprints(cas []*x509.Certificate) string {
 	var list []string

@@ -107,13 +107,10 @@ func newDerivedSettings(observed *observe.Observation) *derivedSettings {
 	if observed.Set.Deleting { // then etcdroll does not read the settings
 		return nil
 	}
-	from := map[string]string{}
-	for _, setting := range observed.Settings.Explain() {
-		from[setting.Key] = string(setting.Origin)
-	}
+	from := observed.Settings.OriginOf
 	storage := map[guard.Storage]string{guard.Persistent: "persistent", guard.Ephemeral: "lost with the pod", guard.StorageUnknown: "unknown"}
 	d := &derivedSettings{
-		Version: observed.Template.Version, Port: observed.Settings.Port, PortFrom: from["clientPort"], TLS: observed.Settings.TLS, TLSFrom: from["tls.enabled"],
+		Version: observed.Template.Version, Port: observed.Settings.Port, PortFrom: string(from("clientPort")), TLS: observed.Settings.TLS, TLSFrom: string(from("tls.enabled")),
 		Certificates: observed.Certificates(), UserSecret: observed.Settings.AuthSecret, Data: storage[observed.Template.Data],
 	}
 	if etcd := observed.EtcdContainer(); etcd != nil {

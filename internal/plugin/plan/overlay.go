@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
@@ -93,10 +93,7 @@ func (o overlay) Secret(ctx context.Context, namespace, name string) (*corev1.Se
 	live, liveErr := o.API.Secret(ctx, namespace, name)
 	switch {
 	case proposed != nil && liveErr == nil: // an apply keeps the annotation that allows its use
-		annotations := map[string]string{}
-		maps.Copy(annotations, live.Annotations)
-		maps.Copy(annotations, proposed.Annotations)
-		proposed.Annotations = annotations
+		proposed.Annotations = labels.Merge(live.Annotations, proposed.Annotations)
 		return proposed, nil
 	case proposed != nil:
 		return proposed, nil
