@@ -1,6 +1,7 @@
 package fn
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -24,11 +25,8 @@ func (v *Reconciliation) span(r events.Request, parent, next *event.Event, start
 	if v.Observation != nil {
 		s.Attrs = append(s.Attrs, decisionAttrs(v)...)
 	}
-	switch {
-	case v.Err != nil:
-		s.Failure = safetext.OneLine(v.Err.Error(), 300)
-	case v.Execution.CallErr != nil:
-		s.Failure = safetext.OneLine(v.Execution.CallErr.Error(), 300)
+	if err := cmp.Or(v.Err, v.Execution.CallErr); err != nil {
+		s.Failure = safetext.OneLine(err.Error(), 300)
 	}
 	return s
 }

@@ -133,13 +133,7 @@ func latestEvents(ctx context.Context, c *plugin.Cluster, set guard.Set, maxEven
 // eventTime returns when the Event happened. Kubernetes has several fields for it, and does not
 // require any of them.
 func eventTime(e *corev1.Event) time.Time {
-	switch {
-	case !e.EventTime.IsZero():
-		return e.EventTime.Time
-	case !e.LastTimestamp.IsZero():
-		return e.LastTimestamp.Time
-	}
-	return e.CreationTimestamp.Time
+	return cmp.Or(e.EventTime.Time, e.LastTimestamp.Time, e.CreationTimestamp.Time)
 }
 
 func (h history) lines(style terminal.Style) []string {

@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -47,9 +48,7 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 		if err != nil {
 			return nil, fmt.Errorf("--config-file: %w", err)
 		}
-		if configName == "" {
-			configName = defaultConfigName(set)
-		}
+		configName = cmp.Or(configName, defaultConfigName(set))
 		c.configMap = &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: configName},
 			Data:       map[string]string{observe.ConfigKey: text},

@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -64,10 +65,7 @@ func (f adoptFacts) valuesText(values []guard.Setting) string {
 	if f.chart.known {
 		return with(f.chart.prefix)
 	}
-	name := chartVersion.ReplaceAllString(f.set.Labels["helm.sh/chart"], "")
-	if name == "" {
-		name = "etcd"
-	}
+	name := cmp.Or(chartVersion.ReplaceAllString(f.set.Labels["helm.sh/chart"], ""), "etcd")
 	return fmt.Sprintf("%s (if the chart is the sub-chart %s: %s)", with(""), name, with(name+"."))
 }
 
