@@ -2,9 +2,8 @@ package events
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
-
-	"k8s.io/apimachinery/pkg/util/validation"
 )
 
 // Target names the one StatefulSet that an event is about.
@@ -12,6 +11,13 @@ type Target struct {
 	Namespace string
 	Name      string
 }
+
+// dns1123Label matches the names that etcdroll accepts. A name becomes a part of a path in the Kubernetes API, so it must
+// not contain "/" or "..". Kubernetes also allows dots in the name of a StatefulSet, but etcdroll refuses them, because
+// the pods of such a StatefulSet have no valid host names.
+var dns1123Label = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
+
+const maxLabel = 63
 
 // Subject is the CloudEvents subject: "namespace/name".
 func (t Target) Subject() string { return t.Namespace + "/" + t.Name }
@@ -38,16 +44,13 @@ func ParseSubject(subject string) (Target, error) {
 }
 
 // checkName returns an error if the value is not a valid name. what says whose name it is, for the error.
-//
-// A name becomes a part of a path in the Kubernetes API, so it must not contain "/" or "..". Kubernetes also allows dots in
-// the name of a StatefulSet, but etcdroll refuses them, because the pods of such a StatefulSet have no valid host names.
 func checkName(what, value string) error {
 	switch {
 	case value == "":
 		return fmt.Errorf("%s is empty", what)
-	case len(value) > validation.DNS1123LabelMaxLength:
-		return fmt.Errorf("%s has %d characters, at most %d are allowed", what, len(value), validation.DNS1123LabelMaxLength)
-	case len(validation.IsDNS1123Label(value)) > 0:
+	case len(value) > maxLabel:
+		return fmt.Errorf("%s has %d characters, at most %d are allowed", what, len(value), maxLabel)
+	case !dns1123Label.MatchString(value):
 		return fmt.Errorf("%s %s is not a DNS-1123 label (lower case letters, digits and inner dashes)", what, quote(value))
 	}
 	return nil
