@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -176,8 +175,7 @@ func (j *Jobs) addNotChecked(texts ...string) {
 	const most, longest, more = 8, 200, "and more"
 	j.NotChecked = slices.Clone(j.NotChecked)
 	for _, text := range texts {
-		text = safetext.OneLine(text, longest)
-		switch {
+		switch text = shortened(text, longest); {
 		case text == "" || slices.Contains(j.NotChecked, text):
 		case len(j.NotChecked) < most:
 			j.NotChecked = append(j.NotChecked, text)

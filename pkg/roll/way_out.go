@@ -88,13 +88,17 @@ func membersMatch(s guard.Snapshot, known guard.Baseline) bool {
 func (v *view) withCommand(d Decision, purpose, command string) Decision {
 	if command != "" {
 		const room = 1000 // the annotation cuts a long message at its end
-		if text := []rune(d.Message); len(text) > room {
-			d.Message = string(text[:room]) + "..."
-		}
-		d.Message += "; " + purpose + ": " + command
+		d.Message = shortened(d.Message, room) + "; " + purpose + ": " + command
 		d.Write.Status.Message, d.Write.Record.Command = d.Message, command
 	}
 	return v.unlessReported(d)
+}
+
+func shortened(text string, characters int) string {
+	if all := []rune(text); len(all) > characters {
+		return string(all[:characters]) + "..."
+	}
+	return text
 }
 
 func (v *view) deleteCommand(index int) string {
