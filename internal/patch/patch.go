@@ -16,14 +16,23 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// ForWrite turns the write of a decision into one request.
+// ForWrite turns the write of a decision into one request. The annotations in leaveOut stay as they are.
 //
 // Invariant: the patch contains the UID and the resourceVersion of the observed
 // StatefulSet. So the API server refuses it if the StatefulSet has changed since.
-func ForWrite(set *appsv1.StatefulSet, w *roll.Write) (Patch, error) {
+func ForWrite(set *appsv1.StatefulSet, w *roll.Write, leaveOut ...string) (Patch, error) {
 	annotations, err := AnnotationsFor(w)
 	if err != nil {
 		return Patch{}, err
+	}
+	if w.Record.Refused == stored.OverrideDigest(set.Annotations) {
+		annotations[events.AnnotationRefusedRevision] = w.Record.Target
+		if override := set.Annotations[events.AnnotationOverride]; override != "" {
+			annotations[events.AnnotationRefusedDespite] = override
+		}
+	}
+	for _, key := range leaveOut {
+		delete(annotations, key)
 	}
 	lastEviction := cmp.Or(w.Record.Eviction, &roll.Eviction{}).At
 	if !w.Record.Done && stored.RefusalWithin(0, set.Annotations, lastEviction) != nil { // no eviction has followed it
@@ -86,7 +95,9 @@ func AnnotationsFor(w *roll.Write) (map[string]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	annotations := map[string]any{events.AnnotationRollout: record, events.AnnotationEvictionRefused: nil}
+	annotations := map[string]any{
+		events.AnnotationRollout: record, events.AnnotationEvictionRefused: nil, events.AnnotationRefusedRevision: nil, events.AnnotationRefusedDespite: nil,
+	}
 	others := stored.StatusAnnotations(w.Status)
 	others[events.AnnotationHistory] = stored.EncodeHistory(w.Record.History)
 	for name, value := range others {

@@ -23,7 +23,7 @@ const defaultGrace = 30 * time.Second
 func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 	pods := typicalPods(set, maps)
 	firstPod := pods[0]
-	t := guard.Template{Grace: defaultGrace}
+	t := guard.Template{Grace: defaultGrace, Editable: len(UsedObjects("ConfigMap", firstPod.spec)) > 0}
 	if s := firstPod.spec.TerminationGracePeriodSeconds; s != nil {
 		t.Grace = time.Duration(*s) * time.Second
 	}

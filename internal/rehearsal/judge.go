@@ -106,6 +106,14 @@ var (
 	flagError     = regexp.MustCompile(`flag provided but not defined|flag needs an argument|bad flag syntax|invalid (boolean )?(value|flag)|is not a valid flag`)
 )
 
+const doesNotStart, invalidImage = "etcd does not start: ", "InvalidImageName: "
+
+// IsFinal says that each further Job would fail with these words of Judge. An image that is missing may still be pushed.
+func IsFinal(words string) bool {
+	return strings.HasPrefix(words, invalidImage) ||
+		strings.HasPrefix(words, doesNotStart) && (flagError.MatchString(words) || noSuchProgram.MatchString(words))
+}
+
 func judgeContainer(c *corev1.Container, s corev1.ContainerState, mustStart bool) (State, string) {
 	var words string
 	switch ended, waits := s.Terminated, s.Waiting; {
@@ -119,6 +127,8 @@ func judgeContainer(c *corev1.Container, s corev1.ContainerState, mustStart bool
 		return Running, ""
 	case strings.HasSuffix(waits.Reason, "ContainerError") && noSuchProgram.MatchString(waits.Message):
 		words = waits.Message // CRI-O looks for the program when it creates the container, containerd when it starts it
+	case waits.Reason == "InvalidImageName":
+		return Failed, invalidImage + waits.Message
 	default:
 		return Stuck, fmt.Sprintf("container %s: %s: %s", c.Name, waits.Reason, waits.Message)
 	}
@@ -126,7 +136,7 @@ func judgeContainer(c *corev1.Container, s corev1.ContainerState, mustStart bool
 	case slices.Equal(c.Command, []string{PullOnly}):
 		return Passed, ""
 	case mustStart || flagError.MatchString(words):
-		return Failed, "etcd does not start: " + words
+		return Failed, doesNotStart + words
 	}
 	return Passed, "etcd's flags, because etcd does not run without its script or privileges (" + words + ")"
 }

@@ -147,3 +147,20 @@ func TestRealEtcdRejectsFlagsInItsOwnWords(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyWhatNoRetryCanCureIsFinal(t *testing.T) {
+	waits := func(reason string) corev1.ContainerState {
+		return corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason, Message: "not found"}}
+	}
+	ends := func(message string) corev1.ContainerState {
+		return corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 2, Message: message}}
+	}
+	for state, final := range map[corev1.ContainerState]bool{
+		waits("InvalidImageName"): true, ends("flag provided but not defined: -x"): true, ends("executable file not found in $PATH"): true,
+		waits("ErrImagePull"): false, waits("CreateContainerConfigError"): false, ends("failed to create shim task"): false,
+	} {
+		if _, words := judgeContainer(&corev1.Container{}, state, true); IsFinal(words) != final {
+			t.Errorf("%s: want final=%t", words, final)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package stored
 import (
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"time"
@@ -122,6 +123,11 @@ func (o overrideFields) toOverride() (guard.Override, error) {
 func isFindingOf(gate guard.Gate, key string) bool {
 	code, _, _ := strings.Cut(key, "/")
 	return key == string(gate) || slices.ContainsFunc(guard.Causes(), func(c guard.CauseInfo) bool { return c.Gate == gate && string(c.Code) == code })
+}
+
+// OverrideDigest stands for the annotation in the record, which has no room for a text of any length.
+func OverrideDigest(annotations map[string]string) string {
+	return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(annotations[events.AnnotationOverride])))
 }
 
 // FormatOverrides returns the value of the annotation.

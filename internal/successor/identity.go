@@ -50,6 +50,7 @@ func (c *comparison) peerURLs() {
 // serves is false if the new pod would lose the listener at which the others reach the member.
 func (c *comparison) serves(listed []podspec.ClientURL) bool {
 	old, next := c.old.Value(listenFlag), c.next.Value(listenFlag)
+	c.assumesDefault = c.assumesDefault || old.Text != "" && next == podspec.Value{}
 	listeners := podspec.ParseClientURLs(next.Text)
 	isServed := func(u podspec.ClientURL) bool {
 		return slices.ContainsFunc(listeners, func(l podspec.ClientURL) bool {

@@ -121,9 +121,23 @@ type comparison struct {
 	old, next podspec.Member
 	start     roll.Start // what the old pod has read, as far as it is recorded
 	result    guard.Successor
+
+	assumesDefault bool // for a setting that has left the template, and may have moved to where etcdroll cannot see it
 }
 
+// compare also finds out which conflicts the template has whatever its ConfigMaps hold.
 func (c *Cluster) compare(index int, old, next podspec.Member, start roll.Start) guard.Successor {
+	result := c.runChecks(index, old, next, start)
+	if len(result.Conflicts) > 0 && len(podspec.UsedObjects("ConfigMap", next.Spec())) > 0 {
+		certain := c.runChecks(index, old, next.WithoutConfigMaps(), start).Conflicts
+		for i, found := range result.Conflicts {
+			result.Conflicts[i].MayEnd = found.MayEnd || !slices.Contains(certain, found)
+		}
+	}
+	return result
+}
+
+func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Start) guard.Successor {
 	one := comparison{Cluster: c, index: index, old: old, next: next, start: start}
 	one.requiredObjects()
 	if old.Etcd.Container == nil || next.Etcd.Container == nil {
@@ -141,6 +155,9 @@ func (c *Cluster) compare(index int, old, next podspec.Member, start roll.Start)
 	one.heartbeat()
 	one.startable()
 	one.hiddenSources()
+	for i, found := range one.result.Conflicts {
+		one.result.Conflicts[i].MayEnd = found.MayEnd || one.assumesDefault
+	}
 	return one.result
 }
 
@@ -151,12 +168,14 @@ func (c *comparison) conflict(code guard.Code, kind, format string, args ...any)
 	c.result.Conflicts = append(c.result.Conflicts, guard.Conflict{Code: code, Kind: kind, What: what})
 }
 
+func (c *comparison) latest() *guard.Conflict { return &c.result.Conflicts[len(c.result.Conflicts)-1] }
+
 // unreadable reports something that etcdroll cannot judge.
 func (c *comparison) unreadable(changed bool, code guard.Code, kind, what string) {
 	if changed {
 		c.conflict(code, kind, "the new %s differs from the running one, and etcdroll cannot check %s", c.pod(), what)
 		if name := c.prunedConfigMap(c.old); name != "" { // the running pod only seems to differ
-			latest := &c.result.Conflicts[len(c.result.Conflicts)-1]
+			latest := c.latest()
 			latest.What = fmt.Sprintf("ConfigMap %s, from which the running %s has its settings, no longer exists, so etcdroll cannot compare them with the new ones", name, c.pod())
 			latest.SafeWay = "create that ConfigMap again until the rollout has finished, or compare the settings yourself and override this finding"
 		}
@@ -168,7 +187,7 @@ func (c *comparison) unreadable(changed bool, code guard.Code, kind, what string
 // markUnreadable says of the latest conflict that it rests only on an object that etcdroll may not read.
 func (c *comparison) markUnreadable(isSo bool) {
 	if isSo {
-		latest := &c.result.Conflicts[len(c.result.Conflicts)-1]
+		latest := c.latest()
 		latest.Unreadable = true
 		latest.SafeWay = cmp.Or(latest.SafeWay, "let etcdroll read the Secret (chart value secrets), or check it yourself and override this finding")
 	}
@@ -187,6 +206,7 @@ func (c *comparison) before(flag string) podspec.Value {
 func (c *comparison) value(flag string) (text string, changed, known bool) {
 	old, next := c.before(flag), c.next.Value(flag)
 	changed = old.Text != next.Text || next.Known && !old.Known
+	c.assumesDefault = c.assumesDefault || changed && next == podspec.Value{}
 	if !next.Known && next.Text != "" {
 		c.unreadable(changed, guard.CodeValueUnknown, flag, "--"+flag+"="+next.Text)
 	}

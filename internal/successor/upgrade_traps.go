@@ -90,9 +90,11 @@ func (c *comparison) upgradeTraps() {
 		switch image := c.next.Etcd.Container.Image; {
 		case target.Known() && target.MajorMinor() == t.crashes.MajorMinor():
 			c.conflict(t.code, "", "the log of %s may hold %s, on which etcd %s crashes", c.pod(), t.entries, target.MajorMinor())
+			c.latest().MayEnd = !c.hasSource(t)
 		case !target.Known() && t.name == v2Trap.name && !sameMinor(c.old.Etcd.Container.Image, image):
 			c.conflict(guard.CodeVersionUnknown, "", "the new %s would run image %s, whose tag names no version of etcd, and its log may hold %s, on which etcd 3.6 crashes",
 				c.pod(), image, t.entries)
+			c.latest().MayEnd = !c.hasSource(t)
 		}
 	}
 }

@@ -60,6 +60,10 @@ const (
 	AnnotationHaltedRevision = Prefix + "halted-revision"
 	// AnnotationHaltID identifies one halt; a resume must name it.
 	AnnotationHaltID = Prefix + "halt-id"
+	// AnnotationRefusedRevision is the update revision that is blocked until the template changes or a person acts.
+	AnnotationRefusedRevision = Prefix + "refused-revision"
+	// AnnotationRefusedDespite is a copy of AnnotationOverride. While the two differ, the refusal is outdated.
+	AnnotationRefusedDespite = Prefix + "refused-despite"
 	// AnnotationReason is the reason for the phase, such as "GatesFailed".
 	AnnotationReason = Prefix + "reason"
 	// AnnotationMessage explains the reason and says what to do.

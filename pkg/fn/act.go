@@ -76,6 +76,9 @@ func (a *Actor) Act(ctx context.Context, observed *observe.Observation, decision
 	if decision.Write != nil {
 		var err error
 		result, err = a.write(ctx, observed, decision.Write)
+		if apierrors.IsForbidden(err) && decision.Write.Record.Refused != "" { // an older policy function-changes lacks these keys
+			result, err = a.write(ctx, observed, decision.Write, events.AnnotationRefusedRevision, events.AnnotationRefusedDespite)
+		}
 		if result == WriteUnknown { // no error for the sender: the next event shows whether the write was accepted
 			return Execution{Result: WriteUnknown, CallErr: err}, nil
 		}
@@ -152,8 +155,8 @@ func (a *Actor) podChangedSinceRead(ctx context.Context, observed *observe.Obser
 
 // write patches the StatefulSet. It never repeats the request, because the first one may have
 // arrived.
-func (a *Actor) write(ctx context.Context, observed *observe.Observation, w *roll.Write) (Result, error) {
-	body, err := patch.ForWrite(observed.Object, w)
+func (a *Actor) write(ctx context.Context, observed *observe.Observation, w *roll.Write, leaveOut ...string) (Result, error) {
+	body, err := patch.ForWrite(observed.Object, w, leaveOut...)
 	if err != nil {
 		return Nothing, err
 	}

@@ -69,6 +69,7 @@ func TestAMissingClaimFailsTheRehearsal(t *testing.T) {
 	c.claimError = notFound("persistentvolumeclaims", "backups")
 	c.runUntil(func() bool { return c.observed().Blocked() })
 	c.wantStatus(roll.PhaseBlocked, roll.ReasonRehearsalFailed, `persistentvolumeclaim "backups" does not exist`, 0)
+	c.wantRefusal("", "")
 	c.claimError = nil
 	c.wantRollout(strings.ReplaceAll(withoutJobs, "restart", "rehearsal, restart"))
 }

@@ -36,6 +36,13 @@ const (
 	CodeSnapshotNeeded         Code = "SnapshotNeeded"
 )
 
+// finalCauses rest on the template and the stored state. The others can end while a deployment is still under way: with
+// an object, a permission, a setting of etcdroll, or a member's next snapshot.
+var finalCauses = []Code{
+	CodeRestartRisk, CodeFlagRemoved, CodeDataMoves, CodeDataNotWritable, CodeNameChanges, CodePeerURLMismatch, CodeQuotaTooSmall,
+	CodeDangerousFlag, CodeFlagsInvalid, CodeProbeCannotPass, CodeElectionsLikely, CodeV2Entries, CodeVersionUnknown,
+}
+
 // CauseInfo explains one cause of a gate that has several. docs/gates.md shows its texts.
 type CauseInfo struct {
 	Gate    Gate
@@ -116,7 +123,8 @@ func (v Verdict) ByCause(s Snapshot, p Plan) (split Verdict) {
 }
 
 // cause completes the finding for one cause of a soft gate. kind tells findings with the same code apart.
-func cause(s Snapshot, f Finding, kind string) Finding {
+func cause(s Snapshot, f Finding, kind string, mayEnd bool) Finding {
+	f.Final = slices.Contains(finalCauses, f.Code) && f.Setting.Key == "" && !mayEnd
 	f.Kind, f.Key = Soft, strings.TrimSuffix(string(f.Code)+"/"+kind, "/")
 	f.Override = overrideReason(s, f)
 	return f
@@ -134,7 +142,7 @@ func sumUp(causes Verdict, threshold string, describe func(Finding) string) Find
 	var texts, reasons []string
 	for _, one := range causes {
 		texts, reasons = append(texts, describe(one)), append(reasons, one.Override)
-		f.Pods |= one.Pods
+		f.Pods, f.Final = f.Pods|one.Pods, f.Final || one.Final
 	}
 	f.Measured, f.Threshold, f.Override = strings.Join(texts, "; "), threshold, strings.Join(slices.Compact(reasons), "; ")
 	return f

@@ -33,6 +33,9 @@ type Finding struct {
 	// Temporary says that the gate fails for a reason that is normal after a restart, and that ends by itself.
 	Temporary bool
 
+	// Final says that only another template or a person can make the gate pass, so that nobody should wait for it.
+	Final bool
+
 	sets Purpose // of the gate
 }
 

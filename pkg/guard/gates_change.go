@@ -26,6 +26,7 @@ type Conflict struct {
 
 	SafeWay    string // replaces that of the code
 	Unreadable bool   // it rests only on an object that etcdroll may not read, so it holds no eviction
+	MayEnd     bool   // it rests on the content of a ConfigMap, or lasts only until the next snapshot
 }
 
 // changeSafe passes when the new pods can continue the work of the running members.
@@ -62,7 +63,7 @@ func podsToCompare(s Snapshot, p Plan) (pods []int) {
 func changeFindings(s Snapshot, p Plan) (causes Verdict) {
 	for _, i := range podsToCompare(s, p) {
 		for _, c := range s.Successors[i].Conflicts {
-			f := cause(s, Finding{Gate: ChangeSafe, Code: c.Code, Measured: c.What, Advice: Say(cmp.Or(c.SafeWay, safeWay(c.Code)))}, c.Kind)
+			f := cause(s, Finding{Gate: ChangeSafe, Code: c.Code, Measured: c.What, Advice: Say(cmp.Or(c.SafeWay, safeWay(c.Code)))}, c.Kind, c.MayEnd)
 			if (!p.Evicts || !c.Unreadable) && !slices.ContainsFunc(causes, func(earlier Finding) bool { return earlier.Key == f.Key }) {
 				causes = append(causes, f)
 			}

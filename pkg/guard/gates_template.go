@@ -22,7 +22,7 @@ func templateSafe(s Snapshot, _ Plan) Finding {
 // TemplateFindings has a finding for each cause because of which the gate TemplateSafe fails.
 func TemplateFindings(s Snapshot) (causes Verdict) {
 	add := func(code Code, measured, remedy string, setting Setting) {
-		causes = append(causes, cause(s, Finding{Gate: TemplateSafe, Code: code, Measured: measured, Advice: Say(remedy), Setting: setting}, ""))
+		causes = append(causes, cause(s, Finding{Gate: TemplateSafe, Code: code, Measured: measured, Advice: Say(remedy), Setting: setting}, "", s.Template.Editable))
 	}
 	t := s.Template
 	if t.Data != Persistent && !s.Limits.AllowEphemeral {
@@ -67,7 +67,7 @@ func riskFindings(s Snapshot) (causes Verdict) {
 			f.Setting = Setting{"gates.templateSafe.acceptScripts", "[" + strings.Join(append(slices.Clone(accepted), r.Script), ", ") + "]"}
 			f.Advice.Text += ". If you have checked that exactly this script is safe, write " + f.Setting.YAML() + " into config.yaml"
 		}
-		causes = append(causes, cause(s, f, cmp.Or(r.Script, r.Kind)))
+		causes = append(causes, cause(s, f, cmp.Or(r.Script, r.Kind), s.Template.Editable))
 	}
 	return causes
 }

@@ -3,6 +3,7 @@ package guard
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -97,12 +98,21 @@ func upgradeSupported(s Snapshot, p Plan) Finding {
 	f.Note = upgradeAdvice(s, p, lowest, target)
 	if problem := upgradeProblem(s, p, lowest, target); problem != "" {
 		f = fail(problem, threshold)
+		f.Final = !mayBecomeSupported(s, lowest, target)
 	}
 	if target == s.Template.Rehearsed {
 		f.Measured = strings.Replace(f.Measured, "to "+target.String(), "to "+target.MajorMinor(), 1) +
 			"; a rehearsal has found " + target.MajorMinor() + " in the image, and looks again only for a new template"
 	}
 	return f
+}
+
+// mayBecomeSupported says that etcd is preparing the downgrade, or has not said whether authentication is on.
+func mayBecomeSupported(s Snapshot, lowest, target Version) bool {
+	if target.minorsAbove(lowest) == 1 {
+		return upgradeRules[target.MajorMinor()].needsAuthOff && s.Auth == Unknown
+	}
+	return slices.ContainsFunc(s.Members, func(m Member) bool { return m.DowngradeTo == target.MajorMinor() })
 }
 
 // upgradeProblem says why etcd does not support the change to the target version; "" when it does. As in etcd, only a

@@ -39,7 +39,7 @@ finished and a member is down, the command waits until the member is back.
 Exit codes:
   0  the rollout has finished
   1  it has not finished within --timeout, or a member is still down
-  2  it has halted; the error says why and what to do
+  2  it has halted, or its template is refused; the error says why and what to do
   3  the command cannot wait, for example because the StatefulSet does not exist`,
 		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m",
 		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
@@ -112,6 +112,8 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 		}
 		w.Printf("%s/%s has converged: all pods run revision %s, and %s", s.Namespace, s.Name, s.UpdateRevision, health)
 		return true, nil
+	case s.Refused:
+		return true, plugin.Fail(plugin.ExitStop, "the template of %s/%s is refused, so correct or revert it: %s: %s", s.Namespace, s.Name, s.Reason, s.Message)
 	case s.Phase != roll.PhaseHalted, isResumed, s.AutoResumes:
 	case s.CauseGone:
 		return true, plugin.Fail(plugin.ExitStop, "the rollout of %s/%s has halted: %s. %s", s.Namespace, s.Name, s.Reason, s.Remedy)

@@ -28,17 +28,28 @@ func TestTheExitCodeOfWait(t *testing.T) {
 		s.Annotations[events.AnnotationResume] = s.Annotations[events.AnnotationHaltID]
 	}
 	outdatedHalt := func(s *appsv1.StatefulSet) { markHalted(s); s.Status.UpdateRevision = "etcd-c" }
+	refused := func(s *appsv1.StatefulSet) {
+		changeTemplate(s)
+		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = "Blocked", "GatesFailed"
+		s.Annotations[events.AnnotationMessage] = "ChangeSafe: the data directory of etcd-2 would move"
+		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","refused":"00000000"}`
+	}
+	overridden := func(s *appsv1.StatefulSet) { s.Annotations[events.AnnotationOverride] = "[]" }
 	newSpec := func(s *appsv1.StatefulSet) { markConverged(s); s.Generation++ }
 	for name, c := range map[string]struct {
 		set  *appsv1.StatefulSet
 		code int
 	}{
-		"converged":                  {newStatefulSet(markConverged), 0},
-		"halted":                     {newStatefulSet(markHalted), 2},
-		"halted and being resumed":   {newStatefulSet(resumed), 1},
-		"halted at another template": {newStatefulSet(outdatedHalt), 1},
-		"a spec not yet seen":        {newStatefulSet(newSpec), 1},
-		"not managed":                {newStatefulSet(unmanaged), 3},
+		"converged":                   {newStatefulSet(markConverged), 0},
+		"halted":                      {newStatefulSet(markHalted), 2},
+		"halted and being resumed":    {newStatefulSet(resumed), 1},
+		"halted at another template":  {newStatefulSet(outdatedHalt), 1},
+		"a spec not yet seen":         {newStatefulSet(newSpec), 1},
+		"refused":                     {newStatefulSet(refused), 2},
+		"refused before an override":  {newStatefulSet(refused, overridden), 1},
+		"refused before a new spec":   {newStatefulSet(refused, func(s *appsv1.StatefulSet) { s.Generation++ }), 1},
+		"refused at another template": {newStatefulSet(refused, func(s *appsv1.StatefulSet) { s.Status.UpdateRevision = "etcd-c" }), 1},
+		"not managed":                 {newStatefulSet(unmanaged), 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, says := runWait(t, newTestCluster(c.set), "--timeout=300ms")

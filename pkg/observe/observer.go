@@ -154,6 +154,7 @@ func (o *Observer) copyMetadata(s *Observation) {
 	s.Release, s.ResumeToken = annotations[events.AnnotationRelease], annotations[events.AnnotationResume]
 	s.OtherManagers = ownership.OtherOwners(s.Object.ManagedFields)
 	_, s.OwnsPartitionField = ownership.Anchored(s.Object, events.FieldManager, ownership.Partition)
+	s.OverrideDigest = stored.OverrideDigest(annotations)
 	var problem *roll.ConfigProblem
 	s.Overrides, s.Notes, problem = stored.Overrides(annotations[events.AnnotationOverride])
 	s.ConfigProblem = cmp.Or(problem, stored.ReleaseProblem(s.Release))

@@ -96,7 +96,7 @@ func (v *view) finish(d Decision) Decision {
 	d.Write.ClearLastMemberApproval = v.o.LastMemberApproved != "" && v.o.LastMemberApproved != v.target() && v.o.Set.StatusCurrent()
 	r := &d.Write.Record
 	if d.Write.Status.Phase != PhaseBlocked {
-		r.BlockedBy, r.Findings, r.Command = nil, nil, ""
+		r.BlockedBy, r.Findings, r.Command, r.Refused = nil, nil, "", ""
 	}
 	if !d.Write.Status.WaitsForSchedule() {
 		r.WaitsUntil = time.Time{}

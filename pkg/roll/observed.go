@@ -89,11 +89,12 @@ type Observed struct {
 	Record Record // the zero Record when there is none or it is unreadable
 	Status Status
 
-	Paused        bool
-	Approved      string // the annotation etcdroll.dev/approved: the only revision that may be rolled out; empty: every one may
-	Release       string // the annotation etcdroll.dev/release: a tool names its change there, and waits until etcdroll confirms it
-	ResumeToken   string // the user's resume annotation, a halt id
-	ConfigProblem *ConfigProblem
+	Paused         bool
+	Approved       string // the annotation etcdroll.dev/approved: the only revision that may be rolled out; empty: every one may
+	Release        string // the annotation etcdroll.dev/release: a tool names its change there, and waits until etcdroll confirms it
+	ResumeToken    string // the user's resume annotation, a halt id
+	ConfigProblem  *ConfigProblem
+	OverrideDigest string // of the annotation from which Overrides come, also if it is missing
 
 	Schedule           Schedule
 	LastMemberApproved string // the annotation etcdroll.dev/last-member-approved: a revision

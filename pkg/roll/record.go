@@ -185,6 +185,7 @@ type Record struct {
 	RecentRevisions []SeenRevision    `json:"recent,omitempty"`     // templates of the last hour; each was replaced before it was rolled out
 	BlockedBy       []string          `json:"blockedBy,omitempty"`  // names of the gates that fail
 	Findings        []string          `json:"findings,omitempty"`   // keys of the causes, of those gates that have several
+	Refused         string            `json:"refused,omitempty"`    // if waiting cannot end the block: the OverrideDigest with which this was found
 	Starts          map[int]Start     `json:"starts,omitempty"`     // by index
 	About           []int             `json:"about,omitempty"`      // indexes of the pods that the last block or halt names; advice is about the first
 	Hold            Hold              `json:"hold,omitzero"`        // as the trigger has last said

@@ -51,6 +51,11 @@ type Jobs struct {
 // Begun says that the rollout runs a Job, or has run one.
 func (j Jobs) Begun() bool { return j.Current != nil || j.Rehearsals > 0 || !j.Before.IsZero() }
 
+// failedForGood is false while a retry runs, because a person may have pushed another image.
+func (j Jobs) failedForGood() bool {
+	return j.Rehearsal != nil && j.Rehearsal.Final && (j.Current == nil || j.Current.Over)
+}
+
 // Job is a Job from the announcement of its creation until it is seen to be gone.
 type Job struct {
 	Kind    JobKind `json:"kind"`
@@ -74,6 +79,7 @@ type Rehearsal struct {
 	At      time.Time `json:"at"`
 	Failure string    `json:"failure,omitempty"` // empty if it has passed
 	Retries int       `json:"retries,omitempty"` // that have failed too
+	Final   bool      `json:"final,omitempty"`   // as in guard.Finding
 }
 
 // lasts is how long the result counts. Each failure doubles it, so that a bad template does not cost a Job every five
@@ -100,6 +106,7 @@ type JobStatus struct {
 	UID      string    // empty unless the Job was found
 	Words    string    // of Kubernetes or etcd, on one line
 	Version  string    // for Jobs.Version
+	Final    bool      // for Rehearsal.Final
 	Denied   bool      // etcdroll lacks a permission to read it
 	Finished time.Time // zero if unknown
 }

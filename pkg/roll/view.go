@@ -123,9 +123,14 @@ func (v *view) report(r Reason, index int, verdict guard.Verdict, message string
 	d := v.step(StepNote, r, index, message)
 	d.Outcome, d.After, d.Verdict = Blocked, 2*time.Second, verdict
 	rec := &d.Write.Record
-	d.Write.Status.Phase, rec.Command, rec.BlockedBy, rec.Findings, rec.About = PhaseBlocked, "", nil, nil, v.about(r, index, verdict)
+	d.Write.Status.Phase, rec.About = PhaseBlocked, v.about(r, index, verdict)
+	rec.BlockedBy, rec.Findings, rec.Command, rec.Refused = nil, nil, "", ""
+	final := r == ReasonRehearsalFailed && rec.Jobs.failedForGood()
 	for _, f := range verdict.Objections() {
-		rec.BlockedBy = append(rec.BlockedBy, string(f.Gate))
+		rec.BlockedBy, final = append(rec.BlockedBy, string(f.Gate)), final || f.Final
+	}
+	if final {
+		rec.Refused = v.o.OverrideDigest
 	}
 	for _, f := range verdict.Objections().ByCause(v.o.Snapshot, guard.Plan{Pod: index}).Objections() {
 		if f.Key != "" { // the gate has several causes
@@ -149,7 +154,7 @@ func (v *view) unlessReported(d Decision) Decision {
 	sameReport := d.Write.Status.equalExceptMessage(v.o.Status) && slices.Equal(d.Write.Record.BlockedBy, v.o.Record.BlockedBy)
 	if d.Outcome == Blocked { // the message names the cause, and with a new template also new values
 		sameReport = sameReport && slices.Equal(d.Write.Record.Findings, v.o.Record.Findings) && v.rec.Target == v.o.Record.Target &&
-			d.Write.Record.Command == v.o.Record.Command
+			d.Write.Record.Command == v.o.Record.Command && d.Write.Record.Refused == v.o.Record.Refused
 	}
 	if sameReport && !aboutOtherPods(v.o.Record.About, d.Write.Record.About) {
 		d.Write, d.Step = nil, NoStep

@@ -46,3 +46,16 @@ for (const [situation, phase, name, change] of [
     assert.equal(stateOf(changed(name, change)).phase, phase);
   });
 }
+
+test("a refusal stops the wait until the template or the override changes", () => {
+  const revision = recorded.blocked!.status!.updateRevision!;
+  const stateWith = (notes: Record<string, string>) => stateOf(changed("blocked", (set) => {
+    Object.entries({ "refused-revision": revision, ...notes }).forEach(([name, value]) => annotate(name, value)(set));
+  }));
+  assert.equal(stateWith({}).phase, "stopped");
+  assert.match(stateWith({}).text, /UpgradeSupported/);
+  assert.equal(stateWith({ "refused-revision": "etcd-older" }).phase, "unfinished");
+  assert.equal(stateWith({ override: "new" }).phase, "unfinished");
+  assert.equal(stateWith({ override: "old", "refused-despite": "old" }).phase, "stopped");
+  assert.equal(stateWith({ phase: "Rolling" }).phase, "unfinished");
+});

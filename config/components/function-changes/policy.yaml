@@ -27,7 +27,8 @@ spec:
       [['annotations', 'managedFields', 'generation'],
       ['etcdroll.dev/authentication', 'etcdroll.dev/converged', 'etcdroll.dev/converged-revision', 'etcdroll.dev/eviction-refused',
       'etcdroll.dev/halt-id', 'etcdroll.dev/halted-revision', 'etcdroll.dev/history', 'etcdroll.dev/last-member-approved',
-      'etcdroll.dev/message', 'etcdroll.dev/phase', 'etcdroll.dev/reason', 'etcdroll.dev/resume', 'etcdroll.dev/rollout'],
+      'etcdroll.dev/message', 'etcdroll.dev/phase', 'etcdroll.dev/reason', 'etcdroll.dev/refused-despite', 'etcdroll.dev/refused-revision',
+      'etcdroll.dev/resume', 'etcdroll.dev/rollout'],
       ['updateStrategy'], ['rollingUpdate'], ['partition'], ['currentRevision']]
   validations:
   - expression: oldObject.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true'

@@ -40,6 +40,11 @@ data:
         and notes["etcdroll.dev/resume"] ~= halt then
         return verdict("Degraded", why)
       end
+      -- Waiting cannot help a refused template. A new override may.
+      if phase == "Blocked" and target ~= nil and notes["etcdroll.dev/refused-revision"] == target
+        and (notes["etcdroll.dev/refused-despite"] or "") == (notes["etcdroll.dev/override"] or "") then
+        return verdict("Degraded", why)
+      end
       if phase == "Converged" and target ~= nil and notes["etcdroll.dev/converged-revision"] == target
         and (release == nil or release == notes["etcdroll.dev/converged"]) then
         if ready < replicas then

@@ -1,7 +1,7 @@
 # A Flux Kustomization for Flux 2.5 or later. It becomes Ready when the rollout
-# has finished, and fails as soon as the rollout halts. The expressions apply to
-# all StatefulSets of this Kustomization. For those without the label
-# etcdroll.dev/managed=true, they give the same answers as Flux itself.
+# has finished, and fails as soon as the rollout halts or its template is refused.
+# The expressions apply to all StatefulSets of this Kustomization. For those without
+# the label etcdroll.dev/managed=true, they give the same answers as Flux itself.
 #
 # The manifest must not set spec.updateStrategy.rollingUpdate.partition.
 # Otherwise Flux overwrites the value that etcdroll sets during a rollout.
@@ -23,11 +23,17 @@ spec:
     failed: >-
       has(metadata.labels) && 'etcdroll.dev/managed' in metadata.labels && metadata.labels['etcdroll.dev/managed'] == 'true' &&
       has(metadata.annotations) && has(status.updateRevision) &&
-      'etcdroll.dev/phase' in metadata.annotations && metadata.annotations['etcdroll.dev/phase'] == 'Halted' &&
+      'etcdroll.dev/phase' in metadata.annotations &&
+      (metadata.annotations['etcdroll.dev/phase'] == 'Blocked' &&
+      'etcdroll.dev/refused-revision' in metadata.annotations &&
+      metadata.annotations['etcdroll.dev/refused-revision'] == status.updateRevision &&
+      ('etcdroll.dev/refused-despite' in metadata.annotations ? metadata.annotations['etcdroll.dev/refused-despite'] : '') ==
+      ('etcdroll.dev/override' in metadata.annotations ? metadata.annotations['etcdroll.dev/override'] : '') ||
+      metadata.annotations['etcdroll.dev/phase'] == 'Halted' &&
       'etcdroll.dev/halted-revision' in metadata.annotations &&
       metadata.annotations['etcdroll.dev/halted-revision'] == status.updateRevision &&
       !('etcdroll.dev/resume' in metadata.annotations && 'etcdroll.dev/halt-id' in metadata.annotations &&
-      metadata.annotations['etcdroll.dev/resume'] == metadata.annotations['etcdroll.dev/halt-id'])
+      metadata.annotations['etcdroll.dev/resume'] == metadata.annotations['etcdroll.dev/halt-id']))
     current: >-
       has(metadata.labels) && 'etcdroll.dev/managed' in metadata.labels && metadata.labels['etcdroll.dev/managed'] == 'true' ?
       has(metadata.annotations) && has(status.updateRevision) &&

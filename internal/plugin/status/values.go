@@ -35,6 +35,7 @@ type Status struct {
 	Message         string      `json:"message,omitempty"`
 	Remedy          string      `json:"remedy,omitempty"`
 	HaltID          string      `json:"haltID,omitempty"`
+	Refused         bool        `json:"refused,omitempty"`     // waiting cannot end the block
 	CauseGone       bool        `json:"causeGone,omitempty"`   // of the halt, so only the resume is missing
 	AutoResumes     bool        `json:"autoResumes,omitempty"` // the halt ends by itself when all gates pass
 	WaitsFor        string      `json:"waitsFor,omitempty"`    // NAMESPACE/NAME of the StatefulSet that comes first
@@ -116,6 +117,8 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 	if observed.Record.Target == observed.Set.UpdateRevision { // otherwise the record is about an earlier rollout
 		s.Moves, s.Unplanned = observed.Record.LeaderMoves, observed.Record.UnplannedElections
 	}
+	s.Refused = s.Phase == roll.PhaseBlocked && observed.Set.StatusCurrent() && observed.RecordUnfinished() &&
+		observed.Record.Target == s.UpdateRevision && observed.Record.Refused == stored.OverrideDigest(set.Annotations)
 	s.addReason(observed)
 	if IsRolling(observed) {
 		started := observed.Record.Started

@@ -32,6 +32,12 @@ func otherStates(t *testing.T) []state {
 			setAnnotation("etcdroll.dev/resume", set.GetAnnotations()["etcdroll.dev/halt-id"])(set)
 		}),
 		v("halted, with a resume of another halt", "halted", "Degraded", status.FailedStatus, setAnnotation("etcdroll.dev/resume", "other")),
+		v("refused", "blocked", "Degraded", status.FailedStatus, refused()),
+		v("refused with an older template", "blocked", "Progressing", status.InProgressStatus, refused(setRevision("etcd-other"))),
+		v("refused, with a new override", "blocked", "Progressing", status.InProgressStatus, refused(setAnnotation("etcdroll.dev/override", "x"))),
+		v("refused despite the override", "blocked", "Degraded", status.FailedStatus,
+			refused(setAnnotation("etcdroll.dev/override", "x"), setAnnotation("etcdroll.dev/refused-despite", "x"))),
+		v("rolled by a version that leaves the refusal", "rolling", "Progressing", status.InProgressStatus, refused()),
 		v("converged with an older template", "converged", "Progressing", status.InProgressStatus, setRevision("etcd-other")),
 		v("converged, but not the new release", "converged", "Progressing", status.InProgressStatus, setAnnotation("etcdroll.dev/release", "v9")),
 		v("converged, and a pod was evicted", "converged", "Progressing", status.InProgressStatus, setField(int64(2), "status", "readyReplicas")),
@@ -47,6 +53,16 @@ func otherStates(t *testing.T) []state {
 			delete(annotations, "etcdroll.dev/converged")
 			set.SetAnnotations(annotations)
 		}),
+	}
+}
+
+func refused(then ...func(*unstructured.Unstructured)) func(*unstructured.Unstructured) {
+	return func(set *unstructured.Unstructured) {
+		revision, _, _ := unstructured.NestedString(set.Object, "status", "updateRevision")
+		setAnnotation("etcdroll.dev/refused-revision", revision)(set)
+		for _, change := range then {
+			change(set)
+		}
 	}
 }
 
