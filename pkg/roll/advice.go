@@ -37,21 +37,18 @@ func (d Decision) Advice(o Observed) guard.Advice {
 
 // about lists the pods that a block or a halt names. The first is the one for the command in the advice.
 func (v *view) about(r Reason, index int, verdict guard.Verdict) (pods []int) {
-	add := func(i int) {
-		if i >= 0 && !slices.Contains(pods, i) {
-			pods = append(pods, i)
-		}
-	}
 	if r == ReasonMemberUnreachable { // the command deletes the first of these
-		pods = v.o.podsWhere(func(i int) bool { return v.o.Pod(i).Ready && !v.o.Member(i).Reached })
+		pods = v.o.podsWhere(v.o.readyButUnreachable)
 	}
 	for _, f := range verdict.Causes() {
 		for _, i := range f.Pods.Indexes() {
-			add(i)
+			if !slices.Contains(pods, i) {
+				pods = append(pods, i)
+			}
 		}
 	}
-	if len(pods) == 0 {
-		add(index)
+	if len(pods) == 0 && index >= 0 {
+		return []int{index}
 	}
 	return pods
 }

@@ -95,6 +95,8 @@ func (o Observed) isNoVoter(i int) bool {
 	return m.Learner || !serves(m) && (m.Reached && m.Leader == 0 || unready && (!m.Reached || m.Leader != m.ID))
 }
 
+func (o Observed) readyButUnreachable(i int) bool { return o.Pod(i).Ready && !o.Member(i).Reached }
+
 func (o Observed) hasQuorum() bool { return slices.ContainsFunc(o.Members, serves) }
 
 // runsUnready says that etcd runs in a pod that is not Ready, so that only its member can tell the state.

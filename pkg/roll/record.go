@@ -222,8 +222,7 @@ type Record struct {
 // UnconfirmedMove, BrokenLink, Findings, Starts, OldEntries, Promotion, Recovery, Revisions, Unguarded, Jobs and History, because they are only replaced as a whole.
 func (r Record) clone() Record {
 	if r.Step != nil {
-		step := *r.Step
-		r.Step = &step
+		r.Step = new(*r.Step)
 	}
 	r.Members = copied(r.Members)
 	r.Attempts = copied(r.Attempts)

@@ -87,12 +87,9 @@ func (v *view) beforeHasPassed() bool {
 		lasts += opens.Sub(at)
 	}
 	inTime := func(t time.Time) bool { return !t.Before(at) && t.Sub(at) < lasts }
-	for i, pod := range v.o.Pods {
-		if v.hasNewPod(i) && (inTime(v.rec.Pods[i].Began) || inTime(pod.Created)) { // a person may have deleted the pod
-			return true
-		}
-	}
-	return v.counts(at, lasts)
+	return v.counts(at, lasts) || v.o.anyPod(func(i int) bool {
+		return v.hasNewPod(i) && (inTime(v.rec.Pods[i].Began) || inTime(v.o.Pod(i).Created)) // a person may have deleted the pod
+	})
 }
 
 // dueAfterEach returns the hook for a pod that this rollout has replaced, and that has not passed it yet.

@@ -141,12 +141,8 @@ func (v *view) allHaveLeft() bool {
 
 // worksOn says that a member serves on this revision. Without a quorum none can, so an answer is enough.
 func (v *view) worksOn(revision string) bool {
-	for i, pod := range v.o.Pods {
-		if m := v.o.Member(i); pod.Exists && pod.Revision == revision && (serves(m) || m.Reached && !v.o.hasQuorum()) {
-			return true
-		}
-	}
-	return false
+	works := func(m guard.Member) bool { return serves(m) || m.Reached && !v.o.hasQuorum() }
+	return v.o.anyPod(func(i int) bool { return v.o.Pod(i).Exists && v.o.Pod(i).Revision == revision && works(v.o.Member(i)) })
 }
 
 // proven says that a step to the new revision has finished, its hook included, and that it is not withheld. After a revert,

@@ -92,32 +92,21 @@ func (v *view) waitAfterMove() (Decision, bool) {
 // gateReason finds the reason to report when gates fail. One fault can make many gates fail, so
 // the first case that applies is the likely cause of the others.
 func (v *view) gateReason(verdict guard.Verdict) Reason {
-	answering, anyReady, readyButUnreachable, neverStarted := 0, false, false, false
-	leaders := map[guard.ID]bool{}
-	for i := range v.o.Set.PodCount() {
-		pod, m := v.o.Pod(i), v.o.Member(i)
-		anyReady = anyReady || pod.Ready
-		readyButUnreachable = readyButUnreachable || pod.Ready && !m.Reached
-		if m.Reached {
-			answering++
-			leaders[m.Leader] = true
-		}
-		for _, p := range m.Peers {
-			neverStarted = neverStarted || p.Name == "" // a member gets its name when it starts
-		}
-	}
+	answering := v.o.podsWhere(func(i int) bool { return v.o.Member(i).Reached })
+	namesAnotherLeader := func(i int) bool { return v.o.Member(i).Leader != v.o.Member(answering[0]).Leader }
+	neverStarted := func(p guard.Peer) bool { return p.Name == "" } // a member gets its name when it starts
 	switch {
-	case answering == 0 && anyReady:
+	case len(answering) == 0 && v.o.anyPod(v.o.readyButUnreachable):
 		return ReasonNoMemberAnswers
-	case answering == 0 && !v.o.HasFormed():
+	case len(answering) == 0 && !v.o.HasFormed():
 		return ReasonNeverBootstrapped
-	case answering <= v.o.Set.Replicas/2:
+	case len(answering) <= v.o.Set.Replicas/2:
 		return ReasonNoQuorum
-	case len(leaders) > 1:
+	case slices.ContainsFunc(answering, namesAnotherLeader):
 		return ReasonMembersDisagree
-	case readyButUnreachable:
+	case v.o.anyPod(v.o.readyButUnreachable):
 		return ReasonMemberUnreachable
-	case neverStarted:
+	case v.o.anyPod(func(i int) bool { return slices.ContainsFunc(v.o.Member(i).Peers, neverStarted) }):
 		return ReasonMemberNeverStarted
 	case !verdict.Get(guard.RevisionsConsistent).Passed && slices.Contains(v.o.Record.BlockedBy, string(guard.RevisionsConsistent)):
 		return ReasonDataMismatch // in two probes, because etcd reads its revision and its index without a common lock

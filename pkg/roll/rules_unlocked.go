@@ -30,7 +30,7 @@ func unlockedStatefulSet(v *view) (Decision, bool) {
 
 // anyUnlocked says whether this is true for one of the pods that Kubernetes may replace by itself.
 func (v *view) anyUnlocked(is func(i int) bool) bool {
-	return len(v.o.podsWhere(func(i int) bool { return i >= v.o.Set.Partition && is(i) })) > 0
+	return v.o.anyPod(func(i int) bool { return i >= v.o.Set.Partition && is(i) })
 }
 
 // canLock says that the StatefulSet may be locked now. If a pod is missing when etcdroll locks, Kubernetes creates that

@@ -61,6 +61,8 @@ func (o Observed) OutdatedAt(i int) bool { return o.Set.Outdated(o.Pod(i)) }
 // Outdated lists the indexes of the outdated pods, the lowest first.
 func (o Observed) Outdated() []int { return o.podsWhere(o.OutdatedAt) }
 
+func (o Observed) anyPod(match func(i int) bool) bool { return len(o.podsWhere(match)) > 0 }
+
 func (o Observed) podsWhere(match func(i int) bool) (list []int) {
 	for i := range o.Set.PodCount() {
 		if match(i) {
