@@ -41,6 +41,14 @@ func TestTheReadmesInstallationMakesFourBadDaysHarmless(t *testing.T) {
 	begin := watch.Mark()
 
 	const edited = "kubectl kustomize config/etcd | sed "
+	replace := func(edit string) {
+		command := edited + edit + " | awk -v RS='---\\n' '/kind: StatefulSet/' | kubectl replace -f -"
+		if hasMutatingPolicies(t) {
+			u.types(command)
+		} else {
+			u.reads(u.typesAndGets(1, command), "partition")
+		}
+	}
 	for mistake, words := range map[string]string{
 		"'s/etcd:v3.6.16/etcd:v3.6.61/'":                     "v3.6.61",
 		"'s/- --data-dir/- --snapshot-cuont=5\\n        &/'": "snapshot-cuont",
@@ -50,6 +58,7 @@ func TestTheReadmesInstallationMakesFourBadDaysHarmless(t *testing.T) {
 			annotations := watch.Set().Annotations
 			return annotations[events.AnnotationPhase] == "Blocked" && containsAll(annotations[events.AnnotationMessage], words)
 		}))
+		replace(mistake)
 		u.types("kubectl apply -k config/etcd")
 		u.types(wait)
 	}
@@ -57,12 +66,7 @@ func TestTheReadmesInstallationMakesFourBadDaysHarmless(t *testing.T) {
 		t.Fatalf("the mistakes have cost a restart: %v, %v", report.Deletions, err)
 	}
 
-	replace := edited + "'s/memory: 512Mi/memory: 600Mi/' | awk -v RS='---\\n' '/kind: StatefulSet/' | kubectl replace -f -"
-	if hasMutatingPolicies(t) {
-		u.types(replace)
-	} else {
-		u.reads(u.typesAndGets(1, replace), "partition")
-	}
+	replace("'s/memory: 512Mi/memory: 600Mi/'")
 	u.types(wait)
 	leader := slices.IndexFunc([]int{0, 1, 2}, func(i int) bool {
 		last, _ := watch.Member(i)

@@ -46,10 +46,13 @@ spec:
       [[oldObject.spec.replicas, oldObject.?status.?replicas.orValue(0)].max(), object.spec.replicas].min()
   - name: locked
     expression: variables.newP >= variables.existing
-  - name: staysManaged # the owner may also change the partition in the request that adds or removes the label
+  # The owner may also change the partition in the request that adds or removes the label. But kubectl replace drops
+  # both only because the manifest lacks them.
+  - name: staysManaged
     expression: >-
-      !variables.created && object.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true' &&
-      oldObject.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true'
+      !variables.created && oldObject.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true' &&
+      (object.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true' ||
+      request.?options.?fieldManager.orValue('') == 'kubectl-replace')
   # If the partition is removed from a manifest, it becomes 0 until etcdroll raises it. That replaces no pod if all
   # pods have the template, because the last validation refuses another template meanwhile.
   - name: harmless
