@@ -88,10 +88,16 @@ func (t Table) Wants(flag, value string) (expected string) {
 }
 
 // WantsLater is Wants for the texts that etcd checks wherever they come from, also from a configuration file.
-func WantsLater(flag, value string) (expected string) {
+func (t Table) WantsLater(flag, value string) (expected string) {
 	switch flag {
 	case "log-level":
-		return oneOf(strings.ToLower(value), "debug", "info", "warn", "warning", "error", "dpanic", "panic", "fatal")
+		if level := strings.ToLower(value); level != "warning" || t.Minor < 7 {
+			return oneOf(level, "debug", "info", "warn", "error", "dpanic", "panic", "fatal")
+		}
+	case "heartbeat-interval", "election-timeout":
+		if value == "0" {
+			return "more than 0"
+		}
 	case "log-format":
 		return oneOf(value, "json", "console")
 	case "log-outputs":

@@ -163,7 +163,12 @@ func TestNoFlagIsRefusedThatRealEtcdAccepts(t *testing.T) {
 
 func TestRealEtcdExitsOnWhatItChecksLater(t *testing.T) {
 	for version, program := range programs(t) {
+		table, newLevel := tableOf(t, version), "log-level=warning"
+		if table.Minor >= 7 {
+			newLevel = "log-level=warnings"
+		}
 		for _, setting := range []string{
+			newLevel, "heartbeat-interval=0", "election-timeout=0",
 			"log-level=loud", "initial-cluster-state=old", "auto-compaction-mode=daily", "auto-compaction-retention=1d", "tls-min-version=1.2", "tls-max-version=TLS1.1",
 			"log-format=text", "log-outputs=default,stdout", "listen-metrics-urls=http://etcd:2381", "listen-metrics-urls=http://:2381",
 		} {
@@ -172,8 +177,8 @@ func TestRealEtcdExitsOnWhatItChecksLater(t *testing.T) {
 			etcd := exec.CommandContext(ctx, program, "--"+setting,
 				"--listen-peer-urls=unix://peer:0", "--listen-client-urls=unix://client:0", "--advertise-client-urls=unix://client:0")
 			etcd.Dir = t.TempDir()
-			if err := etcd.Run(); WantsLater(flag, value) == "" || err == nil || ctx.Err() != nil {
-				t.Errorf("%s --%s: %v, and we expect %q", version, setting, err, WantsLater(flag, value))
+			if err := etcd.Run(); table.WantsLater(flag, value) == "" || err == nil || ctx.Err() != nil {
+				t.Errorf("%s --%s: %v, and we expect %q", version, setting, err, table.WantsLater(flag, value))
 			}
 			cancel()
 		}

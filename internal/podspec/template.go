@@ -2,6 +2,7 @@ package podspec
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -23,7 +24,7 @@ const defaultGrace = 30 * time.Second
 func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 	pods := typicalPods(set, maps)
 	firstPod := pods[0]
-	t := guard.Template{Grace: defaultGrace, Editable: len(UsedObjects("ConfigMap", firstPod.spec)) > 0}
+	t := guard.Template{Grace: defaultGrace}
 	if s := firstPod.spec.TerminationGracePeriodSeconds; s != nil {
 		t.Grace = time.Duration(*s) * time.Second
 	}
@@ -41,6 +42,7 @@ func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 		return t
 	}
 	t.Flags = etcd.flags
+	t.Editable = len(UsedObjects("ConfigMap", firstPod.spec)) > 0 && (len(t.Risks) > 0 || !standsWithoutConfigMaps(set, etcd))
 	t.Version = imageVersion(etcd.Container.Image)
 	t.QuotaBytes = quotaBytes(etcd)
 	t.Data, t.DataDetail = dataStorage(set, etcd)
@@ -54,6 +56,10 @@ func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 	}
 	t.DataDetail = safetext.OneLine(t.DataDetail, 300) // it may come from a ConfigMap
 	return t
+}
+
+func standsWithoutConfigMaps(set *appsv1.StatefulSet, etcd Process) bool {
+	return maps.Equal(MemberOf(set, 0, NoConfigMaps).Etcd.Values(), etcd.Values())
 }
 
 // imageVersion returns the version in the tag of an image, or else in its name, as

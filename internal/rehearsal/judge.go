@@ -109,9 +109,9 @@ var (
 const doesNotStart, invalidImage = "etcd does not start: ", "InvalidImageName: "
 
 // IsFinal says that each further Job would fail with these words of Judge. An image that is missing may still be pushed.
-func IsFinal(words string) bool {
+func IsFinal(words string, flagsAreEditable bool) bool {
 	return strings.HasPrefix(words, invalidImage) ||
-		strings.HasPrefix(words, doesNotStart) && (flagError.MatchString(words) || noSuchProgram.MatchString(words))
+		!flagsAreEditable && strings.HasPrefix(words, doesNotStart) && (flagError.MatchString(words) || noSuchProgram.MatchString(words))
 }
 
 func judgeContainer(c *corev1.Container, s corev1.ContainerState, mustStart bool) (State, string) {

@@ -159,7 +159,7 @@ func TestOnlyWhatNoRetryCanCureIsFinal(t *testing.T) {
 		waits("InvalidImageName"): true, ends("flag provided but not defined: -x"): true, ends("executable file not found in $PATH"): true,
 		waits("ErrImagePull"): false, waits("CreateContainerConfigError"): false, ends("failed to create shim task"): false,
 	} {
-		if _, words := judgeContainer(&corev1.Container{}, state, true); IsFinal(words) != final {
+		if _, words := judgeContainer(&corev1.Container{}, state, true); IsFinal(words, false) != final {
 			t.Errorf("%s: want final=%t", words, final)
 		}
 	}

@@ -2,6 +2,7 @@ package successor
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -40,10 +41,23 @@ func (c *comparison) startable() {
 	for _, f := range newFlaws(listenerFlaws(c.next), listenerFlaws(old)) {
 		c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
 	}
+	if dropsAdvertisedURLs(old, c.next) {
+		c.conflict(guard.CodeFlagsInvalid, "advertise-client-urls", "etcd would not start in the new %s: --listen-client-urls needs --advertise-client-urls", c.pod())
+	}
 	for _, f := range newFlaws(probeFlaws(c.next, c.HasInjected), probeFlaws(old, c.HasInjected)) {
 		c.conflict(guard.CodeProbeCannotPass, f.kind, "the %s of the new %s could not pass: %s", f.kind, c.pod(), f.what)
 	}
 	c.result.Probation = probation(c.old.Spec(), c.next.Spec())
+}
+
+// dropsAdvertisedURLs asks the old pod too, because an image or a script may supply the setting.
+func dropsAdvertisedURLs(old, next podspec.Member) bool {
+	const flag = "advertise-client-urls"
+	if old.Value(flag).Text == "" || next.Value(flag) != (podspec.Value{Known: true}) {
+		return false
+	}
+	line := strings.Join(slices.Concat(next.Etcd.Container.Command, next.Etcd.Container.Args), " ")
+	return strings.Contains(line, "-listen-client-urls") && !strings.Contains(line, "-config-file")
 }
 
 func newFlaws(next, old []flaw) []flaw {
@@ -64,6 +78,8 @@ arguments:
 	for i, words := range command.Flags {
 		flag, value, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(words[0], "-"), "-"), "=")
 		switch {
+		case !strings.HasPrefix(words[0], "-") && i > 0 && command.Direct:
+			flaws = append(flaws, flaw{flag, "the argument " + strconv.Quote(flag) + " is no flag"})
 		case !strings.HasPrefix(words[0], "-") || flag == "":
 			break arguments // such as a subcommand
 		case guard.Version{Major: table.Major, Minor: table.Minor}.HasRemoved(flag):
@@ -89,7 +105,7 @@ arguments:
 			if variable := podspec.VariableOf(flag); command.Env[variable] == value.Text && m.Value("config-file").Text == "" {
 				add(flag, variable, table.Wants(flag, value.Text))
 			}
-			add(flag, "--"+flag, etcdflags.WantsLater(flag, value.Text))
+			add(flag, "--"+flag, table.WantsLater(flag, value.Text))
 		}
 	}
 	if m.Value("tls-min-version").Text == "TLS1.3" && m.Value("tls-max-version").Text == "TLS1.2" {

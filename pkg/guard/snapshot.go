@@ -185,7 +185,7 @@ type Template struct {
 	Version     string   // parsed from the image tag; "" when it does not parse
 	Rehearsed   Version  // without its patch; zero unless a rehearsal has found it, because the tag names none
 	QuotaBytes  int64    // 0 when not set
-	Editable    bool     // it uses a ConfigMap, so a fault can be corrected without a new revision
+	Editable    bool     // a fault may lie in a ConfigMap, where it can be corrected without a new revision
 }
 
 // Baseline is what etcdroll remembers about the cluster from the beginning of the rollout. No pod is replaced if

@@ -33,6 +33,8 @@ func TestABlockIsFinalOnlyIfTheTemplateAloneCausesIt(t *testing.T) {
 		"moved data and a missing object":                {nil, all(moved, account("later")), true},
 		"a misspelt flag":                                {nil, flags("--snapshot-cuont=5"), true},
 		"a misspelt flag beside variables":               {settingsFrom("good"), flags("--snapshot-cuont=5"), true},
+		"a removed flag beside a ConfigMap":              {configMapAt("/conf", "good"), flags("--enable-v2"), true},
+		"a new cluster in a ConfigMap":                   {nil, settingsFrom("forced"), false},
 		"a new cluster":                                  {nil, flags("--force-new-cluster"), true},
 		"a skipped version":                              {nil, image("x/etcd:v3.9.0"), true},
 		"a missing Secret":                               {nil, secretAt("/extra", "later"), false},
@@ -48,6 +50,7 @@ func TestABlockIsFinalOnlyIfTheTemplateAloneCausesIt(t *testing.T) {
 			c := newChange(t, test.before, test.after)
 			c.ConfigMaps["good"] = &corev1.ConfigMap{Data: map[string]string{"ETCD_SNAPSHOT_COUNT": "5"}}
 			c.ConfigMaps["bad"] = &corev1.ConfigMap{Data: map[string]string{"ETCD_SNAPSHOT_COUNT": "many"}}
+			c.ConfigMaps["forced"] = &corev1.ConfigMap{Data: map[string]string{"ETCD_FORCE_NEW_CLUSTER": "true"}}
 			c.forbid("get secret hidden")
 			c.expectBlock(test.final)
 		})
