@@ -150,7 +150,7 @@ func (h *Handler) recordEvents(ctx context.Context, result *Reconciliation, inte
 		list = append(list, e)
 	}
 	if o := result.Observation; o != nil && o.Object != nil && ownership.LostLabel(o.Object) {
-		note := "the label " + events.LabelManaged + " is gone, so Kubernetes replaces pods without the gates of etcdroll. Put it into the manifest, " +
+		note := "the label " + events.LabelManaged + " is gone, so etcdroll no longer guards this StatefulSet. Put it into the manifest, " +
 			"and run: kubectl etcdroll adopt " + o.Target.Name + " -n " + o.Target.Namespace
 		e := result.kubeEvent(kubeEventText{reason: "LabelLost", action: "Observe", note: note, warning: true}, at, h.Instance)
 		e.Name += fmt.Sprintf(".%d", at.Truncate(time.Minute).Unix()) // several events may be under way

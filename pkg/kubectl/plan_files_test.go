@@ -74,6 +74,7 @@ func TestPlanJudgesAManifestWithoutApplyingIt(t *testing.T) {
 	}{
 		"nothing changes":       {asManifest(), "", 0, 0},
 		"a harmless flag":       {asManifest(withArguments("--log-level=debug")), "", 1, 3},
+		"an empty argument":     {asManifest(withArguments("")), "FlagsInvalid", 1, 3},
 		"two conflicts":         {asManifest(withArguments("--wal-dir=/var/lib/etcd/w", "--quota-backend-bytes=5")), "DataMoves QuotaTooSmall", 2, 3},
 		"a skipped version":     {asManifest(withEtcd(func(c *corev1.Container) { c.Image = "x/etcd:v3.8.0" })), "UpgradeSupported", 1, 3},
 		"a new account":         {asManifest(func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.ServiceAccountName = "new" }) + account, "", 1, 3},
@@ -99,6 +100,18 @@ func TestPlanJudgesAManifestWithoutApplyingIt(t *testing.T) {
 				t.Errorf("%+v, want %+v", p, test)
 			}
 		})
+	}
+}
+
+func TestPlanWarnsOfAManifestThatDropsItsUpdateStrategy(t *testing.T) {
+	withType := asManifest(func(s *appsv1.StatefulSet) { s.Spec.UpdateStrategy.Type = appsv1.RollingUpdateStatefulSetStrategyType })
+	for manifest, warns := range map[string]bool{asManifest(): true, withType: false} {
+		live := newStatefulSet(markConverged)
+		live.Annotations[corev1.LastAppliedConfigAnnotation] = strings.TrimSuffix(withType, "---\n")
+		cluster := newTestCluster(withPods(live, oldRevision)...)
+		if propose(t, cluster, manifest); strings.Contains(cluster.out.String(), "and with it the lock") != warns {
+			t.Errorf("want a warning %t: %s", warns, cluster.out.String())
+		}
 	}
 }
 

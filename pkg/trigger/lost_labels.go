@@ -50,7 +50,7 @@ func (t *Trigger) reportIfLabelLost(ctx context.Context, key string) {
 	if lost {
 		if set.lostAt.IsZero() {
 			set.lostAt = time.Now()
-			t.Log.Warn("label lost: Kubernetes updates this StatefulSet without the gates", "set", key, "label", events.LabelManaged)
+			t.Log.Warn("label lost: etcdroll no longer guards this StatefulSet", "set", key, "label", events.LabelManaged)
 		}
 		const wantReply = true
 		set.reported = events.ResultOf(t.Sink.Send(ctx, events.NewDiverged(target, events.Diverged{Reason: "the label is lost"}, time.Now()), wantReply)) != events.ResultFailed

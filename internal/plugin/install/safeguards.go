@@ -58,7 +58,7 @@ func (in *Installation) OffNotes(ctx context.Context, c *plugin.Cluster) []check
 		return nil
 	}
 	return []check.Finding{{Severity: check.Note, Code: "ProtectionsOff", What: "these protections are off: " + strings.Join(slices.Sorted(maps.Keys(isOff)), ", "),
-		Remedy: in.Change("set recommended=true", "add their components to your kustomization")}}
+		Remedy: "unless you have turned them off yourself, " + in.Change("set recommended=true", "add their components to your kustomization")}}
 }
 
 // knowsAccount reports whether the function's ServiceAccount is known.

@@ -103,6 +103,8 @@ func addFields(fields map[string]string, path string, tree any) {
 			} else if word, ok := element.(string); ok && strings.HasPrefix(word, "--") && !strings.Contains(word, " ") {
 				name, element, _ = strings.Cut(word, "=")
 				element = cmp.Or(element.(string), "(set)")
+			} else if element == "" {
+				element = "(empty)"
 			}
 			if seen[name]++; name == "" || seen[name] > 1 {
 				name = strings.TrimSpace(fmt.Sprint(name, " ", seen[name]-1))

@@ -29,8 +29,12 @@ func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
 			p.Notes = append(p.Notes, f.What+": "+f.Remedy)
 		}
 	}
-	var applied metav1.PartialObjectMetadata
+	var applied appsv1.StatefulSet
 	_ = json.Unmarshal([]byte(live.Annotations[corev1.LastAppliedConfigAnnotation]), &applied) // other tools than kubectl leave none
+	if was, is := applied.Spec.UpdateStrategy, proposed.Spec.UpdateStrategy; is.Type != appsv1.OnDeleteStatefulSetStrategyType &&
+		is.RollingUpdate == nil && (was.RollingUpdate != nil || was.Type != "" && is.Type == "") {
+		p.Notes = append(p.Notes, "the manifest drops a part of updateStrategy, and with it the lock. Apply this alone, while no pod is outdated")
+	}
 	const remedy = `give the StatefulSet the label ` + events.LabelManaged + `: "true". To stop using etcdroll, run kubectl etcdroll remove first`
 	switch _, hasLabel := proposed.Labels[events.LabelManaged]; {
 	case events.IsManaged(proposed.Labels):
@@ -60,7 +64,7 @@ func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet) {
 		p.find("OrdinalsChange", "keep the old value", "Kubernetes would delete pods that have members, and create pods that have none, whatever the partition is")
 	}
 	if r := proposed.Spec.UpdateStrategy.RollingUpdate; r != nil && r.Partition != nil && after.Partition < before.Replicas && after.Unlocked() {
-		p.find("PartitionUnlocks", "remove the partition from the manifest", "with partition %d, Kubernetes would replace pods without etcdroll", after.Partition)
+		p.find("PartitionUnlocks", "set the partition to the number of replicas", "with partition %d, Kubernetes would replace pods without etcdroll", after.Partition)
 	}
 }
 
