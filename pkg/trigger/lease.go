@@ -59,8 +59,8 @@ func (l Lease) Lead(ctx context.Context, work func(ctx context.Context)) error {
 	switch {
 	case errors.As(context.Cause(ctx), &refused): // this replica has never held the lease
 		return refused.error
-	case lost && lock.lastRefusal() != nil: // it held the lease, and the API server refused to renew it
-		return fmt.Errorf("%w: %w", ErrLeaseLost, lock.lastRefusal())
+	case lost && lock.refusal != nil: // it held the lease, and the API server refused to renew it
+		return fmt.Errorf("%w: %w", ErrLeaseLost, lock.refusal)
 	case lost:
 		return ErrLeaseLost
 	}
@@ -89,7 +89,7 @@ type checkedLock struct {
 	lease     Lease
 	onRefusal func(error) // ends Lead
 
-	mu      sync.Mutex
+	// The elector makes all its requests in the goroutine of Lead, so these need no mutex.
 	held    bool  // this replica has held the lease
 	refusal error // why the last request was refused; nil if it was not
 }
@@ -121,29 +121,17 @@ func (l *checkedLock) Update(ctx context.Context, record resourcelock.LeaderElec
 // lease, and so has all permissions.
 func (l *checkedLock) afterWrite(err error) error {
 	if err == nil {
-		l.mu.Lock()
 		l.held = true
-		l.mu.Unlock()
 	}
 	return l.endIfRefused(err)
 }
 
 // endIfRefused ends Lead if err says that this replica lacks a permission. It returns err in any case.
 func (l *checkedLock) endIfRefused(err error) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	l.refusal = permissionError(err)
 	hadPermission := l.held // so the refusal may be temporary: an API server that has just started refuses everything
 	if l.refusal != nil && !hadPermission {
 		l.onRefusal(refusedError{l.refusal})
 	}
 	return err
-}
-
-// lastRefusal returns why the API server refused the last request for the lease, or nil if it accepted this request. If the
-// lease is lost, the error of Lead contains this reason.
-func (l *checkedLock) lastRefusal() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.refusal
 }
