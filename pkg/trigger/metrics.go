@@ -32,20 +32,15 @@ func NewMetrics() *Metrics {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	factory := promauto.With(registry)
+	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
+		return factory.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
+	}
 	m := &Metrics{
-		Registry: registry,
-		eventsSent: factory.NewCounterVec(prometheus.CounterOpts{
-			Name: "etcdroll_events_sent_total", Help: "Events posted to the sink, by type and result.",
-		}, []string{"type", "result"}),
-		eventsReceived: factory.NewCounterVec(prometheus.CounterOpts{
-			Name: "etcdroll_events_received_total", Help: "Events in the function's answers, by type.",
-		}, []string{"type"}),
-		deadLetters: factory.NewCounterVec(prometheus.CounterOpts{
-			Name: "etcdroll_dead_letters_total", Help: "Events that a broker could not deliver, by type.",
-		}, []string{"type"}),
-		evictions: factory.NewCounterVec(prometheus.CounterOpts{
-			Name: "etcdroll_evictions_total", Help: "Requests to evict a pod of a managed StatefulSet, by result. One is unreviewed if the function did not answer.",
-		}, []string{"result"}),
+		Registry:       registry,
+		eventsSent:     counter("etcdroll_events_sent_total", "Events posted to the sink, by type and result.", "type", "result"),
+		eventsReceived: counter("etcdroll_events_received_total", "Events in the function's answers, by type.", "type"),
+		deadLetters:    counter("etcdroll_dead_letters_total", "Events that a broker could not deliver, by type.", "type"),
+		evictions:      counter("etcdroll_evictions_total", "Requests to evict a pod of a managed StatefulSet, by result. One is unreviewed if the function did not answer.", "result"),
 		deliveryTime: factory.NewHistogram(prometheus.HistogramOpts{
 			Name: "etcdroll_delivery_seconds", Help: "Time from posting an event to the answer.",
 			Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
