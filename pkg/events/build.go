@@ -21,10 +21,8 @@ func NewDiverged(t Target, d Diverged, at time.Time) event.Event {
 func NewHeld(t Target, d Diverged, at time.Time) event.Event { return newCheck(TypeHeld, t, d, at) }
 
 func newCheck(eventType string, t Target, d Diverged, at time.Time) event.Event {
-	e := newEvent(eventType, SourceTrigger, t, at)
-	e.SetID(fingerprint(eventType, t.Subject(), at.UTC().Format(time.RFC3339Nano)))
+	e := newEvent(eventType, SourceTrigger, t, at, d, at.UTC().Format(time.RFC3339Nano))
 	setSequence(&e, d.Seq)
-	setData(&e, d)
 	setTrace(&e, rootTrace(fingerprint(t.Subject(), d.UID, d.TargetRevision), e.ID()))
 	return e
 }
@@ -33,10 +31,8 @@ func newCheck(eventType string, t Target, d Diverged, at time.Time) event.Event 
 // (zero: at once). seq is the sequence number of the last step. parent is the event that the function answers, or nil.
 // The new event continues the trace of parent. If parent is delivered twice, both answers have the same id.
 func NewContinue(t Target, seq int64, at, notBefore time.Time, parent *event.Event) event.Event {
-	e := newEvent(TypeContinue, SourceFunction, t, at)
-	e.SetID(fingerprint(TypeContinue, t.Subject(), strconv.FormatInt(seq, 10), parentID(parent)))
+	e := newEvent(TypeContinue, SourceFunction, t, at, Continue{Seq: seq}, strconv.FormatInt(seq, 10), parentID(parent))
 	setSequence(&e, seq)
-	setData(&e, Continue{Seq: seq})
 	if !notBefore.IsZero() {
 		e.SetExtension(ExtNotBefore, notBefore.UTC().Format(time.RFC3339Nano))
 	}
@@ -46,9 +42,7 @@ func NewContinue(t Target, seq int64, at, notBefore time.Time, parent *event.Eve
 
 // NewResume is the event with which a person asks the function to continue a halted rollout. haltID names the halt.
 func NewResume(t Target, haltID string, at time.Time) event.Event {
-	e := newEvent(TypeResume, SourcePerson, t, at)
-	e.SetID(fingerprint(TypeResume, t.Subject(), haltID, at.UTC().Format(time.RFC3339Nano)))
-	setData(&e, Resume{HaltID: haltID})
+	e := newEvent(TypeResume, SourcePerson, t, at, Resume{HaltID: haltID}, haltID, at.UTC().Format(time.RFC3339Nano))
 	setTrace(&e, rootTrace(e.ID(), e.ID())) // a trace of its own
 	return e
 }
@@ -57,11 +51,9 @@ func NewResume(t Target, haltID string, at time.Time) event.Event {
 // nil. A payload that is larger than MaxData is shortened.
 func NewReport(t Target, report Report, at time.Time, parent *event.Event) event.Event {
 	body := marshalShort(report)
-	e := newEvent(report.Type(), SourceFunction, t, at)
 	// If parent is delivered twice, both reports get the same id, so that receivers can ignore the second one.
-	e.SetID(fingerprint(report.Type(), t.Subject(), strconv.FormatInt(report.Sequence(), 10), parentID(parent), string(body)))
+	e := newEvent(report.Type(), SourceFunction, t, at, body, strconv.FormatInt(report.Sequence(), 10), parentID(parent), string(body))
 	setSequence(&e, report.Sequence())
-	setData(&e, body)
 	setTrace(&e, childTrace(e.ID(), parent))
 	return e
 }
@@ -70,15 +62,17 @@ func NewReport(t Target, report Report, at time.Time, parent *event.Event) event
 // numbers, so zeros are added in front. [Parse] accepts any decimal number.
 func FormatSequence(seq int64) string { return fmt.Sprintf("%019d", seq) }
 
-// newEvent returns an event with the attributes that all events of etcdroll have. The id, the payload and the trace are
-// still missing.
-func newEvent(eventType, source string, t Target, at time.Time) event.Event {
+// newEvent returns an event with the attributes that all events of etcdroll have. The trace is still missing.
+// idParts tell the event from others of its type about the same StatefulSet.
+func newEvent(eventType, source string, t Target, at time.Time, payload any, idParts ...string) event.Event {
 	e := event.New(event.CloudEventsVersionV1)
+	e.SetID(fingerprint(append([]string{eventType, t.Subject()}, idParts...)...))
 	e.SetType(eventType)
 	e.SetSource(source)
 	e.SetSubject(t.Subject())
 	e.SetTime(at.UTC())
 	e.SetExtension(ExtPartitionKey, t.Subject()) // so that a broker keeps the events about one StatefulSet in order
+	setData(&e, payload)
 	return e
 }
 

@@ -181,19 +181,8 @@ func (s Stepped) shortened() (Report, bool) {
 // shortened gives a smaller payload, for an event that is too large: first with fewer objections, then with a shorter
 // message, and at last without both.
 func (b Blocked) shortened() (Report, bool) {
-	if n := len(b.Objections); n > 1 {
-		b.Objections = b.Objections[:n-1]
-		b.Omitted++
-		return b, true
-	}
-	if halve(&b.Message) {
-		return b, true
-	}
-	if len(b.Objections) == 1 {
-		b.Objections, b.Omitted = nil, b.Omitted+1
-		return b, true
-	}
-	return b, false
+	ok := omitLast(&b.Objections, 1, &b.Omitted) || halve(&b.Message) || omitLast(&b.Objections, 0, &b.Omitted)
+	return b, ok
 }
 
 // shortened halves the longer one of message and remedy, for an event that is too large.
@@ -209,17 +198,18 @@ func (h Halted) shortened() (Report, bool) {
 // shortened gives a smaller payload, for an event that is too large. It leaves out the time of the last member, or else the
 // last override.
 func (c Converged) shortened() (Report, bool) {
-	if n := len(c.Members); n > 0 {
-		c.Members = c.Members[:n-1]
-		c.Omitted++
-		return c, true
+	ok := omitLast(&c.Members, 0, &c.Omitted) || omitLast(&c.Overrides, 0, &c.Omitted)
+	return c, ok
+}
+
+// omitLast drops and counts the last entry. It returns false if the list has no more entries than it must keep.
+func omitLast[T any](list *[]T, keep int, omitted *int) bool {
+	if len(*list) <= keep {
+		return false
 	}
-	if n := len(c.Overrides); n > 0 {
-		c.Overrides = c.Overrides[:n-1]
-		c.Omitted++
-		return c, true
-	}
-	return c, false
+	*list = (*list)[:len(*list)-1]
+	*omitted++
+	return true
 }
 
 // halve cuts a text to half its length and ends it with dots. It returns false if the text was empty already.

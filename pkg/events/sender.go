@@ -152,11 +152,8 @@ func readResponse(resp *http.Response) Response {
 		r.Text = oneLine(raw)
 		return r
 	}
-	e, err := decode(resp.Header, raw)
-	switch {
-	case err == nil:
-		r.Reply = e
-	case errors.Is(err, ErrNotEvent):
+	r.Reply, err = decode(resp.Header, raw)
+	if errors.Is(err, ErrNotEvent) {
 		r.Text = oneLine(raw)
 	}
 	return r
