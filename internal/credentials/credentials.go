@@ -72,10 +72,7 @@ func Invalid(format string, args ...any) *roll.ConfigProblem {
 func Read(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Settings, now time.Time) (Credentials, *roll.ConfigProblem, error) {
 	objects := objectReader{ctx: ctx, api: api, set: set, cache: map[string]map[string][]byte{}}
 	var c Credentials
-	var err error
-	if s.TLS {
-		err = c.readTLS(objects, s, now)
-	}
+	err := c.readTLS(objects, s, now)
 	if err == nil && s.AuthSecret != "" {
 		err = c.readLogin(objects, s)
 	}
@@ -85,10 +82,7 @@ func Read(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Sett
 // WithTLSOf returns the same login with the certificates that other settings name.
 func (c Credentials) WithTLSOf(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Settings, now time.Time) (Credentials, *roll.ConfigProblem, error) {
 	other := Credentials{Login: c.Login}
-	var err error
-	if s.TLS {
-		err = other.readTLS(objectReader{ctx: ctx, api: api, set: set, cache: map[string]map[string][]byte{}}, s, now)
-	}
+	err := other.readTLS(objectReader{ctx: ctx, api: api, set: set, cache: map[string]map[string][]byte{}}, s, now)
 	if c.Login.Password != "" {
 		other.Origins = append(other.Origins, c.Origins[len(c.Origins)-1])
 	}
@@ -157,6 +151,9 @@ func certificateRef(s settings.Settings, key, file string) (podspec.KeyRef, erro
 
 // readTLS reads the client certificate, its private key, and the CAs that etcdroll trusts.
 func (c *Credentials) readTLS(objects objectReader, s settings.Settings, now time.Time) error {
+	if !s.TLS {
+		return nil
+	}
 	refs, err := FindCertificates(s)
 	if err != nil {
 		return err

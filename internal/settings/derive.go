@@ -145,19 +145,16 @@ func (s *Settings) deriveCertificate(etcd podspec.Process) {
 			s.derive("tls.caFile", fromProbe, func() { s.CAFile = files["cacert"] })
 		}
 	}
-	for _, f := range []struct {
-		key, flag string
-		to        *string
-	}{
-		{"tls.certFile", "cert-file", &s.CertFile},
-		{"tls.keyFile", "key-file", &s.KeyFile},
-		{"tls.caFile", "trusted-ca-file", &s.CAFile},
-	} {
-		inSecret := s.TLSSecret != "" && f.flag != "trusted-ca-file" // the Secret may lack only the CA
-		if value, from := etcd.Setting(f.flag); value != "" && *f.to == "" && !inSecret {
-			s.derive(f.key, from, func() { *f.to = value })
+	fromFlag := func(key, flag string, to *string) {
+		if value, from := etcd.Setting(flag); value != "" && *to == "" {
+			s.derive(key, from, func() { *to = value })
 		}
 	}
+	if s.TLSSecret == "" { // the Secret may lack only the CA
+		fromFlag("tls.certFile", "cert-file", &s.CertFile)
+		fromFlag("tls.keyFile", "key-file", &s.KeyFile)
+	}
+	fromFlag("tls.caFile", "trusted-ca-file", &s.CAFile)
 	if s.CAFile == "" && s.CertFile != "" { // there is no path yet: trustedCAs searches for this CA later
 		s.derive("tls.caFile", "signer of the certificate ("+s.OriginOf("tls.certFile")+")", func() {})
 	}

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -14,8 +13,9 @@ var digest = regexp.MustCompile(`^sha256-[0-9a-f]{24}$`)
 
 const howToWriteDigests = "write a list of the digests that the findings name, each sha256- and 24 digits of 0-9 and a-f"
 
-// joinDigests turns a list of digests, or one text with them, into a text with commas.
-func joinDigests(value any) (string, error) {
+// readDigests stores a list of digests, or one text with them, as a text with commas.
+func readDigests(s *Settings, value any) error {
+	const path = "gates.templateSafe.acceptScripts"
 	list, isList := value.([]any)
 	if !isList {
 		list = []any{value}
@@ -24,16 +24,17 @@ func joinDigests(value any) (string, error) {
 	for _, item := range list {
 		text, isText := item.(string)
 		if !isText {
-			return "", errors.New(howToWriteDigests)
+			return fmt.Errorf("%s: %s", path, howToWriteDigests)
 		}
 		for _, word := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
 			if !digest.MatchString(word) {
-				return "", fmt.Errorf("%s is no digest: %s", safetext.Quoted(word), howToWriteDigests)
+				return fmt.Errorf("%s: %s is no digest: %s", path, safetext.Quoted(word), howToWriteDigests)
 			}
 			if !slices.Contains(digests, word) {
 				digests = append(digests, word)
 			}
 		}
 	}
-	return strings.Join(digests, ","), nil
+	s.Limits.AcceptedScripts = strings.Join(digests, ",")
+	return nil
 }

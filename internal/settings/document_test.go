@@ -128,9 +128,6 @@ func (k key) allowedValues(s *Settings) string {
 	if k.values != "" {
 		return k.values
 	}
-	if k.digests {
-		return "a list of digests, such as `[sha256-0123456789abcdef01234567]`"
-	}
 	switch k.at(s).(type) {
 	case *string:
 		return "text"

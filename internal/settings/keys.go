@@ -21,7 +21,6 @@ type key struct {
 	derived  string // where the value comes from if config.yaml does not set it, for the documentation; "" means the default
 	min, max float64
 	unit     time.Duration       // seconds or milliseconds, for a duration
-	digests  bool                // the value is a list of digests
 	at       func(*Settings) any // returns a pointer to the field that holds the value
 
 	// For a value with a format of its own. The error of read begins with the path of the wrong field.
@@ -67,7 +66,7 @@ var keys = []key{
 	{path: "gates.databaseBelowQuota.stop", about: "etcdroll replaces no pod if a database uses this share of its quota", max: 1, at: func(s *Settings) any { return &s.Limits.QuotaStop }},
 	{path: "gates.templateSafe.minGraceSeconds", about: "etcdroll replaces no pod if terminationGracePeriodSeconds in the pod template is smaller", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.MinGrace }},
 	{path: "gates.templateSafe.allowEphemeral", about: "update the pods even if etcdroll is not sure that their data is on a persistent volume", at: func(s *Settings) any { return &s.Limits.AllowEphemeral }},
-	{path: "gates.templateSafe.acceptScripts", about: "scripts that etcdroll cannot read, and that you have checked. The finding names the digest of each", digests: true, at: func(s *Settings) any { return &s.Limits.AcceptedScripts }},
+	{path: "gates.templateSafe.acceptScripts", about: "scripts that etcdroll cannot read, and that you have checked. The finding names the digest of each", read: readDigests, values: "a list of digests, such as `[sha256-0123456789abcdef01234567]`", at: func(s *Settings) any { return &s.Limits.AcceptedScripts }},
 	{path: "gates.othersReachable.dnsCacheSeconds", about: "how long clients and peers cache the name of a pod. With 0, etcdroll asks the cluster's DNS, and assumes 30 if it gets no answer", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.DNSCache }},
 	{path: "gates.othersReachable.reconnectSeconds", about: "how long a client needs after that to connect to a new pod. With 0, etcdroll allows for gRPC's defaults: 25, and up to 144 if the pod was slow to start", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.Reconnect }},
 	{path: "steps.replaceWindowSeconds", about: "if Kubernetes has not replaced the pod after this time, etcdroll cancels the step and tries again later", min: 1, max: 600, unit: time.Second, at: func(s *Settings) any { return &s.Limits.ReplaceWindow }},
@@ -139,12 +138,6 @@ func (s *Settings) set(path string, value any) error {
 		if err := k.read(s, value); err != nil {
 			return fmt.Errorf("key %w", err)
 		}
-	case k.digests:
-		joined, err := joinDigests(value)
-		if err != nil {
-			return fmt.Errorf("key %s: %w", path, err)
-		}
-		*k.at(s).(*string) = joined
 	case isMapping:
 		return fmt.Errorf("key %s: write a single value, not a mapping; put a value with braces in quotes", path)
 	case isList:

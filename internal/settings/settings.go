@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
@@ -66,10 +67,7 @@ func (s *Settings) Explain() []ExplainedSetting {
 }
 
 func (s *Settings) OriginOf(key string) podspec.Origin {
-	if from, ok := s.origins[key]; ok {
-		return from
-	}
-	return originDefault
+	return cmp.Or(s.origins[key], originDefault)
 }
 
 // IsConfigured reports whether config.yaml sets the key.
