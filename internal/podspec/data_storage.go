@@ -31,13 +31,11 @@ func dataStorage(set *appsv1.StatefulSet, etcd Process) (kind guard.Storage, whe
 		dir = defaultDataDir(etcd)
 	}
 	kind, where = storageOf(set, etcd, dir)
-	for _, other := range etcd.otherDataDirs {
+	wal, _ := etcd.Setting("wal-dir")
+	for _, other := range slices.Concat(etcd.otherDataDirs, []string{wal}) {
 		if other != "" && kind == guard.Persistent {
 			kind, where = storageOf(set, etcd, other)
 		}
-	}
-	if wal, _ := etcd.Setting("wal-dir"); wal != "" && kind == guard.Persistent {
-		return storageOf(set, etcd, wal)
 	}
 	return kind, where
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -71,15 +70,7 @@ func (pod Start) flagValue(value any) string {
 func (pod Start) mountedSettings(c *corev1.Container) []map[string]setting {
 	var all []map[string]setting
 	pod.simulations = pod.guesses // most of these texts are no scripts, so they must not use up the limits of the pod
-	var mounted, others []corev1.Volume
-	for _, v := range pod.spec.Volumes {
-		if slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == v.Name }) {
-			mounted = append(mounted, v)
-		} else {
-			others = append(others, v)
-		}
-	}
-	for _, v := range append(mounted, others...) {
+	for _, v := range preferring(pod.spec.Volumes, func(v corev1.Volume) bool { return Mounts(*c, v.Name) }) {
 		for _, p := range projections(&v) {
 			if p.kind != "ConfigMap" {
 				continue

@@ -140,9 +140,6 @@ func (pod Start) startedByCommand(c *corev1.Container) (Process, bool) {
 	if pod.argumentsAreForEtcd(c) || len(line) == 0 && officialImage.MatchString(c.Image) {
 		line = slices.Concat([]string{"etcd"}, line) // the entry point of the image
 	}
-	if len(line) == 0 {
-		return Process{}, false
-	}
 	p, starts := pod.etcdAmong(c, pod.calls(c, line))
 	if starts && len(c.Command)+len(c.Args) == len(line) {
 		p.whySettingsIncomplete = cmp.Or(pod.whyStartUnread(c), p.whySettingsIncomplete)

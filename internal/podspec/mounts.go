@@ -66,6 +66,8 @@ type projection struct {
 // file. Those with items come first, because they name their files. The others may have any file.
 func projections(v *corev1.Volume) []projection {
 	switch {
+	case v == nil: // one of volumeClaimTemplates
+		return nil
 	case v.Secret != nil:
 		return []projection{{"Secret", v.Secret.SecretName, v.Secret.Items, v.Secret.Optional}}
 	case v.ConfigMap != nil:
@@ -73,24 +75,27 @@ func projections(v *corev1.Volume) []projection {
 	case v.Projected == nil:
 		return nil
 	}
-	var withItems, others []projection
+	var list []projection
 	for _, s := range v.Projected.Sources {
-		var p projection
-		switch {
+		switch { // other sources, such as a token, show no object
 		case s.Secret != nil:
-			p = projection{"Secret", s.Secret.Name, s.Secret.Items, s.Secret.Optional}
+			list = append(list, projection{"Secret", s.Secret.Name, s.Secret.Items, s.Secret.Optional})
 		case s.ConfigMap != nil:
-			p = projection{"ConfigMap", s.ConfigMap.Name, s.ConfigMap.Items, s.ConfigMap.Optional}
-		default: // such as a token
-			continue
-		}
-		if len(p.items) > 0 {
-			withItems = append(withItems, p)
-		} else {
-			others = append(others, p)
+			list = append(list, projection{"ConfigMap", s.ConfigMap.Name, s.ConfigMap.Items, s.ConfigMap.Optional})
 		}
 	}
-	return append(withItems, others...)
+	return preferring(list, func(p projection) bool { return len(p.items) > 0 })
+}
+
+// preferring returns the preferred elements and then the others, each in their order.
+func preferring[T any](list []T, isPreferred func(T) bool) []T {
+	preferred := slices.DeleteFunc(slices.Clone(list), func(one T) bool { return !isPreferred(one) })
+	return append(preferred, slices.DeleteFunc(slices.Clone(list), isPreferred)...)
+}
+
+// Mounts reports whether the container mounts the volume.
+func Mounts(c corev1.Container, volume string) bool {
+	return slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == volume })
 }
 
 // variableSources lists the Secrets and ConfigMaps from which a container gets variables.

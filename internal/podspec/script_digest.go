@@ -150,11 +150,7 @@ type configMapFile struct{ path, configMap, text string }
 
 func (pod Start) filesOfConfigMaps(c *corev1.Container) (files []configMapFile) {
 	for _, mount := range c.VolumeMounts {
-		volume := volumeNamed(pod.spec, mount.Name)
-		if volume == nil {
-			continue
-		}
-		for _, p := range projections(volume) {
+		for _, p := range projections(volumeNamed(pod.spec, mount.Name)) {
 			if p.kind != "ConfigMap" || p.name == "kube-root-ca.crt" { // Kubernetes adds that one to the pod, not to the template
 				continue
 			}

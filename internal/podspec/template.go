@@ -10,24 +10,20 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// defaultGrace is the grace period if the pod template does not set one.
-const defaultGrace = 30 * time.Second
-
 // Template returns what the gates, the checks before each step, need to know about the pod
 // template.
 func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 	pods := typicalPods(set, maps)
 	firstPod := pods[0]
-	t := guard.Template{Grace: defaultGrace}
-	if s := firstPod.spec.TerminationGracePeriodSeconds; s != nil {
-		t.Grace = time.Duration(*s) * time.Second
-	}
+	grace := ptr.Deref(firstPod.spec.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
+	t := guard.Template{Grace: time.Duration(grace) * time.Second}
 	processes := firstPod.etcdProcesses()
 	etcd := firstPod.mainEtcd(processes)
 	var atStop, atStart []scriptRisk

@@ -34,7 +34,7 @@ func (b *builder) pullOnly(c corev1.Container, volumes []corev1.Volume) corev1.C
 		tried.Env = append(tried.Env, e)
 	}
 	for _, v := range volumes {
-		if mounts(c, v.Name) {
+		if podspec.Mounts(c, v.Name) {
 			mount := corev1.VolumeMount{Name: v.Name, MountPath: mountDir + v.Name, ReadOnly: true}
 			tried.VolumeMounts = append(tried.VolumeMounts, mount)
 		}

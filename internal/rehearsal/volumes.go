@@ -4,13 +4,15 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/podspec"
 )
 
 // volumes returns the volumes that show objects of the API, or an image. Any other kind may hold data.
 func (b *builder) volumes() (kept []corev1.Volume) {
 	containers := slices.Concat(b.template.Containers, b.template.InitContainers)
 	for _, v := range b.template.Volumes {
-		mounted := slices.ContainsFunc(containers, func(c corev1.Container) bool { return mounts(c, v.Name) })
+		mounted := slices.ContainsFunc(containers, func(c corev1.Container) bool { return podspec.Mounts(c, v.Name) })
 		switch {
 		case b.isReplaced(v), v.EmptyDir != nil, v.VolumeSource == corev1.VolumeSource{}, b.usesClaimAlready(v):
 		case !showsObjects(v):
@@ -42,10 +44,6 @@ func (f Facts) Claims() (names []string) {
 		}
 	}
 	return names
-}
-
-func mounts(c corev1.Container, volume string) bool {
-	return slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == volume })
 }
 
 func (b *builder) usesClaimAlready(v corev1.Volume) bool {
