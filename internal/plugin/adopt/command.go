@@ -97,11 +97,7 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	change, err := o.newChange(set)
-	if err != nil {
-		return err
-	}
-	facts, err := o.gatherFacts(ctx, cluster, set, change)
+	facts, err := o.gatherFacts(ctx, cluster, set)
 	if err != nil {
 		return err
 	}
@@ -110,10 +106,10 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 		return err
 	}
 	facts.notes = slices.Concat(claimed, facts.notes, optionalParts(ctx, cluster, facts))
-	report := newReport(facts, change)
+	report := newReport(facts)
 	notAdopted := notReadyError(report)
 	if notAdopted == nil {
-		report.Result, notAdopted = o.apply(ctx, cluster, set, change)
+		report.Result, notAdopted = o.apply(ctx, cluster, set, facts.change)
 	}
 	if report.Result == adopted {
 		report.next = []string{

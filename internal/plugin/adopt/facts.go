@@ -26,6 +26,7 @@ type adoptFacts struct {
 	set            *appsv1.StatefulSet
 	beforeAdopt    guard.Set            // the StatefulSet as it is now
 	observed       *observe.Observation // the StatefulSet as it will be after adopting, with its pods and members
+	change         *adoptChange
 	config         etcdrollConfig
 	flags          plugin.ClusterFlags
 	commandToAdopt string // adopts the StatefulSet with the settings that the user chose
@@ -68,20 +69,22 @@ func (u usedObjects) missingText() string {
 
 // gatherFacts reads the StatefulSet, its pods and its members as if the StatefulSet had been
 // adopted. So adopt sees the same problems as etcdroll would after adopting.
-func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, change *adoptChange) (adoptFacts, error) {
+func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (adoptFacts, error) {
+	change, err := o.newChange(set)
+	if err != nil {
+		return adoptFacts{}, err
+	}
 	target := events.Target{Namespace: set.Namespace, Name: set.Name}
 	api := &adoptedAPI{API: c.API, change: change, set: set}
 	observer := c.Observer(api)
 	observer.Optional = c.API // the function needs no permission for these
 	observed, _, err := observer.Measure(ctx, target)
+	var notes []check.Finding
+	if err == nil && len(o.source.Files) == 0 && len(observed.Outdated()) > 0 {
+		notes, err = addViewOfFunction(ctx, c, observer, observed, slices.Clone(api.secrets))
+	}
 	if err != nil {
 		return adoptFacts{}, plugin.WithRemedy("observe "+target.String(), err)
-	}
-	var notes []check.Finding
-	if len(o.source.Files) == 0 && len(observed.Outdated()) > 0 {
-		if notes, err = addViewOfFunction(ctx, c, observer, observed, slices.Clone(api.secrets)); err != nil {
-			return adoptFacts{}, plugin.WithRemedy("observe "+target.String(), err)
-		}
 	}
 	config := etcdrollConfig{
 		configMap: change.preview(set).Annotations[events.AnnotationConfig],
@@ -98,7 +101,7 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 		etcdFiles[flag] = observed.EtcdFile(ctx, c.API, flag) // c.api does not record these Secrets, because the function does not need them
 	}
 	return adoptFacts{
-		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, config: config, etcdFiles: etcdFiles, notes: notes,
+		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, change: change, config: config, etcdFiles: etcdFiles, notes: notes,
 		flags: o.ClusterFlags(), commandToAdopt: o.commandToAdopt(set), adoptPaused: o.adoptPaused, usedObjects: api.usedObjects,
 	}, nil
 }

@@ -41,7 +41,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 	var others []string // StatefulSets of other programs
 	for _, set := range objects.StatefulSets() {
 		api := &manifestAPI{set: set, objects: objects}
-		facts, change, err := o.manifestFacts(ctx, api)
+		facts, err := o.manifestFacts(ctx, api)
 		if err != nil {
 			return err
 		}
@@ -49,7 +49,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 			if err := manifest.Refusal(api.faults...); err != nil {
 				return err
 			}
-			reports = append(reports, newManifestReport(facts, change))
+			reports = append(reports, newManifestReport(facts))
 		} else {
 			others = append(others, set.Namespace+"/"+set.Name)
 		}
@@ -71,7 +71,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 }
 
 // manifestFacts gathers the facts about one StatefulSet in the files.
-func (o *adoptOptions) manifestFacts(ctx context.Context, api *manifestAPI) (adoptFacts, *adoptChange, error) {
+func (o *adoptOptions) manifestFacts(ctx context.Context, api *manifestAPI) (adoptFacts, error) {
 	options := *o // a copy, because each StatefulSet can have its own ConfigMap
 	userChoseConfig := o.configMap != "" || o.configFile != ""
 	if !userChoseConfig && api.set.Annotations[events.AnnotationConfig] == "" {
@@ -80,21 +80,17 @@ func (o *adoptOptions) manifestFacts(ctx context.Context, api *manifestAPI) (ado
 			options.configMap = name
 		}
 	}
-	change, err := options.newChange(api.set)
-	if err != nil {
-		return adoptFacts{}, nil, err
-	}
 	c := &plugin.Cluster{Namespace: api.set.Namespace, API: api, Clock: time.Now, Members: func(guard.Limits) observe.EtcdAPI { return noMembers{} }}
-	facts, err := options.gatherFacts(ctx, c, api.set, change)
+	facts, err := options.gatherFacts(ctx, c, api.set)
 	facts.fromManifest = true
 	facts.chart.prefix, facts.chart.known = api.objects.ValuesPrefix(api.set)
 	facts.config.chosen = userChoseConfig
-	return facts, change, err
+	return facts, err
 }
 
 // newManifestReport returns the report on a StatefulSet in a file.
-func newManifestReport(facts adoptFacts, change *adoptChange) adoptReport {
-	r := newReport(facts, change)
+func newManifestReport(facts adoptFacts) adoptReport {
+	r := newReport(facts)
 	switch r.Answer {
 	case ready:
 		r.next = []string{"to check the members too, and to let etcdroll manage the StatefulSet, run: " + facts.commandToAdopt}

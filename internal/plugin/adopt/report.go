@@ -40,10 +40,10 @@ type adoptReport struct {
 }
 
 // newReport checks the StatefulSet, and decides whether etcdroll can manage it.
-func newReport(facts adoptFacts, change *adoptChange) adoptReport {
+func newReport(facts adoptFacts) adoptReport {
 	r := adoptReport{
 		Namespace: facts.set.Namespace, Name: facts.set.Name, Answer: ready, Findings: judge(facts), Derived: newDerivedSettings(facts.observed),
-		Changes: change.descriptions, Result: "Nothing was changed.",
+		Changes: facts.change.descriptions, Result: "Nothing was changed.",
 	}
 	for _, found := range r.Findings {
 		r.Commands = append(r.Commands, found.Commands...)
