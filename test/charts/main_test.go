@@ -72,10 +72,12 @@ func scripts(t *testing.T) string {
 	return list
 }
 
-// run runs a command of the documents in a shell. Some of them name a folder of etcdroll's repository on
-// GitHub. They get the local folder instead, because the tests work without the internet.
+// run runs a command of the documents in a shell. In place of make install, which test/config runs, it installs the
+// images that the nodes have: a build for each chart would starve the members of the others.
 func run(ctx context.Context, command string) (string, error) {
-	command = strings.ReplaceAll(command, "https://github.com/etcdroll/etcdroll//", "")
+	if namespace, installs := strings.CutPrefix(command, "make install NAMESPACE="); installs {
+		command = "kubectl kustomize config/direct | sed 's/namespace: etcd$/namespace: " + namespace + "/' | kubectl apply -f -"
+	}
 	return shared.Shell(ctx, command, bin())
 }
 
