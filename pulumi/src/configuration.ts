@@ -4,14 +4,19 @@ import { Refusal } from "./refusal";
 
 /** How members serve clients. The paths are paths inside the etcd pod. */
 export interface TlsArgs {
-  /** Members serve clients over TLS. */
-  enabled: pulumi.Input<boolean>;
+  /** Members serve clients over TLS. Default: true. */
+  enabled?: pulumi.Input<boolean>;
   /** Path of the certificate authority to trust. Default: taken from etcd's arguments. */
   caFile?: pulumi.Input<string>;
   /** Path of the client certificate. Default: taken from etcd's arguments. */
   certFile?: pulumi.Input<string>;
   /** Path of its key. Default: taken from etcd's arguments. */
   keyFile?: pulumi.Input<string>;
+}
+
+/** Says whether the arguments ask for TLS. Without `tls`, etcdroll may still find it in the StatefulSet. */
+export function enablesTls(tls: TlsArgs | undefined): pulumi.Input<boolean> {
+  return tls ? tls.enabled ?? true : false;
 }
 
 /** Days and hours in which a restart may begin. */
@@ -95,7 +100,7 @@ export function configuration(where: string, args: ConfigurationArgs): pulumi.Ou
     serviceName: checkedIfGiven(where, "serviceName", args.serviceName, objectName),
     clientPort: checkedIfGiven(where, "clientPort", args.clientPort, wholeNumber(1, 65535)),
     tls: tls && {
-      enabled: checked(where, "tls.enabled", tls.enabled, truth),
+      enabled: checked(where, "tls.enabled", enablesTls(tls), truth),
       caFile: checkedIfGiven(where, "tls.caFile", tls.caFile, oneLine),
       certFile: checkedIfGiven(where, "tls.certFile", tls.certFile, oneLine),
       keyFile: checkedIfGiven(where, "tls.keyFile", tls.keyFile, oneLine),

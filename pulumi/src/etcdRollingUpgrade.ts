@@ -2,7 +2,7 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { checked, checkedIfGiven, objectName, releaseToken, wholeNumber } from "./checks";
 import { appliesServerSide, connectionOf, reader } from "./cluster";
-import { configuration, ConfigurationArgs } from "./configuration";
+import { configuration, ConfigurationArgs, enablesTls } from "./configuration";
 import { resourcesIn, waitUntilApplied } from "./dependencies";
 import { Etcdroll } from "./etcdroll";
 import { EtcdRollout, marksOf, needsSkipAwait } from "./etcdRollout";
@@ -72,7 +72,7 @@ async function createParts(parent: pulumi.Resource, name: string, args: EtcdRoll
   const settings = new k8s.core.v1.ConfigMap(`${name}-config`, { metadata: { namespace, name: configName }, data: { [configKey]: text } }, own);
   const before = await resourcesIn([dependsOnSts], parent);
   const serverSide = await settled(appliesServerSide(parent)) ?? true;
-  const grants = args.grantSecrets !== false && (Boolean(args.secrets?.length) || await settled(args.tls?.enabled ?? false) !== false);
+  const grants = args.grantSecrets !== false && (Boolean(args.secrets?.length) || await settled(enablesTls(args.tls)) !== false);
 
   let access: pulumi.Output<Access> = pulumi.output({ secrets: [] });
   try {

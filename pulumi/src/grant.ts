@@ -1,9 +1,15 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { connectionOf } from "./cluster";
-import type { EtcdRollingUpgradeArgs } from "./etcdRollingUpgrade";
+import { ConfigurationArgs, enablesTls } from "./configuration";
 import { findEtcdroll, functionAccount, podsOf, secretsWith, SetSpec } from "./secrets";
-import { messageOf } from "./waiter";
+import { messageOf, settled } from "./waiter";
+
+/** The arguments of `EtcdRollingUpgrade` that decide the access. */
+interface GrantArgs extends Pick<ConfigurationArgs, "stsName" | "namespace" | "tls"> {
+  secrets?: pulumi.Input<string>[];
+  etcdroll?: { namespace: pulumi.Output<string> };
+}
 
 /** Which Secrets the function in which namespace may read, or why this is not known. */
 export interface Access {
@@ -13,12 +19,12 @@ export interface Access {
 }
 
 /** @param spec of the StatefulSet, if this program applies it. */
-export function findAccess(resource: pulumi.Resource, args: EtcdRollingUpgradeArgs, spec?: pulumi.Output<SetSpec>): pulumi.Output<Access> {
+export function findAccess(resource: pulumi.Resource, args: GrantArgs, spec?: pulumi.Output<SetSpec>): pulumi.Output<Access> {
   const { namespace, stsName, tls, secrets = [] } = args;
   const inputs = pulumi.output({ namespace, stsName, tls, secrets, spec, etcdroll: args.etcdroll?.namespace, connection: connectionOf(resource) });
   return pulumi.unsecret(inputs.apply(async ({ namespace, stsName, tls, secrets, spec, etcdroll, connection }): Promise<Access> => {
     try {
-      const pods = tls?.enabled ? await podsOf(connection, namespace, stsName, spec) : [];
+      const pods = await settled(enablesTls(tls)) ? await podsOf(connection, namespace, stsName, spec) : [];
       const mounted = secretsWith([tls?.caFile, tls?.certFile, tls?.keyFile], pods);
       if (tls?.keyFile !== undefined && pods.length > 0 && secretsWith([tls.keyFile], pods).length === 0) {
         return { secrets: [], problem: `no pod of ${stsName} mounts a Secret at tls.keyFile ${tls.keyFile}. Give the path that the etcd container sees` };
@@ -36,7 +42,7 @@ export function findAccess(resource: pulumi.Resource, args: EtcdRollingUpgradeAr
 }
 
 /** Lets the function read the Secrets. */
-export function grant(name: string, args: EtcdRollingUpgradeArgs, access: pulumi.Output<Access>, opts: pulumi.CustomResourceOptions): pulumi.Resource {
+export function grant(name: string, args: GrantArgs, access: pulumi.Output<Access>, opts: pulumi.CustomResourceOptions): pulumi.Resource {
   const metadata = { namespace: args.namespace, name: pulumi.interpolate`etcdroll-secrets-${args.stsName}` };
   const role = new k8s.rbac.v1.Role(name, {
     metadata,

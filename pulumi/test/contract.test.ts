@@ -47,3 +47,13 @@ test("the package in the root of the repository is this package", () => {
   };
   assert.deepEqual(shared(), shared("pulumi"));
 });
+
+test("the modules import each other without a cycle", () => {
+  const visit = (module: string, importers: string[]) => {
+    assert.ok(!importers.includes(module), [...importers, module].join(" imports "));
+    for (const [, imported] of read("pulumi", "src", `${module}.ts`).matchAll(/ from "\.\/(\w+)"/g)) {
+      visit(imported!, [...importers, module]);
+    }
+  };
+  visit("index", []);
+});

@@ -71,6 +71,16 @@ holdBeforeLastMember: "1h30m"
   assert.deepEqual(applied["ConfigMap app"]?.data, { release: "v1" });
 });
 
+test("tls without enabled gives the same settings and the same Role as with it", async () => {
+  const { caFile, certFile, keyFile } = tls;
+  assert.deepEqual(await upgrade({ tls: { caFile, certFile, keyFile } }), await upgrade({ tls }));
+});
+
+test("without tls, the settings leave it to etcdroll", async () => {
+  const { applied } = await upgrade({});
+  assert.deepEqual(applied["ConfigMap roll-config"]?.data, { "config.yaml": 'stsName: "etcd"\nnamespace: "prod"\n' });
+});
+
 test("with server-side apply, a patch adds the label and the name of the settings", async () => {
   const { applied, problems } = await upgrade({}, { serverSide: true, metadata: { annotations: { "pulumi.com/skipAwait": "true" } } });
   assert.deepEqual(problems, []);
