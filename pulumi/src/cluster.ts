@@ -1,18 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { KubeConfig } from "@kubernetes/client-node" with { "resolution-mode": "import" };
-import { existsSync } from "node:fs";
-import { homedir } from "node:os";
-import { proxyFor } from "./proxy";
+import { Connection, kubeConfig } from "./kubeconfig";
 import { StatefulSet } from "./state";
-
-/** The settings of a Kubernetes provider that say which cluster it uses, and as which user. */
-export interface Connection {
-  /** A kubeconfig file, or its content: as text, or as an object like that of `eks.Cluster`. */
-  kubeconfig?: string | object;
-  context?: string;
-  /** Replaces the cluster of the context. */
-  cluster?: string;
-}
 
 /** Returns the provider that applies the resource, or nothing for the default provider. */
 export function providerOf(resource: pulumi.Resource): pulumi.ProviderResource | undefined {
@@ -44,31 +32,6 @@ export function connectionOf(resource: pulumi.Resource): pulumi.Output<Connectio
 export function appliesServerSide(resource: pulumi.Resource): pulumi.Output<boolean> {
   return pulumi.output(setting(resource, "enableServerSideApply"))
     .apply((enabled) => String(enabled ?? process.env.PULUMI_K8S_ENABLE_SERVER_SIDE_APPLY ?? true) === "true");
-}
-
-/** Returns the kubeconfig as the provider uses it. */
-export async function kubeConfig({ kubeconfig, context, cluster }: Connection): Promise<KubeConfig> {
-  const config = new (await import("@kubernetes/client-node")).KubeConfig();
-  const file = typeof kubeconfig === "object" ? JSON.stringify(kubeconfig) : kubeconfig?.replace(/^~(?=\/)/, homedir());
-  if (!file || file === process.env.KUBECONFIG) { // the variable can be a list of files
-    config.loadFromDefault();
-  } else if (existsSync(file)) {
-    config.loadFromFile(file);
-  } else {
-    config.loadFromString(file);
-  }
-  if (context) {
-    config.setCurrentContext(context);
-  }
-  if (cluster) {
-    config.contexts = config.contexts.map((each) => ({ ...each, cluster }));
-  }
-  const current = config.getCurrentCluster();
-  if (!current) {
-    throw new Error(`the kubeconfig of the provider has no ${cluster ? `cluster "${cluster}" or no ` : ""}context "${config.getCurrentContext()}"`);
-  }
-  config.clusters = [{ ...current, proxyUrl: current.proxyUrl ?? proxyFor(current.server) }];
-  return config;
 }
 
 /** Returns a function that reads StatefulSets. */

@@ -1,4 +1,4 @@
-import { Connection, kubeConfig } from "./cluster";
+import { Connection, kubeConfig } from "./kubeconfig";
 
 /** The fields of a pod spec that say where its Secrets are mounted. */
 export interface PodSpec {

@@ -74,6 +74,10 @@ async function look(set: Applied, read: () => Promise<StatefulSet>): Promise<Sta
       case 404:
         return set.uid === undefined ? { phase: "stopped", text: "it does not exist" } : gone;
       case 401:
+        return {
+          phase: "stopped", text: "the token or certificate of the Kubernetes provider has expired or is not valid (HTTP 401)",
+          remedy: "This does not stop the rollout. To wait for its end, renew the credentials and run: pulumi up",
+        };
       case 403:
         return { phase: "stopped", text: `the user of the Kubernetes provider has no right to get this StatefulSet (HTTP ${code})` };
       default:

@@ -20,12 +20,14 @@ before(() => new Promise<void>((listening) => server.listen(0, "127.0.0.1", list
 after(() => server.close());
 beforeEach(() => void Object.assign(api, { answers: {}, requests: [] }));
 
-/** The server above is in the second context. */
+export const serverUrl = () => `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+
+/** Only the second context has the usual paths of the server above. */
 export function kubeconfig(): string {
-  const cluster = (name: string, port: number) => ({ name, cluster: { server: `http://127.0.0.1:${port}`, "insecure-skip-tls-verify": true } });
+  const cluster = (name: string, url: string) => ({ name, cluster: { server: url, "insecure-skip-tls-verify": true } });
   const context = (name: string) => ({ name, context: { cluster: name, user: "me" } });
   return JSON.stringify({
-    clusters: [cluster("first", 1), cluster("second", (server.address() as AddressInfo).port)],
+    clusters: [cluster("first", `${serverUrl()}/first`), cluster("second", serverUrl())],
     users: [{ name: "me", user: { token: "secret" } }],
     contexts: [context("first"), context("second")],
     "current-context": "first",

@@ -65,6 +65,10 @@ test("it fails without the right to get the StatefulSet", async () => {
   await assert.rejects(wait([http(403)]), /no right to get/);
 });
 
+test("a token that expires is not reported as a missing right", async () => {
+  await assert.rejects(wait(["rolling", http(401)]), /has expired[^]*renew the credentials/);
+});
+
 test("it fails if the StatefulSet was deleted, or created again", async () => {
   await assert.rejects(wait([http(404)]), /does not exist any more[^]*pulumi refresh/);
   await assert.rejects(wait([async () => ({ ...recorded.converged, metadata: { ...recorded.converged!.metadata, uid: "another" } })]), /does not exist any more/);
