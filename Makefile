@@ -196,12 +196,12 @@ test-npm: npm-modules ## The npm package for Pulumi: tsc and unit tests
 	cd pulumi && $(WITH_NPM) npm run build && $(WITH_NPM) npm test
 
 .PHONY: test-pulumi
-test-pulumi: nodes-programs knative-manifests test-npm ## Rollouts with Pulumi's engine on real nodes, and examples/pulumi on Knative (root; its first build takes 40 CPU minutes)
+test-pulumi: nodes-programs knative-manifests release-tool test-npm ## Rollouts with Pulumi's engine on real nodes, and examples/pulumi on Knative (root; its first build takes 40 CPU minutes)
 	@echo 'test-pulumi: Pulumi and its Kubernetes provider are built first. This takes 40 CPU minutes, unless they are in the cache'
 	go run -C test/pulumi/build . > /dev/null
 	go test -C test/pulumi/build/provider ./test/waits/
-	$(WITH_NPM) $(ON_NODES) ./test/pulumi
-	$(WITH_NPM) $(ON_NODES) ./test/pulumi -example
+	$(WITH_NPM) $(ON_NODES) $(E2E_FLAGS) ./test/pulumi
+	$(WITH_NPM) $(ON_NODES) $(E2E_FLAGS) ./test/pulumi -example
 
 .PHONY: sim
 sim: ## Simulate TICKS ticks on all cores (default 10000000)
@@ -235,8 +235,10 @@ image: ## Images as OCI layouts in dist/, with lists of their modules. Needs no 
 	    --created "$$(git log -1 --format=%ct 2>/dev/null || echo 0)" --out $(DIST)/$$name.oci "$${args[@]}"; done | tee $(DIST)/images.txt
 
 .PHONY: image-push
-image-push: image ## Build the images and push them to your registry, also with the tag latest (REGISTRY=registry.example/etcdroll)
+image-push: image ## Build the images and push them to your registry, also with the tag latest, and print their digests (REGISTRY=registry.example/etcdroll)
 	go run -C tools/release . push --replace $(IMAGES:%=$(DIST)/%.oci)
+	@echo 'The value image.digests of the chart for these images:'
+	@echo "{$$(sed -nE 's,.*/(trigger|roll-fn):[^/]*@(.*),"\1":"\2",p' $(DIST)/images.txt | paste -sd, -)}"
 
 .PHONY: release
 release: ## Build and publish a release, except the signatures (VERSION=v1.2.3 REGISTRY=registry.example/etcdroll)

@@ -21,7 +21,8 @@ check_settings() {
     fail "REGISTRY=$registry is not a registry. Write a host and a path in lower case, without https://, such as registry.example/etcdroll."
   [[ -z $registry || ${registry%%/*} == *[.:]* || ${registry%%/*} == localhost ]] ||
     fail "REGISTRY=$registry names no host. For Docker Hub, write REGISTRY=docker.io/$registry."
-  [[ ,${SET:-} != *,image.tag=* && ,${SET:-} != *,image.registry=* ]] || fail 'SET cannot choose the images, because this command builds them. Use REGISTRY and VERSION.'
+  [[ ,${SET:-} != *,image.tag=* && ,${SET:-} != *,image.registry=* && ,${SET:-} != *,image.digests* ]] ||
+    fail 'SET cannot choose the images, because this command builds them. Use REGISTRY and VERSION.'
   [[ $VERSION =~ ^[A-Za-z0-9_][-A-Za-z0-9_.]{0,100}$ ]] || fail "VERSION=$VERSION cannot be the tag of an image."
   [[ -z $platforms || $platforms =~ ^linux/[a-z0-9]+( linux/[a-z0-9]+)*$ ]] || fail "PLATFORMS=$platforms is not a list such as 'linux/amd64 linux/arm64'."
   [[ -z $values || -r $values ]] || fail "cannot read the file VALUES=$values."
@@ -125,7 +126,8 @@ rights=$(deploy/first-rights.sh "$context" "$namespace" "${SET:-}" "$values")
 user_values+=(${rights:+"--set=$rights"})
 echo "Building etcdroll for the namespace $namespace of the cluster $context. The first build takes some minutes."
 tag=$VERSION-$(code_id)
-user_values+=("--set-string=image.tag=$tag")
+# Digests of the previous release, or of VALUES, would win over the tag.
+user_values+=("--set-string=image.digests.trigger=,image.digests.roll-fn=" "--set-string=image.tag=$tag")
 build build COMMANDS=kubectl-etcdroll BIN="$work"
 install -m 755 "$work/kubectl-etcdroll" "$bindir/kubectl-etcdroll"
 if [[ -n $loader ]]; then load_images; else push_images; fi

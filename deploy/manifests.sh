@@ -15,7 +15,7 @@ for program in trigger roll-fn; do
   image=$(grep "/$program:" "$images")
   repository=${image%:"$version"@*} digest=${image#*@}
   sed -i "s#newName: .*/$program\$#newName: $repository\n  newTag: $version\n  digest: $digest#" "$out/config/images/kustomization.yaml"
-  sed -i "s#\(/$program:.*\)default .Chart.AppVersion#\1default \"$version@$digest\"#" "$out"/etcdroll/templates/*.yaml
+  sed -i "s#\(\"$program\" \"defaultTag\"\) .Chart.AppVersion#\1 \"$version@$digest\"#" "$out"/etcdroll/templates/*.yaml
 done
 sed -i "s#^  registry: .*#  registry: ${repository%/*}#" "$out/etcdroll/values.yaml"
 go run -C "$root" ./deploy/kustomize "$out/config/install" >"$out/install.yaml"

@@ -78,7 +78,7 @@ func TestInstallPushesTheImagesThatHelmGets(t *testing.T) {
 	bindir := filepath.Join(t.TempDir(), "my bin")
 	out, tag := w.install("REGISTRY="+registry+"/", "NAMESPACE=db", "SET="+text, "VALUES=go.mod", "BINDIR="+bindir)
 	w.wants(out, "|--kube-context|production|--namespace|db|--reset-then-reuse-values|--wait|--create-namespace|--values=go.mod|--set="+text+"|",
-		"image.registry="+registry+"|", "is "+bindir+"/kubectl-etcdroll, but kubectl finds")
+		"image.registry="+registry+"|", "=image.digests.trigger=,image.digests.roll-fn=|", "is "+bindir+"/kubectl-etcdroll, but kubectl finds")
 	for _, name := range []string{"trigger", "roll-fn", "kubectl-etcdroll"} {
 		if digestOf(t, registry+"/"+name+":"+tag) == "" {
 			t.Errorf("the registry lacks %s:%s", name, tag)

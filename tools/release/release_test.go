@@ -190,6 +190,10 @@ func TestImagePushPushesTheImagesThatTheChartNames(t *testing.T) {
 			t.Errorf("the registry lacks %s", image[1])
 		}
 	}
+	digests := `{"trigger":"` + digestOf(t, registry+"/trigger") + `","roll-fn":"` + digestOf(t, registry+"/roll-fn") + `"}`
+	if !strings.Contains(string(out), "\n"+digests+"\n") {
+		t.Errorf("the output lacks the line %s:\n%s", digests, out)
+	}
 }
 
 func TestAVersionNeedsNotes(t *testing.T) {

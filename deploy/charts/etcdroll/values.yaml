@@ -99,6 +99,9 @@ image:
   # If this is empty, a packaged chart pins the digests of its images, and a checkout uses latest.
   # Set it if you copied the images with docker push, because the copies have other digests.
   tag: ""
+  # What make image-push prints: {"trigger": "sha256:...", "roll-fn": "sha256:..."}. They replace the tag,
+  # so that each push reaches both programs.
+  digests: {}
 
 # Secrets with the password of your registry. For example: [{name: registry}]
 imagePullSecrets: []

@@ -53,7 +53,13 @@ affinity: {{ toJson . }}
 {{- end }}
 {{- end }}
 
-{{/* The settings that their containers share. */}}
+{{/* The image of one program. Arguments: the value image, the name, and the default tag, which deploy/manifests.sh replaces. */}}
+{{- define "etcdroll.image" }}
+{{- $digest := get (get .image "digests" | default dict) .name }}
+{{- .image.registry }}/{{ .name }}{{ if $digest }}@{{ $digest }}{{ else }}:{{ .image.tag | default .defaultTag }}{{ end }}
+{{- end }}
+
+{{/* The settings that the containers of both Deployments share. */}}
 {{- define "etcdroll.container" -}}
 livenessProbe:
   httpGet: {path: /healthz, port: http}

@@ -28,6 +28,10 @@
 {{- fail "cronJobs is set, but etcdroll may not create Jobs. Set jobs=true, or remove cronJobs" }}
 {{- end }}
 
+{{- if eq (get .Values.image "digests" | default dict | values | compact | len) 1 }}
+{{- fail "image.digests pins only one image, so the trigger and the function could run different versions. Set both trigger and roll-fn, as make image-push prints them" }}
+{{- end }}
+
 {{- range list "app.kubernetes.io/name" "app.kubernetes.io/part-of" }}
 {{- if hasKey $new.podLabels . }}
 {{- fail (printf "podLabels cannot set %s, because Services and NetworkPolicies select the pods of etcdroll by it" .) }}

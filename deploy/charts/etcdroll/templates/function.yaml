@@ -22,7 +22,7 @@ spec:
       {{- include "etcdroll.pod" . | nindent 6 }}
       containers:
       - name: roll-fn
-        image: {{ .Values.image.registry }}/roll-fn:{{ .Values.image.tag | default .Chart.AppVersion }}
+        image: {{ include "etcdroll.image" (dict "image" .Values.image "name" "roll-fn" "defaultTag" .Chart.AppVersion) }}
         {{- include "etcdroll.function" . | nindent 8 }}
         ports:
         - name: http

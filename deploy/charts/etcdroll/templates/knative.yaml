@@ -29,7 +29,7 @@ spec:
       {{- end }}
       {{- end }}
       containers:
-      - image: {{ .Values.image.registry }}/roll-fn:{{ .Values.image.tag | default .Chart.AppVersion }}
+      - image: {{ include "etcdroll.image" (dict "image" .Values.image "name" "roll-fn" "defaultTag" .Chart.AppVersion) }}
         {{- include "etcdroll.function" . | nindent 8 }}
         ports:
         - containerPort: 8080

@@ -48,7 +48,7 @@ spec:
           - serviceAccountToken: {path: token, audience: {{ $audience }}, expirationSeconds: 3600}
       containers:
       - name: trigger
-        image: {{ .Values.image.registry }}/trigger:{{ .Values.image.tag | default .Chart.AppVersion }}
+        image: {{ include "etcdroll.image" (dict "image" .Values.image "name" "trigger" "defaultTag" .Chart.AppVersion) }}
         {{- if eq $new.authentication "none" }}
         args: [--authentication=none]
         {{- end }}

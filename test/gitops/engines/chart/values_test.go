@@ -34,6 +34,22 @@ func TestBothPodsGetTheValuesForPods(t *testing.T) {
 	}
 }
 
+var digestA, digestB = "sha256:" + strings.Repeat("a", 64), "sha256:" + strings.Repeat("b", 64)
+
+func TestDigestsReplaceTheTagOfBothPrograms(t *testing.T) {
+	for digests, want := range map[string][]string{
+		"{trigger: " + digestA + ", roll-fn: " + digestB + "}": {"r.example/trigger@" + digestA, "r.example/roll-fn@" + digestB},
+
+		`{trigger: "", roll-fn: ""}`: {"r.example/trigger:v1", "r.example/roll-fn:v1"}, // from make install
+		`null`:                       {"r.example/trigger:v1", "r.example/roll-fn:v1"}, // as with the defaults of an older chart
+	} {
+		for _, mode := range modes {
+			in := install(t, mode, "image: {registry: r.example, tag: v1, digests: "+digests+"}")
+			in.want(mode, []string{in.trigger().Spec.Containers[0].Image, in.function().Spec.Containers[0].Image}, want)
+		}
+	}
+}
+
 func TestWithoutAFixedUserOnlyTheUserAndGroupAreMissing(t *testing.T) {
 	ids := regexp.MustCompile(`(?m)^ *runAs(User|Group): 65532\n`)
 	for _, mode := range modes {
@@ -123,6 +139,9 @@ func TestValuesThatCannotWorkAreRefusedByName(t *testing.T) {
 		`{metricsPort: 10249, ` + host + `}`:              `metricsPort cannot be 10249, because kube-proxy listens there`,
 		`{authentication: none, ` + host + `}`:            `would let every pod start rollouts`,
 		`{authentication: none, tokenReview: true}`:       `the function checks no token`,
+		`image: {digests: {trigger: ` + digestA + `}}`:    `Set both trigger and roll-fn`,
+		`image: {digests: {trigger: latest}}`:             `at '/image/digests/trigger'`,
+		`image: {digests: {function: ""}}`:                `additional properties 'function' not allowed`,
 		`cronJobs: [backup]`:                              `Set jobs=true`,
 		`{jobs: true, cronJobs: [Backup]}`:                `at '/cronJobs/0'`,
 		`{mode: knative, function: {replicas: 0}}`:        `Knative reads 0 as no limit`,
