@@ -21,6 +21,8 @@ export abstract class Waiter<T> extends pulumi.ComponentResource<T> {
 /** The exit code of a program that has reported its error to Pulumi. */
 const failedAndExplained = 32;
 
+const afterSkip = "Each command that runs the program checks the rollout, also with --target. Without --run-program, refresh and destroy do not.";
+
 const failures = new Map<string, number>();
 
 /**
@@ -32,14 +34,27 @@ const failures = new Map<string, number>();
 export function fail(parent: pulumi.Resource, name: string, problem: string, provider?: pulumi.ProviderResource): pulumi.CustomResource {
   // With --continue-on-error, Pulumi would delete what the program no longer has, such as the Secret that the outdated
   // members still mount. It deletes nothing after a failed program. An inline program has no process of its own.
-  if (/[\\/]cmd[\\/]run\b/.test(process.argv[1] ?? "")) {
+  const ownProcess = /[\\/]cmd[\\/]run\b/.test(process.argv[1] ?? "");
+  if (ownProcess) {
     process.exitCode = failedAndExplained;
   }
   const count = (failures.get(name) ?? 0) + 1; // the name of a hook must be unique in the program
   failures.set(name, count);
-  const hook = new pulumi.ResourceHook(`rollout of ${name}${count > 1 ? ` (${count})` : ""}`, () => { throw new Error(problem); }, { onDryRun: true });
+  let reported = false;
+  const hook = new pulumi.ResourceHook(`rollout of ${name}${count > 1 ? ` (${count})` : ""}`, () => {
+    reported = true;
+    throw new Error(problem);
+  }, { onDryRun: true });
   // If something removed the hook, Kubernetes would refuse this name.
-  return new k8s.core.v1.ConfigMap(`${name}-converged`, { metadata: { name: "not converged" } }, { parent, provider, hooks: { beforeCreate: [hook] } });
+  const failure = new k8s.core.v1.ConfigMap(`${name}-converged`, { metadata: { name: "not converged" } }, { parent, provider, hooks: { beforeCreate: [hook] } });
+  // Some commands skip the creation, and so the hook. They must not go on: destroy would skip the dependents too.
+  const report = async () => {
+    if (!reported) {
+      await pulumi.log[ownProcess ? "error" : "warn"](`${problem}\n${afterSkip}`, parent);
+    }
+  };
+  void settled(failure.urn).then(report, report);
+  return failure;
 }
 
 /** Waits for a value. The result is undefined if Pulumi does not know it. The SDK has this method, but does not declare it. */
