@@ -2,6 +2,7 @@ import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { join } from "node:path";
 import { checked, objectName } from "./checks";
+import { importKept } from "./kept";
 import { waitForAnnotation } from "./keys";
 import { Refusal } from "./refusal";
 
@@ -13,7 +14,7 @@ export interface EtcdrollArgs {
   namespaces?: pulumi.Input<pulumi.Input<string>[]>;
   /** `knative` needs Knative Serving in the cluster, and `broker` also Knative Eventing. Default: `direct`. */
   mode?: pulumi.Input<"direct" | "knative" | "broker">;
-  /** Any other values of the Helm chart, for example `{ recommended: true }`. */
+  /** Any other values of the Helm chart, for example `{ recommended: true, image: { registry, digests } }`. */
   values?: Record<string, unknown>;
 }
 
@@ -43,7 +44,8 @@ export class Etcdroll extends pulumi.ComponentResource {
       Object.assign(values, args[key] === undefined ? {} : { [key]: args[key] });
     }
     super("etcdroll:index:Etcdroll", name, {}, opts);
-    new k8s.helm.v4.Chart(name, { chart: join(__dirname, "chart"), name: "etcdroll", namespace, values }, { parent: this, transforms: [marked] });
+    new k8s.helm.v4.Chart(name, { chart: join(__dirname, "chart"), name: "etcdroll", namespace, values },
+      { parent: this, transforms: [marked, importKept(this)] });
     this.namespace = pulumi.output(namespace);
     this.namespaces = pulumi.output(values.namespaces as EtcdrollArgs["namespaces"])
       .apply((listed) => pulumi.output(listed?.length ? listed : [namespace]));

@@ -10,3 +10,4 @@ export const configKey = "config.yaml";
 export const waitForAnnotation = "pulumi.com/waitFor";
 export const timeoutAnnotation = "pulumi.com/timeoutSeconds";
 export const skipAwaitAnnotation = "pulumi.com/skipAwait";
+export const patchForceAnnotation = "pulumi.com/patchForce";

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Etcdroll } from "../src";
 import { marked } from "../src/etcdroll";
-import { run } from "./program";
+import { importKept } from "../src/kept";
+import { api, provider, run } from "./program";
 
 test("the arguments become values of the chart", async () => {
   const { applied } = await run(() => new Etcdroll("it", { namespace: "ops", namespaces: ["a", pulumi.output("b")], mode: "knative", values: { repairPods: true } }));
@@ -21,3 +22,16 @@ test("each object says that Pulumi manages it, and Pulumi waits for those of Kna
   assert.deepEqual(metadata("kubernetes:core/v1:Service"), { labels });
   assert.deepEqual(metadata("kubernetes:serving.knative.dev/v1:Service"), { labels, annotations: { "pulumi.com/waitFor": "condition=Ready" } });
 });
+
+for (const [policy, answer, imported] of [["keep", {}, true], ["keep", 404, false], ["keep", 403, false], [undefined, {}, false]] as const) {
+  test(`an object with the resource policy ${policy} is ${imported ? "imported" : "created"} if the cluster answers ${JSON.stringify(answer)}`, async () => {
+    const [apiVersion, kind, plural] = ["admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies"];
+    api.answers = { [`/apis/${apiVersion}`]: [{ resources: [{ kind, name: plural }] }], [`/apis/${apiVersion}/${plural}/hooks`]: [answer] };
+    const props = { apiVersion, kind, metadata: { name: "hooks", annotations: { "helm.sh/resource-policy": policy } } };
+    await run(async () => {
+      const transform = importKept(new Etcdroll("it", { namespace: "ops" }, { provider: provider() }));
+      const result = await transform({ type: kind, name: "", custom: true, props, opts: {} });
+      assert.deepEqual(result?.opts ?? {}, imported ? { import: "hooks" } : {});
+    });
+  });
+}
