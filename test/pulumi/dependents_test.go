@@ -16,6 +16,20 @@ const next = new EtcdRollout("next", { statefulSet: { namespace, name: "etcd" } 
 new k8s.core.v1.ConfigMap("last", configMap("last"), { dependsOn: [next] });
 `
 
+func (p *project) writeWithDependents(note, more string) {
+	p.Helper()
+	p.writeProgram(note)
+	p.edit("index.ts", `new EtcdRollout("etcd", { statefulSet: manifests });`,
+		`const rollout = new EtcdRollout("etcd", { statefulSet: manifests });`+fmt.Sprintf(dependents, p.namespace, note)+more)
+}
+
+func (p *project) checkDependents(want string) {
+	p.Helper()
+	if got := p.kubectl("get configmaps --selector=dependent --output=jsonpath={.items[*].data.note} --namespace=" + p.namespace); got != want {
+		p.Fatalf("the dependents have the notes %q, want %q", got, want)
+	}
+}
+
 func TestNothingThatDependsOnAStoppedRolloutIsApplied(t *testing.T) {
 	const (
 		inComponent = `new k8s.yaml.v2.ConfigGroup("group", { objs: [configMap("group")] }, { dependsOn: [rollout] });`
@@ -36,30 +50,19 @@ func TestNothingThatDependsOnAStoppedRolloutIsApplied(t *testing.T) {
 			if c.oldest {
 				p.useOldestPackages()
 			}
-			write := func(note, more string) {
-				p.writeProgram(note)
-				p.edit("index.ts", `new EtcdRollout("etcd", { statefulSet: manifests });`,
-					`const rollout = new EtcdRollout("etcd", { statefulSet: manifests });`+fmt.Sprintf(dependents, p.namespace, note)+more)
-			}
-			check := func(want string) {
-				p.Helper()
-				if got := p.kubectl("get configmaps --selector=dependent --output=jsonpath={.items[*].data.note} --namespace=" + p.namespace); got != want {
-					p.Fatalf("the dependents have the notes %q, want %q", got, want)
-				}
-			}
-			write("one", c.before)
+			p.writeWithDependents("one", c.before)
 			p.create()
 
 			p.annotate(events.AnnotationPaused + "=true")
-			write("two", c.after)
+			p.writeWithDependents("two", c.after)
 			for _, flags := range []string{"", " --continue-on-error"} {
 				p.start("up --yes --stack=dev"+flags).mustFail(startTimeout, "the rollout is paused")
-				check("one one one")
+				p.checkDependents("one one one")
 			}
 
 			p.annotate(events.AnnotationPaused + "-")
 			p.up().mustSucceed(rolloutTimeout)
-			check("two two two")
+			p.checkDependents("two two two")
 			p.checkPreviewIsClean()
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -23,7 +24,7 @@ import (
 // exampleTimeout is for a rollout with the default cooldown and a real DNS cache.
 const exampleTimeout = 8 * time.Minute
 
-// exampleStack is a copy of examples/pulumi.
+// exampleStack is a stack with several sets, such as a copy of examples/pulumi.
 type exampleStack struct {
 	*project
 	sets map[string]*observer.Observer // by NAMESPACE/NAME
@@ -35,13 +36,23 @@ func TestTheExampleRunsOnKnative(t *testing.T) {
 		t.Skip("needs -example, for a cluster of its own with Knative and a real DNS cache")
 	}
 	s := newExampleStack(t)
+	registry, stop, err := shared.StartRegistry(s.ctx)
+	must(t, err)
+	t.Cleanup(stop)
 
 	s.Log("from nothing, one pulumi up installs etcdroll and both sets")
 	s.kubectl("label nodes --all --overwrite pool=blue")
 	s.runBlock("examples/pulumi/README.md", "openssl req")
-	s.runBlock("examples/pulumi/README.md", "pulumi stack init", "REGISTRY=ghcr.io/etcdroll")
-	s.observe()
+	s.runBlock("examples/pulumi/README.md", "pulumi stack init", "REGISTRY="+registry, "DIGESTS="+s.push(registry, "first"))
+	s.observe("admin", "etcd", access.Access{})
+	s.observe("tenants", "keyspace", s.withCertificate("any.keyspace.tenants.svc"))
 	s.checkApp("blue", s.image)
+
+	s.Log("new images reach the trigger and the function")
+	digests := s.push(registry, "second")
+	s.configure("digests " + digests)
+	s.up().mustSucceed(exampleTimeout)
+	s.checkImages(digests)
 	s.waitForNoFunction()
 
 	s.Log("a new node selector rolls both sets at the same time")
@@ -107,7 +118,7 @@ func newExampleStack(t *testing.T) *exampleStack {
 			shared.SavePodLogs(p.ctx, "etcdroll,admin,tenants")
 		}
 	})
-	return &exampleStack{project: p}
+	return &exampleStack{project: p, sets: map[string]*observer.Observer{}}
 }
 
 // runBlock runs the commands of a document in the folder of the project, and returns what they print.
@@ -131,22 +142,44 @@ func (s *exampleStack) configure(settings ...string) {
 	}
 }
 
-// observe begins to watch both sets and their members.
-func (s *exampleStack) observe() {
+// withCertificate reaches members with the certificate in the folder of the project.
+func (s *exampleStack) withCertificate(serverName string) access.Access {
 	s.Helper()
 	certificate, err := tls.LoadX509KeyPair(filepath.Join(s.dir, "tls.crt"), filepath.Join(s.dir, "tls.key"))
 	must(s.T, err)
 	authority := x509.NewCertPool()
 	authority.AddCert(certificate.Leaf)
-	secure := &tls.Config{Certificates: []tls.Certificate{certificate}, RootCAs: authority, ServerName: "any.keyspace.tenants.svc"}
-	s.sets = map[string]*observer.Observer{}
-	for id, members := range map[string]access.Access{"admin/etcd": {}, "tenants/keyspace": {TLS: secure}} {
-		namespace, name, _ := strings.Cut(id, "/")
-		o, err := observer.StartWith(s.ctx, shared.Client, namespace, name, members)
-		must(s.T, err)
-		s.Cleanup(o.Stop)
-		s.waitForMembers(o)
-		s.sets[id] = o
+	return access.Access{TLS: &tls.Config{Certificates: []tls.Certificate{certificate}, RootCAs: authority, ServerName: serverName}}
+}
+
+// observe begins to watch a set and its members.
+func (s *exampleStack) observe(namespace, name string, members access.Access) {
+	s.Helper()
+	o, err := observer.StartWith(s.ctx, shared.Client, namespace, name, members)
+	must(s.T, err)
+	s.Cleanup(o.Stop)
+	s.waitForMembers(o)
+	s.sets[namespace+"/"+name] = o
+}
+
+// push pushes a version of etcdroll, and returns the digests that make has printed.
+func (s *exampleStack) push(registry, version string) string {
+	s.Helper()
+	out, err := output(s.ctx, filepath.Dir(pulumi.packages), "make", "--no-print-directory", "image-push", "REGISTRY="+registry,
+		"VERSION="+version, "IMAGES=trigger roll-fn", "PLATFORMS=linux/"+runtime.GOARCH, "DIST="+s.TempDir())
+	must(s.T, err)
+	return out[strings.LastIndexByte(out, '\n')+1:]
+}
+
+// checkImages checks the Deployment of the trigger, and the one that Knative has made for the function.
+func (s *exampleStack) checkImages(digests string) {
+	s.Helper()
+	revision := s.kubectl("get services.serving.knative.dev etcdroll-roll-fn --namespace=etcdroll --output=jsonpath={.status.latestReadyRevisionName}")
+	for _, deployment := range []string{"etcdroll-trigger", revision + "-deployment"} {
+		image := s.kubectl("get deployment " + deployment + " --namespace=etcdroll --output=jsonpath={.spec.template.spec.containers[0].image}")
+		if _, digest, pinned := strings.Cut(image, "@"); !pinned || !strings.Contains(digests, digest) {
+			s.Errorf("%s has the image %s, want one of %s", deployment, image, digests)
+		}
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 const envProjects = "ETCDROLL_NPM_PROJECTS"
 
 // installPackages installs our package as users do. The project "example" is examples/pulumi with the tarball. The project "oldest" has the
-// oldest SDKs that we support, and the last commit through a git URL.
+// oldest SDKs that we support, and the last commit through a git URL. "released" is the package of commit 93d91fcb.
 const installPackages = `root=$1 dir=$2
 npm() { command npm --no-audit --no-fund --prefer-offline --loglevel=error "$@"; }
 if [ "$3" = true ]; then
@@ -21,6 +21,10 @@ if [ "$3" = true ]; then
 else
   mkdir "$dir/oldest" && cd "$dir/oldest" && echo '{}' > package.json
   npm install @pulumi/pulumi@3.182.0 @pulumi/kubernetes@4.24.1 "git+file://$root"
+  mkdir "$dir/released" && cd "$dir/released"
+  git -C "$root" archive 93d91fcb pulumi deploy/charts > source.tar || { echo 'In a shallow clone, run: git fetch --unshallow' >&2; exit 1; }
+  tar -xf source.tar
+  cd pulumi && ln -s "$root/pulumi/node_modules" . && npm run build
 fi`
 
 // installProjects returns a function that removes the projects.
@@ -42,4 +46,14 @@ func (p *project) useOldestPackages() {
 	p.Helper()
 	must(p.T, os.RemoveAll(filepath.Join(p.dir, "node_modules")))
 	p.link("node_modules", filepath.Join(os.Getenv(envProjects), "oldest", "node_modules"))
+}
+
+func releasedPackage() string { return filepath.Join(os.Getenv(envProjects), "released", "pulumi") }
+
+// usePackage replaces our package, and keeps the SDKs.
+func (p *project) usePackage(dir string) {
+	p.Helper()
+	const link = "node_modules/@etcdroll/pulumi"
+	must(p.T, os.Remove(filepath.Join(p.dir, link)))
+	p.link(link, dir)
 }

@@ -151,9 +151,15 @@ func (p *project) writeProgram(note string) {
 	page, err := os.ReadFile("../../docs/pulumi.md")
 	must(p.T, err)
 	example := regexp.MustCompile("```ts\n([^`]*new EtcdRollout[^`]*)```").FindSubmatch(page)
-	p.write("index.ts", string(example[1]))
-	p.write("Pulumi.yaml", "{name: etcd, runtime: nodejs}")
+	p.writeIndex(string(example[1]))
 	p.write("etcd.yaml", p.manifest(note))
+}
+
+// writeIndex writes a program in TypeScript.
+func (p *project) writeIndex(code string) {
+	p.Helper()
+	p.write("index.ts", code)
+	p.write("Pulumi.yaml", "{name: etcd, runtime: nodejs}")
 }
 
 // edit replaces a text in a file of the program.

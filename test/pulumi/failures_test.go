@@ -1,0 +1,62 @@
+package pulumi
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdroll/etcdroll/test/e2e/observer"
+)
+
+// Without the refusal, Pulumi would wait for half an hour.
+func TestARefusedTemplateFailsWithoutWaitingForTheTimeout(t *testing.T) {
+	inBothModes(t, func(p *project) {
+		p.writeWithDependents("one", "")
+		p.create()
+
+		before := p.statefulSet().Generation
+		p.writeWithDependents("two", "")
+		p.edit("etcd.yaml", "--data-dir=/var/lib/etcd/data", "--data-dir=/var/lib/etcd/moved")
+		up := p.up()
+		p.waitUntil("Pulumi has not applied the template", func(s observer.SetState) bool { return s.Generation > before })
+		applied := time.Now()
+		up.mustFail(rolloutTimeout, "would move from")
+		p.Logf("pulumi up failed %.1f s after the apply", time.Since(applied).Seconds())
+		if text, _ := up.waitForEnd(startTimeout); !strings.Contains(strings.ToLower(text), "keep the old place") {
+			p.Error("the output lacks the remedy")
+		}
+		p.checkDependents("one one")
+
+		p.writeWithDependents("one", "")
+		p.up().mustSucceed(rolloutTimeout)
+		p.checkConverged("one")
+		report, err := p.observer.Report(p.reportFrom)
+		must(p.T, err)
+		if len(report.Replaced) > 0 || report.MaxPodsDown > 0 {
+			p.Errorf("%d pods were down, and these were replaced: %+v", report.MaxPodsDown, report.Replaced)
+		}
+	})
+}
+
+// These commands skip the resource whose creation reports the halt.
+func TestEachCommandWorksOrSaysWhyDuringAHalt(t *testing.T) {
+	t.Parallel()
+	const reason = "Halted: PodBroken"
+	p := newProject(t, clientSideApply)
+	p.writeWithDependents("one", "")
+	p.create()
+	p.image = "registry.example/etcd:v3.6.99"
+	p.writeWithDependents("two", "")
+	p.up().mustFail(rolloutTimeout, reason)
+
+	for _, command := range []string{
+		"up --target=**StatefulSet::**", "up --target=**::plain", "refresh --run-program", "destroy --run-program",
+	} {
+		p.start(command+" --yes --stack=dev").mustFail(rolloutTimeout, reason)
+		p.checkDependents("one one")
+	}
+	for _, command := range []string{"refresh", "destroy"} {
+		p.start(command + " --yes --stack=dev").mustSucceed(rolloutTimeout)
+	}
+	p.checkDependents("")
+}
