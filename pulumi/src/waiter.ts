@@ -21,7 +21,7 @@ export abstract class Waiter<T> extends pulumi.ComponentResource<T> {
 /** The exit code of a program that has reported its error to Pulumi. */
 const failedAndExplained = 32;
 
-const afterSkip = "Each command that runs the program checks the rollout, also with --target. Without --run-program, refresh and destroy do not.";
+const otherCommands = "Each command that runs the program checks the rollout, also with --target. Without --run-program, refresh and destroy do not.";
 
 const failures = new Map<string, number>();
 
@@ -40,21 +40,12 @@ export function fail(parent: pulumi.Resource, name: string, problem: string, pro
   }
   const count = (failures.get(name) ?? 0) + 1; // the name of a hook must be unique in the program
   failures.set(name, count);
-  let reported = false;
-  const hook = new pulumi.ResourceHook(`rollout of ${name}${count > 1 ? ` (${count})` : ""}`, () => {
-    reported = true;
-    throw new Error(problem);
-  }, { onDryRun: true });
+  const hook = new pulumi.ResourceHook(`rollout of ${name}${count > 1 ? ` (${count})` : ""}`, () => { throw new Error(problem); }, { onDryRun: true });
+  // Some commands skip the creation, and so the hook. Afterwards it is too late to log: Pulumi may stop at a dependent.
+  const logged = pulumi.log[ownProcess ? "error" : "warn"](`${problem}\n${otherCommands}`, parent);
   // If something removed the hook, Kubernetes would refuse this name.
-  const failure = new k8s.core.v1.ConfigMap(`${name}-converged`, { metadata: { name: "not converged" } }, { parent, provider, hooks: { beforeCreate: [hook] } });
-  // Some commands skip the creation, and so the hook. They must not go on: destroy would skip the dependents too.
-  const report = async () => {
-    if (!reported) {
-      await pulumi.log[ownProcess ? "error" : "warn"](`${problem}\n${afterSkip}`, parent);
-    }
-  };
-  void settled(failure.urn).then(report, report);
-  return failure;
+  const metadata = logged.then(() => ({ name: "not converged" }));
+  return new k8s.core.v1.ConfigMap(`${name}-converged`, { metadata }, { parent, provider, hooks: { beforeCreate: [hook] } });
 }
 
 /** Waits for a value. The result is undefined if Pulumi does not know it. The SDK has this method, but does not declare it. */
