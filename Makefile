@@ -163,6 +163,7 @@ kind-down: ## With Docker: remove the kind cluster
 .PHONY: test-gitops
 test-gitops: nodes-programs ## The recipes for Argo CD, Flux, Helm and Terraform, and the commands of the documents, on real nodes (root)
 	test/monitoring/promtool.sh
+	go list -C test/gitops/engines -deps ./... > /dev/null # the tests build these on the nodes, which have no internet access
 	$(ON_NODES) $(E2E_FLAGS) ./test/gitops
 
 .PHONY: abuse
