@@ -6,6 +6,10 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"log/slog"
+	"os"
+	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -39,6 +43,9 @@ func (f Flags) Read(args []string, getenv func(string) string, help io.Writer) e
 	case f.NArg() > 0:
 		return fmt.Errorf("unexpected argument %q", f.Arg(0))
 	}
+	for _, name := range f.unknownVariables() {
+		slog.New(slog.NewJSONHandler(os.Stderr, nil)).Warn("this variable has no effect; --help lists the known ones", "variable", name)
+	}
 	f.VisitAll(func(one *flag.Flag) {
 		for _, name := range f.variables(one.Name) {
 			if value := getenv(name); value != "" && err == nil && !f.IsSet(one.Name) {
@@ -49,6 +56,20 @@ func (f Flags) Read(args []string, getenv func(string) string, help io.Writer) e
 		}
 	})
 	return err
+}
+
+// serviceLink matches the variables that Kubernetes sets for each Service, such as etcdroll-roll-fn.
+var serviceLink = regexp.MustCompile(`_SERVICE_(HOST|PORT)|_PORT(_\d|=\w+://)`)
+
+func (f Flags) unknownVariables() (names []string) {
+	var known []string
+	f.VisitAll(func(one *flag.Flag) { known = append(known, f.variables(one.Name)...) })
+	for _, entry := range os.Environ() {
+		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "ETCDROLL_") && !slices.Contains(known, name) && !serviceLink.MatchString(entry) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // IsSet says that the flag or one of its variables was given.

@@ -116,6 +116,14 @@ func OneName(command *cobra.Command, args []string) error {
 	return fmt.Errorf("%s needs the name of one StatefulSet, but got %d arguments: use %s", command.CommandPath(), len(args), command.UseLine())
 }
 
+// OptionalName is OneName for commands that only read. An empty name is still an error, because a variable may be unset.
+func OptionalName(command *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	return OneName(command, args)
+}
+
 // lister lists the objects whose names the shell can complete.
 type lister func(context.Context, *Cluster, metav1.ListOptions) (runtime.Object, error)
 
@@ -130,15 +138,18 @@ func (c *CLI) CompleteNamespace(command *cobra.Command, _ []string, prefix strin
 // CompleteStatefulSet lets the shell complete the first argument with the name of a
 // StatefulSet that has the labels.
 func (c *CLI) CompleteStatefulSet(labelSelector string) cobra.CompletionFunc {
-	list := func(ctx context.Context, cluster *Cluster, o metav1.ListOptions) (runtime.Object, error) {
-		o.LabelSelector = labelSelector
-		return cluster.Client.AppsV1().StatefulSets(cluster.Namespace).List(ctx, o)
-	}
 	return func(command *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return c.namesWithPrefix(command.Context(), prefix, list), cobra.ShellCompDirectiveNoFileComp
+		return c.namesWithPrefix(command.Context(), prefix, statefulSets(labelSelector)), cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+func statefulSets(labelSelector string) lister {
+	return func(ctx context.Context, cluster *Cluster, o metav1.ListOptions) (runtime.Object, error) {
+		o.LabelSelector = labelSelector
+		return cluster.Client.AppsV1().StatefulSets(cluster.Namespace).List(ctx, o)
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
+	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn/apiserver"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -86,6 +87,17 @@ func (c *Cluster) Observer(api observe.API) *observe.Observer {
 	return &observe.Observer{API: api, NewEtcdAPI: c.Members, Clock: c.Clock, Log: slog.New(slog.DiscardHandler)}
 }
 
+// ConfigMapsOf reads the ConfigMaps of the pod template. It leaves out those that it cannot read.
+func (c *Cluster) ConfigMapsOf(ctx context.Context, set *appsv1.StatefulSet) podspec.ConfigMaps {
+	found := podspec.ConfigMaps{}
+	for _, name := range podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec) {
+		if m, err := c.API.ConfigMap(ctx, set.Namespace, name); err == nil {
+			found[name] = m.Data
+		}
+	}
+	return found
+}
+
 func (c *Cluster) StatefulSet(ctx context.Context, name string) (*appsv1.StatefulSet, error) {
 	set, err := c.Client.AppsV1().StatefulSets(c.Namespace).Get(ctx, name, metav1.GetOptions{})
 	return set, WithRemedy(fmt.Sprintf("get statefulset %s/%s", c.Namespace, name), err)
@@ -104,11 +116,18 @@ func (c *Cluster) ManagedStatefulSet(ctx context.Context, name string) (*appsv1.
 	return set, err
 }
 
-// ConnectTo connects to the cluster and reads a StatefulSet that etcdroll manages.
+// ConnectTo connects to the cluster and reads a StatefulSet that etcdroll manages. Without a name, there must be only one.
 func (c *CLI) ConnectTo(ctx context.Context, name string) (*Cluster, *appsv1.StatefulSet, error) {
 	cluster, err := c.Connect()
 	if err != nil {
 		return nil, nil, err
+	}
+	if name == "" {
+		names := c.namesWithPrefix(ctx, "", statefulSets(events.ManagedSelector))
+		if len(names) != 1 {
+			return nil, nil, fmt.Errorf("name a StatefulSet: this command finds %d managed ones in namespace %s %v", len(names), cluster.Namespace, names)
+		}
+		name = names[0]
 	}
 	set, err := cluster.ManagedStatefulSet(ctx, name)
 	return cluster, set, err

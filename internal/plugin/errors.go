@@ -66,7 +66,7 @@ func WithRemedy(action string, err error) error {
 	case apierrors.IsNotFound(err):
 		return fmt.Errorf("%s: %w: check the name, --namespace and --context", action, err)
 	case apierrors.IsForbidden(err):
-		return fmt.Errorf("%s: %w: ask an administrator for this right, or choose another user with --context or --as", action, err)
+		return fmt.Errorf("%s: %w: ask an administrator for this permission, or choose another user with --context or --as", action, err)
 	case apierrors.IsUnauthorized(err):
 		return fmt.Errorf("%s: the API server does not know you (%w): log in again, or check --kubeconfig and --context", action, err)
 	case errors.Is(err, context.DeadlineExceeded):

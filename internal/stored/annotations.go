@@ -136,11 +136,14 @@ func withShortTexts(jobs roll.Jobs) roll.Jobs {
 	return jobs
 }
 
+// HistoryLength is how many rollouts are kept.
+const HistoryLength = 10
+
 // EncodeHistory returns the last ten rollouts as JSON. If the text is too long,
 // EncodeHistory leaves out details, those of the oldest rollout first. If this is not enough, it
 // returns "", because the history must not prevent a write.
 func EncodeHistory(history []roll.Summary) string {
-	history = slices.Clone(history[max(0, len(history)-10):])
+	history = slices.Clone(history[max(0, len(history)-HistoryLength):])
 	for _, leaveOut := range []func(*roll.Summary){
 		func(*roll.Summary) {}, // the whole history
 		func(r *roll.Summary) { r.Pods, r.Attempts, r.Overrides, r.Jobs = nil, nil, nil, roll.Jobs{} },

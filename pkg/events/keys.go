@@ -26,6 +26,8 @@ const (
 	// AnnotationOverride lets a rollout continue although a gate (a check before each step) fails. It has the gate, the
 	// target revision, an expiry and a reason. It works only for soft gates.
 	AnnotationOverride = Prefix + "override"
+	// AnnotationReplacing is what kubectl etcdroll replace-member has been allowed to remove, until it has finished.
+	AnnotationReplacing = Prefix + "replacing-member"
 	// AnnotationWave is an integer, 0 by default. StatefulSets of a lower wave finish before those of a higher wave
 	// start.
 	AnnotationWave = Prefix + "wave"

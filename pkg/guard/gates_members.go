@@ -80,21 +80,38 @@ func detail(m Member) string {
 // membershipMatches passes when every member lists exactly the members that run in the
 // pods. They must be the same members as at the start of the rollout.
 func membershipMatches(s Snapshot, p Plan) Finding {
-	cluster, first := ID(0), -1 // cluster id and index of the first member; the others must agree with it
+	usual := typical(s, p, func(a, b Member) bool {
+		return a.Cluster != 0 && a.Cluster == b.Cluster && len(a.Peers) == len(b.Peers)
+	})
+	cluster := usual.Cluster
 	problems := memberProblems(s, p, func(i int, m Member) string {
-		if cluster == 0 {
-			cluster, first = m.Cluster, i
-		}
 		if other := podWithSameMember(s, i); other >= 0 {
 			return fmt.Sprintf("answers as member %s, and so does %s", m.ID, s.Set.PodName(other))
 		}
-		return membershipProblem(s, p, i, s.Member(first), cluster)
+		return membershipProblem(s, p, i, usual, cluster)
 	})
 	if before := s.Baseline.Cluster; before != 0 && cluster != 0 && before != cluster {
 		problems = append(problems, fault{text: fmt.Sprintf("cluster id %s, was %s when the rollout began", cluster, before)})
 	}
 	return failIfAny(s, problems, fmt.Sprintf("every member lists %d voters", s.Set.Replicas),
 		fmt.Sprintf("%d started voters, one per pod, the same as when the rollout began", s.Set.Replicas))
+}
+
+// typical is the member with which most others agree, so that a message names the one that differs.
+func typical(s Snapshot, p Plan, agree func(a, b Member) bool) (best Member) {
+	most := 0
+	for i := 0; i < s.Set.PodCount() && most <= s.Set.PodCount()/2; i++ {
+		count := 0
+		for j := range s.Set.PodCount() {
+			if !p.mayBeDown(i) && !p.mayBeDown(j) && agree(s.Member(i), s.Member(j)) {
+				count++
+			}
+		}
+		if count > most {
+			best, most = s.Member(i), count
+		}
+	}
+	return best
 }
 
 // podWithSameMember is the index of a lower pod at whose address the same member answers as
@@ -110,9 +127,9 @@ func podWithSameMember(s Snapshot, i int) int {
 }
 
 // membershipProblem checks the cluster id, the member id and the member list that pod i
-// gives. They must agree with those of the first member, and with what they were when the
+// gives. They must agree with those of the typical member, and with what they were when the
 // rollout began.
-func membershipProblem(s Snapshot, p Plan, i int, first Member, cluster ID) string {
+func membershipProblem(s Snapshot, p Plan, i int, usual Member, cluster ID) string {
 	m := s.Member(i)
 	switch {
 	case m.Peers == nil:
@@ -137,8 +154,8 @@ func membershipProblem(s Snapshot, p Plan, i int, first Member, cluster ID) stri
 		return "is not in its own member list"
 	case voters != s.Set.Replicas:
 		return fmt.Sprintf("lists %d voters for %d replicas", voters, s.Set.Replicas)
-	case !samePeers(m.Peers, first.Peers):
-		return "lists other members than the first member does"
+	case !samePeers(m.Peers, usual.Peers):
+		return "lists other members than its peers do"
 	}
 	return ""
 }
@@ -199,15 +216,14 @@ func noLearners(s Snapshot, p Plan) Finding {
 // leaderAgreed passes when all members name the same leader and the same term, and the
 // leader itself agrees.
 func leaderAgreed(s Snapshot, p Plan) Finding {
-	leader, term := ID(0), uint64(0)
+	usual := typical(s, p, func(a, b Member) bool { return a.Reached && a.Leader != 0 && a.Leader == b.Leader && a.Term == b.Term })
+	leader, term := usual.Leader, usual.Term
 	problems := memberProblems(s, p, func(_ int, m Member) string {
 		switch {
 		case !m.Reached:
 			return "did not say"
 		case m.Leader == 0:
 			return "sees no leader"
-		case leader == 0: // this is the first member; the others must agree with it
-			leader, term = m.Leader, m.Term
 		case m.Leader != leader || m.Term != term:
 			return fmt.Sprintf("names %s in term %d, others %s in term %d", m.Leader, m.Term, leader, term)
 		}

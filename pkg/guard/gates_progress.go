@@ -2,6 +2,7 @@ package guard
 
 import (
 	"fmt"
+	"strings"
 )
 
 // caughtUp passes when every member has applied all entries that the leader had committed
@@ -35,17 +36,22 @@ func Lag(s Snapshot, m Member) uint64 {
 // revision. A member does not read these two numbers at the same instant, so under load
 // one reading may show a false difference. Only a difference in both readings counts.
 func revisionsConsistent(s Snapshot, p Plan) Finding {
-	var problems []fault
+	var problems []fault // of the members that contradict the most others
+	most := 1
 	for i := range s.Set.PodCount() {
-		for j := range i {
-			if p.mayBeDown(i) || p.mayBeDown(j) {
-				continue
+		var others []string
+		a := s.Member(i)
+		for j := range s.Set.PodCount() {
+			if b := s.Member(j); !p.mayBeDown(i) && !p.mayBeDown(j) && contradict(a.First, b.First) && contradict(a.Last, b.Last) {
+				others = append(others, fmt.Sprintf("%s at %d", s.Set.PodName(j), b.Last.Revision))
 			}
-			a, b := s.Member(i), s.Member(j)
-			if contradict(a.First, b.First) && contradict(a.Last, b.Last) {
-				problems = append(problems, fault{fmt.Sprintf("%s and %s applied index %d but are at revisions %d and %d",
-					s.Set.PodName(j), s.Set.PodName(i), a.Last.Applied, b.Last.Revision, a.Last.Revision), podSet(i, j)})
-			}
+		}
+		if len(others) > most {
+			most, problems = len(others), nil
+		}
+		if len(others) == most {
+			problems = append(problems, fault{fmt.Sprintf("%s is at revision %d after index %d, but %s",
+				s.Set.PodName(i), a.Last.Revision, a.Last.Applied, strings.Join(others, " and ")), podSet(i)})
 		}
 	}
 	return failIfAny(s, problems, "no contradiction", "equal applied index has equal revision")

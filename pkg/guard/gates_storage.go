@@ -32,19 +32,27 @@ func noAlarms(s Snapshot, p Plan) Finding {
 		return f
 	}
 	f.Kind = Soft
-	if awaitsHigherQuota(s) && databaseBelowQuota(s, p).Passed {
-		f.Passed, f.Note = true, "etcd is out of space, and the rollout raises its quota"
+	if awaitsRoom(s) && databaseBelowQuota(s, p).Passed {
+		f.Passed, f.Note = true, "etcd is out of space, and the rollout makes room"
 	}
 	return f
 }
 
-func awaitsHigherQuota(s Snapshot) bool {
+func awaitsRoom(s Snapshot) bool {
 	for i, successor := range s.Successors {
-		if successor.HigherQuota > 0 && s.Set.Outdated(s.Pod(i)) {
+		if successor.HigherQuota > 0 && s.Set.Outdated(s.Pod(i)) || shrinks(s, i) {
 			return true
 		}
 	}
 	return false
+}
+
+const defragFlag = "bootstrap-defrag-threshold-megabytes"
+
+// shrinks says that the member's restart will defragment it. If that does not help, the first new pod fails the gate.
+func shrinks(s Snapshot, i int) bool {
+	return s.Set.Outdated(s.Pod(i)) && s.Member(i).mostlyFree() &&
+		(slices.Contains(s.Template.Flags, defragFlag) || slices.Contains(s.Template.Flags, "experimental-"+defragFlag))
 }
 
 // databaseBelowQuota passes when no database is close to its quota. Otherwise a restarted
@@ -52,6 +60,9 @@ func awaitsHigherQuota(s Snapshot) bool {
 func databaseBelowQuota(s Snapshot, p Plan) Finding {
 	largest := 0.0 // share of its quota that a database uses
 	problems := memberProblems(s, p, func(i int, m Member) string {
+		if shrinks(s, i) {
+			m.DBSize = m.DBInUse
+		}
 		share := float64(m.DBSize) / float64(quota(s, i))
 		largest = max(largest, share)
 		if share >= s.Limits.QuotaStop {
@@ -62,6 +73,10 @@ func databaseBelowQuota(s Snapshot, p Plan) Finding {
 	f := failIfAny(s, problems, fmt.Sprintf("%.0f %%", 100*largest), fmt.Sprintf("database below %.0f %% of its quota", 100*s.Limits.QuotaStop))
 	if largest >= s.Limits.QuotaNote {
 		f.Note = fmt.Sprintf("the database is at %.0f %% of its quota; compact and defragment soon", 100*largest)
+		if slices.ContainsFunc(s.Members, Member.mostlyFree) {
+			f.Note = "most of the file is free: to defragment it, roll out --" + defragFlag + "=1 (with the prefix experimental- in etcd 3.5)"
+			f.Advice = Say("Compaction has worked, and " + f.Note + ".")
+		}
 	}
 	return f
 }

@@ -58,8 +58,9 @@ type Member struct {
 
 	MadeSnapshot Answer // since its start; Unknown when its metrics do not say it
 
-	DBSize int64 // bytes
-	Quota  int64 // bytes; 0 when unknown, because members before 3.6 do not report it
+	DBSize  int64 // bytes
+	DBInUse int64 // of these, what a defragmentation would leave; 0 when unknown
+	Quota   int64 // bytes; 0 when unknown, because members before 3.6 do not report it
 
 	DowngradeTo   string // target minor version if a downgrade is enabled; "" otherwise
 	StorageFormat string // minor version whose format the data on disk has; "" before etcd 3.6
@@ -70,6 +71,8 @@ type Member struct {
 func (m Member) CannotMoveLeadership() bool {
 	return ParseVersion(m.Version).Before(Version{3, 3, 0})
 }
+
+func (m Member) mostlyFree() bool { return m.DBInUse > 0 && m.DBInUse < m.DBSize/2 }
 
 func (m Member) isConnectedTo(peer ID) Answer {
 	switch {

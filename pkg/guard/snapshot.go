@@ -111,7 +111,8 @@ type Pod struct {
 	Owned       bool   // its owner is this StatefulSet, compared by UID
 	Revision    string // label controller-revision-hash
 	Terminating bool
-	Ready       bool // Running, and condition Ready is true
+	HeldBy      string // the finalizers that keep it, once its node has stopped it
+	Ready       bool   // Running, and condition Ready is true
 
 	ReadyChanged time.Time // last transition of condition Ready
 	Started      time.Time // when the running etcd container started

@@ -143,7 +143,7 @@ func (c GateInfo) judge(s Snapshot, p Plan) Finding {
 	wholeGate.Key = ""
 	f.Override = cmp.Or(overrideReason(s, wholeGate), f.Override) // sumUp has applied the overrides of single findings
 	if f.Blocks() && f.Kind == Soft {
-		f.Note = whyOverrideIgnored(s, f)
+		f.Note = cmp.Or(whyOverrideIgnored(s, f), f.Note)
 	}
 	return f
 }

@@ -37,13 +37,7 @@ func disarm(ctx context.Context, c *plugin.CLI, name string) error {
 	if err != nil {
 		return err
 	}
-	members := &disarmer{}
-	observer := cluster.Observer(cluster.API)
-	observer.NewEtcdAPI = func(limits guard.Limits) observe.EtcdAPI {
-		members.EtcdAPI = cluster.Members(limits)
-		return members
-	}
-	observed, _, err := observer.Measure(ctx, events.Target{Namespace: cluster.Namespace, Name: name})
+	observed, _, err := cluster.Observe(ctx, name)
 	if err != nil {
 		return plugin.WithRemedy("observe", err)
 	}
@@ -61,7 +55,7 @@ func disarm(ctx context.Context, c *plugin.CLI, name string) error {
 			c.Printf("warning: the alarm %s of %s stays, because this command disarms only NOSPACE", alarm.Text, raisedBy)
 			continue
 		}
-		if err := members.disarm(ctx, observed.Snapshot, alarm.Member); err != nil {
+		if err := disarmOne(ctx, observed, alarm.Member); err != nil {
 			return fmt.Errorf("disarm the NOSPACE alarm of %s: %w. This needs a quorum and, if etcd has users, the role root", raisedBy, err)
 		}
 		c.Printf("%s: disarmed the NOSPACE alarm of %s", set, raisedBy)
@@ -72,36 +66,25 @@ func disarm(ctx context.Context, c *plugin.CLI, name string) error {
 	return nil
 }
 
-// disarmer keeps the addresses and the credentials with which an observation has asked the members.
-type disarmer struct {
-	observe.EtcdAPI
-	endpoints []etcd.Endpoint
-	login     etcd.Credentials
-}
-
 // noSpaceAPI is the call that the plugin's client for etcd has in addition to those of the function.
 type noSpaceAPI interface {
 	DisarmNoSpace(ctx context.Context, e etcd.Endpoint, login etcd.Credentials, raisedBy guard.ID) error
 }
 
-func (d *disarmer) Probe(ctx context.Context, endpoints []etcd.Endpoint, login etcd.Credentials) etcd.Reading {
-	d.endpoints, d.login = endpoints, login
-	return d.EtcdAPI.Probe(ctx, endpoints, login)
-}
-
-// disarm asks one member after the other, until one succeeds. Alarms belong to the whole cluster, so
+// disarmOne asks one member after the other, until one succeeds. Alarms belong to the whole cluster, so
 // any member will do, and a repeated request does no harm.
-func (d *disarmer) disarm(ctx context.Context, s guard.Snapshot, raisedBy guard.ID) error {
-	api, ok := d.EtcdAPI.(noSpaceAPI)
+func disarmOne(ctx context.Context, s *observe.Observation, raisedBy guard.ID) error {
+	connection := s.Connection()
+	api, ok := connection.API.(noSpaceAPI)
 	if !ok {
 		return errors.ErrUnsupported
 	}
 	err := errors.New("no member answers")
-	for _, e := range d.endpoints {
+	for _, e := range connection.Endpoints {
 		if !s.Member(e.Index).Reached {
 			continue
 		}
-		if err = api.DisarmNoSpace(ctx, e, d.login, raisedBy); err == nil {
+		if err = api.DisarmNoSpace(ctx, e, connection.Login, raisedBy); err == nil {
 			return nil
 		}
 	}
@@ -158,11 +141,5 @@ func quotaOfPod(ctx context.Context, cluster *plugin.Cluster, observed *observe.
 	if pod := observed.PodObjects[i]; pod != nil {
 		set.Spec.Template.Spec = pod.Spec
 	}
-	maps := podspec.ConfigMaps{}
-	for _, name := range podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec) {
-		if m, err := cluster.API.ConfigMap(ctx, set.Namespace, name); err == nil {
-			maps[name] = m.Data
-		}
-	}
-	return cmp.Or(podspec.Template(set, maps).QuotaBytes, guard.DefaultQuota)
+	return cmp.Or(podspec.Template(set, cluster.ConfigMapsOf(ctx, set)).QuotaBytes, guard.DefaultQuota)
 }

@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,21 +14,25 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
+// glossary has a line with the kind, the name and the meaning of each word that no table of the code explains.
+//
+//go:embed glossary.txt
+var glossary string
+
 // explanation explains one reason or gate.
 type explanation struct {
 	Name    string `json:"name"`
 	Word    string `json:"word"` // Name as format version 1 has it
-	Kind    string `json:"kind"` // reason, gate or finding
+	Kind    string `json:"kind"` // reason, gate, finding, phase, alert or code
 	Meaning string `json:"meaning"`
 	Remedy  string `json:"remedy,omitempty"`
 }
 
 func explainCommand(c *plugin.CLI) *cobra.Command {
 	command := &cobra.Command{
-		Use: "explain [REASON|GATE]", Short: "Explain a word from a message, such as Unschedulable",
-		Long: `Explains a reason or a gate, and what to do. A reason is the first word of each message of
-etcdroll. A gate is a condition that must be met before etcdroll stops a member. Without an
-argument, the command lists all of them.
+		Use: "explain [WORD]", Short: "Explain a word from a message, such as Unschedulable",
+		Long: `Explains a reason, a gate, a finding, a phase, an alert, or a code of adopt and doctor. Without
+an argument, the command lists all of them.
 
 Exit codes: 0 explained, 1 unknown name.`,
 		Example: "  kubectl etcdroll explain Unschedulable",
@@ -44,7 +49,7 @@ Exit codes: 0 explained, 1 unknown name.`,
 func explain(c *plugin.CLI, args []string) error {
 	list := explanations()
 	if len(args) > 0 {
-		name := args[0]
+		name, _, _ := strings.Cut(args[0], "/") // a finding may name its flag or object
 		for _, old := range oldnames.All {
 			if (old.Kind == oldnames.Gate || old.Kind == oldnames.Reason) && strings.EqualFold(old.Old, name) {
 				_, _ = fmt.Fprintln(c.ErrOut, "note: "+old.Note())
@@ -90,6 +95,14 @@ func explanations() []explanation {
 	for _, c := range guard.Causes() {
 		list = append(list, explanation{string(c.Code), string(c.Code), "finding", c.Meaning + " (gate " + string(c.Gate) + ").", c.SafeWay + "."})
 	}
+	for line := range strings.Lines(glossary) {
+		parts := strings.SplitN(strings.TrimSpace(line), " ", 3)
+		e := explanation{Name: parts[1], Word: parts[1], Kind: parts[0], Meaning: parts[2]}
+		if e.Kind == "alert" {
+			e.Remedy = "Follow https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#" + strings.ToLower(e.Name)
+		}
+		list = append(list, e)
+	}
 	return list
 }
 
@@ -108,7 +121,7 @@ func unknownName(name string) error {
 	}
 	similar := slices.Compact(commands.SuggestionsFor(name))
 	if len(similar) == 0 {
-		return fmt.Errorf("%q is neither a reason nor a gate. To list all of them, run: kubectl etcdroll explain", name)
+		return fmt.Errorf("%q is no word of etcdroll. To list all of them, run: kubectl etcdroll explain", name)
 	}
-	return fmt.Errorf("%q is neither a reason nor a gate: did you mean %s?", name, strings.Join(similar[:min(3, len(similar))], ", "))
+	return fmt.Errorf("%q is no word of etcdroll: did you mean %s?", name, strings.Join(similar[:min(3, len(similar))], ", "))
 }

@@ -39,7 +39,7 @@ func TestEveryReasonAndGateIsExplained(t *testing.T) {
 		t.Errorf("the gate of an override: %s%s", out, failure)
 	}
 	list, failure := runExplain(t)
-	if n := strings.Count(list, "\n"); n != len(roll.Reasons)+len(guard.Gates())+1+len(guard.Causes()) {
+	if n := strings.Count(list, "\n"); n != len(roll.Reasons)+len(guard.Gates())+1+len(guard.Causes())+strings.Count(glossary, "\n") {
 		t.Errorf("the list of all names has %d lines: %s", n, failure)
 	}
 }

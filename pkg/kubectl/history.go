@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/internal/stored"
@@ -31,6 +32,7 @@ type history struct {
 	Rollouts  []roll.Summary      `json:"rollouts"`                       // the oldest first; the last one may still be running
 	Targets   []roll.SeenRevision `json:"targetsOfTheLastHour,omitempty"` // if the template has changed during the running rollout
 	Events    []rolloutEvent      `json:"recent"`
+	Changes   [][]string          `json:"changes,omitempty"` // for each of Rollouts
 	Notes     []string            `json:"notes,omitempty"`
 
 	// Two of Rollouts, as format version 1 has them.
@@ -60,16 +62,16 @@ type rolloutEvent struct {
 func historyCommand(c *plugin.CLI) *cobra.Command {
 	maxEvents := 10
 	command := &cobra.Command{
-		Use: "history NAME", Short: "Show the last ten rollouts and the latest Events",
+		Use: "history [NAME]", Short: "Show the last ten rollouts and the latest Events",
 		Long: `Shows the last ten rollouts, the latest at the end: how long each one took, when and why it
 stopped, how often the leader changed, and which pods restarted without the checks of etcdroll.
 Below them are the latest Events. Kubernetes deletes Events after about an hour.
 
 Exit codes: 0 shown, 1 error.`,
 		Example: "  kubectl etcdroll history etcd -n prod",
-		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		Args:    plugin.OptionalName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
-			return printHistory(command.Context(), c, args[0], maxEvents)
+			return printHistory(command.Context(), c, strings.Join(args, ""), maxEvents)
 		},
 	}
 	command.Flags().IntVar(&maxEvents, "events", maxEvents, "how many of the latest Events to show")
@@ -83,7 +85,7 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 		return err
 	}
 	observed := observe.Read(set, nil, cluster.Clock())
-	h := history{Namespace: set.Namespace, Name: name, Rollouts: append([]roll.Summary{}, observed.Record.History...), set: observed.Set}
+	h := history{Namespace: set.Namespace, Name: set.Name, Rollouts: append([]roll.Summary{}, observed.Record.History...), set: observed.Set}
 	for _, rollout := range h.Rollouts {
 		if !rollout.Superseded {
 			h.Last = &rollout
@@ -95,6 +97,18 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 			h.Targets = r.RecentRevisions
 		}
 		h.Current = &currentRollout{r.Target, r.Started, r.Summary().Steps, r.LeaderMoves, r.UnplannedElections, h.Targets}
+	}
+	templates, _ := revisions.Read(ctx, cluster, set) // without them, only the changes are missing
+	base := ""
+	for i, rollout := range h.Rollouts {
+		from := base
+		if rollout.Target == base && i > 0 { // a revert
+			from = h.Rollouts[i-1].Target
+		}
+		h.Changes = append(h.Changes, templates.Between(from, rollout.Target))
+		if !rollout.Superseded {
+			base = rollout.Target
+		}
 	}
 	// observe.Read does not report an annotation that it cannot read.
 	_, err = stored.ParseHistory(set.Annotations[events.AnnotationHistory])
@@ -141,8 +155,12 @@ func (h history) lines(style terminal.Style) []string {
 	if len(h.Rollouts) == 0 {
 		lines = append(lines, "  no rollout yet")
 	}
-	for _, r := range h.Rollouts {
-		lines = append(lines, h.rolloutLines(r, style)...)
+	for i, r := range h.Rollouts {
+		if i == 0 && len(h.Rollouts) < stored.HistoryLength && result(r) == "finished" && len(r.Pods)+len(r.Unguarded) == 0 {
+			lines = append(lines, "  adopted with "+r.Target+" at "+timestamp(r.Ended))
+			continue
+		}
+		lines = append(lines, h.rolloutLines(r, h.Changes[i], style)...)
 	}
 	for _, s := range h.Targets {
 		lines = append(lines, fmt.Sprintf("    the template became %s at %s", s.Target, timestamp(s.At)))
@@ -164,7 +182,7 @@ func (h history) lines(style terminal.Style) []string {
 	return lines
 }
 
-func (h history) rolloutLines(r roll.Summary, style terminal.Style) []string {
+func (h history) rolloutLines(r roll.Summary, changes []string, style terminal.Style) []string {
 	when := "since " + timestamp(r.Started)
 	if !r.Ended.IsZero() {
 		when = fmt.Sprintf("from %s to %s (%s)", timestamp(r.Started), timestamp(r.Ended), elapsed(r.Started, r.Ended))
@@ -173,6 +191,9 @@ func (h history) rolloutLines(r roll.Summary, style terminal.Style) []string {
 		fmt.Sprintf("  rollout to %s: %s", r.Target, result(r)),
 		"    " + when,
 		fmt.Sprintf("    leader moves: %d, unplanned elections: %d", r.LeaderMoves, r.UnplannedElections),
+	}
+	for _, change := range changes {
+		lines = append(lines, style.Wrap("    change: ", "      ", change)...)
 	}
 	for _, s := range r.Stops {
 		first := fmt.Sprintf("    %s at %s", strings.ToLower(string(s.Phase)), timestamp(s.From))

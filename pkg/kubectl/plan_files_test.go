@@ -135,11 +135,7 @@ func TestPlanComparesAnEditedConfigMapWithTheOneInTheCluster(t *testing.T) {
 
 func TestThePlanOfARevertReplacesOnlyTheUpdatedPods(t *testing.T) {
 	live := newStatefulSet(markConverged, changeTemplate, withArguments("--log-level=debug"))
-	data, _ := json.Marshal(newStatefulSet())
-	revision := &appsv1.ControllerRevision{Data: runtime.RawExtension{Raw: data}, ObjectMeta: metav1.ObjectMeta{
-		Namespace: "db", Name: oldRevision, Labels: live.Spec.Template.Labels, OwnerReferences: []metav1.OwnerReference{{UID: uid, Controller: new(true)}},
-	}}
-	cluster := newTestCluster(live, revision, newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, newRevision))
+	cluster := newTestCluster(live, revision(oldRevision, 1), newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, newRevision))
 	if p, _ := propose(t, cluster, asManifest()); !slices.Equal(p.PodsToReplace, []string{"etcd-2"}) {
 		t.Errorf("%+v", p)
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os/signal"
+	"regexp"
 	"strings"
 	"syscall"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/doctor"
 	"github.com/etcdroll/etcdroll/internal/plugin/plan"
 	"github.com/etcdroll/etcdroll/internal/plugin/remove"
+	"github.com/etcdroll/etcdroll/internal/plugin/replace"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 )
 
@@ -55,6 +57,9 @@ func exitCode(command *cobra.Command, err error) int {
 	return plugin.ExitError
 }
 
+// kindPrefix matches a name as kubectl prints and takes it, such as sts/etcd.
+var kindPrefix = regexp.MustCompile(`^(?i:sts|statefulsets?|po|pods?)(?:\.apps)?/(.+)`)
+
 func rootCommand(c *plugin.CLI, version string) *cobra.Command {
 	root := &cobra.Command{
 		Use: "kubectl-etcdroll", Short: "Update etcd clusters one member at a time",
@@ -65,6 +70,11 @@ show each rollout and control it.
   then         kubectl etcdroll status NAME    shows each rollout, and what to do if it stops
   no rollout?  kubectl etcdroll doctor         checks the installation of etcdroll`,
 		Version: version, SilenceUsage: true, SilenceErrors: true,
+		PersistentPreRun: func(_ *cobra.Command, args []string) {
+			for i := range args {
+				args[i] = kindPrefix.ReplaceAllString(args[i], "$1")
+			}
+		},
 		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl etcdroll"},
 	}
 	root.SetOut(c.Out)
@@ -75,7 +85,7 @@ show each rollout and control it.
 		return fmt.Errorf("%s: for help, run: %s --help", strings.TrimSuffix(err.Error(), "\n"), command.CommandPath())
 	})
 	root.AddCommand(status.Command(c), plan.Command(c), waitCommand(c), pauseCommand(c), resumeCommand(c), approveCommand(c),
-		historyCommand(c), restartCommand(c), disarmCommand(c), explainCommand(c),
+		historyCommand(c), restartCommand(c), disarmCommand(c), replace.Command(c), explainCommand(c),
 		adopt.Command(c), remove.Command(c), doctor.Command(c))
 	return root
 }

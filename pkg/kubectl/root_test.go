@@ -62,7 +62,7 @@ func TestEveryCommandDocumentsItsExitCodes(t *testing.T) {
 			t.Errorf("%s does not document its exit codes, or has no example", c.Name())
 		}
 	}
-	if got, want := strings.Join(names, " "), "adopt approve disarm doctor explain history pause plan remove restart resume status wait"; got != want {
+	if got, want := strings.Join(names, " "), "adopt approve disarm doctor explain history pause plan remove replace-member restart resume status wait"; got != want {
 		t.Errorf("commands %s, want %s", got, want)
 	}
 }

@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -57,7 +58,10 @@ func (s exampleStatefulSet) status() status.Status {
 		observed.Probed, observed.Members, observed.Commit, observed.AlarmsRead = true, members, 100, guard.Yes
 		observed.Budget = guard.Budget{Read: guard.Yes}
 	}
-	return status.New("", s.set, observed)
+	shown := status.New("", s.set, observed)
+	cluster, _ := newTestCluster(revision(oldRevision, 1), revision(newRevision, 2, withEtcd(func(c *corev1.Container) { c.Image = "registry.example/etcd:v3.6.61" }))).cli().Connect()
+	shown.Diagnose(s.set, observed, status.ReadEvidence(context.Background(), cluster, s.set, s.pods))
+	return shown
 }
 
 // rolling starts a rollout that is at the given step.
@@ -129,7 +133,7 @@ func TestTheStatusOfOneStatefulSet(t *testing.T) {
 		for _, terminal := range []terminal.Style{{Width: 80}, {Width: 200, Unicode: true}} {
 			lines := set.status().Lines(terminal, notWide)
 			for _, l := range lines {
-				if n := len([]rune(l)); n > terminal.Width {
+				if n := len([]rune(l)); n > terminal.Width && !strings.Contains(l, "https://") { // a link must stay whole
 					t.Errorf("%s: line of %d at %d columns: %q", name, n, terminal.Width, l)
 				}
 			}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,7 +33,7 @@ type waiter struct {
 func waitCommand(c *plugin.CLI) *cobra.Command {
 	w := waiter{CLI: c}
 	command := &cobra.Command{
-		Use: "wait NAME", Short: "Wait until a rollout has finished",
+		Use: "wait [NAME]", Short: "Wait until a rollout has finished",
 		Long: `Waits until all pods run the latest template and all members are healthy. If the rollout has
 finished and a member is down, the command waits until the member is back.
 
@@ -42,8 +43,10 @@ Exit codes:
   2  it has halted, or its template is refused; the error says why and what to do
   3  the command cannot wait, for example because the StatefulSet does not exist`,
 		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m",
-		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
-		RunE: func(command *cobra.Command, args []string) error { return w.run(command.Context(), args[0]) },
+		Args:    plugin.OptionalName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		RunE: func(command *cobra.Command, args []string) error {
+			return w.run(command.Context(), strings.Join(args, ""))
+		},
 	}
 	command.Flags().DurationVar(&w.timeout, "timeout", 30*time.Minute, "how long to wait; 0 checks once")
 	command.Flags().BoolVarP(&w.quiet, "quiet", "q", false, "print nothing while waiting")
@@ -64,7 +67,7 @@ func (w *waiter) run(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	w.cluster = cluster
+	w.cluster, name = cluster, set.Name
 	if done, err := w.check(ctx, set); done {
 		return err
 	}
@@ -113,16 +116,23 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 		w.Printf("%s/%s has converged: all pods run revision %s, and %s", s.Namespace, s.Name, s.UpdateRevision, health)
 		return true, nil
 	case s.Refused:
-		return true, plugin.Fail(plugin.ExitStop, "the template of %s/%s is refused, so correct or revert it: %s: %s", s.Namespace, s.Name, s.Reason, s.Message)
+		return true, stopped(s, "is refused")
 	case s.Phase != roll.PhaseHalted, isResumed, s.AutoResumes:
-	case s.CauseGone:
-		return true, plugin.Fail(plugin.ExitStop, "the rollout of %s/%s has halted: %s. %s", s.Namespace, s.Name, s.Reason, s.Remedy)
 	default:
-		return true, plugin.Fail(plugin.ExitStop, "the rollout of %s/%s has halted: %s: %s What to do: %s %s",
-			s.Namespace, s.Name, s.Reason, sentence(s.Message), sentence(s.Remedy), s.ResumeAdvice())
+		return true, stopped(s, "has halted")
 	}
 	w.printIfNew(s)
 	return false, nil
+}
+
+func stopped(s status.Status, how string) error {
+	why, advice := ": "+sentence(cmp.Or(s.Cause, s.Message)), cmp.Or(s.Advice, s.Remedy)
+	if s.CauseGone { // the remedy says so too
+		why = "."
+	} else if s.HaltID != "" && s.Cause == "" {
+		advice = sentence(advice) + " " + s.ResumeAdvice()
+	}
+	return plugin.Fail(plugin.ExitStop, "%s. The rollout of %s/%s %s: %s%s What to do: %s", s.Health, s.Namespace, s.Name, how, s.Reason, why, advice)
 }
 
 // sentence adds a full stop if the text has none.
@@ -139,6 +149,8 @@ func (w *waiter) timeOver(ctx context.Context) error {
 	switch {
 	case !errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return plugin.Fail(plugin.ExitError, "interrupted: %s", s.Line())
+	case s.IsDegraded() && s.Cause != "":
+		return plugin.Fail(plugin.ExitError, "not healthy within %s: %s", w.timeout, s.Line())
 	case s.IsDegraded():
 		return plugin.Fail(plugin.ExitError, "not healthy within %s: %s For more, run: %s", w.timeout, sentence(s.Line()), s.Command("status"))
 	case terminal.HasCommand(s.Line()): // nothing may follow it, so that it can be pasted
@@ -149,7 +161,7 @@ func (w *waiter) timeOver(ctx context.Context) error {
 
 // printIfNew writes the status to the error output if it has changed.
 func (w *waiter) printIfNew(s status.Status) {
-	text := fmt.Sprint(s.Phase, s.Reason, s.Updated, s.Lock, s.WaitsFor, s.Down)
+	text := fmt.Sprint(s.Health, s.Phase, s.Reason, s.Updated, s.Lock, s.WaitsFor, s.Down)
 	if w.quiet || text == w.printed {
 		return
 	}

@@ -98,7 +98,7 @@ func TestANewSecretThatCannotBeReadHoldsTheRolloutAndNoDrain(t *testing.T) {
 	}
 	c.expectEviction("")
 	c.forbid("get secret old")
-	c.expectEviction("no right to get Secret")
+	c.expectEviction("no permission to get Secret")
 }
 
 func TestATemplateThatCannotBeUsedHoldsTheRolloutAndNoDrain(t *testing.T) {

@@ -68,6 +68,9 @@ type Observation struct {
 	readAt         time.Time // local time at the moment when the API server's time was Now
 }
 
+// Connection is how the members were asked, for the commands with which a person changes etcd.
+func (s *Observation) Connection() members.Connection { return s.connection }
+
 // Decide makes an observation and decides what to do. intent is what the event asked for.
 // Decide begins with the StatefulSet and its pods, and reads more only if roll.Next needs it.
 // So if there is nothing to do, it connects to no member and reads no Secret.
@@ -254,7 +257,7 @@ func readConfigMaps(ctx context.Context, api API, namespace string, spec *corev1
 		switch {
 		case apierrors.IsNotFound(err):
 		case apierrors.IsForbidden(err):
-			return settings.Invalid("no right to get ConfigMap %s in namespace %s, which the pod template uses: name it in the function's Role", name, namespace), nil
+			return settings.Invalid("no permission to get ConfigMap %s in namespace %s, which the pod template uses: name it in the function's Role", name, namespace), nil
 		case err != nil:
 			return nil, fmt.Errorf("get configmap %s/%s: %w", namespace, name, err)
 		default:
@@ -279,7 +282,7 @@ func (o *Observer) readConfigYAML(ctx context.Context, set *appsv1.StatefulSet) 
 	case apierrors.IsNotFound(err):
 		return "", settings.Invalid("ConfigMap %s (annotation %s) does not exist in namespace %s: create it, or remove the annotation", name, events.AnnotationConfig, set.Namespace), nil
 	case apierrors.IsForbidden(err):
-		return "", settings.Invalid("no right to get ConfigMap %s in namespace %s: name it in the function's Role", name, set.Namespace), nil
+		return "", settings.Invalid("no permission to get ConfigMap %s in namespace %s: name it in the function's Role", name, set.Namespace), nil
 	case err != nil:
 		return "", nil, fmt.Errorf("get configmap %s/%s: %w", set.Namespace, name, err)
 	}

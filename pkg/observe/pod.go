@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -33,6 +34,9 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 		Created:      pod.CreationTimestamp.Time,
 		ReadyChanged: pod.CreationTimestamp.Time, // if the condition Ready has no time
 		Node:         pod.Spec.NodeName,
+	}
+	if grace := pod.DeletionGracePeriodSeconds; grace != nil && *grace == 0 { // as the kubelet sets it at the end
+		p.HeldBy = strings.Join(pod.Finalizers, ", ")
 	}
 	if c := condition(pod, corev1.PodReady); c != nil {
 		p.Ready = c.Status == corev1.ConditionTrue && pod.Status.Phase == corev1.PodRunning
@@ -125,13 +129,14 @@ var troubles = map[string]guard.Trouble{
 // need more time. The text says in both cases what the pod waits for.
 func trouble(pod *corev1.Pod) (guard.Trouble, string) {
 	if c := condition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
-		return guard.Unschedulable, safetext.OneLine(fmt.Sprintf("%s: %s", c.Reason, c.Message), detailLength)
+		why, _, _ := strings.Cut(c.Message, " preemption: ") // the rest only says that evicting others would not help
+		return guard.Unschedulable, safetext.OneLine(c.Reason+": "+why, detailLength)
 	}
 	waitsFor := ""
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		kind, text := containerTrouble(s)
 		if kind != guard.NoTrouble {
-			return kind, safetext.OneLine(text, detailLength)
+			return kind, safetext.BothEnds(text, detailLength)
 		}
 		waitsFor = cmp.Or(waitsFor, text)
 	}
@@ -156,6 +161,8 @@ func containerTrouble(s corev1.ContainerStatus) (guard.Trouble, string) {
 		last = fmt.Sprintf("; last exit code %d (%s)", t.ExitCode, t.Reason)
 	}
 	switch {
+	case s.State.Waiting != nil && troubles[s.State.Waiting.Reason] == guard.CrashLoop: // its message only names the pod
+		return guard.CrashLoop, "container " + s.Name + " waits: CrashLoopBackOff" + last
 	case s.State.Waiting != nil:
 		w := s.State.Waiting
 		return troubles[w.Reason], fmt.Sprintf("container %s waits: %s %s%s", s.Name, w.Reason, w.Message, last)

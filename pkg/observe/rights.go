@@ -25,14 +25,14 @@ func (o *Observer) askRights(ctx context.Context, s *Observation, index int) err
 		err = rights.TryDeletePod(ctx, namespace, s.Set.PodName(index))
 	}
 	if s.MayDelete, err = allowed(may, err); err != nil {
-		return fmt.Errorf("ask for the right to delete pods in %s: %w", namespace, err)
+		return fmt.Errorf("ask for the permission to delete pods in %s: %w", namespace, err)
 	}
 	s.MaySetRevision = guard.No
 	if !knowsMore || s.Set.Strategy != guard.RollingUpdate {
 		return nil
 	}
 	if s.MaySetRevision, err = allowed(rights.MayPatchStatus(ctx, namespace, s.Target.Name)); err != nil {
-		return fmt.Errorf("ask for the right to patch statefulsets/status in %s: %w", namespace, err)
+		return fmt.Errorf("ask for the permission to patch statefulsets/status in %s: %w", namespace, err)
 	}
 	return nil
 }

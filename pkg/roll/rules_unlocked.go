@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -111,7 +112,8 @@ func (v *view) waitForPod(step Step, checkAgainAfter time.Duration) Decision {
 	case !v.late(step):
 		return v.wait(ReasonPodMissing, step.Index, checkAgainAfter, name+" is being replaced")
 	case pod.Exists:
-		d := v.halt(ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q after %s", name, pod.Node, v.o.Limits.ReadyTimeout))
+		d := v.halt(ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q after %s (finalizers that hold it: %s)",
+			name, pod.Node, v.o.Limits.ReadyTimeout, cmp.Or(pod.HeldBy, "none")))
 		d.Write.Record.PassingHalt = true
 		return d
 	}

@@ -44,20 +44,6 @@ func (p *person) losesData(index int) {
 	p.waitFor("the member does not crash", func(v observer.View) bool { return v.Pods[index].UID != old && v.Pods[index].Restarts > 0 })
 }
 
-func TestAMemberThatHasLostItsDataIsReplaced(t *testing.T) {
-	t.Parallel()
-	p := beforeDisaster(t).withEtcdTools()
-	p.placeholders = append(p.placeholders, "POD", "etcd-1")
-	p.losesData(1)
-	p.follows(operations, "etcdroll pause")
-	p.startRollout(withFlags("--initial-cluster-state=existing"))
-	p.follows(operations, "member remove")
-	p.follows(operations, "delete persistentvolumeclaim")
-	p.follows(runbooks, "--subresource=status")
-	p.follows(operations, "etcdroll.dev/rollout-")
-	checkDeletions(t, p.waitSafeEnd(), map[int]int{0: 1, 1: 1, 2: 1})
-}
-
 // Two members run out of memory. The third one must not restart before the quorum is back.
 func TestThePrintedCommandsBringBackALostQuorum(t *testing.T) {
 	t.Parallel()

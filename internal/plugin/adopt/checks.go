@@ -87,7 +87,7 @@ func checkInstallation(facts adoptFacts) []check.Finding {
 	case in.Found == guard.No:
 		return []check.Finding{in.NotInstalled(facts.flags, facts.set.Namespace)}
 	case in.Found == guard.Unknown:
-		return []check.Finding{{Severity: check.Warn, Code: "InstallationNotChecked", Unproven: true, What: fmt.Sprintf("you have no right to see whether etcdroll runs in namespace %s", in.Namespace),
+		return []check.Finding{{Severity: check.Warn, Code: "InstallationNotChecked", Unproven: true, What: fmt.Sprintf("you have no permission to see whether etcdroll runs in namespace %s", in.Namespace),
 			Remedy: "when the StatefulSet is adopted, check that its phase becomes Converged: " + facts.statusCommand()}}
 	}
 	return facts.installation.NotRunning(facts.flags)
@@ -123,10 +123,10 @@ func checkRights(facts adoptFacts) []check.Finding {
 		switch {
 		case r.Allowed == guard.Yes:
 		case r.Allowed == guard.No || facts.installation.Found == guard.No: // a new installation lacks the right too
-			list = append(list, check.Finding{Severity: check.Stop, Code: "RightMissing", What: fmt.Sprintf("etcdroll has no right to %s, which this StatefulSet needs", what),
-				Remedy: "give etcdroll this right with the chart value " + value + ", or with the commands", Commands: facts.grantCommands(r)})
+			list = append(list, check.Finding{Severity: check.Stop, Code: "RightMissing", What: fmt.Sprintf("etcdroll has no permission to %s, which this StatefulSet needs", what),
+				Remedy: "give etcdroll this permission with the chart value " + value + ", or with the commands", Commands: facts.grantCommands(r)})
 		default:
-			list = append(list, check.Finding{Severity: check.Stop, Code: "RightNotChecked", What: fmt.Sprintf("you have no right to check whether etcdroll may %s, which this StatefulSet needs", what), Remedy: facts.askAdministrator()})
+			list = append(list, check.Finding{Severity: check.Stop, Code: "RightNotChecked", What: fmt.Sprintf("you have no permission to check whether etcdroll may %s, which this StatefulSet needs", what), Remedy: facts.askAdministrator()})
 		}
 	}
 	return list
@@ -236,7 +236,7 @@ func checkConfiguration(facts adoptFacts) []check.Finding {
 			return list
 		}
 		if len(facts.denied) > 0 { // the Secret may be correct, but this user cannot read it
-			return []check.Finding{{Severity: check.Stop, Code: "SecretNotChecked", What: "you have no right to read Secret " + strings.Join(facts.denied, ", ") + ", so the members were not checked", Remedy: facts.askAdministrator()}}
+			return []check.Finding{{Severity: check.Stop, Code: "SecretNotChecked", What: "you have no permission to read Secret " + strings.Join(facts.denied, ", ") + ", so the members were not checked", Remedy: facts.askAdministrator()}}
 		}
 	}
 	return append(list, facts.configFinding(problem))
@@ -322,7 +322,7 @@ func checkPause(facts adoptFacts) []check.Finding {
 func checkBudget(facts adoptFacts) []check.Finding {
 	budget := facts.observed.Budget
 	if budget.Read != guard.Yes {
-		return []check.Finding{{Severity: check.Note, Code: "BudgetNotChecked", Unproven: true, What: "you have no right to see whether a PodDisruptionBudget selects the pods"}}
+		return []check.Finding{{Severity: check.Note, Code: "BudgetNotChecked", Unproven: true, What: "you have no permission to see whether a PodDisruptionBudget selects the pods"}}
 	}
 	if budget.Found {
 		return nil

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,8 +42,8 @@ func judgeInstallation(facts doctorFacts) []check.Finding {
 	var list []check.Finding
 	for _, c := range []row{
 		{"Installed", "both programs of etcdroll, the trigger and the function, are installed in namespace " + facts.installation.Namespace, always, checkInstalled},
-		{"Accounts", "both have their ServiceAccount and their rights", installed, checkAccounts},
-		{"Accounts", "the trigger and the function have their rights in namespace " + facts.namespace, outOfSight, checkRights},
+		{"Accounts", "both have their ServiceAccount and their permissions", installed, checkAccounts},
+		{"Accounts", "the trigger and the function have their permissions in namespace " + facts.namespace, outOfSight, checkRights},
 		{"Versions", "both run version " + facts.version(install.TriggerName), installed, checkVersions},
 		{"Sink", "the trigger sends its events to the function", installed, checkSink},
 		{"Pods", pods, installed, checkPods},
@@ -52,7 +53,7 @@ func judgeInstallation(facts doctorFacts) []check.Finding {
 		{"Evictions", "the API server asks the trigger before it evicts a pod", facts.mayReviewEvictions(), checkEvictions},
 		{"Drains", "", len(checkDrains(facts)) > 0, checkDrains},
 		{"Flux", "Flux leaves the labels and annotations of etcdroll alone", usesFlux, checkFlux},
-		{"Jobs", "", len(facts.jobNotes) > 0, func(f doctorFacts) []check.Finding { return f.jobNotes }},
+		{"Jobs", "", len(facts.mistakes) > 0, func(f doctorFacts) []check.Finding { return f.mistakes }},
 		{"Repair", "etcdroll may give a new template to a broken member", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.repairNotes }},
 		{"Lock", "an admission policy protects the lock", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.lockNotes }},
 		{"Off", "", len(facts.offNotes) > 0, func(f doctorFacts) []check.Finding { return f.offNotes }},
@@ -65,7 +66,7 @@ func judgeInstallation(facts doctorFacts) []check.Finding {
 			found = []check.Finding{{Severity: check.Passed, Code: "Passed", What: c.ok}}
 		}
 		for _, f := range found {
-			f.Check = c.name
+			f.Check = cmp.Or(f.Check, c.name)
 			list = append(list, f)
 		}
 	}
@@ -84,7 +85,7 @@ func (f doctorFacts) triggerLog() string {
 // noRight returns the finding of a check that failed because the user lacks a right. The text says
 // what the user may not do.
 func (f doctorFacts) noRight(to string) check.Finding {
-	return check.Finding{Severity: check.Unknown, Code: "NotChecked", What: "you have no right to " + to, Remedy: "ask an administrator to run: " + f.flags.DoctorCommand(f.namespace)}
+	return check.Finding{Severity: check.Unknown, Code: "NotChecked", What: "you have no permission to " + to, Remedy: "ask an administrator to run: " + f.flags.DoctorCommand(f.namespace)}
 }
 
 // checkInstalled reports which part of etcdroll is missing.
@@ -169,7 +170,7 @@ func checkRights(facts doctorFacts) (list []check.Finding) {
 	}
 	if len(rights[guard.No]) > 0 {
 		list = append(list, facts.installation.Restore(facts.flags, check.Finding{Severity: check.Stop, Code: "RightMissing",
-			What: fmt.Sprintf("rights are missing in namespace %s (%s)", facts.namespace, strings.Join(rights[guard.No], ", "))}))
+			What: fmt.Sprintf("permissions are missing in namespace %s (%s)", facts.namespace, strings.Join(rights[guard.No], ", "))}))
 	}
 	if len(rights[guard.Unknown]) > 0 {
 		list = append(list, facts.noRight("check what the trigger and the function may do (create localsubjectaccessreviews)"))

@@ -30,7 +30,7 @@ type doctorFacts struct {
 	repairNotes   []check.Finding
 	lockNotes     []check.Finding
 	offNotes      []check.Finding
-	jobNotes      []check.Finding
+	mistakes      []check.Finding
 
 	sets          []appsv1.StatefulSet
 	installations map[string]*install.Installation // by namespace of the managed StatefulSets
@@ -98,7 +98,11 @@ func gatherDoctorFacts(ctx context.Context, c *plugin.Cluster, allNamespaces boo
 	if in.Found != guard.No {
 		f.repairNotes, f.lockNotes, f.offNotes = in.RepairNotes(ctx, c), in.LockNotes(ctx, c), in.OffNotes(ctx, c)
 	}
-	f.jobNotes = f.readJobNotes(ctx, c)
+	for _, set := range f.sets {
+		if events.IsManaged(set.Labels) {
+			f.mistakes = append(f.mistakes, f.installations[set.Namespace].Mistakes(ctx, c.In(set.Namespace), &set)...)
+		}
+	}
 	f.broker, err = f.readBroker(ctx, c)
 	return f, err
 }

@@ -60,7 +60,7 @@ func (in *Installation) NotRunning(flags plugin.ClusterFlags) (list []check.Find
 	for _, deployment := range in.unavailable {
 		list = append(list, check.Finding{Severity: check.Stop, Code: "NotRunning", Unproven: true,
 			What:     fmt.Sprintf("Deployment %s in namespace %s has no available pod, so a rollout would never start", deployment, in.Namespace),
-			Remedy:   "wait for the pod with the command. If none starts, run: " + flags.Kubectl(in.Namespace, "describe pods -l app.kubernetes.io/name=%s", deployment),
+			Remedy:   "if it has 0 replicas, scale it up. Then wait for the pod with the command. If none starts, run: " + flags.Kubectl(in.Namespace, "describe pods -l app.kubernetes.io/name=%s", deployment),
 			Commands: []string{in.waitForPod(flags, deployment)}})
 	}
 	if in.Knative != nil && in.Knative.WhyNotReady() != "" {

@@ -47,3 +47,9 @@ func (v *FunctionView) MayRead(ctx context.Context, secret string) bool {
 	}
 	return allowed != guard.No
 }
+
+// NotRunning says that a program of etcdroll is known to be missing, or to have no pod.
+func (v *FunctionView) NotRunning() bool {
+	in, err := v.find()
+	return err == nil && (in.Found == guard.No || len(in.NotRunning(v.cluster.Flags)) > 0)
+}

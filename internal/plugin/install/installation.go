@@ -219,7 +219,7 @@ func (in *Installation) checkRight(ctx context.Context, c *plugin.Cluster, r *Ri
 	switch {
 	case apierrors.IsForbidden(err): // the user may not ask, so r.allowed stays Unknown
 	case err != nil:
-		return plugin.WithRemedy("check the rights of "+account, err)
+		return plugin.WithRemedy("check the permissions of "+account, err)
 	case review.Status.Allowed:
 		r.Allowed = guard.Yes
 	case r.Group == eventsv1.GroupName: // the function then uses the core group

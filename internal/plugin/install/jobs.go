@@ -34,6 +34,6 @@ func (in *Installation) JobNotes(ctx context.Context, c *plugin.Cluster, set str
 			What: uses + ", but etcdroll may not create Jobs. So its rollouts will be blocked", Remedy: in.Change(value, component)}}
 	default:
 		return []check.Finding{{Severity: check.Note, Code: "JobsNotChecked",
-			What: uses + "; not checked whether etcdroll may create Jobs (jobs=true), because you cannot see its rights"}}
+			What: uses + "; not checked whether etcdroll may create Jobs (jobs=true), because you cannot see its permissions"}}
 	}
 }

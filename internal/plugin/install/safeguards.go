@@ -82,7 +82,7 @@ func (in *Installation) RepairNotes(ctx context.Context, c *plugin.Cluster) (not
 	}
 	if mayDelete == guard.Unknown || maySetRevision == guard.Unknown {
 		notes = append(notes, check.Finding{Severity: check.Note, Code: "RepairNotChecked",
-			What: "not checked whether etcdroll may repair a broken member (repairPods=true), because you cannot see its rights"})
+			What: "not checked whether etcdroll may repair a broken member (repairPods=true), because you cannot see its permissions"})
 	}
 	return notes
 }

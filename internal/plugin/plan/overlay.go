@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"time"
@@ -15,8 +14,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -42,7 +43,7 @@ func afterApply(ctx context.Context, c *plugin.Cluster, live, proposed *appsv1.S
 			set.Spec.UpdateStrategy.RollingUpdate.MaxUnavailable = r.MaxUnavailable
 		}
 	}
-	if len(differences("", live.Spec.Template, proposed.Spec.Template)) > 0 {
+	if len(revisions.Differences("", live.Spec.Template, proposed.Spec.Template)) > 0 {
 		set.Status.UpdateRevision = cmp.Or(earlierRevision(ctx, c, live, proposed), unappliedRevision)
 	}
 	return set
@@ -51,14 +52,10 @@ func afterApply(ctx context.Context, c *plugin.Cluster, live, proposed *appsv1.S
 // earlierRevision finds the revision to which the manifest goes back, because the pods that still run it stay.
 // Without the permission to list ControllerRevisions, all pods count as outdated.
 func earlierRevision(ctx context.Context, c *plugin.Cluster, live, proposed *appsv1.StatefulSet) string {
-	list, err := c.Client.AppsV1().ControllerRevisions(live.Namespace).List(ctx, metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(live.Spec.Selector)})
-	if err != nil {
-		return ""
-	}
-	for _, revision := range list.Items {
-		var old appsv1.StatefulSet
-		if metav1.IsControlledBy(&revision, live) && json.Unmarshal(revision.Data.Raw, &old) == nil && len(differences("", old.Spec.Template, proposed.Spec.Template)) == 0 {
-			return revision.Name
+	list, _ := revisions.Read(ctx, c, live)
+	for _, name := range lookup.SortedKeys(list) {
+		if len(revisions.Differences("", list[name].Template, proposed.Spec.Template)) == 0 {
+			return name
 		}
 	}
 	return ""

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,6 +32,11 @@ type Plan struct {
 
 	CurrentRevision string `json:"currentRevision,omitempty"`
 	UpdateRevision  string `json:"updateRevision,omitempty"`
+
+	Health     status.Health `json:"health"`
+	Cause      string        `json:"cause,omitempty"`
+	Advice     string        `json:"advice,omitempty"`
+	NotRunning string        `json:"notRunning,omitempty"`
 
 	Next     nextStep `json:"next"`
 	WaitsFor string   `json:"waitsFor,omitempty"` // NAMESPACE/NAME of the StatefulSet that comes first
@@ -87,12 +93,14 @@ type gateResult struct {
 	Setting guard.Setting `json:"setting,omitzero"`
 	Remedy  string        `json:"remedy,omitempty"`
 	Command string        `json:"command,omitempty"`
+
+	follows bool // from the cause
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
 	var source manifest.Source
 	command := &cobra.Command{
-		Use: "plan NAME | -f FILE", Short: "Show what etcdroll does next, or what it would do with a manifest",
+		Use: "plan [NAME] | -f FILE", Short: "Show what etcdroll does next, or what it would do with a manifest",
 		Long: `Shows the next step of the rollout, and each gate that prevents it. A gate is a condition
 that must be met before etcdroll stops a member. The command changes nothing.
 
@@ -108,18 +116,13 @@ Exit codes:
   2  the rollout cannot continue or would be blocked; the output says why`,
 		Example: `  kubectl etcdroll plan etcd -n prod
   helm template etcd ./chart | kubectl etcdroll plan -f - -n prod`,
-		Args: func(command *cobra.Command, args []string) error {
-			if len(source.Files) > 0 && len(args) == 0 {
-				return nil
-			}
-			return plugin.OneName(command, args)
-		},
+		Args:              plugin.OptionalName,
 		ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			if len(source.Files) > 0 {
 				return judgeFiles(command.Context(), c, source, args)
 			}
-			return showPlan(command.Context(), c, args[0])
+			return showPlan(command.Context(), c, strings.Join(args, ""))
 		},
 	}
 	source.AddFlags(command, "judge the manifests in this file, folder or URL (- is the standard input) against the cluster")
@@ -141,12 +144,17 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 	view := install.NewFunctionView(ctx, cluster)
 	observer := cluster.Observer(cluster.API)
 	observer.MayReadSecret, observer.Rehearse = view.MayRead, view.Rehearses()
-	observed, decision, err := observer.Measure(ctx, events.Target{Namespace: cluster.Namespace, Name: name})
+	observed, decision, err := observer.Measure(ctx, events.Target{Namespace: cluster.Namespace, Name: set.Name})
 	if err != nil {
-		return plugin.WithRemedy("observe "+cluster.Namespace+"/"+name, err)
+		return plugin.WithRemedy("observe "+cluster.Namespace+"/"+set.Name, err)
 	}
 	decision, aboutRights := withRightsOfFunction(ctx, cluster, observed.Observed, decision)
-	p := newPlan(observed, decision, status.New(cluster.Flags, set, observed.Observed))
+	s := status.New(cluster.Flags, set, observed.Observed)
+	s.Diagnose(set, observed.Observed, status.ReadEvidence(ctx, cluster, set, observed.PodObjects))
+	p := newPlan(observed, decision, s)
+	if view.NotRunning() {
+		p.NotRunning = "etcdroll is not running, so it takes no step. To see why, run: " + cluster.Flags.DoctorCommand(cluster.Namespace)
+	}
 	p.Notes = slices.Concat(p.Notes, aboutRights, view.Notes)
 	if observed.Blocked() && decision.Outcome != roll.Blocked {
 		p.Notes = append(p.Notes, "etcdroll itself has last reported a block: "+cluster.Flags.AddTo(observed.Status.Message))
@@ -164,7 +172,7 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 func newPlan(observed *observe.Observation, decision roll.Decision, s status.Status) Plan {
 	p := Plan{
 		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Standing: s.Standing, Updated: s.Updated, Replicas: s.Replicas,
-		WaitsFor:        s.WaitsFor,
+		WaitsFor: s.WaitsFor, Health: s.Health, Cause: s.Cause, Advice: s.Advice,
 		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []observe.ExplainedSetting{},
 	}
 	p.Next.Message, p.Next.Remedy = s.Flags.AddTo(p.Next.Message), s.Flags.AddTo(p.Next.Remedy)
@@ -188,7 +196,9 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status.Sta
 	// that reason, so leave them out.
 	if p.Problem == nil || len(observed.Members) > 0 {
 		for _, f := range prediction.Verdict {
-			p.Gates = append(p.Gates, newGateResult(f, s.Flags))
+			g := newGateResult(f, s.Flags)
+			g.follows = f.Blocks() && s.Explains(observed.Observed, f, prediction.Plan)
+			p.Gates = append(p.Gates, g)
 		}
 		p.Findings = status.Findings(s.Flags, observed.Observed, prediction)
 	}
@@ -206,7 +216,7 @@ func planNotes(observed *observe.Observation, s status.Status) []string {
 		notes = append(notes, f.What+": "+f.Remedy)
 	}
 	if observed.ConfigProblem != nil {
-		notes = append(notes, "this command reads Secrets with your own rights. To use those of etcdroll, add --as=system:serviceaccount:NAMESPACE:"+install.FunctionName)
+		notes = append(notes, "this command reads Secrets with your own permissions. To use those of etcdroll, add --as=system:serviceaccount:NAMESPACE:"+install.FunctionName)
 	}
 	if s.HaltID != "" && !s.CauseGone { // then the remedy has the command
 		notes = append(notes, s.ResumeAdvice())

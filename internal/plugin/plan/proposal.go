@@ -16,6 +16,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -26,14 +27,14 @@ import (
 
 // proposal is what would happen to one StatefulSet if the files were applied.
 type proposal struct {
-	Namespace     string           `json:"namespace"`
-	Name          string           `json:"name"`
-	Blocked       bool             `json:"blocked"`
-	Changes       []change         `json:"changes"`
-	PodsToReplace []string         `json:"podsToReplace"` // in this order
-	LeaderMoves   *int             `json:"leaderMoves,omitempty"`
-	Findings      []status.Finding `json:"findings"`
-	Notes         []string         `json:"notes,omitempty"`
+	Namespace     string             `json:"namespace"`
+	Name          string             `json:"name"`
+	Blocked       bool               `json:"blocked"`
+	Changes       []revisions.Change `json:"changes"`
+	PodsToReplace []string           `json:"podsToReplace"` // in this order
+	LeaderMoves   *int               `json:"leaderMoves,omitempty"`
+	Findings      []status.Finding   `json:"findings"`
+	Notes         []string           `json:"notes,omitempty"`
 }
 
 // judgeFiles judges each StatefulSet of the files that runs in the cluster and is for etcdroll, or only the named one.
@@ -96,8 +97,8 @@ func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects,
 	if err != nil {
 		return proposal{}, err
 	}
-	p := proposal{Namespace: live.Namespace, Name: live.Name, Changes: []change{}, PodsToReplace: []string{}, Findings: []status.Finding{}, Notes: observed.Notes}
-	p.Changes = append(p.Changes, differences("template", live.Spec.Template, proposed.Spec.Template)...)
+	p := proposal{Namespace: live.Namespace, Name: live.Name, Changes: []revisions.Change{}, PodsToReplace: []string{}, Findings: []status.Finding{}, Notes: observed.Notes}
+	p.Changes = append(p.Changes, revisions.Differences("template", live.Spec.Template, proposed.Spec.Template)...)
 	p.addChangedConfigMaps(ctx, c, files, observed.Object)
 	p.judgeMetadata(live, proposed)
 	p.judgeSpec(live, proposed)
@@ -131,7 +132,7 @@ func (p *proposal) addChangedConfigMaps(ctx context.Context, c *plugin.Cluster, 
 		for _, key := range lookup.SortedKeys(proposed.Data) {
 			if old := live.Data[key]; old != proposed.Data[key] { // without the values, which can be long or confidential
 				size := func(text string) string { return fmt.Sprintf("(%d bytes of text)", len(text)) }
-				p.Changes = append(p.Changes, change{"ConfigMap " + name + " key " + key, size(old), size(proposed.Data[key])})
+				p.Changes = append(p.Changes, revisions.Change{Field: "ConfigMap " + name + " key " + key, From: size(old), To: size(proposed.Data[key])})
 			}
 		}
 	}

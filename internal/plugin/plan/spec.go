@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -47,7 +48,7 @@ func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
 
 // judgeSpec reports what is wrong outside of the pod template. No gate sees this, because Kubernetes acts on it at once.
 func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet) {
-	for _, c := range differences("spec", immutableFields(live), immutableFields(proposed)) {
+	for _, c := range revisions.Differences("spec", immutableFields(live), immutableFields(proposed)) {
 		p.Changes = append(p.Changes, c)
 		p.find("ImmutableField", "keep the old value", "the API server refuses a change of %s", c.Field)
 	}
@@ -56,11 +57,11 @@ func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet) {
 	}
 	before, after := plugin.ReadSet(live), plugin.ReadSet(proposed)
 	if proposed.Spec.Replicas != nil && before.Replicas != after.Replicas {
-		p.Changes = append(p.Changes, change{"spec.replicas", fmt.Sprint(before.Replicas), fmt.Sprint(after.Replicas)})
+		p.Changes = append(p.Changes, revisions.Change{Field: "spec.replicas", From: fmt.Sprint(before.Replicas), To: fmt.Sprint(after.Replicas)})
 		p.Notes = append(p.Notes, "the new number of replicas was not judged. etcdroll adds and removes no members")
 	}
 	if before.FirstOrdinal != after.FirstOrdinal {
-		p.Changes = append(p.Changes, change{"spec.ordinals.start", fmt.Sprint(before.FirstOrdinal), fmt.Sprint(after.FirstOrdinal)})
+		p.Changes = append(p.Changes, revisions.Change{Field: "spec.ordinals.start", From: fmt.Sprint(before.FirstOrdinal), To: fmt.Sprint(after.FirstOrdinal)})
 		p.find("OrdinalsChange", "keep the old value", "Kubernetes would delete pods that have members, and create pods that have none, whatever the partition is")
 	}
 	if r := proposed.Spec.UpdateStrategy.RollingUpdate; r != nil && r.Partition != nil && after.Partition < before.Replicas && after.Unlocked() {

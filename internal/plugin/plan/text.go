@@ -12,11 +12,21 @@ import (
 
 // Lines shows the next step and the gates that prevent it. If all is true, it shows every gate and every setting.
 func (p Plan) Lines(style terminal.Style, all bool) []string {
-	lines := []string{fmt.Sprintf("%s  %s  %d of %d pods updated", style.Paint(terminal.Bold, p.Namespace+"/"+p.Name), style.Paint(status.PhaseColours[p.Phase], string(p.Phase)), p.Updated, p.Replicas)}
+	lines := []string{p.Health.Line(style), fmt.Sprintf("%s  %s  %d of %d pods updated", style.Paint(terminal.Bold, p.Namespace+"/"+p.Name), style.Paint(status.PhaseColours[p.Phase], string(p.Phase)), p.Updated, p.Replicas)}
 	add := func(label, text string) { lines = append(lines, style.Wrap("  "+label+": ", "    ", text)...) }
 	message := p.Next.Message
 	if p.Next.Reason == string(roll.ReasonGatesFailed) {
 		message = "etcdroll waits until the gates below pass" + status.WayOut(message) // they have the same measurements as the message
+	}
+	if p.NotRunning != "" {
+		add("warning", p.NotRunning)
+	}
+	if p.Cause != "" {
+		add("cause", p.Cause)
+		add("what to do", p.Advice)
+	}
+	if p.Cause != "" && !all && p.Next.Outcome != roll.Stepped.String() && p.Problem == nil {
+		message, p.Next.Remedy = roll.Explain(roll.Reason(p.Next.Reason)).Meaning, ""
 	}
 	add(p.Next.label(), p.Next.Reason+": "+message)
 	if p.Next.Remedy != "" {
@@ -78,9 +88,13 @@ func (p Plan) gateLines(style terminal.Style, all bool) []string {
 		return nil
 	}
 	var lines []string
-	passed := 0
+	passed, folded := 0, 0
 	colours := map[string]terminal.Colour{"pass": terminal.Good, "fail": terminal.Bad, "overridden": terminal.Warning}
 	for _, g := range p.Gates {
+		if g.follows && !all {
+			folded++
+			continue
+		}
 		if g.Verdict == "pass" {
 			passed++
 			if !all && g.Note == "" {
@@ -96,6 +110,9 @@ func (p Plan) gateLines(style terminal.Style, all bool) []string {
 		}
 		verdict := style.Paint(colours[g.Verdict], g.Verdict) + strings.Repeat(" ", len("overridden")-len(g.Verdict))
 		lines = append(lines, style.Wrap(fmt.Sprintf("    %s %-20s ", verdict, g.Name), strings.Repeat(" ", 36), text)...) // 36 columns are before the text
+	}
+	if folded > 0 {
+		lines = append(lines, fmt.Sprintf("    %d fail only because of the cause above", folded))
 	}
 	title := fmt.Sprintf("  gates: %d of %d pass", passed, len(p.Gates))
 	if p.GatesFor != "" {

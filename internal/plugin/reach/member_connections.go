@@ -67,6 +67,11 @@ func (m memberClient) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, who et
 	return m.Prober.DisarmNoSpace(ctx, m.withDial(e), who, raisedBy)
 }
 
+// Administer sends the request through a port-forward if this is necessary.
+func (m memberClient) Administer(ctx context.Context, e etcd.Endpoint, who etcd.Credentials, request any) error {
+	return m.Prober.Administer(ctx, m.withDial(e), who, request)
+}
+
 // MoveLeader refuses, because only the function may take a step of a rollout.
 func (memberClient) MoveLeader(context.Context, etcd.Endpoint, etcd.Credentials, guard.ID) error {
 	return errors.New("the plugin moves no leader")

@@ -5,9 +5,12 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/workqueue"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -74,10 +77,14 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster, namespace
 	if err != nil {
 		return plugin.WithRemedy("list statefulsets in "+plugin.NamespaceText(namespace), err)
 	}
-	sets := make([]Status, 0, len(list.Items))
-	for i := range list.Items {
-		sets = append(sets, Of(c, &list.Items[i]))
-	}
+	sets := make([]Status, len(list.Items))
+	workqueue.ParallelizeUntil(ctx, 16, len(sets), func(i int) {
+		set := &list.Items[i]
+		sets[i] = Of(c, set)
+		if len(sets) <= askAllUpTo || !sets[i].Converged || sets[i].IsDegraded() {
+			sets[i].lookCloser(ctx, c.In(set.Namespace), set)
+		}
+	})
 	if o.Structured() {
 		return o.Encode(map[string]any{"items": sets})
 	}
@@ -87,6 +94,16 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster, namespace
 	}
 	o.PrintLines(Table(sets, o.Style(), o.allNamespaces, o.Wide()))
 	return nil
+}
+
+// askAllUpTo keeps a long list quick. Beyond it, only the StatefulSets that show a rollout or a fault cost requests.
+const askAllUpTo = 50
+
+// lookCloser adds to a row of the list what the StatefulSet itself does not show.
+func (s *Status) lookCloser(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) {
+	live := WithPods(ctx, c, set)
+	in, _ := install.Find(ctx, c, nil) // without it, only the permission for Jobs is not checked
+	s.Health, s.Cause, s.Advice, s.mistakes = live.Health, live.Cause, live.Advice, in.Mistakes(ctx, c, set)
 }
 
 func (o statusOptions) showOne(ctx context.Context, c *plugin.Cluster) error {

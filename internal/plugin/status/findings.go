@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -28,6 +29,9 @@ type Finding struct {
 // overrideLasts is long enough for a rollout, and short enough to be harmless if it is forgotten.
 const overrideLasts = 12 * time.Hour
 
+// defaultReason is for programs. A person must type one.
+const defaultReason = "checked by hand"
+
 // Findings lists each cause that blocks the step of the forecast. It leaves out what ends by itself.
 func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.Forecast) (list []Finding) {
 	for _, f := range forecast.Verdict.Without(guard.ReadyLongEnough).Causes().ByCause(observed.Snapshot, forecast.Plan).Objections() {
@@ -48,7 +52,7 @@ func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.F
 func overrideCommand(flags plugin.ClusterFlags, observed roll.Observed, f guard.Finding) string {
 	overrides := slices.DeleteFunc(slices.Clone(observed.Overrides), func(o guard.Override) bool { return !o.ValidFor(observed.Snapshot) })
 	overrides = append(overrides, guard.Override{
-		Gate: f.Gate, Finding: f.Key, Revision: observed.Set.UpdateRevision, Until: observed.Now.Add(overrideLasts).Truncate(time.Hour), Reason: "checked by hand",
+		Gate: f.Gate, Finding: f.Key, Revision: observed.Set.UpdateRevision, Until: observed.Now.Add(overrideLasts).Truncate(time.Hour), Reason: defaultReason,
 	})
 	return flags.Kubectl(observed.Set.Namespace, "annotate statefulset %s %s --overwrite %s=%s",
 		observed.Set.Name, plugin.FieldManagerFlag, events.AnnotationOverride, plugin.ShellQuoted(stored.FormatOverrides(overrides)))
@@ -58,8 +62,9 @@ func overrideCommand(flags plugin.ClusterFlags, observed roll.Observed, f guard.
 func OverrideLines(style terminal.Style, findings []Finding) (lines []string) {
 	for _, f := range findings {
 		if f.Override != "" {
-			lines = append(lines, style.Wrap("  ", "    ", "If you have checked that it does no harm, accept only "+f.Key+" with:")...)
-			lines = append(lines, "    "+f.Override) // never wrapped, so that it can be pasted
+			lines = append(lines, style.Wrap("  ", "    ", "Last resort: if "+f.Key+" does no harm, set REASON to why, and run:")...)
+			at := strings.LastIndex(f.Override, defaultReason)
+			lines = append(lines, "    "+f.Override[:at]+`'"${REASON:?}"'`+f.Override[at+len(defaultReason):]) // never wrapped, so that it can be pasted
 		}
 	}
 	return lines

@@ -23,11 +23,7 @@ func (s *Status) addHealth(observed roll.Observed) {
 	}
 	isReachable := anyAnswers(observed)
 	for i := range observed.Set.PodCount() {
-		why := whyPodIsDown(observed.Pod(i))
-		if why == "" && isReachable {
-			why = whyMemberIsDown(observed.Member(i))
-		}
-		if why != "" {
+		if why := whyDown(observed, i); why != "" {
 			s.Down = append(s.Down, terminal.OneLine(observed.Set.PodName(i)+" "+why))
 		}
 	}
@@ -55,20 +51,18 @@ func anyAnswers(observed roll.Observed) bool {
 	return slices.ContainsFunc(observed.Members, func(m guard.Member) bool { return m.Reached })
 }
 
-func whyPodIsDown(pod guard.Pod) string {
-	switch {
+// whyDown is "" if nothing shows that the pod or its member is down.
+func whyDown(observed roll.Observed, i int) string {
+	switch pod, m := observed.Pod(i), observed.Member(i); {
 	case !pod.Exists:
 		return "does not exist"
+	case pod.HeldBy != "":
+		return "has stopped, and the finalizer " + pod.HeldBy + " keeps it"
 	case pod.Terminating:
 		return "is terminating"
-	case pod.Ready:
-		return ""
-	}
-	return withDetail("is not Ready", pod.Detail)
-}
-
-func whyMemberIsDown(m guard.Member) string {
-	switch {
+	case !pod.Ready:
+		return withDetail("is not Ready", pod.Detail)
+	case !anyAnswers(observed):
 	case !m.Reached:
 		return withDetail("does not answer", m.Detail)
 	case m.Leader == 0:

@@ -27,6 +27,7 @@ type LiveSet struct {
 	Set      *appsv1.StatefulSet
 	Pods     map[string]*corev1.Pod // by name
 	Answer   membersAnswer
+	evidence Evidence
 	watchErr error
 }
 
@@ -40,15 +41,12 @@ func NewLiveSet(ctx context.Context, c *plugin.Cluster, name string) (*LiveSet, 
 	return v, v.readPods(ctx)
 }
 
-// WithPods returns what the StatefulSet and its pods show. If it has converged, it also asks the members. It leaves
+// WithPods returns what the StatefulSet, its pods and its members show. It leaves
 // out what it cannot read, because a pipeline often has only the right to read the StatefulSet.
 func WithPods(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) Status {
 	v := &LiveSet{Cluster: c, Set: set}
 	if v.readPods(ctx) != nil || len(v.Pods) == 0 {
 		return Of(c, set)
-	}
-	if s := v.Status(); !s.Converged || s.IsDegraded() {
-		return s
 	}
 	v.Answer = AskMembers(ctx, c, set.Name)
 	return v.Status()
@@ -67,6 +65,7 @@ func (v *LiveSet) readPods(ctx context.Context) error {
 	for i := range list.Items {
 		v.Pods[list.Items[i].Name] = &list.Items[i]
 	}
+	v.evidence = ReadEvidence(ctx, v.Cluster, v.Set, slices.Collect(maps.Values(v.Pods)))
 	return nil
 }
 
@@ -108,7 +107,9 @@ func (v *LiveSet) Status() Status {
 	if v.watchErr != nil {
 		notes = append(notes, watchNote(v.watchErr))
 	}
-	return New(v.Cluster.Flags, v.Set, observed, notes...)
+	s := New(v.Cluster.Flags, v.Set, observed, notes...)
+	s.Diagnose(v.Set, observed, v.evidence)
+	return s
 }
 
 func watchNote(err error) string {
@@ -140,8 +141,8 @@ func AskMembers(ctx context.Context, c *plugin.Cluster, name string) membersAnsw
 		return membersAnswer{problem: "the members were not asked: " + terminal.OneLine(plugin.WithRemedy("observe", err).Error())}
 	}
 	a := membersAnswer{observed: observed}
-	if p := observed.ConfigProblem; p != nil {
-		a.problem = "this command reads with your own rights, and has a problem: " + string(p.Reason) + ": " + c.Flags.AddTo(p.Message)
+	if p := observed.ConfigProblem; p != nil && p.Message != observed.Status.Message {
+		a.problem = "this command reads with your own permissions, and has a problem: " + string(p.Reason) + ": " + c.Flags.AddTo(p.Message)
 	}
 	// The API server's time has whole seconds only, so ignore a small difference.
 	if skew := observed.Now.Sub(c.Clock()); skew.Abs() > 2*time.Second {

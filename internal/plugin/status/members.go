@@ -77,7 +77,7 @@ func (m *memberStatus) addAnswer(s guard.Snapshot, i, leader int) {
 	}
 	m.Role, m.Version, m.ID = "follower", answer.Version, answer.ID.String()
 	switch {
-	case i == leader:
+	case i == leader, answer.ID == answer.Leader && answer.Read == guard.Yes: // a member that is cut off names none
 		m.Role = "leader"
 	case answer.Learner:
 		m.Role = "learner"

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -19,10 +20,27 @@ var PhaseColours = map[roll.Phase]terminal.Colour{
 	roll.PhasePending: terminal.Busy, phaseNew: terminal.Busy, phaseUnmanaged: terminal.Faint, phaseDeleting: terminal.Faint,
 }
 
-// Lines shows the StatefulSet with its members. If wide, no column is left out.
+// Lines shows the StatefulSet with its members. If wide, nothing is left out.
 func (s Status) Lines(style terminal.Style, wide bool) []string {
-	lines := []string{s.title(style)}
+	lines := []string{s.Health.Line(style), s.title(style)}
 	add := func(label, text string) { lines = append(lines, style.Wrap("  "+label+": ", "    ", text)...) }
+	if changes := strings.Join(s.Changes, ", "); wide && changes != "" {
+		add("change", changes)
+	} else if changes != "" {
+		add("change", safetext.OneLine(changes, 120))
+	}
+	if s.Cause != "" {
+		add("cause", s.ReasonAndCause())
+		add("what to do", s.Advice)
+	}
+	if s.Cause != "" && !wide { // the rest follows from the cause
+		s.Message, s.Remedy, s.Down, s.Step, s.Started, s.MovesToCome = "", "", nil, nil, nil, nil
+		s.Findings = slices.DeleteFunc(slices.Clone(s.Findings), func(f Finding) bool { return !strings.HasPrefix(s.Cause, f.Key+":") })
+		s.Members = slices.Clone(s.Members)
+		for i := range s.Members {
+			s.Members[i].Detail = ""
+		}
+	}
 	// During a step, its state is newer than the message of the last write.
 	if s.Message != "" && s.Phase != roll.PhaseConverged && !s.isInStep() {
 		add(s.question(), s.why(style))
@@ -45,9 +63,11 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	if s.Remedy != "" {
 		add("what to do", s.Remedy)
 	}
-	lines = append(lines, OverrideLines(style, s.Findings)...)
-	if s.HaltID != "" && !s.CauseGone { // then the remedy has the command
+	if s.Health.State == noQuorum && s.Replicas > 0 {
+		add("runbook", manual+"operations.md#etcd-has-lost-its-quorum")
+	} else if s.HaltID != "" && !s.CauseGone { // then the remedy has the command
 		lines = append(lines, style.Wrap("  ", "    ", s.ResumeAdvice())...)
+		add("runbook", manual+"runbooks.md#etcdrollrollhalted")
 	}
 	if s.Lock == "open" && s.Step == nil { // otherwise the step says why
 		lines = append(lines, fmt.Sprintf("  unlocked, so Kubernetes may replace pods now (partition %d)", s.Partition))
@@ -59,7 +79,15 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	for _, n := range s.Notes {
 		lines = append(lines, style.Wrap("  ", "  ", style.Paint(terminal.Faint, "note: "+n))...)
 	}
-	return lines
+	return append(lines, OverrideLines(style, s.Findings)...)
+}
+
+// ReasonAndCause begins with the reason of a block or a halt, under which the runbooks list it.
+func (s Status) ReasonAndCause() string {
+	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted {
+		return string(s.Reason) + ": " + s.Cause
+	}
+	return s.Cause
 }
 
 func (s Status) isInStep() bool { return s.Step != nil && s.Phase == roll.PhaseRolling }
@@ -184,7 +212,7 @@ func (m memberStatus) row() []terminal.Cell {
 // highest numbers are left out first.
 func Table(sets []Status, style terminal.Style, withNamespace, wide bool) []string {
 	t := &terminal.Table{Columns: []terminal.Column{
-		{Title: "NAMESPACE", Optional: terminal.NeverLeftOut}, {Title: "NAME", Optional: terminal.NeverLeftOut}, {Title: "PHASE", Optional: terminal.NeverLeftOut}, {Title: "UPDATED", Optional: terminal.NeverLeftOut},
+		{Title: "NAMESPACE", Optional: terminal.NeverLeftOut}, {Title: "NAME", Optional: terminal.NeverLeftOut}, {Title: "HEALTH", Optional: terminal.NeverLeftOut}, {Title: "PHASE", Optional: terminal.NeverLeftOut}, {Title: "UPDATED", Optional: terminal.NeverLeftOut},
 		{Title: "READY", Optional: 2}, {Title: "LOCK", Optional: 1}, {Title: "REVISION", Optional: 4}, {Title: "AGE", Optional: 3}, {Title: "REASON", Optional: terminal.NeverLeftOut}, {Title: "MESSAGE", Optional: 5},
 	}}
 	for _, s := range sets {
@@ -194,6 +222,11 @@ func Table(sets []Status, style terminal.Style, withNamespace, wide bool) []stri
 		t.Drop(0) // the column NAMESPACE
 	}
 	lines := t.Lines(style, wide)
+	for _, s := range sets {
+		for _, f := range s.mistakes {
+			lines = append(lines, style.Wrap("warning: ", "  ", withDetail(f.What, f.Remedy))...)
+		}
+	}
 	if slices.ContainsFunc(sets, func(s Status) bool { return s.Unauthenticated }) {
 		lines = append(lines, style.Wrap("", "", style.Paint(terminal.Faint, "note: "+unauthenticated))...)
 	}
@@ -217,12 +250,12 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 		message = s.Step.String()
 	}
 	updated := fmt.Sprintf("%s %d/%d", style.Bar(s.Updated, s.Replicas, 6), s.Updated, s.Replicas)
-	row := []terminal.Cell{{Text: s.Namespace, Colour: terminal.Plain}, {Text: s.Name, Colour: terminal.Plain}, phase, {Text: updated, Colour: terminal.Plain}, {Text: fmt.Sprintf("%d/%d", s.Ready, s.Replicas), Colour: terminal.Plain}}
+	row := []terminal.Cell{{Text: s.Namespace, Colour: terminal.Plain}, {Text: s.Name, Colour: terminal.Plain}, {Text: s.Health.State, Colour: healthColours[s.Health.State]}, phase, {Text: updated, Colour: terminal.Plain}, {Text: fmt.Sprintf("%d/%d", s.Ready, s.Replicas), Colour: terminal.Plain}}
 	lock := s.Lock
 	if lock == "open" {
 		lock = "unlocked"
 	}
-	for _, text := range []string{lock, s.UpdateRevision, duration.HumanDuration(s.age), reason, message} {
+	for _, text := range []string{lock, s.UpdateRevision, duration.HumanDuration(s.age), reason, cmp.Or(s.Cause, message)} {
 		row = append(row, terminal.Cell{Text: cmp.Or(text, "-"), Colour: terminal.Plain})
 	}
 	return row
@@ -230,7 +263,10 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 
 // Line shows the StatefulSet in one line of a log.
 func (s Status) Line() string {
-	line := fmt.Sprintf("%s/%s: %s, %s", s.Namespace, s.Name, s.phaseText().Text, s.progress())
+	line := fmt.Sprintf("%s; %s/%s: %s, %s", s.Health.State, s.Namespace, s.Name, s.phaseText().Text, s.progress())
+	if s.Cause != "" {
+		return line + ": " + strings.TrimSuffix(s.ReasonAndCause(), ".") + ". " + s.Advice
+	}
 	if len(s.Down) > 0 { // before the message, which can end with a command
 		line += " (" + strings.Join(s.Down, "; ") + ")"
 	}

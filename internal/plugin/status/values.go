@@ -7,6 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -41,6 +42,11 @@ type Status struct {
 	WaitsFor        string      `json:"waitsFor,omitempty"`    // NAMESPACE/NAME of the StatefulSet that comes first
 	WaitsUntil      time.Time   `json:"waitsUntil,omitzero"`   // the opening of a window, or the end of the last member's hold
 
+	Health  Health   `json:"health"`
+	Cause   string   `json:"cause,omitempty"`   // the first thing to look at, if Message does not say it best
+	Advice  string   `json:"advice,omitempty"`  // for Cause
+	Changes []string `json:"changes,omitempty"` // of the template
+
 	Healthy bool     `json:"healthy,omitempty"` // all pods are Ready, all members have answered with a leader, and etcd has no alarm
 	Down    []string `json:"down,omitempty"`    // each member that is down now, and why
 
@@ -74,6 +80,7 @@ type Status struct {
 
 	now           time.Time
 	age           time.Duration
+	mistakes      []check.Finding     // only in the list
 	missesFinding bool                // the function has reported a cause that this command does not see
 	Flags         plugin.ClusterFlags `json:"-"`
 }
@@ -130,6 +137,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		s.countPods(observed)
 		s.Members = newMemberStatuses(observed)
 	}
+	s.Health = healthOf(observed, s.Ready)
 	s.addHealth(observed)
 	s.addPrediction(observed)
 	return s
@@ -262,5 +270,8 @@ func (s *Status) addPrediction(observed roll.Observed) {
 
 // Of returns what the StatefulSet itself shows, without its pods and members.
 func Of(c *plugin.Cluster, set *appsv1.StatefulSet) Status {
-	return New(c.Flags, set, observe.Read(set, nil, c.Clock()))
+	observed := observe.Read(set, nil, c.Clock())
+	s := New(c.Flags, set, observed)
+	s.Diagnose(set, observed, Evidence{})
+	return s
 }

@@ -151,7 +151,7 @@ func (p *changePrinter) print(sets []Status, lines []string) {
 func (p *changePrinter) printChanges(set Status) {
 	var lines []string
 	name := set.Namespace + "/" + set.Name
-	if p.storeIfNew(name, fmt.Sprint(set.Phase, set.Reason, set.Updated, set.Lock, set.Partition, set.HaltID, set.Converged, set.IsDegraded())) {
+	if p.storeIfNew(name, fmt.Sprint(set.Health.State, set.Phase, set.Reason, set.Updated, set.Lock, set.Partition, set.HaltID, set.Converged, set.IsDegraded())) {
 		lines = append(lines, set.Line())
 	}
 	for _, m := range set.Members {

@@ -2,6 +2,7 @@ package probe
 
 import (
 	"context"
+	"errors"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -14,6 +15,11 @@ import (
 //
 // The request always names the type, so that it never disarms CORRUPT.
 func (p Prober) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, credentials etcd.Credentials, raisedBy guard.ID) error {
+	return p.Administer(ctx, e, credentials, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(raisedBy), Alarm: pb.AlarmType_NOSPACE})
+}
+
+// Administer sends one of etcd's requests about an alarm or the membership. Only the plugin does this, for a person.
+func (p Prober) Administer(ctx context.Context, e etcd.Endpoint, credentials etcd.Credentials, request any) error {
 	client, failure := newClient(e, credentials, p.withDefaults().CallTimeout)
 	if failure != nil {
 		return failure
@@ -22,8 +28,18 @@ func (p Prober) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, credentials 
 	if _, failure := client.logIn(ctx); failure != nil {
 		return failure
 	}
-	request := &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(raisedBy), Alarm: pb.AlarmType_NOSPACE}
-	_, failure = call(ctx, client, "Alarm", pb.NewMaintenanceClient(client.conn).Alarm, request)
+	switch cluster := pb.NewClusterClient(client.conn); r := request.(type) {
+	case *pb.AlarmRequest:
+		_, failure = call(ctx, client, "Alarm", pb.NewMaintenanceClient(client.conn).Alarm, r)
+	case *pb.MemberRemoveRequest:
+		_, failure = call(ctx, client, "MemberRemove", cluster.MemberRemove, r)
+	case *pb.MemberAddRequest:
+		_, failure = call(ctx, client, "MemberAdd", cluster.MemberAdd, r)
+	case *pb.MemberPromoteRequest:
+		_, failure = call(ctx, client, "MemberPromote", cluster.MemberPromote, r)
+	default:
+		return errors.ErrUnsupported
+	}
 	if failure != nil {
 		return failure
 	}

@@ -185,7 +185,7 @@ func (s *session) storeStatus(status *pb.StatusResponse) {
 	m.ID, m.Cluster = guard.ID(status.Header.GetMemberId()), guard.ID(status.Header.GetClusterId())
 	m.Leader, m.Term = guard.ID(status.Leader), status.RaftTerm
 	m.Learner, m.Version = status.IsLearner, status.Version
-	m.DBSize, m.Quota = status.DbSize, status.DbSizeQuota
+	m.DBSize, m.DBInUse, m.Quota = status.DbSize, status.DbSizeInUse, status.DbSizeQuota
 	m.StorageFormat = minorVersion(status.StorageVersion)
 	if status.DowngradeInfo.GetEnabled() {
 		m.DowngradeTo = minorVersion(status.DowngradeInfo.TargetVersion)

@@ -1,4 +1,4 @@
-package plan
+package revisions
 
 import (
 	"cmp"
@@ -12,14 +12,14 @@ import (
 	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
-// change is one field that differs between the cluster and the manifest. An empty side means that the field is not set.
-type change struct {
+// Change is one field that differs between the cluster and the manifest. An empty side means that the field is not set.
+type Change struct {
 	Field string `json:"field"`
 	From  string `json:"from,omitempty"`
 	To    string `json:"to,omitempty"`
 }
 
-func (c change) String() string {
+func (c Change) String() string {
 	return c.Field + ": " + cmp.Or(c.From, "(not set)") + " -> " + cmp.Or(c.To, "(not set)")
 }
 
@@ -37,14 +37,14 @@ var keptByApply = []string{".imagePullPolicy", ".serviceAccount", ".kubectl.kube
 // confidential matches the fields whose values a log of a pull request should not have.
 var confidential = regexp.MustCompile(`(?i)\[[^]]*(passw|secret|token|credential|key)[^]]*\]\.value$|\[--[^]]*passw[^]]*\]$`)
 
-// differences compares an object of the cluster with that of a manifest. It needs no permission to write, which a dry
+// Differences compares an object of the cluster with that of a manifest. It needs no permission to write, which a dry
 // run on the server would.
-func differences(path string, live, proposed any) (list []change) {
+func Differences(path string, live, proposed any) (list []Change) {
 	from, to := fieldsOf(path, live), fieldsOf(path, proposed)
 	all := maps.Clone(from)
 	maps.Copy(all, to)
 	for _, field := range slices.Sorted(maps.Keys(all)) {
-		c := change{field, from[field], to[field]}
+		c := Change{field, from[field], to[field]}
 		endsWith := func(end string) bool { return strings.HasSuffix(field, end) }
 		for end, value := range serverDefaults {
 			if endsWith(end) && cmp.Or(c.From, value) == cmp.Or(c.To, value) {
@@ -54,7 +54,7 @@ func differences(path string, live, proposed any) (list []change) {
 		if c.From == c.To || c.To == "" && slices.ContainsFunc(keptByApply, endsWith) {
 			continue
 		}
-		list = append(list, change{safetext.OneLine(field, 200), shown(field, c.From), shown(field, c.To)})
+		list = append(list, Change{safetext.OneLine(field, 200), shown(field, c.From), shown(field, c.To)})
 	}
 	return list
 }

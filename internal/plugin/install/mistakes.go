@@ -1,0 +1,58 @@
+package install
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/settings"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// Mistakes finds what is wrong with the keys and the settings of a managed StatefulSet. The function notices this only
+// at the next rollout, because it leaves an idle StatefulSet alone.
+func (in *Installation) Mistakes(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (list []check.Finding) {
+	warn := func(code guard.Code, what, remedy string) {
+		list = append(list, check.Finding{Check: "Settings", Severity: check.Warn, Code: code, What: set.Namespace + "/" + set.Name + ": " + what, Remedy: remedy})
+	}
+	for _, f := range check.Metadata(set) {
+		warn(f.Code, f.What, f.Remedy)
+	}
+	name, usual := set.Annotations[events.AnnotationConfig], set.Name+"-etcdroll"
+	if _, err := c.API.ConfigMap(ctx, set.Namespace, usual); err == nil && name != usual {
+		warn("ConfigNotNamed", "ConfigMap "+usual+" has no effect", "name it in the annotation "+events.AnnotationConfig+" of the StatefulSet, or delete it")
+	}
+	if name == "" {
+		return list
+	}
+	config, err := c.API.ConfigMap(ctx, set.Namespace, name)
+	if err != nil && !apierrors.IsNotFound(err) {
+		return list // the user may lack a permission that the function has
+	}
+	text, exists := cmp.Or(config, &corev1.ConfigMap{}).Data[settings.ConfigKey]
+	s, problem := settings.Configure(set, text, c.ConfigMapsOf(ctx, set))
+	if !exists {
+		problem = settings.Invalid("there is no ConfigMap %s with the key %s", safetext.Quoted(name), settings.ConfigKey)
+	}
+	if problem != nil {
+		warn(guard.Code(problem.Reason), problem.Message, "correct this, or the next rollout will be blocked")
+	}
+	for _, hook := range strings.Fields(s.Limits.BeforeHook + " " + s.Limits.AfterEachHook) {
+		if _, err := c.Client.BatchV1().CronJobs(set.Namespace).Get(ctx, hook, metav1.GetOptions{}); apierrors.IsNotFound(err) {
+			warn("CronJobMissing", "a hook names CronJob "+hook+", which does not exist", "create it, or remove the hook")
+		}
+	}
+	if in != nil && in.Found != guard.No {
+		list = append(list, in.JobNotes(ctx, c, set.Name, s.Limits)...)
+	}
+	return list
+}

@@ -1,0 +1,121 @@
+package kubectl
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+func revision(name string, number int64, changes ...func(*appsv1.StatefulSet)) *appsv1.ControllerRevision {
+	set := newStatefulSet(changes...)
+	data, _ := json.Marshal(set)
+	return &appsv1.ControllerRevision{Revision: number, Data: runtime.RawExtension{Raw: data}, ObjectMeta: metav1.ObjectMeta{
+		Namespace: "db", Name: name, Labels: set.Spec.Template.Labels, OwnerReferences: []metav1.OwnerReference{{UID: uid, Controller: new(true)}},
+	}}
+}
+
+func TestTheHealthAndTheFirstCommandFitTheState(t *testing.T) {
+	up := testPods(oldRevision, oldRevision, oldRevision)
+	bad, held := newPod(2, newRevision, imageMissing), newPod(2, oldRevision, func(p *corev1.Pod) {
+		p.DeletionTimestamp, p.DeletionGracePeriodSeconds, p.Finalizers = &metav1.Time{}, new(int64(0)), []string{"example.com/held"}
+	})
+	onDeadNode := held.DeepCopy()
+	onDeadNode.DeletionGracePeriodSeconds = new(int64(30))
+	converged, halted := newStatefulSet(markConverged), newStatefulSet(markHalted)
+	ofHelm := newStatefulSet(markHalted, func(s *appsv1.StatefulSet) { s.Annotations["meta.helm.sh/release-name"] = "db" })
+	lastIsSilent := func(m []guard.Member) { m[2] = guard.Member{} }
+	for name, test := range map[string]struct {
+		set            *appsv1.StatefulSet
+		pods           []*corev1.Pod
+		members        func([]guard.Member)
+		health, advice string
+	}{
+		"a bad template":                       {halted, []*corev1.Pod{up[0], up[1], bad}, lastIsSilent, "none to spare", "rollout undo statefulset etcd -n db --to-revision=1"},
+		"the same under Helm":                  {ofHelm, []*corev1.Pod{up[0], up[1], bad}, lastIsSilent, "none to spare", "Helm release db"},
+		"a template that works in another pod": {halted, []*corev1.Pod{up[0], newPod(1, newRevision), bad}, lastIsSilent, "none to spare", "describe pod etcd-2"},
+		"a finalizer":                          {halted, []*corev1.Pod{up[0], up[1], held}, lastIsSilent, "none to spare", "finalizer"},
+		"a finalizer on a dead node":           {halted, []*corev1.Pod{up[0], up[1], onDeadNode}, lastIsSilent, "none to spare", "describe node"},
+		"two pods are gone":                    {converged, up[:1], func(m []guard.Member) { clear(m) }, "no quorum", "Do not restart"},
+		"two members hang":                     {converged, up, func(m []guard.Member) { clear(m[1:]); m[0].Leader, m[0].Read = 0, guard.No }, "no quorum", "logs etcd-1"},
+		"two members run and have no leader": {converged, up[:2], func(m []guard.Member) {
+			m[0], m[1], m[2] = guard.Member{Reached: true}, guard.Member{Reached: true}, guard.Member{}
+		}, "no quorum", "network"},
+		"no member is in reach":           {converged, up, func(m []guard.Member) { clear(m) }, "health unknown", ""},
+		"the first member has other data": {converged, up, func(m []guard.Member) { m[0].First.Revision, m[0].Last.Revision = 1, 1 }, "all members up", "replace-member etcd -n db etcd-0"},
+	} {
+		s := exampleStatefulSet{set: test.set, pods: test.pods, changeMembers: test.members}.status()
+		if s.Health.State != test.health || !strings.Contains(s.Advice, test.advice) || test.advice == "" && s.Advice != "" {
+			t.Errorf("%s: %s; %s; %s", name, s.Health, s.Cause, s.Advice)
+		}
+	}
+}
+
+func TestThePrintedOverrideNeedsAReason(t *testing.T) {
+	lines := status.OverrideLines(terminal.Style{}, []status.Finding{{Override: "echo 'reason=checked by hand'"}})
+	for reason, want := range map[string]string{"": "", "it's $(fine)": "reason=it's $(fine)\n"} {
+		t.Setenv("REASON", reason)
+		if out, _ := exec.CommandContext(t.Context(), "sh", "-c", lines[1]).Output(); string(out) != want {
+			t.Errorf("with %q: %q", reason, out)
+		}
+	}
+}
+
+func TestDoctorAndTheListReportMistakesInTheSettings(t *testing.T) {
+	unnamed := configMap("")
+	unnamed.Name = "etcd-etcdroll"
+	misspelt := func(s *appsv1.StatefulSet) { s.Annotations["etcdroll.dev/pasued"] = "true" }
+	for want, objects := range map[string][]runtime.Object{
+		"cooldownSeconds":             {newStatefulSet(markConverged, withConfigMap), configMap("cooldownSecond: 1")},
+		"there is no ConfigMap":       {newStatefulSet(markConverged, withConfigMap)},
+		"CronJob backup":              {newStatefulSet(markConverged, withConfigMap), configMap("hooks: {before: backup}")},
+		"etcd-etcdroll has no effect": {newStatefulSet(markConverged), unnamed},
+		"etcdroll.dev/paused":         {newStatefulSet(markConverged, misspelt)},
+	} {
+		for _, command := range []string{"doctor", "status"} {
+			c := newTestCluster(objects...)
+			if c.run(t, command); !strings.Contains(c.out.String(), want) {
+				t.Errorf("%s lacks %q:\n%s", command, want, c.out.String())
+			}
+		}
+	}
+}
+
+func TestOnlyCommandsThatReadFindTheOneStatefulSet(t *testing.T) {
+	for line, works := range map[string]bool{"wait": true, "plan": true, "history": true, "pause sts/etcd": true, "status statefulset.apps/etcd": true, "pause": false, "wait sts/": false} {
+		c := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
+		if code, text := c.run(t, strings.Fields(line)...); (code == 0) != works {
+			t.Errorf("%s: exit code %d: %s", line, code, text)
+		}
+	}
+}
+
+func TestEachCodePhaseAndAlertIsExplained(t *testing.T) {
+	files, _ := filepath.Glob("../../internal/plugin/*/*.go")
+	gates, _ := filepath.Glob("../guard/*.go")
+	word := regexp.MustCompile(`(?:Code(?::|(?:, [\w.]+)? +=) "|Phase = "|\b(?:find|warn)\("|alert: )([A-Z]\w+)`)
+	for _, file := range slices.Concat(files, gates, []string{"../roll/observed.go", "../../config/monitoring/alerts.yaml"}) {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, found := range word.FindAllStringSubmatch(string(text), -1) {
+			if !slices.ContainsFunc(explanations(), func(e explanation) bool { return e.Name == found[1] }) {
+				t.Errorf("%s: %s", file, found[1])
+			}
+		}
+	}
+}
