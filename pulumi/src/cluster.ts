@@ -36,7 +36,21 @@ export function appliesServerSide(resource: pulumi.Resource): pulumi.Output<bool
 
 /** Returns a function that reads StatefulSets. */
 export async function reader(connection: Connection): Promise<(set: { namespace: string; name: string }) => Promise<StatefulSet>> {
-  const { AppsV1Api } = await import("@kubernetes/client-node");
-  const api = (await kubeConfig(connection)).makeApiClient(AppsV1Api);
-  return ({ namespace, name }) => api.readNamespacedStatefulSet({ namespace, name });
+  const { AppsV1Api, KubeConfig } = await import("@kubernetes/client-node");
+  let config = await kubeConfig(connection);
+  return async ({ namespace, name }) => {
+    const read = () => config.makeApiClient(AppsV1Api).readNamespacedStatefulSet({ namespace, name });
+    try {
+      return await read();
+    } catch (error) {
+      if ((error as { code?: unknown }).code === 401) { // as client-go does, drop the token that a login command has given
+        const cached = config;
+        config = new KubeConfig();
+        config.loadFromOptions(cached);
+        return read();
+      }
+      await config.applyToHTTPSOptions({}).catch((cause: Error) => { throw Object.assign(cause, { code: "login" }); });
+      throw error;
+    }
+  };
 }

@@ -48,34 +48,56 @@ export async function kubeConfig(connection: Connection): Promise<KubeConfig> {
   config.clusters = config.clusters.map((each) => ({ ...each, proxyUrl: each.proxyUrl ?? proxyFor(each.server) }));
   const tokenFile = user?.user?.tokenFile;
   if (tokenFile) { // the Node client ignores this field. The file may get a new token during the wait
-    config.users = config.users.map((each) => ({ ...each, get token() { return readFileSync(tokenFile, "utf8").trim(); } }));
+    config.users = config.users.map((each) => ({ ...each, get token() { return tokenIn(tokenFile) || each.token; } }));
   }
   return config;
 }
 
+function tokenIn(file: string): string {
+  return existsSync(file) ? readFileSync(file, "utf8").trim() : "";
+}
+
+/** Reads the first document, as kubectl does. The error leaves out the excerpt of the YAML library, which may show a token. */
+async function parse(text: string, source: string): Promise<Content> {
+  const { loadYaml } = await import("@kubernetes/client-node");
+  const document = text.split(/^---(?=\s|$)/m).find((part) => /^\s*[^#%\s]/m.test(part)); // loadYaml refuses an empty one
+  try {
+    const content = loadYaml<Content | string>(document ?? "{}", { json: true });
+    if (typeof content === "object") {
+      return content;
+    }
+  } catch (error) {
+    source += ` (${String(error).split("\n")[0]})`;
+  }
+  throw new Error(`${source} is not a valid kubeconfig`);
+}
+
 /** Returns the provider's own kubeconfig, or else those of the environment. */
 async function contentsOf(kubeconfig: Connection["kubeconfig"]): Promise<Content[]> {
-  const { findHomeDir, loadYaml } = await import("@kubernetes/client-node");
-  const parse = (text: string) => /^\s*(?!---)[^#\s]/m.test(text) ? loadYaml<Content>(text) : {}; // loadYaml refuses an empty file
+  const { findHomeDir } = await import("@kubernetes/client-node");
+  const read = (path: string) => parse(readFileSync(path, "utf8"), path);
   const paths = (process.env.KUBECONFIG || join(findHomeDir() ?? homedir(), ".kube", "config")).split(delimiter).filter(existsSync);
   // The SDK copies KUBECONFIG into the setting of an explicit provider, even if it is a list.
   const isList = kubeconfig === process.env.KUBECONFIG && paths.some((path) => path !== kubeconfig);
   if (!kubeconfig || isList) {
-    return paths.map((path) => withAbsolutePaths(parse(readFileSync(path, "utf8")), dirname(path)));
+    return Promise.all(paths.map(async (path) => withAbsolutePaths(await read(path), (file) => resolve(dirname(path), file))));
   }
   if (typeof kubeconfig === "object") {
     return [kubeconfig];
   }
-  // The provider takes only the text of such a file, so the paths in it are relative to the working directory.
   const path = kubeconfig.replace(/^~(?=\/)/, homedir());
-  return [parse(existsSync(path) ? readFileSync(path, "utf8") : kubeconfig)];
+  if (!existsSync(path)) {
+    return [await parse(kubeconfig, "the provider's setting kubeconfig names no file, and its text")];
+  }
+  // The provider takes only the text of such a file, so it looks for the paths in it from the working directory.
+  return [withAbsolutePaths(await read(path), (file) => existsSync(file) ? file : resolve(dirname(path), file))];
 }
 
-function withAbsolutePaths(content: Content, folder: string): Content {
+function withAbsolutePaths(content: Content, locate: (file: string) => string): Content {
   const rebase = <Field extends string>(entry: Partial<Record<NoInfer<Field>, string>> | undefined, ...fields: Field[]) => {
     for (const field of fields) {
       if (entry?.[field]) {
-        entry[field] = resolve(folder, entry[field]);
+        entry[field] = locate(entry[field]);
       }
     }
   };

@@ -79,7 +79,9 @@ async function look(set: Applied, read: () => Promise<StatefulSet>): Promise<Sta
           remedy: "This does not stop the rollout. To wait for its end, renew the credentials and run: pulumi up",
         };
       case 403:
-        return { phase: "stopped", text: `the user of the Kubernetes provider has no right to get this StatefulSet (HTTP ${code})` };
+        return { phase: "stopped", text: `the user of the Kubernetes provider has no permission to get this StatefulSet (HTTP ${code})` };
+      case "login": // this may also pass, for example with a network fault
+        return { phase: "silent", text: `the login of the Kubernetes provider has expired or fails: ${message}`, remedy: "Log in again" };
       default:
         return { phase: "silent", text: `the API server does not answer: ${message}` };
     }

@@ -45,6 +45,7 @@ beforeEach(() => {
   write("only-current", { "current-context": "staging", clusters: null });
   write("mixed", { contexts: [{ name: "production", context: { cluster: "staging", user: "production" } }] });
   write("unfinished", { contexts: [{ name: "new", context: {} }], clusters: [{ name: "new", cluster: {} }] });
+  write("documents", `--- ${JSON.stringify(file("production"))}\n---\n`);
   write("empty", "---\n# no cluster yet\n");
   write(".kube/config", file("home"));
 });
@@ -61,6 +62,7 @@ for (const [files, context, cluster] of [
   [["only-current", "staging", "production"], "", "staging"],
   [["mixed", "production", "staging"], "", "staging"],
   [["missing", "", "empty", "unfinished", "production", "production"], "", "production"],
+  [["documents", "staging"], "", "production"],
   [[], "", "home"],
 ] as const) {
   test(`KUBECONFIG=${files.join(":")} and the context "${context}" name the cluster ${cluster}`, async (t) => {
@@ -120,5 +122,30 @@ test("a new token in a tokenFile is used for the next request", async () => {
     write("token", `${token}\n`);
     await read({ namespace: "prod", name: "etcd" });
     assert.equal(api.requests.pop(), `Bearer ${token} /ci${setPath}`);
+  }
+});
+
+test("the provider's own file finds a key beside it, and a token stands in for a missing tokenFile", async () => {
+  write("team/config", file("ci", "ci", { "client-key": "key.pem", token: "fixed", tokenFile: "missing" }));
+  const user = (await kubeConfig({ kubeconfig: "~/team/config" })).getCurrentUser();
+  assert.deepEqual([user?.keyFile, user?.token], [join(home, "team", "key.pem"), "fixed"]);
+});
+
+test("an error in a kubeconfig names the file and shows no token", async () => {
+  write("broken", "users:\n  token: SECRET\n x: [");
+  await assert.rejects(kubeConfig({ kubeconfig: "~/broken" }), ({ message }: Error) => message.includes("broken") && !message.includes("SECRET"));
+  await assert.rejects(kubeConfig({ kubeconfig: "~/mistyped" }), /names no file/);
+});
+
+test("a login command runs again after a refused token, and its failure is not the API server's", async () => {
+  const login = (token: string) => write("credential", { status: { token, expirationTimestamp: "2099-01-01T00:00:00Z" } });
+  api.answers[`/sso${setPath}`] = [{}, 401, {}];
+  write("sso", file("sso", "sso", { exec: { command: "cat", args: [join(home, "credential")] } }));
+  const read = await reader({ kubeconfig: "~/sso" });
+  await assert.rejects(read({ namespace: "prod", name: "etcd" }), { code: "login" });
+  for (const token of ["first", "second"]) {
+    login(token);
+    await read({ namespace: "prod", name: "etcd" });
+    assert.equal(api.requests.pop(), `Bearer ${token} /sso${setPath}`);
   }
 });

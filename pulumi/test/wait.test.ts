@@ -62,7 +62,7 @@ test("it fails if the API server is away for too long", async () => {
 });
 
 test("it fails without the right to get the StatefulSet", async () => {
-  await assert.rejects(wait([http(403)]), /no right to get/);
+  await assert.rejects(wait([http(403)]), /no permission to get/);
 });
 
 test("a token that expires is not reported as a missing right", async () => {
