@@ -94,6 +94,13 @@ func TestDoctorAndTheListReportMistakesInTheSettings(t *testing.T) {
 	}
 }
 
+func TestInvalidSettingsDoNotHideTheHealth(t *testing.T) {
+	c := newTestCluster(append(withPods(newStatefulSet(markConverged, withConfigMap), oldRevision), configMap("cooldownSecond: 1"))...)
+	if c.run(t, "status", "etcd"); !strings.HasPrefix(c.out.String(), "all members up") || !strings.Contains(c.out.String(), "ConfigInvalid") {
+		t.Error(c.out.String())
+	}
+}
+
 func TestOnlyCommandsThatReadFindTheOneStatefulSet(t *testing.T) {
 	for line, works := range map[string]bool{"wait": true, "plan": true, "history": true, "pause sts/etcd": true, "status statefulset.apps/etcd": true, "pause": false, "wait sts/": false} {
 		c := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)

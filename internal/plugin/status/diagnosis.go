@@ -63,7 +63,7 @@ func (d diagnosis) damagedMember() (string, guard.Advice) {
 		case begun.Pod == name:
 			return "the replacement of " + name + " has not finished", guard.Say("").Run("To continue it", command)
 		case why != "":
-			return name + " has lost or damaged its data: " + why, guard.Say("").Run("To replace this member, which asks first", command)
+			return name + " has lost or damaged its data: " + why, guard.Say("").Run("To replace the member and its volume, after a prompt", command)
 		}
 	}
 	return "", guard.Advice{}
@@ -76,7 +76,8 @@ func (d diagnosis) alarm() (string, guard.Advice) {
 	}
 	advice := spaceAdvice(d.o)
 	if advice.Command == "" {
-		advice.Text += " The steps: " + manual + "runbooks.md#etcd-is-out-of-space"
+		advice = guard.Say(advice.Text+" After that rollout, disarm the alarm ("+manual+"runbooks.md#etcd-is-out-of-space).").
+			Run("To change the flag without your deployment tool", "kubectl edit statefulset NAME")
 	}
 	return "a database has reached its quota", advice
 }
@@ -131,7 +132,7 @@ func (d diagnosis) adviceFor(i int) (a guard.Advice) {
 	case crashed && pod.Trouble != guard.ImageTrouble:
 		a = a.Run("To read its log", "kubectl logs POD -c "+crash.container+" --tail=50")
 	case pod.Ready || d.o.Member(i).Reached && !pod.SidecarFails && pod.Trouble == guard.NoTrouble:
-		a = guard.Say("Check its network, its disk and its CPU.").Run("To read its log", "kubectl logs POD --all-containers --tail=50")
+		a = guard.Say("Check the network between "+name+" and its peers, its disk and its CPU.").Run("To read its log", "kubectl logs POD --all-containers --tail=50")
 	default:
 		a = a.Run("To see what is wrong", "kubectl describe pod POD")
 	}

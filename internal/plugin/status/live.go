@@ -144,11 +144,27 @@ func AskMembers(ctx context.Context, c *plugin.Cluster, name string) membersAnsw
 	if p := observed.ConfigProblem; p != nil && p.Message != observed.Status.Message {
 		a.problem = "this command reads with your own permissions, and has a problem: " + string(p.Reason) + ": " + c.Flags.AddTo(p.Message)
 	}
+	if p := observed.ConfigProblem; p != nil && p.Reason == roll.ReasonConfigInvalid && observed.Members == nil {
+		if guessed, _, err := c.Observer(withoutConfig{c.API}).Measure(ctx, observed.Target); err == nil && anyAnswers(guessed.Observed) {
+			a.observed, guessed.ConfigProblem = guessed, p
+		}
+	}
 	// The API server's time has whole seconds only, so ignore a small difference.
 	if skew := observed.Now.Sub(c.Clock()); skew.Abs() > 2*time.Second {
 		a.clockSkew = skew
 	}
 	return a
+}
+
+// withoutConfig hides config.yaml. The template often shows the way to the members, and a typo must not hide their health.
+type withoutConfig struct{ observe.API }
+
+func (w withoutConfig) GetStatefulSet(ctx context.Context, namespace, name string) (*appsv1.StatefulSet, time.Time, error) {
+	set, now, err := w.API.GetStatefulSet(ctx, namespace, name)
+	if err == nil {
+		delete(set.Annotations, events.AnnotationConfig)
+	}
+	return set, now, err
 }
 
 // copyTo copies the answers into a newer observation, except for members whose pod has
