@@ -362,9 +362,9 @@ func TestThePluginShowsAHalt(t *testing.T) {
 	s.waitConverged()
 	s.haltOnMissingImage()
 	id := s.observer.Set().Annotations[events.AnnotationHaltID]
-	s.checkContains(s.pluginExits(exitStop, "wait", "etcd", "--timeout=30s"), "PodBroken", "describe pod etcd-2", "resume etcd -n "+s.namespace)
+	s.checkContains(s.pluginExits(exitStop, "wait", "etcd", "--timeout=30s"), "PodBroken", "etcd-2", "rollout undo statefulset etcd -n "+s.namespace)
 	s.checkContains(s.pluginExits(exitStop, "plan", "etcd"), "Halted", "PodBroken")
-	s.checkContains(s.plugin("status", "etcd"), "Halted", "etcd-2")
+	s.checkContains(s.plugin("status", "etcd"), "Halted", "etcd-2", "resume etcd -n "+s.namespace)
 	halted := s.shownStatus()
 	if m := halted.member("etcd-2"); !halted.is(roll.PhaseHalted, 1) || m.Revision != "new" || m.Ready != "no" {
 		t.Errorf("status of the halted rollout: %+v", halted)
