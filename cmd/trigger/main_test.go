@@ -11,7 +11,7 @@ import (
 )
 
 // runAsTrigger is an environment variable. If it is set, the test program behaves like the trigger.
-const runAsTrigger = "ETCDROLL_TEST_RUN_AS_TRIGGER"
+const runAsTrigger = "TEST_RUN_AS_TRIGGER"
 
 // TestMain lets the tests start the trigger as a process, without building it.
 func TestMain(m *testing.M) {

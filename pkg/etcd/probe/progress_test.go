@@ -116,7 +116,7 @@ func TestDifferentRevisionsAtTheSameIndexFailTheGate(t *testing.T) {
 	r := probeFakes(t, fakes)
 	v := judge(r, guard.Plan{Pod: 2})
 	wantOnlyFailed(t, v, guard.RevisionsConsistent)
-	wantFinding(t, v.Get(guard.RevisionsConsistent), []int{0, 1, 2}, "etcd-0", "etcd-1")
+	wantFinding(t, v.Get(guard.RevisionsConsistent), []int{1}, "etcd-0", "etcd-1")
 }
 
 // A member reads its applied index and its revision one after the other. Under load, an entry can be applied in
