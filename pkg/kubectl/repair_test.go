@@ -37,11 +37,11 @@ func TestAHaltWhoseCauseIsGoneAdvisesOnlyToResume(t *testing.T) {
 			cluster.members = slices.Repeat([]guard.Member{{}}, 3)
 		}
 		code, says := runWait(t, cluster)
-		if code != plugin.ExitStop || !golden.Matches(t, "wait", says) {
+		if code != plugin.ExitStop || !golden.Matches(t, fmt.Sprint("wait, reachable ", reachable), says) {
 			t.Errorf("exit code %d: %s", code, says)
 		}
 		cluster.run(t, "status", "etcd")
-		if advice, _, _ := strings.Cut(cluster.out.String(), "  leader moves"); !golden.Matches(t, "status", advice) || !strings.Contains(advice, "cause is gone. To") {
+		if advice, _, _ := strings.Cut(cluster.out.String(), "  leader moves"); !golden.Matches(t, fmt.Sprint("status, reachable ", reachable), advice) || !strings.Contains(advice, "cause is gone. To") {
 			t.Errorf("reachable %t: %s", reachable, advice)
 		}
 	}
