@@ -292,7 +292,7 @@ var All = []Mutation{
 		TestPackage: "./pkg/fn/apiserver", Test: "TestOtherTokensNeitherFloodTheAPIServerNorCrowdOutASender"},
 
 	{Case: "CG-02", Rule: "A write has the resourceVersion of the StatefulSet on which the decision is based.",
-		Edit:        Edit{Func: "internal/patch.Merge", First: `set = set.DeepCopy(); set.ResourceVersion = ""`},
+		Edit:        Edit{Func: "internal/patch.merge", First: `set = set.DeepCopy(); set.ResourceVersion = ""`},
 		TestPackage: fnPackage, Test: "TestPatchFailsIfTheStatefulSetHasChanged"},
 	{Case: "CG-02", Rule: "After a conflict, the function reads everything again and makes a new decision.",
 		Edit:        Edit{Func: "pkg/fn.Handler.step", First: "const maxTries = 1"},
