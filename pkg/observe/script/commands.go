@@ -33,7 +33,7 @@ func init() {
 		"exit": skip(restOfScript), "return": skip(restOfFunction), "break": skip(restOfLoop), "continue": skip(restOfTurn),
 		"exec": execute, "eval": eval, ".": source, "source": source,
 		"cd": changeDirectory, "pwd": pwd, "set": setOptions, "shift": shift, "unset": unset, "read": read, "trap": trap,
-		"test": test, "[": bracket,
+		"test": (*simulation).singleBracket, "[": bracket,
 		"echo": echo, "printf": printf, "cat": cat, "cp": cp, "sed": sed, "tee": tee,
 		"hostname": hostname, "dirname": partOfPath(path.Dir), "basename": partOfPath(path.Base), "seq": seq, "sleep": sleep,
 	}
@@ -57,9 +57,6 @@ func sleep(sim *simulation, _ *shell, _ []string) exitStatus {
 	sim.sleeps++
 	return success
 }
-
-// test imitates the shell command test, as in test -f FILE.
-func test(sim *simulation, s *shell, args []string) exitStatus { return sim.singleBracket(s, args) }
 
 // bracket imitates the shell command [, as in [ -f FILE ]. Its last argument is the ].
 func bracket(sim *simulation, s *shell, args []string) exitStatus {
@@ -298,15 +295,13 @@ func source(sim *simulation, s *shell, args []string) exitStatus {
 // seq imitates the program seq, with which scripts loop over the numbers of the pods. It stops early, because the
 // simulation ends each loop after maxTurns.
 func seq(_ *simulation, s *shell, args []string) exitStatus {
-	first, last := 1, 0
-	var err error
-	if len(args) == 2 {
-		first, err = strconv.Atoi(args[0])
+	if len(args) == 1 {
+		args = []string{"1", args[0]}
 	}
-	if len(args) > 0 && err == nil {
-		last, err = strconv.Atoi(args[len(args)-1])
-	}
-	if len(args) == 0 || len(args) > 2 || err != nil {
+	from, to, _ := strings.Cut(strings.Join(args, " "), " ")
+	first, errFirst := strconv.Atoi(from)
+	last, errLast := strconv.Atoi(to)
+	if len(args) != 2 || errFirst != nil || errLast != nil {
 		s.print(UnknownValue("seq"))
 		return success
 	}

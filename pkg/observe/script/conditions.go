@@ -21,29 +21,13 @@ func exitStatusOf(condition bool) exitStatus {
 }
 
 // not is the opposite of an exit status. If the status is uncertain, its opposite is too.
-func not(a exitStatus) exitStatus {
-	switch a {
-	case success:
-		return failure
-	case failure:
-		return success
-	}
-	return uncertain
-}
+func not(a exitStatus) exitStatus { return -a }
 
 // or succeeds if one of two conditions is true.
-func or(a, b exitStatus) exitStatus {
-	switch {
-	case a == success || b == success:
-		return success
-	case a == failure && b == failure:
-		return failure
-	}
-	return uncertain
-}
+func or(a, b exitStatus) exitStatus { return max(a, b) }
 
 // and succeeds if both conditions are true.
-func and(a, b exitStatus) exitStatus { return not(or(not(a), not(b))) }
+func and(a, b exitStatus) exitStatus { return min(a, b) }
 
 // doubleBracket evaluates a condition [[ ... ]] of a container's script. The result is uncertain if it depends on a
 // value that etcdroll does not know.
@@ -91,13 +75,11 @@ func (sim *simulation) doubleBracket(s *shell, x syntax.TestExpr) exitStatus {
 // singleBracket evaluates a condition [ ... ] of a container's script. words is the text between the brackets.
 func (sim *simulation) singleBracket(s *shell, words []string) exitStatus {
 	sim.handle(len(words))
-	for _, operator := range []struct {
-		word  string
-		apply func(a, b exitStatus) exitStatus
-	}{{"-o", or}, {"-a", and}} {
-		if i := slices.Index(words, operator.word); i > 0 && i < len(words)-1 {
-			return operator.apply(sim.singleBracket(s, words[:i]), sim.singleBracket(s, words[i+1:]))
-		}
+	if i := slices.Index(words, "-o"); i > 0 && i < len(words)-1 {
+		return or(sim.singleBracket(s, words[:i]), sim.singleBracket(s, words[i+1:]))
+	}
+	if i := slices.Index(words, "-a"); i > 0 && i < len(words)-1 {
+		return and(sim.singleBracket(s, words[:i]), sim.singleBracket(s, words[i+1:]))
 	}
 	switch {
 	case len(words) == 0:
@@ -189,18 +171,9 @@ func (sim *simulation) compare(a, operator, b string) exitStatus {
 		sim.intendedResult = not(sim.intendedResult)
 		return not(equal)
 	}
-	if !numbers {
-		return uncertain
-	}
-	switch operator {
-	case "-gt":
-		return exitStatusOf(x > y)
-	case "-ge":
-		return exitStatusOf(x >= y)
-	case "-lt":
-		return exitStatusOf(x < y)
-	case "-le":
-		return exitStatusOf(x <= y)
+	orders := map[string]bool{"-gt": x > y, "-ge": x >= y, "-lt": x < y, "-le": x <= y}
+	if holds, known := orders[operator]; known && numbers {
+		return exitStatusOf(holds)
 	}
 	return uncertain
 }

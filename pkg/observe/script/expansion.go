@@ -15,13 +15,10 @@ import (
 func (sim *simulation) arithmetic(s *shell, x syntax.ArithmExpr) exitStatus {
 	sim.handleExpansion(s, x, true)
 	n, err := expand.Arithm(sim.expandConfig(s), x)
-	switch {
-	case err != nil:
+	if err != nil {
 		return uncertain
-	case n == 0:
-		return failure
 	}
-	return success
+	return exitStatusOf(n != 0)
 }
 
 // fields replaces variables and $(commands) in a command of a container's script, to see the flags that etcd would

@@ -251,10 +251,7 @@ func (c Call) UnreadProgram() string {
 	if i := slices.IndexFunc(words, scriptFile.MatchString); i >= 0 {
 		return words[i]
 	}
-	if strings.HasPrefix(path.Base(words[0]), "python") {
-		return words[0]
-	}
-	if !isOrdinary(words[0]) {
+	if strings.HasPrefix(path.Base(words[0]), "python") || !isOrdinary(words[0]) {
 		return words[0]
 	}
 	hasOperand := slices.ContainsFunc(words[1:], func(word string) bool { return !strings.HasPrefix(word, "-") })

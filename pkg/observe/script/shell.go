@@ -14,11 +14,12 @@ import (
 // exitStatus is the result of a command in a simulated script.
 type exitStatus int
 
-// How a command of a simulated script ends. As in a shell, a condition that is true succeeds.
+// How a command of a simulated script ends. As in a shell, a condition that is true succeeds. With uncertain between
+// the others, the logical operators are those of numbers.
 const (
-	uncertain exitStatus = iota // depends on something that etcdroll cannot know
-	failure
-	success
+	failure   exitStatus = -1
+	uncertain exitStatus = 0 // depends on something that etcdroll cannot know
+	success   exitStatus = 1
 )
 
 // simulation finds out which programs a container's script would start. It runs nothing.
@@ -116,10 +117,7 @@ func (sim *simulation) addFunctions(s *shell, functions table[*syntax.Stmt]) {
 }
 
 // copy returns a shell whose commands do not change s, as for a subshell.
-func (s *shell) copy() *shell {
-	c := *s
-	return &c
-}
+func (s *shell) copy() *shell { return new(*s) }
 
 // set gives a variable of the simulated shell a value. A very long value counts as unknown, so that a
 // script cannot use up the memory.
@@ -538,8 +536,7 @@ func (sim *simulation) branch(s *shell, condition exitStatus, onSuccess, onFailu
 		return onSuccess(s)
 	case condition == failure:
 		return onFailure(s)
-	}
-	if intendedResult == success {
+	case intendedResult == success:
 		return sim.bothBranches(s, onFailure, onSuccess, dependsOnPerson)
 	}
 	return sim.bothBranches(s, onSuccess, onFailure, dependsOnPerson)
