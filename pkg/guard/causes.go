@@ -101,10 +101,7 @@ var causeTable = []CauseInfo{
 func Causes() []CauseInfo { return slices.Clone(causeTable) }
 
 func safeWay(code Code) string {
-	if i := slices.IndexFunc(causeTable, func(c CauseInfo) bool { return c.Code == code }); i >= 0 {
-		return causeTable[i].SafeWay
-	}
-	return ""
+	return at(causeTable, slices.IndexFunc(causeTable, func(c CauseInfo) bool { return c.Code == code })).SafeWay
 }
 
 // ByCause splits the finding of each gate that has several causes. s and p are those that the verdict was made from.

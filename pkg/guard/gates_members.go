@@ -3,6 +3,7 @@ package guard
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -83,15 +84,9 @@ func membershipMatches(s Snapshot, p Plan) Finding {
 	usual := typical(s, p, func(a, b Member) bool {
 		return a.Cluster != 0 && a.Cluster == b.Cluster && len(a.Peers) == len(b.Peers)
 	})
-	cluster := usual.Cluster
-	problems := memberProblems(s, p, func(i int, m Member) string {
-		if other := podWithSameMember(s, i); other >= 0 {
-			return fmt.Sprintf("answers as member %s, and so does %s", m.ID, s.Set.PodName(other))
-		}
-		return membershipProblem(s, p, i, usual, cluster)
-	})
-	if before := s.Baseline.Cluster; before != 0 && cluster != 0 && before != cluster {
-		problems = append(problems, fault{text: fmt.Sprintf("cluster id %s, was %s when the rollout began", cluster, before)})
+	problems := memberProblems(s, p, func(i int, _ Member) string { return membershipProblem(s, p, i, usual) })
+	if before := s.Baseline.Cluster; before != 0 && usual.Cluster != 0 && before != usual.Cluster {
+		problems = append(problems, fault{text: fmt.Sprintf("cluster id %s, was %s when the rollout began", usual.Cluster, before)})
 	}
 	return failIfAny(s, problems, fmt.Sprintf("every member lists %d voters", s.Set.Replicas),
 		fmt.Sprintf("%d started voters, one per pod, the same as when the rollout began", s.Set.Replicas))
@@ -114,43 +109,36 @@ func typical(s Snapshot, p Plan, agree func(a, b Member) bool) (best Member) {
 	return best
 }
 
-// podWithSameMember is the index of a lower pod at whose address the same member answers as
-// at the address of pod i; -1 when there is none. This happens when a data directory was
-// copied, or when another pod received the address.
-func podWithSameMember(s Snapshot, i int) int {
-	for j := range i {
-		if m := s.Member(j); m.Reached && m.ID == s.Member(i).ID {
-			return j
-		}
-	}
-	return -1
-}
-
 // membershipProblem checks the cluster id, the member id and the member list that pod i
 // gives. They must agree with those of the typical member, and with what they were when the
 // rollout began.
-func membershipProblem(s Snapshot, p Plan, i int, usual Member, cluster ID) string {
+func membershipProblem(s Snapshot, p Plan, i int, usual Member) string {
 	m := s.Member(i)
+	for j := range i {
+		// This happens when a data directory was copied, or when another pod received the address.
+		if other := s.Member(j); other.Reached && other.ID == m.ID {
+			return fmt.Sprintf("answers as member %s, and so does %s", m.ID, s.Set.PodName(j))
+		}
+	}
 	switch {
 	case m.Peers == nil:
 		return "gave no member list"
-	case m.Cluster == 0 || m.Cluster != cluster:
-		return fmt.Sprintf("has cluster id %s, others %s", m.Cluster, cluster)
+	case m.Cluster == 0 || m.Cluster != usual.Cluster:
+		return fmt.Sprintf("has cluster id %s, others %s", m.Cluster, usual.Cluster)
 	case s.Baseline.Members[i] != 0 && s.Baseline.Members[i] != m.ID:
 		return fmt.Sprintf("is member %s, was %s when the rollout began", m.ID, s.Baseline.Members[i])
 	}
-	listsItself, mayBeUnstarted := false, silentBrokenPods(s, p)
+	mayBeUnstarted := silentBrokenPods(s, p)
 	for _, peer := range m.Peers {
 		if peer.Name == "" {
 			if mayBeUnstarted--; mayBeUnstarted < 0 {
 				return fmt.Sprintf("lists member %s that never started", peer.ID)
 			}
 		}
-		listsItself = listsItself || peer.ID == m.ID
 	}
 	voters := votersIn(m.Peers)
 	switch {
-	case !listsItself:
+	case !slices.ContainsFunc(m.Peers, func(peer Peer) bool { return peer.ID == m.ID }):
 		return "is not in its own member list"
 	case voters != s.Set.Replicas:
 		return fmt.Sprintf("lists %d voters for %d replicas", voters, s.Set.Replicas)

@@ -25,12 +25,7 @@ func caughtUp(s Snapshot, p Plan) Finding {
 
 // Lag is how many raft entries the member is behind the leader's commit index. The commit
 // index is read first, so the member may have applied more by now. Then the lag is 0.
-func Lag(s Snapshot, m Member) uint64 {
-	if m.Last.Applied >= s.Commit {
-		return 0
-	}
-	return s.Commit - m.Last.Applied
-}
+func Lag(s Snapshot, m Member) uint64 { return s.Commit - min(m.Last.Applied, s.Commit) }
 
 // revisionsConsistent passes when members with the same applied index have the same
 // revision. A member does not read these two numbers at the same instant, so under load

@@ -87,8 +87,5 @@ const DefaultQuota = 2 << 30
 // quota is the largest size in bytes that the member's database may have. A higher one in the template counts,
 // because the restart brings it. The gate ChangeSafe judges a lower one.
 func quota(s Snapshot, i int) int64 {
-	if i < len(s.Successors) && s.Successors[i].HigherQuota > 0 {
-		return s.Successors[i].HigherQuota
-	}
-	return cmp.Or(max(s.Member(i).Quota, s.Template.QuotaBytes), DefaultQuota)
+	return cmp.Or(at(s.Successors, i).HigherQuota, max(s.Member(i).Quota, s.Template.QuotaBytes), DefaultQuota)
 }

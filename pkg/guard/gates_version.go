@@ -155,21 +155,18 @@ func downgradeProblem(s Snapshot, p Plan, lowest, target Version) string {
 		return fmt.Sprintf("%s to %s goes down more than one minor version", lowest, target)
 	}
 	to := target.MajorMinor()
-	notEnabled := memberProblems(s, p, func(_ int, m Member) string {
-		if ParseVersion(m.Version).minorsAbove(target) >= 1 && m.DowngradeTo != to {
-			return "reports no downgrade to " + to
-		}
-		return ""
-	})
-	if len(notEnabled) > 0 {
-		return fmt.Sprintf("%s to %s is below the cluster version and no downgrade is enabled: run etcdctl downgrade enable %s first", lowest, target, to)
-	}
+	notEnabled := false
 	notConverted := memberProblems(s, p, func(_ int, m Member) string {
-		if ParseVersion(m.Version).minorsAbove(target) >= 1 && m.StorageFormat != to {
+		mustGoDown := ParseVersion(m.Version).minorsAbove(target) >= 1
+		notEnabled = notEnabled || mustGoDown && m.DowngradeTo != to
+		if mustGoDown && m.StorageFormat != to {
 			return "has not converted its data to " + to + " yet"
 		}
 		return ""
 	})
+	if notEnabled {
+		return fmt.Sprintf("%s to %s is below the cluster version and no downgrade is enabled: run etcdctl downgrade enable %s first", lowest, target, to)
+	}
 	return joined(notConverted)
 }
 
