@@ -72,17 +72,12 @@ func newEvent(eventType, source string, t Target, at time.Time, payload any, idP
 	e.SetSubject(t.Subject())
 	e.SetTime(at.UTC())
 	e.SetExtension(ExtPartitionKey, t.Subject()) // so that a broker keeps the events about one StatefulSet in order
-	setData(&e, payload)
+	body, _ := json.Marshal(payload)             // a struct of this package, or its JSON, always marshals
+	_ = e.SetData(event.ApplicationJSON, body)
 	return e
 }
 
 func setSequence(e *event.Event, seq int64) { e.SetExtension(ExtSequence, FormatSequence(seq)) }
-
-// setData stores the payload in the event. payload is a struct of this package, or its JSON.
-func setData(e *event.Event, payload any) {
-	body, _ := json.Marshal(payload) // plain structs always marshal
-	_ = e.SetData(event.ApplicationJSON, body)
-}
 
 // marshalShort returns the report as JSON. It shortens the report until it fits into MaxData.
 func marshalShort(report Report) json.RawMessage {

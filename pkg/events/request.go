@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -76,11 +77,14 @@ func Parse(e event.Event) (Request, error) {
 	if err := checkAttributes(e); err != nil {
 		return Request{}, err
 	}
-	r := Request{Kind: kind}
-	for _, read := range []func(event.Event, *Request) error{readTarget, readSequence, readNotBefore, readHaltID, readEviction, readHold} {
-		if err := read(e, &r); err != nil {
-			return Request{}, err
-		}
+	target, err := ParseSubject(e.Subject())
+	if err != nil {
+		return Request{}, malformed("subject", "%v", err)
+	}
+	r := Request{Kind: kind, Target: target}
+	readEviction(e, &r)
+	if err := cmp.Or(readSequence(e, &r), readNotBefore(e, &r), readHaltID(e, &r), readHold(e, &r)); err != nil {
+		return Request{}, err
 	}
 	return r, nil
 }
@@ -99,16 +103,6 @@ func checkAttributes(e event.Event) error {
 	if size := len(e.Data()); size > MaxData {
 		return malformed("data", "has %d bytes, at most %d are allowed", size, MaxData)
 	}
-	return nil
-}
-
-// readTarget reads which StatefulSet the event is about.
-func readTarget(e event.Event, r *Request) error {
-	t, err := ParseSubject(e.Subject())
-	if err != nil {
-		return malformed("subject", "%v", err)
-	}
-	r.Target = t
 	return nil
 }
 
@@ -176,12 +170,11 @@ func readHaltID(e event.Event, r *Request) error {
 
 // readEviction reads which pod a tool wants to evict, if any. Everything else in the data of a KindDiverged is only for
 // people, so unreadable data is no error.
-func readEviction(e event.Event, r *Request) error {
+func readEviction(e event.Event, r *Request) {
 	var data Diverged
 	if r.Kind == KindDiverged && json.Unmarshal(e.Data(), &data) == nil && data.Eviction != nil {
 		r.Eviction = *data.Eviction
 	}
-	return nil
 }
 
 // readHold reads what restricts the rollout. A hold that cannot be read is an error, because it would count as none.

@@ -2,6 +2,7 @@ package events
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -49,16 +50,10 @@ type Sender struct {
 
 // NewSender checks the configuration. Its error names the wrong setting, or is ErrNoSink if there is no URL.
 func NewSender(c SinkConfig) (*Sender, error) {
-	sink, err := c.parseURL()
-	if err != nil {
-		return nil, err
-	}
-	extraAttributes, err := c.parseOverrides()
-	if err != nil {
-		return nil, err
-	}
-	roots, err := c.rootCAs()
-	if err != nil {
+	sink, urlErr := c.parseURL()
+	extraAttributes, overridesErr := c.parseOverrides()
+	roots, rootsErr := c.rootCAs()
+	if err := cmp.Or(urlErr, overridesErr, rootsErr); err != nil {
 		return nil, err
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
@@ -128,14 +123,8 @@ func (s *Sender) request(ctx context.Context, e event.Event, wantReply bool) (*h
 // token reads the token with which the sink recognizes etcdroll; "" if there is none. The file is read for each POST,
 // because Kubernetes renews the token within the hour.
 func (s *Sender) token() (string, error) {
-	if s.tokenPath == "" {
-		return "", nil
-	}
 	raw, err := os.ReadFile(s.tokenPath)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil
-	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // an empty path does not exist either
 		return "", fmt.Errorf("read token: %w", err)
 	}
 	return strings.TrimSpace(string(raw)), nil
@@ -148,12 +137,10 @@ func readResponse(resp *http.Response) Response {
 	if err != nil {
 		return r
 	}
-	if !r.Accepted() {
-		r.Text = oneLine(raw)
-		return r
+	if r.Accepted() {
+		r.Reply, err = decode(resp.Header, raw)
 	}
-	r.Reply, err = decode(resp.Header, raw)
-	if errors.Is(err, ErrNotEvent) {
+	if !r.Accepted() || errors.Is(err, ErrNotEvent) {
 		r.Text = oneLine(raw)
 	}
 	return r

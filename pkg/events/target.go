@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -27,10 +28,7 @@ func (t Target) String() string { return t.Subject() }
 
 // Validate says which part of the target is not a valid name.
 func (t Target) Validate() error {
-	if err := checkName("namespace", t.Namespace); err != nil {
-		return err
-	}
-	return checkName("name", t.Name)
+	return cmp.Or(checkName("namespace", t.Namespace), checkName("name", t.Name))
 }
 
 // ParseSubject reads the subject of an event, "namespace/name". Namespace and name must be DNS-1123 labels.
