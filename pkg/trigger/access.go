@@ -71,8 +71,7 @@ func explainListError(err error, resource, namespace string) error {
 	if refused := permissionError(err); refused != nil {
 		return refused
 	}
-	var unreachable *url.Error
-	if errors.As(err, &unreachable) {
+	if unreachable, ok := errors.AsType[*url.Error](err); ok {
 		host := unreachable.URL
 		if u, parseErr := url.Parse(unreachable.URL); parseErr == nil {
 			host = u.Host

@@ -10,7 +10,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -79,9 +78,9 @@ func newCache(ctx context.Context, clients apiClients, scope Scope) (*Cache, err
 // watchFailed is called when a list or a watch fails. It reports a refusal. The informer tries again in any case.
 func (c *Cache) watchFailed(ctx context.Context, r *cache.Reflector, err error) {
 	cache.DefaultWatchErrorHandler(ctx, r, err)
-	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
+	if refusal := permissionError(err); refusal != nil {
 		select {
-		case c.permissionErrors <- err:
+		case c.permissionErrors <- refusal:
 		default: // an earlier refusal has not been handled yet
 		}
 	}
@@ -121,7 +120,7 @@ func (c *Cache) waitFor(ctx context.Context, done cache.DoneChecker) error {
 	case <-done.Done():
 		return nil
 	case err := <-c.permissionErrors:
-		return permissionError(err)
+		return err
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -190,8 +189,7 @@ func podHandler(changed func(key string, byRollFn bool), standsStill func(key st
 
 // standsStill says that the rollout of the StatefulSet is halted, paused or pending.
 func (c *Cache) standsStill(key string) bool {
-	object, _ := find(c.sets, key)
-	set, found := object.(*appsv1.StatefulSet)
+	set, found := find(c.sets, key).(*appsv1.StatefulSet)
 	if !found {
 		return false
 	}
@@ -252,26 +250,25 @@ func keepKeys(all map[string]string, wanted func(name string) bool) map[string]s
 // Observe returns the StatefulSet, and what the cache knows about it. This is enough to decide whether roll-fn needs an event.
 // Only roll-fn itself reads whether the pods are Ready, and the state of the members.
 func (c *Cache) Observe(key string, now time.Time) (*appsv1.StatefulSet, roll.Observed, bool) {
-	object, found := find(c.sets, key)
+	set, found := find(c.sets, key).(*appsv1.StatefulSet)
 	if !found {
 		return nil, roll.Observed{}, false
 	}
-	set := object.(*appsv1.StatefulSet)
 	return set, observe.Read(set, func(name string) *corev1.Pod {
-		pod, exists := find(c.pods, set.Namespace+"/"+name)
+		pod, exists := find(c.pods, set.Namespace+"/"+name).(*metav1.PartialObjectMetadata)
 		if !exists {
 			return nil
 		}
-		return &corev1.Pod{ObjectMeta: pod.(*metav1.PartialObjectMetadata).ObjectMeta}
+		return &corev1.Pod{ObjectMeta: pod.ObjectMeta}
 	}, now), true
 }
 
-// find returns the object with this key, "namespace/name". Each informer has the objects of one namespace.
-func find(informers []cache.SharedIndexInformer, key string) (any, bool) {
+// find returns the object with this key, "namespace/name", or nil. Each informer has the objects of one namespace.
+func find(informers []cache.SharedIndexInformer, key string) any {
 	for _, informer := range informers {
 		if object, found, err := informer.GetStore().GetByKey(key); err == nil && found {
-			return object, true
+			return object
 		}
 	}
-	return nil, false
+	return nil
 }

@@ -65,15 +65,11 @@ func (h *Health) WhyNotReady() string {
 	return ""
 }
 
-// alive always reports success. If only a restart can help, the process ends by itself.
-func alive() string { return "" }
-
 // statusHandler answers a health probe: with status 200, or with 503 if problem returns a text.
 func statusHandler(problem func() string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		if text := problem(); text != "" {
-			w.WriteHeader(http.StatusServiceUnavailable)
-			_, _ = io.WriteString(w, text+"\n")
+			http.Error(w, text, http.StatusServiceUnavailable)
 			return
 		}
 		_, _ = io.WriteString(w, "ok\n")

@@ -32,8 +32,8 @@ type Lease struct {
 // Lead waits for the lease and then runs work. When ctx ends, it gives the lease back and returns nil. It returns
 // ErrLeaseLost if it could not renew the lease, or an error that names the permission that it needs.
 func (l Lease) Lead(ctx context.Context, work func(ctx context.Context)) error {
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	lost := false
 	var working sync.Mutex // held while work runs
 	lock := &checkedLock{Interface: l.lock(), lease: l, onRefusal: stop}
@@ -55,10 +55,9 @@ func (l Lease) Lead(ctx context.Context, work func(ctx context.Context)) error {
 	elector.Run(ctx)
 	working.Lock() // wait until work has returned
 	defer working.Unlock()
-	var refused refusedError
 	switch {
-	case errors.As(context.Cause(ctx), &refused): // this replica has never held the lease
-		return refused.error
+	case !lock.held && lock.refusal != nil:
+		return lock.refusal
 	case lost && lock.refusal != nil: // it held the lease, and the API server refused to renew it
 		return fmt.Errorf("%w: %w", ErrLeaseLost, lock.refusal)
 	case lost:
@@ -76,9 +75,6 @@ func (l Lease) lock() resourcelock.Interface {
 	}
 }
 
-// refusedError says that the API server refused the lease. Lead recognizes by this type why it was stopped.
-type refusedError struct{ error }
-
 // checkedLock ends Lead at once if the API server refuses the lease, for example because an RBAC permission is missing. The
 // elector alone would try again for ever.
 //
@@ -87,7 +83,7 @@ type refusedError struct{ error }
 type checkedLock struct {
 	resourcelock.Interface
 	lease     Lease
-	onRefusal func(error) // ends Lead
+	onRefusal func() // ends Lead
 
 	// The elector makes all its requests in the goroutine of Lead, so these need no mutex.
 	held    bool  // this replica has held the lease
@@ -129,9 +125,8 @@ func (l *checkedLock) afterWrite(err error) error {
 // endIfRefused ends Lead if err says that this replica lacks a permission. It returns err in any case.
 func (l *checkedLock) endIfRefused(err error) error {
 	l.refusal = permissionError(err)
-	hadPermission := l.held // so the refusal may be temporary: an API server that has just started refuses everything
-	if l.refusal != nil && !hadPermission {
-		l.onRefusal(refusedError{l.refusal})
+	if l.refusal != nil && !l.held {
+		l.onRefusal()
 	}
 	return err
 }

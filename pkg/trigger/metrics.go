@@ -2,7 +2,7 @@ package trigger
 
 import (
 	"net/http"
-	"strings"
+	"regexp"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -78,15 +78,13 @@ func (m *Metrics) Evicted(result string) { m.evictions.WithLabelValues(result).I
 // SetLeading records that this replica sends events.
 func (m *Metrics) SetLeading() { m.isSending.Set(1) }
 
+var knownType = regexp.MustCompile(`^dev\.etcdroll\.[^.]*\.(diverged|held|continue|resume|stepped|blocked|halted|converged)\.v1$`)
+
 // shortType returns the value of the label "type". A sink can respond with events of any type, and each new value would
 // cost memory. So all unknown types become "other".
 func shortType(eventType string) string {
-	parts := strings.Split(eventType, ".")
-	if len(parts) == 5 && parts[0] == "dev" && parts[1] == "etcdroll" && parts[4] == "v1" {
-		switch parts[3] {
-		case "diverged", "held", "continue", "resume", "stepped", "blocked", "halted", "converged":
-			return parts[3]
-		}
+	if match := knownType.FindStringSubmatch(eventType); match != nil {
+		return match[1]
 	}
 	return "other"
 }

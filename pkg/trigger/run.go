@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -176,7 +177,7 @@ func listen(address string, health *Health, metrics *Metrics, log *slog.Logger) 
 		return nil, fmt.Errorf("--listen: %w", err)
 	}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", statusHandler(alive))
+	mux.HandleFunc("GET /healthz", statusHandler(func() string { return "" })) // if only a restart can help, the process ends by itself
 	mux.HandleFunc("GET /readyz", statusHandler(health.WhyNotReady))
 	mux.HandleFunc("POST /dead-letters", deadLetters(metrics, log))
 	mux.Handle("GET /metrics", metrics.Handler())
@@ -196,9 +197,6 @@ func nilIfStopped(ctx context.Context, err error) error {
 
 // identity names this replica in the lease.
 func identity() string {
-	host, err := os.Hostname()
-	if err != nil {
-		host = "unknown"
-	}
-	return fmt.Sprintf("%s-%d", host, os.Getpid())
+	host, _ := os.Hostname()
+	return fmt.Sprintf("%s-%d", cmp.Or(host, "unknown"), os.Getpid())
 }
