@@ -53,29 +53,20 @@ func publishWebhook(ctx context.Context, client dynamic.Interface, name string, 
 	if err != nil {
 		return fmt.Errorf("get ValidatingWebhookConfiguration %s: %w", name, err)
 	}
-	webhooks, _, err := unstructured.NestedSlice(config.Object, "webhooks")
-	if err != nil {
-		return fmt.Errorf("read ValidatingWebhookConfiguration %s: %w", name, err)
-	}
-	changed := false
+	before := config.DeepCopy()
+	webhooks, _ := config.Object["webhooks"].([]any)
 	for _, webhook := range webhooks {
 		if fields, isObject := webhook.(map[string]any); isObject {
+			fields["namespaceSelector"] = selectNamespaces(namespaces)
 			bundle, _, _ := unstructured.NestedString(fields, "clientConfig", "caBundle")
-			updated, added := addCertificate(bundle, certificate.Certificate[0])
-			selector := selectNamespaces(namespaces)
-			if !added && reflect.DeepEqual(fields["namespaceSelector"], selector) {
-				continue
-			}
-			changed, fields["namespaceSelector"] = true, selector
-			if err := unstructured.SetNestedField(fields, updated, "clientConfig", "caBundle"); err != nil {
+			if err := unstructured.SetNestedField(fields, addCertificate(bundle, certificate.Certificate[0]), "clientConfig", "caBundle"); err != nil {
 				return err
 			}
 		}
 	}
-	if !changed {
+	if reflect.DeepEqual(config, before) {
 		return nil
 	}
-	config.Object["webhooks"] = webhooks
 	if _, err := api.Update(ctx, config, metav1.UpdateOptions{}); err != nil {
 		return fmt.Errorf("update ValidatingWebhookConfiguration %s: %w", name, err)
 	}
@@ -96,7 +87,7 @@ func selectNamespaces(names []string) any {
 
 // addCertificate adds a certificate (DER) to a caBundle, which is PEM in base64. It keeps the certificates of the other replicas,
 // which also answer the API server. If there are more than maxCertificates, it drops the oldest.
-func addCertificate(bundle string, der []byte) (updated string, added bool) {
+func addCertificate(bundle string, der []byte) string {
 	raw, _ := base64.StdEncoding.DecodeString(bundle) // an unreadable bundle is replaced
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 	for kept := 1; kept < maxCertificates; kept++ {
@@ -105,9 +96,9 @@ func addCertificate(bundle string, der []byte) (updated string, added bool) {
 			break
 		}
 		if bytes.Equal(block.Bytes, der) {
-			return bundle, false
+			return bundle
 		}
 		text, raw = append(text, pem.EncodeToMemory(block)...), rest
 	}
-	return base64.StdEncoding.EncodeToString(text), true
+	return base64.StdEncoding.EncodeToString(text)
 }

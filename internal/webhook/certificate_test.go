@@ -26,7 +26,7 @@ func TestTheAPIServerTrustsAllRunningTriggers(t *testing.T) {
 		}
 		before := last
 		last = certificate.Certificate[0]
-		bundle, _ = addCertificate(bundle, last)
+		bundle = addCertificate(bundle, last)
 		raw, err := base64.StdEncoding.DecodeString(bundle)
 		if err != nil {
 			t.Fatal(err)
@@ -45,7 +45,7 @@ func TestTheAPIServerTrustsAllRunningTriggers(t *testing.T) {
 			}
 		}
 	}
-	if _, added := addCertificate(bundle, last); added {
+	if addCertificate(bundle, last) != bundle {
 		t.Error("a certificate that is there already was added again")
 	}
 	if raw, _ := base64.StdEncoding.DecodeString(bundle); strings.Count(string(raw), "BEGIN") != maxCertificates {
