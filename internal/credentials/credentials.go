@@ -43,7 +43,7 @@ type API interface {
 func EtcdFile(ctx context.Context, api API, set *appsv1.StatefulSet, s settings.Settings, flag string) []byte {
 	file, _ := s.Etcd.Setting(flag)
 	ref, err := certificateRef(s, flag, file)
-	if err != nil {
+	if err != nil || file == "" {
 		return nil
 	}
 	data, _ := objectReader{ctx: ctx, api: api, set: set}.fetch(ref)
@@ -90,11 +90,10 @@ func (c Credentials) WithTLSOf(ctx context.Context, api API, set *appsv1.Statefu
 }
 
 func (c Credentials) unless(err error) (Credentials, *roll.ConfigProblem, error) {
-	var problem *roll.ConfigProblem
-	switch {
-	case errors.As(err, &problem):
+	if problem, ok := errors.AsType[*roll.ConfigProblem](err); ok {
 		return Credentials{}, problem, nil
-	case err != nil:
+	}
+	if err != nil {
 		return Credentials{}, nil, err
 	}
 	return c, nil, nil
@@ -108,28 +107,24 @@ type certificateRefs struct{ CA, Cert, Key podspec.KeyRef }
 // Secrets and ConfigMaps that the etcd container mounts at the paths in the settings.
 func FindCertificates(s settings.Settings) (certificateRefs, error) {
 	if name := s.TLSSecret; name != "" {
-		return certificateRefs{podspec.KeyRef{Kind: "Secret", Name: name, Key: "ca.crt"}, podspec.KeyRef{Kind: "Secret", Name: name, Key: "tls.crt"}, podspec.KeyRef{Kind: "Secret", Name: name, Key: "tls.key"}}, nil
+		return certificateRefs{secretKey(name, "ca.crt"), secretKey(name, "tls.crt"), secretKey(name, "tls.key")}, nil
 	}
-	var refs certificateRefs
-	for _, f := range []struct {
-		setting, file string
-		ref           *podspec.KeyRef
-	}{{"tls.caFile", s.CAFile, &refs.CA}, {"tls.certFile", s.CertFile, &refs.Cert}, {"tls.keyFile", s.KeyFile, &refs.Key}} {
-		if f.file == "" {
-			continue
-		}
-		ref, err := certificateRef(s, f.setting, f.file)
-		if err != nil {
-			return certificateRefs{}, err
-		}
-		*f.ref = ref
-	}
-	return refs, nil
+	ca, caErr := certificateRef(s, "tls.caFile", s.CAFile)
+	cert, certErr := certificateRef(s, "tls.certFile", s.CertFile)
+	key, keyErr := certificateRef(s, "tls.keyFile", s.KeyFile)
+	return certificateRefs{ca, cert, key}, cmp.Or(caErr, certErr, keyErr)
+}
+
+func secretKey(name, key string) podspec.KeyRef {
+	return podspec.KeyRef{Kind: "Secret", Name: name, Key: key}
 }
 
 // certificateRef finds the Secret or ConfigMap that the etcd container mounts at the path
-// file. key is the setting that names this path, such as tls.caFile.
+// file. key is the setting that names this path, such as tls.caFile. Without a path, the result is empty.
 func certificateRef(s settings.Settings, key, file string) (podspec.KeyRef, error) {
+	if file == "" {
+		return podspec.KeyRef{}, nil
+	}
 	if s.Etcd.Container == nil {
 		return podspec.KeyRef{}, Invalid("no container of the pod template runs etcd, so %s cannot be found: give tls.secretName in %s", key, settings.ConfigKey).SolvedBy("tls.secretName", "NAME")
 	}
@@ -171,7 +166,8 @@ func (c *Credentials) readTLS(objects objectReader, s settings.Settings, now tim
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return Invalid("%s and key %s in namespace %s are no usable pair: %s", refs.Cert, refs.Key.Key, objects.set.Namespace, pairFault(err))
+		fault := strings.TrimPrefix(safetext.OneLine(err.Error(), 200), "tls: ") // the standard library quotes no part of the private key
+		return Invalid("%s and key %s in namespace %s are no usable pair: %s", refs.Cert, refs.Key.Key, objects.set.Namespace, fault)
 	}
 	if leaf := pair.Leaf; leaf != nil && (now.After(leaf.NotAfter) || now.Before(leaf.NotBefore)) {
 		return Invalid("%s in namespace %s: the certificate is valid from %s to %s only", refs.Cert, objects.set.Namespace,
@@ -194,7 +190,7 @@ func (r objectReader) findPair(refs *certificateRefs) {
 	for _, cert := range lookup.SortedKeys(data) {
 		for _, key := range lookup.SortedKeys(data) {
 			if _, err := tls.X509KeyPair(data[cert], data[key]); err == nil && cert != key {
-				found = append(found, certificateRefs{refs.CA, podspec.KeyRef{Kind: refs.Cert.Kind, Name: refs.Cert.Name, Key: cert}, podspec.KeyRef{Kind: refs.Key.Kind, Name: refs.Key.Name, Key: key}})
+				found = append(found, certificateRefs{refs.CA, secretKey(refs.Cert.Name, cert), secretKey(refs.Key.Name, key)})
 			}
 		}
 	}
@@ -265,12 +261,6 @@ func IsSignedBy(pair tls.Certificate, cas *x509.CertPool, now time.Time) bool {
 	return err == nil
 }
 
-// pairFault says why a certificate and a private key do not belong together. The text comes
-// from the standard library and contains no part of the private key.
-func pairFault(err error) string {
-	return strings.TrimPrefix(safetext.OneLine(err.Error(), 200), "tls: ")
-}
-
 // defaultUser is the etcd user that Helm charts create. The Secrets of these charts
 // contain only the password.
 const defaultUser = "root"
@@ -287,7 +277,7 @@ func (c *Credentials) readLogin(objects objectReader, s settings.Settings) error
 	if err != nil {
 		return err
 	}
-	user, _ := objects.get(podspec.KeyRef{Kind: "Secret", Name: s.AuthSecret, Key: "username"}) // may be missing
+	user, _ := objects.get(secretKey(s.AuthSecret, "username")) // may be missing
 	trimmed := func(text []byte) string { return strings.TrimRight(string(text), "\r\n") }
 	c.Login.User, c.Login.Password = cmp.Or(trimmed(user), defaultUser), trimmed(value)
 	c.Origins = append(c.Origins, "password from "+password.String())
@@ -299,7 +289,7 @@ func (c *Credentials) readLogin(objects objectReader, s settings.Settings) error
 // cannot choose the key. Otherwise a person who may only edit the ConfigMap could make etcdroll
 // send another value of the Secret.
 func (r objectReader) findPassword(s settings.Settings) (podspec.KeyRef, error) {
-	password := podspec.KeyRef{Kind: "Secret", Name: s.AuthSecret, Key: cmp.Or(s.PasswordKey, "password")}
+	password := secretKey(s.AuthSecret, cmp.Or(s.PasswordKey, "password"))
 	secret, err := r.getAll(password)
 	if err != nil || s.PasswordKey != "" || len(secret["password"]) > 0 {
 		return password, err

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -23,8 +25,8 @@ const fromProbe podspec.Origin = "etcdctl in a probe"
 // show which container runs etcd, config.yaml must set the port, and whether etcd uses TLS.
 func (s *Settings) deriveAll(set *appsv1.StatefulSet) *roll.ConfigProblem {
 	s.derive("serviceName", "spec.serviceName of the StatefulSet", func() { s.Service = set.Spec.ServiceName })
+	s.deriveServerName(s.Etcd)
 	if s.Etcd.Container == nil {
-		s.derive("tls.serverName", originDefault, func() { s.ServerName = defaultServerName })
 		if s.IsConfigured("clientPort") && s.IsConfigured("tls.enabled") {
 			return nil
 		}
@@ -33,7 +35,6 @@ func (s *Settings) deriveAll(set *appsv1.StatefulSet) *roll.ConfigProblem {
 	}
 	s.derivePortAndTLS(s.Etcd)
 	s.deriveCertificate(s.Etcd)
-	s.deriveServerName(s.Etcd)
 	s.derivePassword()
 	return nil
 }
@@ -42,7 +43,7 @@ func (s *Settings) deriveAll(set *appsv1.StatefulSet) *roll.ConfigProblem {
 // The client URLs of etcd show both. Otherwise a certificate shows that the members use TLS, and the
 // container port named client shows the port.
 func (s *Settings) derivePortAndTLS(etcd podspec.Process) {
-	if url, found := s.chooseURL(etcd.ClientURLs()); found {
+	if url := s.chooseURL(etcd.ClientURLs()); url != nil {
 		s.derive("tls.enabled", url.From, func() { s.TLS = url.UsesTLS() })
 		if url.Port != 0 {
 			s.derive("clientPort", url.From, func() { s.Port = url.Port })
@@ -109,26 +110,17 @@ func (s *Settings) derivePassword() {
 
 // chooseURL picks the address from which etcdroll takes the port and the scheme, among those that do not contradict
 // config.yaml. A loopback address is the last choice. Otherwise, TLS is preferred, because etcdroll may send a password.
-func (s *Settings) chooseURL(urls []podspec.ClientURL) (podspec.ClientURL, bool) {
+func (s *Settings) chooseURL(urls []podspec.ClientURL) *podspec.ClientURL {
 	contradictsConfig := func(u podspec.ClientURL) bool {
 		otherPort := u.Port != 0 && u.Port != s.Port
 		return s.IsConfigured("clientPort") && otherPort || s.IsConfigured("tls.enabled") && u.UsesTLS() != s.TLS
 	}
 	possible := slices.DeleteFunc(slices.Clone(urls), contradictsConfig)
-	penalty := func(u podspec.ClientURL) int {
-		p := 0
-		if u.Loopback {
-			p += 2 // worse than plain HTTP
-		}
-		if !u.UsesTLS() {
-			p++
-		}
-		return p
+	first := func(scheme string, loopback bool) *podspec.ClientURL {
+		return lookup.Find(possible, func(u podspec.ClientURL) bool { return u.Scheme == scheme && u.Loopback == loopback })
 	}
-	if len(possible) == 0 {
-		return podspec.ClientURL{}, false
-	}
-	return slices.MinFunc(possible, func(a, b podspec.ClientURL) int { return penalty(a) - penalty(b) }), true
+	const loopback = true
+	return cmp.Or(first("https", !loopback), first("http", !loopback), first("https", loopback), first("http", loopback))
 }
 
 // deriveCertificate chooses the certificate that etcdroll presents to the members, and the CA that

@@ -43,15 +43,11 @@ func parent(path string) string {
 
 // keysOf lists the keys that config.yaml may have in a group such as tls.
 func keysOf(group string) []string {
-	prefix := ""
-	if group != "" {
-		prefix = group + "."
-	}
 	var names []string
 	for _, k := range keys {
-		rest, inGroup := strings.CutPrefix(k.path, prefix)
+		rest, inGroup := strings.CutPrefix(k.path, group+".")
 		name, _, _ := strings.Cut(rest, ".")
-		if inGroup && !slices.Contains(names, name) {
+		if (inGroup || group == "") && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
