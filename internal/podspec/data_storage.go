@@ -21,14 +21,12 @@ import (
 // etcdroll may not see all settings, for example those in a Secret. Then the answer is known only if
 // the template names the data directory.
 func dataStorage(set *appsv1.StatefulSet, etcd Process) (kind guard.Storage, where string) {
-	dir, _ := etcd.Setting("data-dir")
+	dir := etcd.dataDirSetting()
 	switch {
-	case dir == "" && !mayKeepData(set, etcd.Container):
+	case etcd.settings["data-dir"].value == "" && !mayKeepData(set, etcd.Container):
 		return guard.Ephemeral, "container " + etcd.Container.Name + " has no persistent volume"
-	case dir == "" && etcd.whySettingsIncomplete != "":
-		return guard.StorageUnknown, etcd.whySettingsIncomplete
 	case dir == "":
-		dir = defaultDataDir(etcd)
+		return guard.StorageUnknown, etcd.whySettingsIncomplete
 	}
 	kind, where = storageOf(set, etcd, dir)
 	wal, _ := etcd.Setting("wal-dir")
@@ -40,10 +38,13 @@ func dataStorage(set *appsv1.StatefulSet, etcd Process) (kind guard.Storage, whe
 	return kind, where
 }
 
-// defaultDataDir is etcd's own default, ${name}.etcd in the working directory.
-func defaultDataDir(etcd Process) string {
-	name, _ := etcd.Setting("name")
-	return cmp.Or(name, "default") + ".etcd"
+// dataDirSetting falls back on etcd's own default, ${name}.etcd in the working directory. It returns "" if something
+// that etcdroll cannot see may set the directory.
+func (p Process) dataDirSetting() string {
+	if dir, _ := p.Setting("data-dir"); dir != "" || p.whySettingsIncomplete != "" {
+		return dir
+	}
+	return cmp.Or(p.settings["name"].value, "default") + ".etcd"
 }
 
 // storageOf returns the kind of storage that holds a file or directory of the etcd
@@ -195,14 +196,11 @@ func toVolumePath(c *corev1.Container, file string) volumePath {
 
 // dataDir returns the data directory of etcd, or the zero value if it is not known.
 func (p Process) dataDir() volumePath {
-	if p.Container == nil {
+	dir := p.dataDirSetting()
+	if p.Container == nil || dir == "" {
 		return volumePath{}
 	}
-	dir, _ := p.Setting("data-dir")
-	if dir == "" && p.whySettingsIncomplete != "" {
-		return volumePath{}
-	}
-	dir, _ = p.absolutePath(cmp.Or(dir, defaultDataDir(p)))
+	dir, _ = p.absolutePath(dir)
 	return toVolumePath(p.Container, dir)
 }
 

@@ -49,14 +49,13 @@ func (pod Start) mainEtcd(likeliestFirst []Process) Process {
 	if len(likeliestFirst) > 0 {
 		return likeliestFirst[0]
 	}
-	for _, mayRunEtcd := range []func(*corev1.Container) bool{
-		hasClientPort,
-		func(c *corev1.Container) bool { return c.Name == "etcd" },
-		func(c *corev1.Container) bool { return len(pod.spec.Containers) == 1 && mentionsEtcd(c) },
-	} {
-		if i := slices.IndexFunc(pod.spec.Containers, func(c corev1.Container) bool { return mayRunEtcd(&c) }); i >= 0 {
-			return pod.startedByImage(&pod.spec.Containers[i])
-		}
+	c := cmp.Or(
+		lookup.Find(pod.spec.Containers, func(c corev1.Container) bool { return hasClientPort(&c) }),
+		lookup.Find(pod.spec.Containers, func(c corev1.Container) bool { return c.Name == "etcd" }),
+		lookup.Find(pod.spec.Containers, func(c corev1.Container) bool { return len(pod.spec.Containers) == 1 && mentionsEtcd(&c) }),
+	)
+	if c != nil {
+		return pod.startedByImage(c)
 	}
 	return Process{}
 }
@@ -277,10 +276,12 @@ func (pod Start) startedByImage(c *corev1.Container) Process {
 	p.addSimilarVariables(env)
 	whyUnknown := cmp.Or(pod.whyStartUnread(c), pod.whyVariablesUnknown(c))
 	p.whySettingsIncomplete = cmp.Or(whyUnknown, p.whySettingsIncomplete)
-	for _, image := range knownImages {
-		if image.name.MatchString(c.Image) && whyUnknown == "" { // otherwise an unknown variable may set another directory
-			p.add("data-dir", image.dataDir, "default of the image")
-		}
+	switch {
+	case whyUnknown != "": // an unknown variable may set another directory
+	case bitnamiImage.MatchString(c.Image):
+		p.add("data-dir", "/bitnami/etcd/data", "default of the image")
+	case cloudOperatorImage.MatchString(c.Image):
+		p.add("data-dir", "/var/lib/etcd", "default of the image")
 	}
 	return p
 }
@@ -317,16 +318,11 @@ var similarNames = []struct {
 	{"trusted-ca-file", regexp.MustCompile(`^(ETCD_|SERVER_|TLS_|TRUSTED_)*CA(_CERT)?(_FILE|_PATH)?$`)},
 }
 
-var bitnamiImage = regexp.MustCompile(`(^|/)bitnami[a-z]*/etcd\b`)
-
-// knownImages start etcd with their own scripts, which have a default data directory.
-var knownImages = []struct {
-	name    *regexp.Regexp
-	dataDir string
-}{
-	{bitnamiImage, "/bitnami/etcd/data"},
-	{regexp.MustCompile(`/etcd-cloud-operator\b`), "/var/lib/etcd"},
-}
+// These images start etcd with their own scripts, which have a default data directory.
+var (
+	bitnamiImage       = regexp.MustCompile(`(^|/)bitnami[a-z]*/etcd\b`)
+	cloudOperatorImage = regexp.MustCompile(`/etcd-cloud-operator\b`)
+)
 
 // parseFlags reads --name=value, --name value and --name, with one dash or two.
 func parseFlags(arguments []string) map[string]string {

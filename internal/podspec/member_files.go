@@ -29,14 +29,14 @@ func (m Member) Files() Files {
 	}
 	storage, _ := dataStorage(m.Set, m.Etcd)
 	f := Files{Known: true, Ephemeral: storage == guard.Ephemeral}
-	dir, _ := m.Etcd.Setting("data-dir")
-	if dir == "" && m.Etcd.whySettingsIncomplete != "" {
+	dir := m.Etcd.dataDirSetting()
+	if dir == "" {
 		f.Where, f.Known = "a directory that etcdroll cannot see, with "+m.mountsThatKeepData(), false
 		return f
 	}
 	wal, _ := m.Etcd.Setting("wal-dir")
 	var places []string
-	for _, dir := range append([]string{cmp.Or(dir, defaultDataDir(m.Etcd))}, m.Etcd.otherDataDirs...) {
+	for _, dir := range append([]string{dir}, m.Etcd.otherDataDirs...) {
 		if dir == "" {
 			continue
 		}

@@ -69,7 +69,10 @@ func (pod Start) withExistingData(dataDir func() volumePath) Start {
 // Environment returns the variables of a container. As in Kubernetes, a value may refer to
 // the variables before it.
 func (pod Start) Environment(c *corev1.Container) map[string]string {
-	env := map[string]string{"HOSTNAME": pod.hostname()}
+	env := map[string]string{"HOSTNAME": pod.Meta.Name}
+	if pod.spec.HostNetwork {
+		env["HOSTNAME"] = script.UnknownValue("HOSTNAME") // the name of the node
+	}
 	for _, from := range c.EnvFrom {
 		if from.ConfigMapRef != nil {
 			for key, value := range pod.configMaps[from.ConfigMapRef.Name] {
@@ -89,14 +92,6 @@ func (pod Start) Environment(c *corev1.Container) map[string]string {
 		}
 	}
 	return env
-}
-
-// hostname returns the value of the variable HOSTNAME in the containers.
-func (pod Start) hostname() string {
-	if pod.spec.HostNetwork {
-		return script.UnknownValue("HOSTNAME") // the name of the node
-	}
-	return pod.Meta.Name
 }
 
 // valueFrom returns the value of a variable that comes from a ConfigMap or a field of the pod.
@@ -220,13 +215,9 @@ func (pod Start) mountedFile(c *corev1.Container, name string) (text string, mou
 	if err != nil {
 		return "", false
 	}
-	if source.Kind == "ConfigMap" {
-		if text, has := pod.configMaps[source.Name][source.Key]; has {
-			return text, true
-		}
-		if pod.configMaps[source.Name] != nil {
-			return "", false
-		}
+	if data := pod.configMaps[source.Name]; source.Kind == "ConfigMap" && data != nil {
+		text, mounted = data[source.Key]
+		return text, mounted
 	}
 	return script.UnknownValue(path.Clean(name)), !pod.assumeMissing
 }

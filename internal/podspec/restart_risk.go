@@ -81,12 +81,9 @@ func callRisk(call script.Call, c *corev1.Container, dataDir func() volumePath) 
 	if call.RemovesMember() {
 		return "removes the member from the cluster"
 	}
-	if !call.Conditional && deletesData(call, c, dataDir) {
+	isData := func(file string) bool { return holdsData(c, file, dataDir()) }
+	if !call.Conditional && slices.ContainsFunc(call.DeletedPaths(), isData) {
 		return "deletes the data of etcd or moves it away (" + strings.Join(call.Words, " ") + ")"
 	}
 	return ""
-}
-
-func deletesData(call script.Call, c *corev1.Container, dataDir func() volumePath) bool {
-	return slices.ContainsFunc(call.DeletedPaths(), func(file string) bool { return holdsData(c, file, dataDir()) })
 }

@@ -40,7 +40,7 @@ func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 	t.Flags = etcd.flags
 	t.Editable = len(UsedObjects("ConfigMap", firstPod.spec)) > 0 && (len(t.Risks) > 0 || !standsWithoutConfigMaps(set, etcd))
 	t.Version = imageVersion(etcd.Container.Image)
-	t.QuotaBytes = quotaBytes(etcd)
+	t.QuotaBytes, _ = ParseQuota(etcd.settings["quota-backend-bytes"].value)
 	t.Data, t.DataDetail = dataStorage(set, etcd)
 	// A second member in another container has data of its own, which must be persistent too. An etcd that
 	// listens on loopback only is a helper and not a member.
@@ -74,15 +74,7 @@ func imageVersion(image string) string {
 	return ""
 }
 
-// quotaBytes returns the quota that the template sets, or 0 if it sets none. For
-// etcd, a negative quota means no limit.
-func quotaBytes(etcd Process) int64 {
-	text, _ := etcd.Setting("quota-backend-bytes")
-	n, _ := ParseQuota(text)
-	return n
-}
-
-// ParseQuota reads the value of --quota-backend-bytes as etcd does. 0 means the default.
+// ParseQuota reads the value of --quota-backend-bytes as etcd does. 0 means the default, and a negative value no limit.
 func ParseQuota(text string) (int64, error) {
 	n, err := strconv.ParseInt(cmp.Or(text, "0"), 0, 64)
 	switch {

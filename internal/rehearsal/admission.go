@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -30,9 +31,7 @@ func (b *builder) addStandIn(pod *corev1.PodTemplateSpec) {
 		return
 	}
 	c := &pod.Spec.Containers[0]
-	if c.SecurityContext = c.SecurityContext.DeepCopy(); c.SecurityContext == nil {
-		c.SecurityContext = &corev1.SecurityContext{}
-	}
+	c.SecurityContext = cmp.Or(c.SecurityContext.DeepCopy(), &corev1.SecurityContext{})
 	if len(baseline) > 0 {
 		c.SecurityContext.SeccompProfile = &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeUnconfined}
 		pod.Annotations[annotationStandsFor] = strings.Join(baseline, ", ")

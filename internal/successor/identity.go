@@ -13,8 +13,8 @@ import (
 func (c *comparison) name() {
 	name, changed, known := c.value("name")
 	name = cmp.Or(name, "default")
-	entry, isListed := c.listed(c.index)
-	if known && isListed && entry.Name != "" && name != entry.Name && (changed || c.mayBeEdited("name")) {
+	entry := c.listed(c.index)
+	if known && entry.Name != "" && name != entry.Name && (changed || c.mayBeEdited("name")) {
 		c.conflict(guard.CodeNameChanges, "", "the new %s would have the name %s (--name), and the member list has %s", c.pod(), name, entry.Name)
 	}
 }
@@ -27,7 +27,7 @@ const (
 
 // peerURLs checks the new pod against the member list. A restart does not change that list, whatever the flags say.
 func (c *comparison) peerURLs() {
-	entry, _ := c.listed(c.index)
+	entry := c.listed(c.index)
 	listed := podspec.ParseClientURLs(entry.URLs)
 	if c.Set.Replicas < 2 || len(listed) == 0 {
 		return

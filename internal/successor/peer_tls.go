@@ -81,7 +81,7 @@ func (c *Cluster) readPeerTLS(index int, m podspec.Member, cas Objects) peerTLS 
 
 // peerURLsOf falls back on the flags for a member that is not in the list yet.
 func (c *Cluster) peerURLsOf(index int, m podspec.Member) []podspec.ClientURL {
-	if entry, _ := c.listed(index); entry.URLs != "" {
+	if entry := c.listed(index); entry.URLs != "" {
 		return podspec.ParseClientURLs(entry.URLs)
 	}
 	if advertised := podspec.ParseClientURLs(m.Value(advertiseFlag).Text); len(advertised) > 0 {

@@ -218,8 +218,9 @@ func (c *comparison) mayBeEdited(flag string) bool {
 	return c.next.IsExact() && c.next.WithoutConfigMaps().Value(flag) != c.next.Value(flag)
 }
 
-// listed finds the member of a pod in the member list. A member that is down has the entry that no other one claims.
-func (c *Cluster) listed(index int) (guard.Peer, bool) {
+// listed finds the member of a pod in the member list, or returns the zero value. A member that is down has the entry
+// that no other one claims.
+func (c *Cluster) listed(index int) guard.Peer {
 	from := c.LeaderIndex()
 	if from < 0 {
 		from = slices.IndexFunc(c.Members, func(m guard.Member) bool { return m.Peers != nil })
@@ -231,7 +232,7 @@ func (c *Cluster) listed(index int) (guard.Peer, bool) {
 		return slices.ContainsFunc(c.Members, func(m guard.Member) bool { return m.ID == p.ID })
 	})
 	if len(entries) != 1 {
-		return guard.Peer{}, false
+		return guard.Peer{}
 	}
-	return entries[0], true
+	return entries[0]
 }
