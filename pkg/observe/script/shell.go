@@ -408,8 +408,6 @@ func (sim *simulation) assign(s *shell, list []*syntax.Assign) {
 				list = []string{TooLong}
 			}
 			s.vars.put(a.Name.Value, expand.Variable{Set: true, Kind: expand.Indexed, List: list})
-		case a.Value == nil:
-			s.set(a.Name.Value, "")
 		case a.Append:
 			s.set(a.Name.Value, variables{s, sim}.Get(a.Name.Value).String()+sim.word(s, a.Value))
 		default:

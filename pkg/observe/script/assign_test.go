@@ -1,0 +1,18 @@
+package script
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestOnlyAPlainAssignmentEmptiesAVariable(t *testing.T) {
+	for text, want := range map[string]string{
+		`A=1; A+=; run "$A"`: "run 1",
+		`A=1; A=; run "$A"`:  "run ",
+	} {
+		calls, _ := Simulate(Host{}, []string{"sh", "-c", text})
+		if got := strings.Join(calls[len(calls)-1].Words, " "); got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
