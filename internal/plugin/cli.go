@@ -1,7 +1,6 @@
 package plugin
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -124,15 +123,15 @@ func OptionalName(command *cobra.Command, args []string) error {
 	return OneName(command, args)
 }
 
-// lister lists the objects whose names the shell can complete.
-type lister func(context.Context, *Cluster, metav1.ListOptions) (runtime.Object, error)
+// completionTimeout is in seconds. It is short, because the user is still typing the command.
+var completionTimeout = new(int64(3))
 
 // CompleteNamespace lets the shell complete the flag --namespace.
 func (c *CLI) CompleteNamespace(command *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	list := func(ctx context.Context, cluster *Cluster, o metav1.ListOptions) (runtime.Object, error) {
-		return cluster.Client.CoreV1().Namespaces().List(ctx, o)
+	list := func(cluster *Cluster) (runtime.Object, error) {
+		return cluster.Client.CoreV1().Namespaces().List(command.Context(), metav1.ListOptions{TimeoutSeconds: completionTimeout})
 	}
-	return c.namesWithPrefix(command.Context(), prefix, list), cobra.ShellCompDirectiveNoFileComp
+	return c.namesWithPrefix(prefix, list), cobra.ShellCompDirectiveNoFileComp
 }
 
 // CompleteStatefulSet lets the shell complete the first argument with the name of a
@@ -142,34 +141,30 @@ func (c *CLI) CompleteStatefulSet(labelSelector string) cobra.CompletionFunc {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return c.namesWithPrefix(command.Context(), prefix, statefulSets(labelSelector)), cobra.ShellCompDirectiveNoFileComp
-	}
-}
-
-func statefulSets(labelSelector string) lister {
-	return func(ctx context.Context, cluster *Cluster, o metav1.ListOptions) (runtime.Object, error) {
-		o.LabelSelector = labelSelector
-		return cluster.Client.AppsV1().StatefulSets(cluster.Namespace).List(ctx, o)
+		list := func(cluster *Cluster) (runtime.Object, error) {
+			return cluster.StatefulSets(command.Context(), metav1.ListOptions{LabelSelector: labelSelector, TimeoutSeconds: completionTimeout})
+		}
+		return c.namesWithPrefix(prefix, list), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
 // namesWithPrefix returns the names of the listed objects that begin with the prefix. After an
 // error it returns none, because the user is still typing the command.
-func (c *CLI) namesWithPrefix(ctx context.Context, prefix string, list lister) []string {
+func (c *CLI) namesWithPrefix(prefix string, list func(*Cluster) (runtime.Object, error)) []string {
 	cluster, err := c.Connect()
 	if err != nil {
 		return nil
 	}
-	objects, err := list(ctx, cluster, metav1.ListOptions{TimeoutSeconds: new(int64(3))})
+	objects, err := list(cluster)
 	if err != nil {
 		return nil
 	}
-	var names []string
-	_ = meta.EachListItem(objects, func(object runtime.Object) error {
-		name := object.(metav1.Object).GetName()
-		if strings.HasPrefix(name, prefix) {
-			names = append(names, name)
-		}
+	return slices.DeleteFunc(namesIn(objects), func(name string) bool { return !strings.HasPrefix(name, prefix) })
+}
+
+func namesIn(list runtime.Object) (names []string) {
+	_ = meta.EachListItem(list, func(object runtime.Object) error {
+		names = append(names, object.(metav1.Object).GetName())
 		return nil
 	})
 	return names

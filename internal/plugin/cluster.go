@@ -103,6 +103,11 @@ func (c *Cluster) StatefulSet(ctx context.Context, name string) (*appsv1.Statefu
 	return set, WithRemedy(fmt.Sprintf("get statefulset %s/%s", c.Namespace, name), err)
 }
 
+func (c *Cluster) StatefulSets(ctx context.Context, only metav1.ListOptions) (*appsv1.StatefulSetList, error) {
+	list, err := c.Client.AppsV1().StatefulSets(c.Namespace).List(ctx, only)
+	return list, WithRemedy("list statefulsets in "+NamespaceText(c.Namespace), err)
+}
+
 var errUnmanaged = errors.New("not managed by etcdroll")
 
 // ManagedStatefulSet returns errUnmanaged, with the command that helps, if the StatefulSet does
@@ -123,7 +128,11 @@ func (c *CLI) ConnectTo(ctx context.Context, name string) (*Cluster, *appsv1.Sta
 		return nil, nil, err
 	}
 	if name == "" {
-		names := c.namesWithPrefix(ctx, "", statefulSets(events.ManagedSelector))
+		managed, err := cluster.StatefulSets(ctx, metav1.ListOptions{LabelSelector: events.ManagedSelector})
+		if err != nil {
+			return nil, nil, fmt.Errorf("no StatefulSet is named, and the search for one has failed: %w", err)
+		}
+		names := namesIn(managed)
 		if len(names) != 1 {
 			return nil, nil, fmt.Errorf("name a StatefulSet: this command finds %d managed ones in namespace %s %v", len(names), cluster.Namespace, names)
 		}

@@ -32,9 +32,9 @@ func TestAnErrorIsOneHelpfulLine(t *testing.T) {
 		{[]string{"statsu"}, plugin.ExitError},
 		{[]string{"status", "--otput=json"}, plugin.ExitError},
 		{[]string{"status", "-o", "xml"}, plugin.ExitError},
-		{[]string{"plan"}, plugin.ExitError},
+		{[]string{"plan", "--server=http://127.0.0.1:1"}, plugin.ExitError},
 		{[]string{"plan", "etcd", "--via=vpn"}, plugin.ExitError},
-		{[]string{"wait"}, plugin.ExitCannotWait},
+		{[]string{"wait", "--server=http://127.0.0.1:1"}, plugin.ExitCannotWait},
 		{[]string{"wait", "etcd", "--timeout=soon"}, plugin.ExitCannotWait},
 		{[]string{"adopt", "etcd", "--dry-run=maybe"}, plugin.ExitError},
 		{[]string{"status", "--server=http://127.0.0.1:1"}, plugin.ExitError},
@@ -44,6 +44,14 @@ func TestAnErrorIsOneHelpfulLine(t *testing.T) {
 		code, text := runMain(t, c.args...)
 		if code != c.code || !strings.HasPrefix(text, "error: ") || strings.Count(text, "\n") != 1 || !golden.Matches(t, strings.Join(c.args, " "), text) {
 			t.Errorf("%v: exit code %d, want %d: %s", c.args, code, c.code, text)
+		}
+	}
+}
+
+func TestWithoutANameAnEmptyNamespaceIsAnError(t *testing.T) {
+	for command, want := range map[string]int{"plan": plugin.ExitError, "wait": plugin.ExitCannotWait} {
+		if code, text := newTestCluster().run(t, command); code != want || !golden.Matches(t, command, text) {
+			t.Errorf("%s: exit code %d, want %d: %s", command, code, want, text)
 		}
 	}
 }
