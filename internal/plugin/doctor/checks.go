@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/ownership"
@@ -20,94 +22,94 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// judgeInstallation returns the result of each check, in the order in which a person solves
+// runChecks returns the result of each check, in the order in which a person solves
 // the problems. So it names missing parts before pods that do not start without them.
-func judgeInstallation(facts doctorFacts) []check.Finding {
-	type row struct {
-		name  string
-		ok    string // printed if the check finds nothing
-		when  bool
-		check func(doctorFacts) []check.Finding
+func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err error) {
+	report := func(name string, found []check.Finding, ifNone string) {
+		if len(found) == 0 && ifNone != "" {
+			found = []check.Finding{{Severity: check.Passed, Code: "Passed", What: ifNone}}
+		}
+		for _, finding := range found {
+			finding.Check = cmp.Or(finding.Check, name)
+			list = append(list, finding)
+		}
 	}
-	const always = true
-	installed := facts.installed()
+	in := e.installation
+	installed := in.Found == guard.Yes || in.ForOthers
+	report("Installed", e.checkInstalled(), "both programs of etcdroll, the trigger and the function, are installed in namespace "+in.Namespace)
 	// The RoleBinding names the ServiceAccounts, but the user may not look into their namespace.
-	outOfSight := facts.installation.Found == guard.Unknown && facts.installation.Namespace != facts.namespace
-	mayBeInstalled := facts.installation.Found != guard.No
-	usesFlux := slices.ContainsFunc(facts.sets, func(set appsv1.StatefulSet) bool { return isManagedUnderFlux(&set) })
-	pods := "the pods of both are available, and none runs an old version"
-	if facts.installation.Knative != nil {
-		pods = "the pods of the trigger are available and up to date, and the Knative Service is Ready, which needs no pod"
+	if in.Found == guard.Unknown && in.Namespace != e.Namespace {
+		report("Accounts", e.checkRights(), "the trigger and the function have their permissions in namespace "+e.Namespace)
 	}
-	var list []check.Finding
-	for _, c := range []row{
-		{"Installed", "both programs of etcdroll, the trigger and the function, are installed in namespace " + facts.installation.Namespace, always, checkInstalled},
-		{"Accounts", "both have their ServiceAccount and their permissions", installed, checkAccounts},
-		{"Accounts", "the trigger and the function have their permissions in namespace " + facts.namespace, outOfSight, checkRights},
-		{"Versions", "both run version " + facts.version(install.TriggerName), installed, checkVersions},
-		{"Sink", "the trigger sends its events to the function", installed, checkSink},
-		{"Pods", pods, installed, checkPods},
-		{"Lease", "the trigger watches the StatefulSets", installed && facts.installation.Settings.ElectsLeader(), checkLease},
-		{"Served", "each StatefulSet with the label " + events.LabelManaged + " has an installation of etcdroll", always, checkServed},
-		{"Forgotten", "no StatefulSet is locked without reason", always, checkForgotten},
-		{"Evictions", "the API server asks the trigger before it evicts a pod", facts.mayReviewEvictions(), checkEvictions},
-		{"Drains", "", len(checkDrains(facts)) > 0, checkDrains},
-		{"Flux", "Flux leaves the labels and annotations of etcdroll alone", usesFlux, checkFlux},
-		{"Jobs", "", len(facts.mistakes) > 0, func(f doctorFacts) []check.Finding { return f.mistakes }},
-		{"Repair", "etcdroll may give a new template to a broken member", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.repairNotes }},
-		{"Lock", "an admission policy protects the lock", mayBeInstalled, func(f doctorFacts) []check.Finding { return f.lockNotes }},
-		{"Off", "", len(facts.offNotes) > 0, func(f doctorFacts) []check.Finding { return f.offNotes }},
-	} {
-		if !c.when {
-			continue
+	if installed {
+		report("Accounts", e.checkAccounts(ctx), "both have their ServiceAccount and their permissions")
+		report("Versions", e.checkVersions(), "both run version "+e.version(install.TriggerName))
+		report("Sink", e.checkSink(ctx), "the trigger sends its events to the function")
+		pods := "the pods of both are available, and none runs an old version"
+		if in.Knative != nil {
+			pods = "the pods of the trigger are available and up to date, and the Knative Service is Ready, which needs no pod"
 		}
-		found := c.check(facts)
-		if len(found) == 0 {
-			found = []check.Finding{{Severity: check.Passed, Code: "Passed", What: c.ok}}
-		}
-		for _, f := range found {
-			f.Check = cmp.Or(f.Check, c.name)
-			list = append(list, f)
-		}
+		report("Pods", e.checkPods(), pods)
 	}
-	return list
+	if installed && in.Settings.ElectsLeader() {
+		report("Lease", e.checkLease(ctx), "the trigger watches the StatefulSets")
+	}
+	report("Served", e.checkServed(), "each StatefulSet with the label "+events.LabelManaged+" has an installation of etcdroll")
+	report("Forgotten", e.checkForgotten(), "no StatefulSet is locked without reason")
+	// The dry run needs only permissions in the namespace of the StatefulSets, so the user need not see the trigger.
+	if in.Found == guard.Unknown || installed && in.Settings.ReviewsEvictions() {
+		report("Evictions", e.checkEvictions(ctx), "the API server asks the trigger before it evicts a pod")
+	}
+	report("Drains", e.checkDrains(), "")
+	if slices.ContainsFunc(e.managed, func(set *appsv1.StatefulSet) bool { return plugin.IsAppliedByFlux(set) }) {
+		report("Flux", e.checkFlux(), "Flux leaves the labels and annotations of etcdroll alone")
+	}
+	for _, set := range e.managed {
+		report("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
+	}
+	if in.Found != guard.No {
+		report("Repair", in.RepairNotes(ctx, e.Cluster), "etcdroll may give a new template to a broken member")
+		report("Lock", in.LockNotes(ctx, e.Cluster), "an admission policy protects the lock")
+		report("Off", in.OffNotes(ctx, e.Cluster), "")
+	}
+	return list, e.err
 }
 
 // kubectl returns a kubectl command for the namespace of the installation.
-func (f doctorFacts) kubectl(format string, args ...any) string {
-	return f.flags.Kubectl(f.installation.Namespace, format, args...)
+func (e *examination) kubectl(format string, args ...any) string {
+	return e.Flags.Kubectl(e.installation.Namespace, format, args...)
 }
 
-func (f doctorFacts) triggerLog() string {
-	return f.kubectl("logs deployment/%s --tail=20", install.TriggerName)
+func (e *examination) triggerLog() string {
+	return e.kubectl("logs deployment/%s --tail=20", install.TriggerName)
 }
 
 // noRight returns the finding of a check that failed because the user lacks a right. The text says
 // what the user may not do.
-func (f doctorFacts) noRight(to string) check.Finding {
-	return check.Finding{Severity: check.Unknown, Code: "NotChecked", What: "you have no permission to " + to, Remedy: "ask an administrator to run: " + f.flags.DoctorCommand(f.namespace)}
+func (e *examination) noRight(to string) check.Finding {
+	return check.Finding{Severity: check.Unknown, Code: "NotChecked", What: "you have no permission to " + to, Remedy: "ask an administrator to run: " + e.Flags.DoctorCommand(e.Namespace)}
 }
 
 // checkInstalled reports which part of etcdroll is missing.
-func checkInstalled(facts doctorFacts) []check.Finding {
-	in := facts.installation
+func (e *examination) checkInstalled() []check.Finding {
+	in := e.installation
 	_, seesFunction := in.Pods[install.FunctionName]
 	switch {
 	case in.Found == guard.Unknown:
-		return []check.Finding{facts.noRight("see whether etcdroll runs in namespace " + in.Namespace)}
+		return []check.Finding{e.noRight("see whether etcdroll runs in namespace " + in.Namespace)}
 	case in.ForOthers: // checkServed reports the StatefulSets for which this is a problem
 		return []check.Finding{{Severity: check.Note, Code: "ManagesOtherNamespaces",
 			What:   "etcdroll runs in namespace " + in.Namespace + ", but manages only other namespaces",
 			Remedy: "to check one of them, add -n NAMESPACE"}}
 	case in.Found == guard.No:
-		found := in.NotInstalled(facts.flags, facts.namespace)
+		found := in.NotInstalled(e.Flags, e.Namespace)
 		found.What += " (" + in.Missing + ")"
 		if !in.HasObjects() {
 			found.Remedy += ". To check another namespace, add -n NAMESPACE"
 		}
 		return []check.Finding{found}
 	case !seesFunction:
-		found := facts.noRight("see whether the function is a Knative Service. It has no Deployment")
+		found := e.noRight("see whether the function is a Knative Service. It has no Deployment")
 		found.Code = "NoFunctionDeployment"
 		return []check.Finding{found}
 	}
@@ -116,43 +118,44 @@ func checkInstalled(facts doctorFacts) []check.Finding {
 
 // checkPods reports Deployments whose pods are not all available and of the new version.
 // Kubernetes keeps a pod of the old version if the new one does not start.
-func checkPods(facts doctorFacts) []check.Finding {
-	list := facts.installation.NotRunning(facts.flags)
-	for _, name := range facts.installation.Updating {
+func (e *examination) checkPods() []check.Finding {
+	list := e.installation.NotRunning(e.Flags)
+	for _, name := range e.installation.Updating {
 		list = append(list, check.Finding{Severity: check.Stop, Code: "Updating", What: "Deployment " + name + " has a pod that is of an old version or not available",
-			Remedy:   "wait for the pods with the command. If one does not start, run: " + facts.kubectl("describe pods -l app.kubernetes.io/name=%s", name),
-			Commands: []string{facts.kubectl("rollout status deployment/%s --timeout=5m", name)}})
+			Remedy:   "wait for the pods with the command. If one does not start, run: " + e.kubectl("describe pods -l app.kubernetes.io/name=%s", name),
+			Commands: []string{e.kubectl("rollout status deployment/%s --timeout=5m", name)}})
 	}
 	return list
 }
 
 // checkAccounts reports ServiceAccounts of etcdroll that are missing or lack a right.
-func checkAccounts(facts doctorFacts) []check.Finding {
+func (e *examination) checkAccounts(ctx context.Context) []check.Finding {
 	var list []check.Finding
 	for _, name := range []string{install.TriggerName, install.FunctionName} {
-		switch facts.accountExists[name] {
+		_, err := e.Client.CoreV1().ServiceAccounts(e.installation.Namespace).Get(ctx, name, metav1.GetOptions{})
+		switch e.exists(err) {
 		case guard.No:
-			list = append(list, facts.accountMissing(name))
+			list = append(list, e.accountMissing(name))
 		case guard.Unknown:
-			list = append(list, facts.noRight("see ServiceAccount "+name))
+			list = append(list, e.noRight("see ServiceAccount "+name))
 		}
 	}
-	if facts.installation.ForOthers { // it needs no rights here
+	if e.installation.ForOthers { // it needs no rights here
 		return list
 	}
-	return append(list, checkRights(facts)...)
+	return append(list, e.checkRights()...)
 }
 
 // accountMissing also advises new pods, because the tokens of the running ones belong to the deleted ServiceAccount.
-func (f doctorFacts) accountMissing(name string) check.Finding {
-	restart := f.kubectl("rollout restart deployment/%s", name)
-	if name == install.FunctionName && f.installation.Knative != nil {
-		restart = f.kubectl("delete pods -l serving.knative.dev/service=%s", name)
+func (e *examination) accountMissing(name string) check.Finding {
+	restart := e.kubectl("rollout restart deployment/%s", name)
+	if name == install.FunctionName && e.installation.Knative != nil {
+		restart = e.kubectl("delete pods -l serving.knative.dev/service=%s", name)
 	}
 	found := check.Finding{Severity: check.Stop, Code: "AccountMissing", What: "ServiceAccount " + name + " is missing, so its pods have no access to the API server",
-		Remedy: "create it with the command", Commands: []string{f.kubectl("create serviceaccount %s", name)}}
-	if !f.installation.ByHand() {
-		found = f.installation.Restore(f.flags, found)
+		Remedy: "create it with the command", Commands: []string{e.kubectl("create serviceaccount %s", name)}}
+	if !e.installation.ByHand() {
+		found = e.installation.Restore(e.Flags, found)
 	}
 	if len(found.Commands) == 0 {
 		found.Remedy += ". Then start new pods: " + restart
@@ -163,24 +166,24 @@ func (f doctorFacts) accountMissing(name string) check.Finding {
 }
 
 // checkRights needs no permission in the namespace of the installation.
-func checkRights(facts doctorFacts) (list []check.Finding) {
+func (e *examination) checkRights() (list []check.Finding) {
 	rights := map[guard.Answer][]string{}
-	for _, r := range facts.installation.Rights {
+	for _, r := range e.installation.Rights {
 		rights[r.Allowed] = append(rights[r.Allowed], fmt.Sprintf("%s: %s %s", r.Account, r.Verb, r.Resource))
 	}
 	if len(rights[guard.No]) > 0 {
-		list = append(list, facts.installation.Restore(facts.flags, check.Finding{Severity: check.Stop, Code: "RightMissing",
-			What: fmt.Sprintf("permissions are missing in namespace %s (%s)", facts.namespace, strings.Join(rights[guard.No], ", "))}))
+		list = append(list, e.installation.Restore(e.Flags, check.Finding{Severity: check.Stop, Code: "RightMissing",
+			What: fmt.Sprintf("permissions are missing in namespace %s (%s)", e.Namespace, strings.Join(rights[guard.No], ", "))}))
 	}
 	if len(rights[guard.Unknown]) > 0 {
-		list = append(list, facts.noRight("check what the trigger and the function may do (create localsubjectaccessreviews)"))
+		list = append(list, e.noRight("check what the trigger and the function may do (create localsubjectaccessreviews)"))
 	}
 	return list
 }
 
 // version returns the tag of the program's image, or "" if the image does not name a version.
-func (f doctorFacts) version(program string) string {
-	for _, container := range f.installation.Pods[program].Containers {
+func (e *examination) version(program string) string {
+	for _, container := range e.installation.Pods[program].Containers {
 		image, _, _ := strings.Cut(container.Image, "@")    // without the digest
 		image = image[strings.LastIndexByte(image, '/')+1:] // without the registry, which may have a port
 		_, tag, _ := strings.Cut(image, ":")
@@ -193,14 +196,14 @@ func (f doctorFacts) version(program string) string {
 
 // checkVersions compares the tags of the images. Many installations have images without a
 // version in their tag, and work well, so a missing version is only a note.
-func checkVersions(facts doctorFacts) []check.Finding {
-	trigger, function := facts.version(install.TriggerName), facts.version(install.FunctionName)
+func (e *examination) checkVersions() []check.Finding {
+	trigger, function := e.version(install.TriggerName), e.version(install.FunctionName)
 	switch {
 	case trigger == "" || function == "":
 		return []check.Finding{{Severity: check.Note, Code: "VersionsNotChecked", What: "the versions of the trigger and the function were not compared, because the tags of their images do not show them"}}
 	case trigger != function:
 		return []check.Finding{{Severity: check.Stop, Code: "VersionsDiffer", What: fmt.Sprintf("the trigger runs version %s, and the function %s", trigger, function),
-			Remedy: "use one version for both: " + facts.installation.Change("set image.tag", "set newTag in your kustomization")}}
+			Remedy: "use one version for both: " + e.installation.Change("set image.tag", "set newTag in your kustomization")}}
 	}
 	return nil
 }
@@ -217,15 +220,16 @@ func isRenewed(lease coordinationv1.LeaseSpec, now time.Time) bool {
 
 // checkLease reports if no trigger works. Of several triggers, only the one that holds the Lease sends
 // events, and it renews the Lease as long as it runs.
-func checkLease(facts doctorFacts) []check.Finding {
-	switch {
-	case facts.leaseExists == guard.Unknown:
-		return []check.Finding{facts.noRight("see Lease " + install.TriggerName)}
-	case facts.leaseExists == guard.Yes && isRenewed(facts.lease.Spec, facts.now):
+func (e *examination) checkLease(ctx context.Context) []check.Finding {
+	lease, err := e.Client.CoordinationV1().Leases(e.installation.Namespace).Get(ctx, install.TriggerName, metav1.GetOptions{})
+	switch exists := e.exists(err); {
+	case exists == guard.Unknown:
+		return []check.Finding{e.noRight("see Lease " + install.TriggerName)}
+	case exists == guard.Yes && isRenewed(lease.Spec, e.Clock()):
 		return nil
 	}
 	return []check.Finding{{Severity: check.Stop, Code: "NoLeaseHolder", What: "no trigger watches the StatefulSets, so no rollout begins. The Lease " + install.TriggerName + " has no holder",
-		Remedy: "look for the reason in the log of the trigger, and run: " + facts.triggerLog()}}
+		Remedy: "look for the reason in the log of the trigger, and run: " + e.triggerLog()}}
 }
 
 // wasManaged reports whether etcdroll has ever written to the StatefulSet. If not, the lock is its owner's, and
@@ -236,14 +240,10 @@ func wasManaged(set *appsv1.StatefulSet) bool {
 
 // checkServed reports StatefulSets that have the label of etcdroll, although no installation manages
 // them.
-func checkServed(facts doctorFacts) []check.Finding {
+func (e *examination) checkServed() []check.Finding {
 	var list []check.Finding
-	for i := range facts.sets {
-		set := &facts.sets[i]
-		if !events.IsManaged(set.Labels) {
-			continue
-		}
-		name, in := set.Namespace+"/"+set.Name, facts.installations[set.Namespace]
+	for _, set := range e.managed {
+		name, in := set.Namespace+"/"+set.Name, e.installations[set.Namespace]
 		watched := in.Settings.Watches(set.Namespace)
 		found := check.Finding{Severity: check.Stop, Code: "NamespaceNotServed",
 			What: "changes of the template of " + name + " do not reach its pods, because etcdroll is not installed for its namespace"}
@@ -253,14 +253,14 @@ func checkServed(facts doctorFacts) []check.Finding {
 		case in.Found != guard.Unknown && watched == guard.No:
 			found.Remedy = in.AddNamespace(set.Namespace)
 		case in.Found != guard.No:
-			found = facts.noRight("see whether etcdroll is installed for " + name)
-		case set.Namespace == facts.namespace: // checkInstalled has the remedy
+			found = e.noRight("see whether etcdroll is installed for " + name)
+		case set.Namespace == e.Namespace: // checkInstalled has the remedy
 			found = check.Finding{Severity: check.Stop, Code: "NotInstalled", What: name + " waits for this installation", Remedy: "install etcdroll as shown above"}
 		case wasManaged(set) && !in.HasObjects(): // etcdroll was uninstalled
 			found.Remedy = "let Kubernetes update the StatefulSet by itself, with the command. Or install etcdroll for the namespace: " + install.SeveralNamespaces
-			found.Commands = []string{facts.flags.PluginCommand("remove", set.Namespace, set.Name)}
+			found.Commands = []string{e.Flags.PluginCommand("remove", set.Namespace, set.Name)}
 		default:
-			found.Remedy = "to see how to install or repair it, run: " + facts.flags.DoctorCommand(set.Namespace)
+			found.Remedy = "to see how to install or repair it, run: " + e.Flags.DoctorCommand(set.Namespace)
 		}
 		list = append(list, found)
 	}
@@ -269,18 +269,17 @@ func checkServed(facts doctorFacts) []check.Finding {
 
 // checkForgotten reports StatefulSets that are locked without the label of etcdroll: the partition prevents
 // Kubernetes from replacing any pod. It also reports those that have lost both.
-func checkForgotten(facts doctorFacts) []check.Finding {
+func (e *examination) checkForgotten() []check.Finding {
 	var list []check.Finding
-	for i := range facts.sets {
-		set := &facts.sets[i]
+	for _, set := range e.sets {
 		s := plugin.ReadSet(set)
 		runsEtcd := slices.ContainsFunc(set.Spec.Template.Spec.Containers, func(c corev1.Container) bool { return strings.Contains(c.Image, "etcd") })
 		forEtcdroll := plugin.IsMarked(set) || runsEtcd // a StatefulSet of another program may have a partition for its own reasons
-		adopt := facts.flags.PluginCommand("adopt", s.Namespace, s.Name)
+		adopt := e.Flags.PluginCommand("adopt", s.Namespace, s.Name)
 		if ownership.LostLabel(set) && !s.LockedByPartition() {
 			list = append(list, check.Finding{Severity: check.Warn, Code: "LabelLost", Commands: []string{adopt},
 				What:   fmt.Sprintf("%s/%s has lost the label %s, so Kubernetes replaces its pods without the gates", s.Namespace, s.Name, events.LabelManaged),
-				Remedy: "if you want that, run: " + facts.flags.PluginCommand("remove", s.Namespace, s.Name) + ". Otherwise put the label into the manifest, and run the command"})
+				Remedy: "if you want that, run: " + e.Flags.PluginCommand("remove", s.Namespace, s.Name) + ". Otherwise put the label into the manifest, and run the command"})
 		}
 		if !s.LockedByPartition() || !forEtcdroll || s.Managed {
 			continue
@@ -291,24 +290,19 @@ func checkForgotten(facts doctorFacts) []check.Finding {
 			Commands: []string{adopt}}
 		if wasManaged(set) {
 			found.Remedy = "if it has lost its label by mistake, run: " + adopt + ". Otherwise let Kubernetes update it by itself, with the command"
-			found.Commands = []string{facts.flags.PluginCommand("remove", s.Namespace, s.Name)}
+			found.Commands = []string{e.Flags.PluginCommand("remove", s.Namespace, s.Name)}
 		}
 		list = append(list, found)
 	}
 	return list
 }
 
-func isManagedUnderFlux(set *appsv1.StatefulSet) bool {
-	return events.IsManaged(set.Labels) && plugin.IsAppliedByFlux(set)
-}
-
 // checkFlux reports labels and annotations of etcdroll that Flux removes with its next apply.
-func checkFlux(facts doctorFacts) []check.Finding {
+func (e *examination) checkFlux() []check.Finding {
 	var list []check.Finding
-	for i := range facts.sets {
-		set := &facts.sets[i]
+	for _, set := range e.managed {
 		keys := plugin.KeysThatFluxRemoves(set)
-		if len(keys) == 0 || !isManagedUnderFlux(set) {
+		if len(keys) == 0 || !plugin.IsAppliedByFlux(set) {
 			continue
 		}
 		verb := "adopt"
@@ -319,7 +313,7 @@ func checkFlux(facts doctorFacts) []check.Finding {
 			What: fmt.Sprintf("Flux removes %s from %s/%s unless Git has them, because the name of their field manager begins with \"kubectl\"",
 				strings.Join(keys, ", "), set.Namespace, set.Name),
 			Remedy:   "move them to the field manager " + plugin.FieldManager + " with the command",
-			Commands: []string{facts.flags.PluginCommand(verb, set.Namespace, set.Name)}})
+			Commands: []string{e.Flags.PluginCommand(verb, set.Namespace, set.Name)}})
 	}
 	return list
 }

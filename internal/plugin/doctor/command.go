@@ -12,13 +12,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 )
 
-type doctorOptions struct {
-	*plugin.CLI
-	allNamespaces bool
-}
-
 func Command(c *plugin.CLI) *cobra.Command {
-	o := doctorOptions{CLI: c}
+	allNamespaces := false
 	command := &cobra.Command{
 		Use: "doctor", Short: "Check the installation of etcdroll, for example if no rollout begins",
 		Long: `Checks the installation of etcdroll for a namespace, and prints how to repair what is missing.
@@ -33,25 +28,29 @@ Exit codes:
   2  there is a problem, or the result of a check is unknown`,
 		Example: "  kubectl etcdroll doctor -n prod",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
+		RunE: func(command *cobra.Command, _ []string) error { return run(command.Context(), c, allNamespaces) },
 	}
-	command.Flags().BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "look for such StatefulSets in all namespaces")
+	command.Flags().BoolVarP(&allNamespaces, "all-namespaces", "A", false, "look for such StatefulSets in all namespaces")
 	c.AddOutputFlag(command, "json", "yaml")
 	return command
 }
 
 // run prints the result of each check. It returns an error if not every check is ok.
-func (o doctorOptions) run(ctx context.Context) error {
-	cluster, err := o.Connect()
+func run(ctx context.Context, c *plugin.CLI, allNamespaces bool) error {
+	cluster, err := c.Connect()
 	if err != nil {
 		return err
 	}
-	facts, err := gatherDoctorFacts(ctx, cluster, o.allNamespaces)
+	e, err := newExamination(ctx, cluster, allNamespaces)
 	if err != nil {
 		return err
 	}
-	report := newDoctorReport(facts)
-	if err := o.Print(report, report.lines(o.Style())); err != nil || report.OK {
+	report := doctorReport{Namespace: e.Namespace, RunsIn: e.installation.Namespace}
+	if report.Checks, err = e.runChecks(ctx); err != nil {
+		return err
+	}
+	report.OK = !slices.ContainsFunc(report.Checks, func(f check.Finding) bool { return f.Severity == check.Stop || f.Severity == check.Unknown })
+	if err := c.Print(report, report.lines(c.Style())); err != nil || report.OK {
 		return err
 	}
 	return plugin.Fail(plugin.ExitStop, "not every check for namespace %s is ok. Do what the output says", report.Namespace)
@@ -63,12 +62,6 @@ type doctorReport struct {
 	RunsIn    string          `json:"runsIn"` // the namespace of the trigger and the function
 	OK        bool            `json:"ok"`
 	Checks    []check.Finding `json:"checks"`
-}
-
-func newDoctorReport(facts doctorFacts) doctorReport {
-	r := doctorReport{Namespace: facts.namespace, RunsIn: facts.installation.Namespace, Checks: judgeInstallation(facts)}
-	r.OK = !slices.ContainsFunc(r.Checks, func(f check.Finding) bool { return f.Severity == check.Stop || f.Severity == check.Unknown })
-	return r
 }
 
 // lines returns the report as text for a terminal.

@@ -1,0 +1,84 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// examination has what several checks need. Each check reads the rest by itself.
+type examination struct {
+	*plugin.Cluster
+	installation  *install.Installation
+	sets, managed []*appsv1.StatefulSet
+	installations map[string]*install.Installation // by namespace of the managed StatefulSets
+	err           error                            // of the first request that has failed; no finding counts then
+}
+
+// exists converts the error of a GET request into the answer whether the object exists. The answer is
+// Unknown if the user has no right to read the object.
+func (e *examination) exists(err error) guard.Answer {
+	switch {
+	case err == nil:
+		return guard.Yes
+	case apierrors.IsNotFound(err):
+		return guard.No
+	case !apierrors.IsForbidden(err):
+		e.err = cmp.Or(e.err, plugin.WithRemedy("check the installation", err))
+	}
+	return guard.Unknown
+}
+
+// neededByEveryStatefulSet lists the rights that the trigger and the function need in each namespace
+// that they manage. The folder config/rbac/sets grants them.
+func neededByEveryStatefulSet() []install.Right {
+	return []install.Right{
+		{Account: install.TriggerName, Verb: "list", Group: "apps", Resource: "statefulsets"},
+		{Account: install.TriggerName, Verb: "watch", Group: "apps", Resource: "statefulsets"},
+		{Account: install.TriggerName, Verb: "list", Resource: "pods"},
+		{Account: install.TriggerName, Verb: "watch", Resource: "pods"},
+		{Account: install.FunctionName, Verb: "get", Group: "apps", Resource: "statefulsets"},
+		{Account: install.FunctionName, Verb: "patch", Group: "apps", Resource: "statefulsets"},
+		{Account: install.FunctionName, Verb: "get", Resource: "pods"},
+		{Account: install.FunctionName, Verb: "get", Resource: "configmaps"},
+		{Account: install.FunctionName, Verb: "list", Group: "policy", Resource: "poddisruptionbudgets"},
+		{Account: install.FunctionName, Verb: "create", Group: "events.k8s.io", Resource: "events"},
+	}
+}
+
+// newExamination reads the installation that manages c.Namespace, and the StatefulSets of this namespace or of all.
+func newExamination(ctx context.Context, c *plugin.Cluster, allNamespaces bool) (*examination, error) {
+	in, err := install.Find(ctx, c, neededByEveryStatefulSet())
+	if err != nil {
+		return nil, err
+	}
+	e := &examination{Cluster: c, installation: in, installations: map[string]*install.Installation{c.Namespace: in}}
+	if allNamespaces {
+		c = c.In(metav1.NamespaceAll)
+	}
+	list, err := c.StatefulSets(ctx, metav1.ListOptions{})
+	if err != nil {
+		return nil, err
+	}
+	for _, set := range list.Items {
+		e.sets = append(e.sets, &set)
+		if !events.IsManaged(set.Labels) {
+			continue
+		}
+		e.managed = append(e.managed, &set)
+		if e.installations[set.Namespace] == nil {
+			if e.installations[set.Namespace], err = install.Find(ctx, c.In(set.Namespace), nil); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return e, nil
+}
