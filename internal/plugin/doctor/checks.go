@@ -104,7 +104,7 @@ func (e *examination) checkInstalled() []check.Finding {
 	case in.Found == guard.No:
 		found := in.NotInstalled(e.Flags, e.Namespace)
 		found.What += " (" + in.Missing + ")"
-		if !in.HasObjects() {
+		if !in.HasObjects {
 			found.Remedy += ". To check another namespace, add -n NAMESPACE"
 		}
 		return []check.Finding{found}
@@ -256,7 +256,7 @@ func (e *examination) checkServed() []check.Finding {
 			found = e.noRight("see whether etcdroll is installed for " + name)
 		case set.Namespace == e.Namespace: // checkInstalled has the remedy
 			found = check.Finding{Severity: check.Stop, Code: "NotInstalled", What: name + " waits for this installation", Remedy: "install etcdroll as shown above"}
-		case wasManaged(set) && !in.HasObjects(): // etcdroll was uninstalled
+		case wasManaged(set) && !in.HasObjects: // etcdroll was uninstalled
 			found.Remedy = "let Kubernetes update the StatefulSet by itself, with the command. Or install etcdroll for the namespace: " + install.SeveralNamespaces
 			found.Commands = []string{e.Flags.PluginCommand("remove", set.Namespace, set.Name)}
 		default:

@@ -24,7 +24,7 @@ func (in *Installation) NotInstalled(flags plugin.ClusterFlags, namespace string
 	switch {
 	case in.Settings.Watches(namespace) == guard.No:
 		found.Remedy = in.AddNamespace(namespace)
-	case in.hasObjects:
+	case in.HasObjects:
 		found = in.Restore(flags, found)
 		found.Unproven = len(found.Commands) > 0 // the pods must still start
 	case in.hasHiddenObjects:

@@ -26,9 +26,10 @@ const (
 
 // Installation describes the trigger and the function that manage a namespace.
 type Installation struct {
-	Namespace string       // in which they run
-	Found     guard.Answer // Unknown if the user has no right to look for them
-	Missing   string       // the first part that does not exist; or ""
+	Namespace  string       // in which they run
+	Found      guard.Answer // Unknown if the user has no right to look for them
+	Missing    string       // the first part that does not exist; or ""
+	HasObjects bool         // at least one object of an installation exists
 	// ForOthers says that a whole installation runs in the namespace, but manages only other ones. Found is then No.
 	ForOthers bool
 	Updating  []string                  // Deployments with an available pod, but not all pods are new and available
@@ -41,7 +42,6 @@ type Installation struct {
 	unavailable      []string // Deployments without an available pod
 	functionSettings Settings
 	installer        installer
-	hasObjects       bool // at least one object of an installation exists
 	hasHiddenObjects bool // the user may not look for all of them
 }
 

@@ -58,14 +58,11 @@ func installerOf(o metav1.Object) installer {
 
 // record notes that the object belongs to the installation.
 func (in *Installation) record(o metav1.Object) {
-	in.hasObjects = true
+	in.HasObjects = true
 	if found := installerOf(o); found.tool > in.installer.tool {
 		in.installer = found
 	}
 }
-
-// HasObjects reports whether at least one object of an installation exists.
-func (in *Installation) HasObjects() bool { return in.hasObjects }
 
 // ByHand reports whether kubectl may change the objects of the installation, because no other tool owns them.
 func (in *Installation) ByHand() bool { return in.installer.tool == byHand }

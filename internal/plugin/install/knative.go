@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -43,14 +44,12 @@ func GetKnative(ctx context.Context, c *plugin.Cluster, resource schema.GroupVer
 
 // WhyNotReady returns "" if the object is Ready. A Service stays Ready when it has scaled to zero.
 func (o *KnativeObject) WhyNotReady() string {
-	for _, c := range o.Status.Conditions {
-		switch {
-		case c.Type != "Ready" || o.Status.ObservedGeneration < o.Metadata.Generation:
-		case c.Status == metav1.ConditionTrue:
-			return ""
-		default:
-			return strings.Join(strings.Fields("Ready="+string(c.Status)+" "+c.Reason+" "+c.Message), " ")
-		}
+	ready := meta.FindStatusCondition(o.Status.Conditions, "Ready")
+	switch {
+	case ready == nil || o.Status.ObservedGeneration < o.Metadata.Generation:
+		return "Knative has not processed its latest change"
+	case ready.Status == metav1.ConditionTrue:
+		return ""
 	}
-	return "Knative has not processed its latest change"
+	return strings.Join(strings.Fields("Ready="+string(ready.Status)+" "+ready.Reason+" "+ready.Message), " ")
 }

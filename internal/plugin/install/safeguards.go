@@ -63,7 +63,7 @@ func (in *Installation) OffNotes(ctx context.Context, c *plugin.Cluster) []check
 
 // knowsAccount reports whether the function's ServiceAccount is known.
 func (in *Installation) knowsAccount() bool {
-	return in.Found == guard.Yes || in.Found == guard.Unknown && in.hasObjects
+	return in.Found == guard.Yes || in.Found == guard.Unknown && in.HasObjects
 }
 
 // RepairNotes says which repairs need a command of a person, because the function lacks a right.
@@ -115,53 +115,36 @@ func (in *Installation) LockNotes(ctx context.Context, c *plugin.Cluster) []chec
 }
 
 func hasLockPolicy(ctx context.Context, c *plugin.Cluster) guard.Answer {
-	mutating, mutatingErr := hasMutatingLock(ctx, c)
-	validating, validatingErr := hasValidatingLock(ctx, c)
-	// NotFound: the binding has no policy, or this version of Kubernetes has no such policies.
-	isUnknown := func(err error) bool { return err != nil && !apierrors.IsNotFound(err) }
-	switch {
-	case mutating || validating:
-		return guard.Yes
-	case isUnknown(mutatingErr) || isUnknown(validatingErr):
-		return guard.Unknown
+	ifNoneIsFound := guard.No
+	exists := func(_ any, err error) bool {
+		// NotFound: the binding has no policy, or this version of Kubernetes has no such policies.
+		if err != nil && !apierrors.IsNotFound(err) {
+			ifNoneIsFound = guard.Unknown
+		}
+		return err == nil
 	}
-	return guard.No
+	api := c.Client.AdmissionregistrationV1()
+	if bindings, err := api.MutatingAdmissionPolicyBindings().List(ctx, ofEtcdroll); exists(bindings, err) {
+		for _, b := range bindings.Items {
+			locks := isLockFor(ctx, c, b.Name, b.Spec.MatchResources)
+			if locks && exists(api.MutatingAdmissionPolicies().Get(ctx, b.Spec.PolicyName, metav1.GetOptions{})) {
+				return guard.Yes
+			}
+		}
+	}
+	if bindings, err := api.ValidatingAdmissionPolicyBindings().List(ctx, ofEtcdroll); exists(bindings, err) {
+		for _, b := range bindings.Items {
+			locks := slices.Contains(b.Spec.ValidationActions, admissionv1.Deny) && isLockFor(ctx, c, b.Name, b.Spec.MatchResources)
+			if locks && exists(api.ValidatingAdmissionPolicies().Get(ctx, b.Spec.PolicyName, metav1.GetOptions{})) {
+				return guard.Yes
+			}
+		}
+	}
+	return ifNoneIsFound
 }
 
 // ofEtcdroll leaves out the lock policy of earlier versions, which has no label, and lets an unlocked create pass.
 var ofEtcdroll = metav1.ListOptions{LabelSelector: "app.kubernetes.io/part-of=etcdroll"}
-
-func hasMutatingLock(ctx context.Context, c *plugin.Cluster) (bool, error) {
-	api := c.Client.AdmissionregistrationV1()
-	bindings, err := api.MutatingAdmissionPolicyBindings().List(ctx, ofEtcdroll)
-	if err != nil {
-		return false, err
-	}
-	for _, b := range bindings.Items {
-		if isLockFor(ctx, c, b.Name, b.Spec.MatchResources) {
-			if _, err = api.MutatingAdmissionPolicies().Get(ctx, b.Spec.PolicyName, metav1.GetOptions{}); err == nil {
-				return true, nil
-			}
-		}
-	}
-	return false, err
-}
-
-func hasValidatingLock(ctx context.Context, c *plugin.Cluster) (bool, error) {
-	api := c.Client.AdmissionregistrationV1()
-	bindings, err := api.ValidatingAdmissionPolicyBindings().List(ctx, ofEtcdroll)
-	if err != nil {
-		return false, err
-	}
-	for _, b := range bindings.Items {
-		if slices.Contains(b.Spec.ValidationActions, admissionv1.Deny) && isLockFor(ctx, c, b.Name, b.Spec.MatchResources) {
-			if _, err = api.ValidatingAdmissionPolicies().Get(ctx, b.Spec.PolicyName, metav1.GetOptions{}); err == nil {
-				return true, nil
-			}
-		}
-	}
-	return false, err
-}
 
 // isLockFor reports whether the binding is that of a lock policy, and selects the namespace.
 func isLockFor(ctx context.Context, c *plugin.Cluster, binding string, match *admissionv1.MatchResources) bool {
