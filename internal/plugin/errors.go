@@ -29,8 +29,13 @@ type Failure struct {
 	error
 }
 
-// WithCode gives an error its own exit code.
-func WithCode(code int, err error) error { return &Failure{code, err} }
+// Problems joins errors, which ErrorText then prints as a list, and gives them an exit code. It returns nil for none.
+func Problems(code int, errs []error) error {
+	if len(errs) == 0 {
+		return nil
+	}
+	return &Failure{code, multierror.Append(nil, errs...)}
+}
 
 // Fail returns an error with which the program ends with this exit code.
 func Fail(code int, format string, args ...any) error {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/hashicorp/go-multierror"
-
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -68,24 +66,21 @@ func newReport(facts adoptFacts) adoptReport {
 
 // notReadyError lists why the StatefulSets are not ready. It returns nil if all are.
 func notReadyError(reports ...adoptReport) error {
-	code, reasons := plugin.ExitCommands, &multierror.Error{}
+	code, reasons := plugin.ExitCommands, []error{}
 	for _, r := range reports {
 		switch r.Answer {
 		case readyAfterCommands, unknownUntilCommands:
-			reasons = multierror.Append(reasons, fmt.Errorf("%s/%s is not ready yet. Run the printed commands in their order", r.Namespace, r.Name))
+			reasons = append(reasons, fmt.Errorf("%s/%s is not ready yet. Run the printed commands in their order", r.Namespace, r.Name))
 		case notPossible:
 			code = plugin.ExitStop
 			for _, f := range r.Findings {
 				if f.NeedsPerson() {
-					reasons = multierror.Append(reasons, fmt.Errorf("etcdroll cannot manage %s/%s: %s", r.Namespace, r.Name, f.What))
+					reasons = append(reasons, fmt.Errorf("etcdroll cannot manage %s/%s: %s", r.Namespace, r.Name, f.What))
 				}
 			}
 		}
 	}
-	if reasons.Len() == 0 {
-		return nil
-	}
-	return plugin.WithCode(code, reasons)
+	return plugin.Problems(code, reasons)
 }
 
 // derivedSettings are the settings for the connection to etcd that etcdroll found in the StatefulSet,

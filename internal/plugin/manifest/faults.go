@@ -1,7 +1,6 @@
 package manifest
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -27,8 +26,6 @@ type entry struct {
 
 // ambiguous is the fault of a manifest that says two things. It can be read, but a person must choose.
 type ambiguous struct{ error }
-
-func isAmbiguous(err error) bool { return errors.As(err, new(ambiguous)) }
 
 // fail records the first fault.
 func (e *entry) fail(err error) {

@@ -2,10 +2,10 @@ package manifest
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 
-	"github.com/hashicorp/go-multierror"
 	"github.com/spf13/cobra"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -61,16 +61,15 @@ const maxListed = 20
 
 // Refusal joins errors of this package, and gives them their exit code. It returns nil if all are nil.
 func Refusal(errs ...error) error {
-	var list *multierror.Error
-	allAmbiguous := true
+	code := plugin.ExitStop
+	var listed []error
 	for _, err := range errs {
-		if err != nil && (list == nil || list.Len() < maxListed) {
-			list = multierror.Append(list, fmt.Errorf("-f: %w", err))
-			allAmbiguous = allAmbiguous && isAmbiguous(err)
+		if err != nil && len(listed) < maxListed {
+			listed = append(listed, fmt.Errorf("-f: %w", err))
+			if !errors.As(err, new(ambiguous)) {
+				code = plugin.ExitError
+			}
 		}
 	}
-	if list != nil && allAmbiguous {
-		return plugin.WithCode(plugin.ExitStop, list)
-	}
-	return list.ErrorOrNil()
+	return plugin.Problems(code, listed)
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/go-multierror"
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -78,13 +77,13 @@ func (o *removeOptions) run(ctx context.Context, names []string) error {
 		return err
 	}
 	code := plugin.ExitStop
-	problems := &multierror.Error{}
+	var problems []error
 	for _, target := range targets {
 		err := o.giveBack(ctx, cluster.In(target.Namespace), target.Name)
 		if err == nil {
 			continue
 		}
-		problems = multierror.Append(problems, err)
+		problems = append(problems, err)
 		refused := errors.As(err, new(*plugin.Failure)) // the StatefulSet must stay locked
 		if !refused {
 			code = plugin.ExitError
@@ -97,10 +96,7 @@ func (o *removeOptions) run(ctx context.Context, names []string) error {
 	if len(targets) == 0 {
 		o.Printf("no StatefulSet has a label or an annotation of etcdroll")
 	}
-	if problems.Len() > 0 {
-		return plugin.WithCode(code, problems)
-	}
-	return nil
+	return plugin.Problems(code, problems)
 }
 
 // targets returns the named StatefulSets. Without names, it returns all that have a label or an
@@ -114,17 +110,16 @@ func (o *removeOptions) targets(ctx context.Context, c *plugin.Cluster, names []
 		}
 		return list, nil
 	}
-	namespace := c.Namespace
 	if o.allNamespaces {
-		namespace = metav1.NamespaceAll
+		c = c.In(metav1.NamespaceAll)
 	}
-	sets, err := c.Client.AppsV1().StatefulSets(namespace).List(ctx, metav1.ListOptions{})
+	sets, err := c.StatefulSets(ctx, metav1.ListOptions{})
 	if err != nil {
-		return nil, plugin.WithRemedy("list statefulsets in "+plugin.NamespaceText(namespace), err)
+		return nil, err
 	}
-	for i := range sets.Items {
-		if plugin.IsMarked(&sets.Items[i]) {
-			list = append(list, events.Target{Namespace: sets.Items[i].Namespace, Name: sets.Items[i].Name})
+	for _, set := range sets.Items {
+		if plugin.IsMarked(&set) {
+			list = append(list, events.Target{Namespace: set.Namespace, Name: set.Name})
 		}
 	}
 	return list, nil
