@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -24,21 +25,27 @@ import (
 
 // adoptChange is what adopt writes to adopt a StatefulSet. It never lowers the partition.
 type adoptChange struct {
-	partition    *int32            // new value; nil if Kubernetes replaces no pods by itself already
-	annotations  map[string]string // only new and changed ones
+	patch        map[string]any    // for the StatefulSet
 	configMap    *corev1.ConfigMap // to create; nil if there is none
 	descriptions []string          // one for each change, with the old value
 }
 
 // newChange returns what adopt must change in the StatefulSet so that etcdroll can manage it.
 func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) {
-	c := &adoptChange{annotations: map[string]string{}, descriptions: []string{}} // in JSON, no descriptions are [] and not null
+	annotations := map[string]string{} // only new and changed ones
+	metadata := map[string]any{
+		"resourceVersion": set.ResourceVersion, // if the StatefulSet is scaled meanwhile, the partition would be wrong
+		"uid":             set.UID,
+		"labels":          map[string]string{events.LabelManaged: "true"},
+	}
+	c := &adoptChange{patch: map[string]any{"metadata": metadata}, descriptions: []string{}} // in JSON, no descriptions are [] and not null
 	describe := func(format string, args ...any) {
 		c.descriptions = append(c.descriptions, fmt.Sprintf(format, args...))
 	}
 	annotate := func(key, value string) {
 		if old := set.Annotations[key]; old != value {
-			c.annotations[key] = value
+			annotations[key] = value
+			metadata["annotations"] = annotations
 			describe("annotation %s: %q -> %q", key, old, value)
 		}
 	}
@@ -55,7 +62,7 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 		}
 		describe("ConfigMap %s with key %s", configName, observe.ConfigKey)
 	}
-	if !events.IsManaged(set.Labels) { // write always sets the label, so c has no field for it
+	if !events.IsManaged(set.Labels) {
 		describe("label %s: %q -> \"true\"", events.LabelManaged, set.Labels[events.LabelManaged])
 	}
 	if configName != "" {
@@ -66,7 +73,7 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 	}
 	// With a partition as high as the number of replicas, Kubernetes replaces no pod until etcdroll lowers the partition.
 	if current := plugin.ReadSet(set); current.Unlocked() {
-		c.partition = new(int32(current.Replicas))
+		c.patch["spec"] = patch.SpecWithPartition(current.Replicas)
 		describe("spec.updateStrategy.rollingUpdate.partition: %d -> %d (locked)", current.Partition, current.Replicas)
 	}
 	return c, nil
@@ -99,41 +106,19 @@ func defaultConfigName(set *appsv1.StatefulSet) string { return set.Name + "-etc
 // preview returns a copy of the StatefulSet as it will be after the change.
 func (c *adoptChange) preview(set *appsv1.StatefulSet) *appsv1.StatefulSet {
 	set = set.DeepCopy()
-	metav1.SetMetaDataLabel(&set.ObjectMeta, events.LabelManaged, "true")
-	for key, value := range c.annotations {
-		metav1.SetMetaDataAnnotation(&set.ObjectMeta, key, value)
-	}
-	if c.partition != nil {
-		if set.Spec.UpdateStrategy.RollingUpdate == nil {
-			set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{}
-		}
-		set.Spec.UpdateStrategy.RollingUpdate.Partition = c.partition
-	}
+	text, _ := json.Marshal(c.patch) // strings and numbers always encode
+	_ = json.Unmarshal(text, set)    // merges as the API server will, because the patch has no list and removes nothing
 	return set
 }
 
-// write creates the ConfigMap, if there is one, and changes the StatefulSet in one request. The
-// resourceVersion makes this request fail if the StatefulSet was scaled meanwhile, because the
-// partition would then be wrong.
+// write creates the ConfigMap, if there is one, and changes the StatefulSet in one request.
 func (c *adoptChange) write(ctx context.Context, cluster *plugin.Cluster, set *appsv1.StatefulSet, dryRun []string) error {
 	if c.configMap != nil {
 		if err := c.createConfigMap(ctx, cluster, dryRun); err != nil {
 			return err
 		}
 	}
-	metadata := map[string]any{
-		"resourceVersion": set.ResourceVersion,
-		"uid":             set.UID,
-		"labels":          map[string]string{events.LabelManaged: "true"},
-	}
-	if len(c.annotations) > 0 {
-		metadata["annotations"] = c.annotations
-	}
-	body := map[string]any{"metadata": metadata}
-	if c.partition != nil {
-		body["spec"] = patch.SpecWithPartition(int(*c.partition))
-	}
-	return plugin.PatchStatefulSet(ctx, cluster, set, body, dryRun)
+	return plugin.PatchStatefulSet(ctx, cluster, set, c.patch, dryRun)
 }
 
 // createConfigMap creates the ConfigMap for config.yaml. It accepts one that exists with the same
@@ -142,9 +127,6 @@ func (c *adoptChange) createConfigMap(ctx context.Context, cluster *plugin.Clust
 	name := c.configMap.Name
 	api := cluster.Client.CoreV1().ConfigMaps(c.configMap.Namespace)
 	_, err := api.Create(ctx, c.configMap, metav1.CreateOptions{FieldManager: plugin.FieldManager, DryRun: dryRun})
-	if err == nil {
-		return nil
-	}
 	if !apierrors.IsAlreadyExists(err) {
 		return plugin.WithRemedy("create configmap "+name, err)
 	}
