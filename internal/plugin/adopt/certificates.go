@@ -16,8 +16,8 @@ import (
 // to the members shows this.
 func checkMemberCertificate(facts adoptFacts) []check.Finding {
 	config := facts.observed.TLSConfig()
-	chain, err := cert.ParseCertsPEM(facts.etcdFiles["cert-file"])
-	if !facts.fromManifest || config == nil || err != nil {
+	chain, err := cert.ParseCertsPEM(facts.memberCertificate)
+	if config == nil || err != nil {
 		return nil
 	}
 	const refused = "etcdroll would refuse the members' certificate: "
@@ -65,7 +65,7 @@ func checkClientCertificate(facts adoptFacts) []check.Finding {
 	if len(usages) > 0 && !slices.Contains(usages, x509.ExtKeyUsageClientAuth) && !slices.Contains(usages, x509.ExtKeyUsageAny) {
 		return []check.Finding{{Severity: check.Stop, Code: "ClientCertificateUsage", What: refused + "it is only for servers", Remedy: `issue the certificate with the usage "client auth" as well. Or ` + useAnother}}
 	}
-	if trusted, err := cert.NewPoolFromBytes(facts.etcdFiles["trusted-ca-file"]); err == nil && !observe.IsSignedBy(client, trusted, o.Now) {
+	if trusted, err := cert.NewPoolFromBytes(facts.trustedCA); err == nil && !observe.IsSignedBy(client, trusted, o.Now) {
 		return []check.Finding{{Severity: check.Stop, Code: "ClientCertificateUntrusted", What: refused + "the CA in --trusted-ca-file has not signed it", Remedy: useAnother}}
 	}
 	return nil

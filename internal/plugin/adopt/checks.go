@@ -24,8 +24,8 @@ func judge(facts adoptFacts) []check.Finding {
 		return []check.Finding{{Severity: check.Stop, Code: "Deleting", What: "the StatefulSet is being deleted"}}
 	}
 	if facts.lacksOwnConfig() { // the other checks would be wrong without its settings
-		return []check.Finding{{Severity: check.Stop, Code: "ConfigNotInFiles", What: fmt.Sprintf("the files lack ConfigMap %s, which configures etcdroll for this StatefulSet", facts.config.configMap),
-			Remedy: "pass the ConfigMap with another -f. To get it from the cluster, run: " + facts.kubectl("get configmap %s -o yaml", facts.config.configMap)}}
+		return []check.Finding{{Severity: check.Stop, Code: "ConfigNotInFiles", What: fmt.Sprintf("the files lack ConfigMap %s, which configures etcdroll for this StatefulSet", facts.configMap),
+			Remedy: "pass the ConfigMap with another -f. To get it from the cluster, run: " + facts.kubectl("get configmap %s -o yaml", facts.configMap)}}
 	}
 	checks := []func(adoptFacts) []check.Finding{
 		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
@@ -58,7 +58,7 @@ func checkFlux(facts adoptFacts, findings []check.Finding) []check.Finding {
 func (f adoptFacts) configIsUnreadable() bool {
 	_, named := f.observed.Object.Annotations[events.AnnotationConfig]
 	problem := f.observed.ConfigProblem
-	return named && problem != nil && problem.Reason == roll.ReasonConfigInvalid && (f.config.text == "" || !settings.IsReadable(f.config.text))
+	return named && problem != nil && problem.Reason == roll.ReasonConfigInvalid && (f.configText == "" || !settings.IsReadable(f.configText))
 }
 
 // kubectl returns a kubectl command for the namespace of the StatefulSet.
@@ -76,7 +76,7 @@ func (f adoptFacts) kubectlPatch(kind, name, patch string) string {
 
 // askAdministrator returns the remedy if the user lacks a right.
 func (f adoptFacts) askAdministrator() string {
-	return fmt.Sprintf("ask an administrator of namespace %s to run: %s", f.set.Namespace, f.commandToAdopt)
+	return fmt.Sprintf("ask an administrator of namespace %s to run: %s", f.set.Namespace, f.commandToAdopt())
 }
 
 // checkInstallation reports that etcdroll is not installed for the namespace, or does not run.
@@ -98,10 +98,7 @@ func checkInstallation(facts adoptFacts) []check.Finding {
 func (f adoptFacts) neededRights() []install.Right {
 	var list []install.Right
 	for _, secret := range f.secrets {
-		readSecret := install.Right{Verb: "get", Resource: "secrets", Name: secret}
-		if !slices.Contains(list, readSecret) { // several settings may use the same Secret
-			list = append(list, readSecret)
-		}
+		list = append(list, install.Right{Verb: "get", Resource: "secrets", Name: secret})
 	}
 	if f.observed.Set.Strategy == guard.OnDelete { // Kubernetes then replaces a pod only after etcdroll has deleted it
 		list = append(list, install.Right{Verb: "delete", Resource: "pods"})
@@ -187,8 +184,8 @@ func (f adoptFacts) lacksFiles() bool { return f.fromManifest && len(f.missing) 
 func (f adoptFacts) missingConfigMaps() []string {
 	var names []string
 	for _, object := range f.missing {
-		if object.kind == "ConfigMap" && f.fromManifest {
-			names = append(names, plugin.ShellQuoted(object.name))
+		if name, isConfigMap := strings.CutPrefix(object, "ConfigMap "); isConfigMap && f.fromManifest {
+			names = append(names, plugin.ShellQuoted(name))
 		}
 	}
 	return names
@@ -206,19 +203,18 @@ func checkMissingFiles(facts adoptFacts) []check.Finding {
 		return nil
 	}
 	if facts.dataDirNeedsConfigMap() {
-		return []check.Finding{{Severity: check.Stop, Code: "SettingsNotInFiles", Unproven: true, What: "the data directory and other settings of etcd are not known, because the files lack " + facts.missingText(),
-			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run=client",
+		return []check.Finding{{Severity: check.Stop, Code: "SettingsNotInFiles", Unproven: true, What: "the data directory and other settings of etcd are not known, because the files lack " + strings.Join(facts.missing, ", "),
+			Remedy:   "pass the missing manifests with another -f. Or check the StatefulSet in the cluster: " + facts.commandToAdopt() + " --dry-run=client",
 			Commands: []string{facts.kubectl("get configmap %s -o yaml", strings.Join(facts.missingConfigMaps(), " "))}}}
 	}
-	return []check.Finding{{Severity: check.Note, Code: "ObjectsNotInFiles", Unproven: true, What: "not checked, because the files do not have it, or it is encrypted or filled later: " + facts.missingText(),
-		Remedy: "pass the ConfigMaps and Secrets of the StatefulSet as well. Or check the StatefulSet in the cluster: " + facts.commandToAdopt + " --dry-run=client"}}
+	return []check.Finding{{Severity: check.Note, Code: "ObjectsNotInFiles", Unproven: true, What: "not checked, because the files do not have it, or it is encrypted or filled later: " + strings.Join(facts.missing, ", "),
+		Remedy: "pass the ConfigMaps and Secrets of the StatefulSet as well. Or check the StatefulSet in the cluster: " + facts.commandToAdopt() + " --dry-run=client"}}
 }
 
 // lacksOwnConfig reports whether the files given with -f lack the ConfigMap with etcdroll's own settings,
 // its config.yaml. An invalid name of the ConfigMap is another problem, which checkConfiguration reports.
 func (f adoptFacts) lacksOwnConfig() bool {
-	name := f.config.configMap
-	return f.fromManifest && len(validation.IsDNS1123Subdomain(name)) == 0 && slices.Contains(f.missing, object{"ConfigMap", name})
+	return f.fromManifest && len(validation.IsDNS1123Subdomain(f.configMap)) == 0 && slices.Contains(f.missing, "ConfigMap "+f.configMap)
 }
 
 // checkConfiguration reports mistakes in the settings of etcdroll, and Secrets that it cannot use.
@@ -245,10 +241,10 @@ func checkConfiguration(facts adoptFacts) []check.Finding {
 // howToConfigure says how to create a config.yaml with the setting. It is empty if there is one already, or if no
 // setting helps.
 func (f adoptFacts) howToConfigure(setting guard.Setting) string {
-	if f.config.configMap != "" || setting.Key == "" {
+	if f.configMap != "" || setting.Key == "" {
 		return ""
 	}
-	return fmt.Sprintf("Write the setting into a file config.yaml, for example `%s`. Then run: %s --config-file=config.yaml", setting.YAML(), f.commandToAdopt)
+	return fmt.Sprintf("Write the setting into a file config.yaml, for example `%s`. Then run: %s --config-file=config.yaml", setting.YAML(), f.commandToAdopt())
 }
 
 // configFinding converts a problem with the settings or a Secret, and adds the remedy.
@@ -259,7 +255,7 @@ func (f adoptFacts) configFinding(problem *roll.ConfigProblem) check.Finding {
 	// The command allows etcdroll to use a Secret. Print it with the others only if the user chose this config.yaml.
 	// Otherwise a person who may only edit ConfigMaps could name a Secret there, and an administrator would allow it
 	// without noticing.
-	if problem.Command != "" && f.config.chosen {
+	if problem.Command != "" && f.configIsChosen {
 		found.Commands = []string{f.flags.AddTo(problem.Command)}
 		found.Unproven = problem == f.observed.ConfigProblem // no member was asked
 	}
@@ -311,7 +307,7 @@ func checkNotes(facts adoptFacts) (list []check.Finding) {
 
 // checkPause reports a pause that the user may have forgotten. With --paused, the user wants it.
 func checkPause(facts adoptFacts) []check.Finding {
-	if facts.adoptPaused || !events.IsPaused(facts.set.Annotations) {
+	if facts.options.adoptPaused || !events.IsPaused(facts.set.Annotations) {
 		return nil
 	}
 	return []check.Finding{{Severity: check.Stop, Code: "Paused", What: "the annotation " + events.AnnotationPaused + " prevents every rollout", Remedy: "remove the annotation",

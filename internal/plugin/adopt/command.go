@@ -173,15 +173,15 @@ func (o *adoptOptions) apply(ctx context.Context, c *plugin.Cluster, set *appsv1
 
 // commandToAdopt returns the command that adopts the StatefulSet with the settings that the user
 // chose. Reports print it, so that the user can paste it after the problems are fixed.
-func (o *adoptOptions) commandToAdopt(set *appsv1.StatefulSet) string {
-	command := o.ClusterFlags().PluginCommand("adopt", set.Namespace, set.Name)
-	if o.configFile != "" {
-		command += " --config-file=" + plugin.ShellQuoted(o.configFile)
+func (f adoptFacts) commandToAdopt() string {
+	command := f.flags.PluginCommand("adopt", f.set.Namespace, f.set.Name)
+	if f.options.configFile != "" {
+		command += " --config-file=" + plugin.ShellQuoted(f.options.configFile)
 	}
-	if o.configMap != "" {
-		command += " --config=" + o.configMap // names of ConfigMaps need no quotes
+	if f.options.configMap != "" {
+		command += " --config=" + f.options.configMap // names of ConfigMaps need no quotes
 	}
-	if o.adoptPaused {
+	if f.options.adoptPaused {
 		command += " --paused"
 	}
 	return command

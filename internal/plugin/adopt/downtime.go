@@ -32,7 +32,7 @@ func checkDowntime(facts adoptFacts) []check.Finding {
 		found.Commands = facts.allowDowntimeCommands()
 	}
 	if facts.fromManifest {
-		configMap := cmp.Or(facts.config.configMap, defaultConfigName(facts.set))
+		configMap := cmp.Or(facts.configMap, defaultConfigName(facts.set))
 		found.Remedy = fmt.Sprintf("run three members. Or accept the interruption: write allowDowntime: true into the key %[2]s of ConfigMap %[1]s, and give the StatefulSet the annotation %[3]s: %[4]s",
 			configMap, observe.ConfigKey, events.AnnotationConfig, configMap)
 	}
@@ -52,8 +52,8 @@ const allowDowntime = "allowDowntime: true"
 // allowDowntimeCommands returns the command that adds the line allowDowntime: true to config.yaml. The
 // text of config.yaml is in the user's file, in a ConfigMap, or does not exist yet.
 func (f adoptFacts) allowDowntimeCommands() []string {
-	text, appended := withDowntime(f.config.text)
-	file, configMap := f.config.file, f.config.configMap
+	text, appended := withDowntime(f.configText)
+	file, configMap := f.options.configFile, f.configMap
 	switch {
 	case file != "" && appended:
 		return []string{fmt.Sprintf(`printf '\n%%s\n' %s >> %s`, plugin.ShellQuoted(allowDowntime), plugin.ShellQuoted(file))}
@@ -87,9 +87,9 @@ func withDowntime(config string) (text string, appended bool) {
 // lastCommand returns the command that adopts the StatefulSet, to run after all other printed commands.
 // If one of them creates a ConfigMap that allows downtime, the last command must name this ConfigMap.
 func (f adoptFacts) lastCommand() string {
-	createsConfigMap := f.config.configMap == "" && len(checkDowntime(f)) > 0
+	createsConfigMap := f.configMap == "" && len(checkDowntime(f)) > 0
 	if createsConfigMap {
-		return f.commandToAdopt + " --config=" + defaultConfigName(f.set)
+		return f.commandToAdopt() + " --config=" + defaultConfigName(f.set)
 	}
-	return f.commandToAdopt
+	return f.commandToAdopt()
 }

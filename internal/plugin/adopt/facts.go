@@ -3,7 +3,6 @@ package adopt
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -27,44 +26,26 @@ type adoptFacts struct {
 	beforeAdopt    guard.Set            // the StatefulSet as it is now
 	observed       *observe.Observation // the StatefulSet as it will be after adopting, with its pods and members
 	change         *adoptChange
-	config         etcdrollConfig
+	options        *adoptOptions
 	flags          plugin.ClusterFlags
-	commandToAdopt string // adopts the StatefulSet with the settings that the user chose
-	adoptPaused    bool   // no rollout starts after adopting
-	fromManifest   bool   // the StatefulSet comes from a file, so pods, members and the installation are unknown
+	configMap      string // name of the ConfigMap with config.yaml; empty if there is none
+	configText     string
+	configIsChosen bool // the user named the ConfigMap or the file on the command line
+	fromManifest   bool // the StatefulSet comes from a file, so pods, members and the installation are unknown
 	installation   *install.Installation
 	notes          []check.Finding // about the cluster; they never change the answer
 	chart          chart
 	usedObjects
 
-	etcdFiles map[string][]byte // certificates of etcd, by the flag that names them
-}
-
-// etcdrollConfig is the config.yaml of the StatefulSet.
-type etcdrollConfig struct {
-	configMap string // name of the ConfigMap that has it; empty if there is none
-	file      string // the ConfigMap will be created from this file; empty if it exists
-	text      string
-	chosen    bool // the user named the ConfigMap or the file on the command line
+	memberCertificate, trustedCA []byte // of etcd; only for a manifest
 }
 
 // usedObjects are the Secrets and ConfigMaps that etcdroll needs for the StatefulSet.
 type usedObjects struct {
-	secrets               []string // etcdroll needs the right to read them
-	missing               []object
+	secrets               []string              // etcdroll needs the right to read them
+	missing               []string              // such as "Secret tls"
 	denied                []string              // Secrets that the user has no right to read
 	foreignSecretProblems []*roll.ConfigProblem // one for each Secret without the mark that it belongs to this StatefulSet
-}
-
-// object is a Secret or a ConfigMap.
-type object struct{ kind, name string }
-
-func (u usedObjects) missingText() string {
-	var texts []string
-	for _, o := range u.missing {
-		texts = append(texts, o.kind+" "+o.name)
-	}
-	return strings.Join(texts, ", ")
 }
 
 // gatherFacts reads the StatefulSet, its pods and its members as if the StatefulSet had been
@@ -86,23 +67,15 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 	if err != nil {
 		return adoptFacts{}, plugin.WithRemedy("observe "+target.String(), err)
 	}
-	config := etcdrollConfig{
-		configMap: change.preview(set).Annotations[events.AnnotationConfig],
-		file:      o.configFile,
-		chosen:    o.configMap != "" || o.configFile != "",
-	}
-	if config.configMap != "" {
-		if m, err := api.ConfigMap(ctx, set.Namespace, config.configMap); err == nil { // observed.ConfigProblem has the error, if there is one
-			config.text = m.Data[observe.ConfigKey]
+	configMap, configText := change.preview(set).Annotations[events.AnnotationConfig], ""
+	if configMap != "" {
+		if m, err := api.ConfigMap(ctx, set.Namespace, configMap); err == nil { // observed.ConfigProblem has the error, if there is one
+			configText = m.Data[observe.ConfigKey]
 		}
 	}
-	etcdFiles := map[string][]byte{}
-	for _, flag := range []string{"cert-file", "trusted-ca-file"} {
-		etcdFiles[flag] = observed.EtcdFile(ctx, c.API, flag) // c.api does not record these Secrets, because the function does not need them
-	}
 	return adoptFacts{
-		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, change: change, config: config, etcdFiles: etcdFiles, notes: notes,
-		flags: o.ClusterFlags(), commandToAdopt: o.commandToAdopt(set), adoptPaused: o.adoptPaused, usedObjects: api.usedObjects,
+		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, change: change, notes: notes, usedObjects: api.usedObjects,
+		options: o, flags: o.ClusterFlags(), configMap: configMap, configText: configText, configIsChosen: o.configMap != "" || o.configFile != "",
 	}, nil
 }
 
@@ -154,16 +127,16 @@ func (a *adoptedAPI) ConfigMap(ctx context.Context, namespace, name string) (*co
 	}
 	m, err := a.API.ConfigMap(ctx, namespace, name)
 	if apierrors.IsNotFound(err) {
-		a.addMissing(object{"ConfigMap", name})
+		a.addMissing("ConfigMap " + name)
 	}
 	return m, err
 }
 
-func (a *adoptedAPI) addMissing(o object) {
+func (a *adoptedAPI) addMissing(object string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !slices.Contains(a.missing, o) {
-		a.missing = append(a.missing, o)
+	if !slices.Contains(a.missing, object) {
+		a.missing = append(a.missing, object)
 	}
 }
 
@@ -172,7 +145,7 @@ func (a *adoptedAPI) addMissing(o object) {
 func (a *adoptedAPI) Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
 	secret, err := a.API.Secret(ctx, namespace, name)
 	if apierrors.IsNotFound(err) {
-		a.addMissing(object{"Secret", name})
+		a.addMissing("Secret " + name)
 		return secret, err
 	}
 	a.mu.Lock()
@@ -181,7 +154,9 @@ func (a *adoptedAPI) Secret(ctx context.Context, namespace, name string) (*corev
 		a.denied = append(a.denied, name)
 		return secret, err
 	}
-	a.secrets = append(a.secrets, name)
+	if !slices.Contains(a.secrets, name) { // several settings may use the same Secret
+		a.secrets = append(a.secrets, name)
+	}
 	if err != nil {
 		return secret, err
 	}
@@ -189,15 +164,9 @@ func (a *adoptedAPI) Secret(ctx context.Context, namespace, name string) (*corev
 	chosenByUser := a.change.configMap != nil
 	if problem := observe.ForeignSecret(secret, a.set); problem != nil && chosenByUser {
 		a.foreignSecretProblems = append(a.foreignSecretProblems, problem)
-		return allowedFor(a.set, secret), nil
+		// With this annotation on a copy, adopt can check the members before the user sets it in the cluster.
+		secret = secret.DeepCopy()
+		metav1.SetMetaDataAnnotation(&secret.ObjectMeta, events.AnnotationStatefulSet, a.set.Name)
 	}
 	return secret, nil
-}
-
-// allowedFor returns a copy of the Secret with the annotation that lets etcdroll use it for the
-// StatefulSet. So adopt can check the members before the user sets this annotation in the cluster.
-func allowedFor(set *appsv1.StatefulSet, secret *corev1.Secret) *corev1.Secret {
-	secret = secret.DeepCopy()
-	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, events.AnnotationStatefulSet, set.Name)
-	return secret
 }

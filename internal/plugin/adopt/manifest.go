@@ -82,10 +82,15 @@ func (o *adoptOptions) manifestFacts(ctx context.Context, api *manifestAPI) (ado
 	}
 	c := &plugin.Cluster{Namespace: api.set.Namespace, API: api, Clock: time.Now, Members: func(guard.Limits) observe.EtcdAPI { return noMembers{} }}
 	facts, err := options.gatherFacts(ctx, c, api.set)
+	if err != nil {
+		return facts, err
+	}
 	facts.fromManifest = true
+	facts.memberCertificate = facts.observed.EtcdFile(ctx, api, "cert-file")
+	facts.trustedCA = facts.observed.EtcdFile(ctx, api, "trusted-ca-file")
 	facts.chart.prefix, facts.chart.known = api.objects.ValuesPrefix(api.set)
-	facts.config.chosen = userChoseConfig
-	return facts, err
+	facts.configIsChosen = userChoseConfig
+	return facts, nil
 }
 
 // newManifestReport returns the report on a StatefulSet in a file.
@@ -93,7 +98,7 @@ func newManifestReport(facts adoptFacts) adoptReport {
 	r := newReport(facts)
 	switch r.Answer {
 	case ready:
-		r.next = []string{"to check the members too, and to let etcdroll manage the StatefulSet, run: " + facts.commandToAdopt}
+		r.next = []string{"to check the members too, and to let etcdroll manage the StatefulSet, run: " + facts.commandToAdopt()}
 	case readyAfterCommands, unknownUntilCommands:
 		r.next = []string{"correct the manifests as well, because the commands change only the cluster"}
 	}
@@ -108,7 +113,7 @@ func (f adoptFacts) isForEtcdroll() bool {
 	}
 	container := f.observed.EtcdContainer()
 	if container == nil { // no container looks like etcd, so only a config.yaml can show that etcdroll is wanted
-		return f.config.configMap != ""
+		return f.configMap != ""
 	}
 	// The only container of a pod always counts as the container of etcd, so check what it runs.
 	hasEtcdPort := slices.ContainsFunc(container.Ports, func(p corev1.ContainerPort) bool { return p.ContainerPort == 2379 })
