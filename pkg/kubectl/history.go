@@ -131,23 +131,17 @@ func latestEvents(ctx context.Context, c *plugin.Cluster, set guard.Set, maxEven
 	if err != nil {
 		return found, err
 	}
-	for i := range list.Items {
-		e := &list.Items[i]
+	for _, e := range list.Items {
 		if e.ReportingController != events.ReportingController || string(e.InvolvedObject.UID) != set.UID {
 			continue
 		}
+		at := cmp.Or(e.EventTime.Time, e.LastTimestamp.Time, e.CreationTimestamp.Time) // Kubernetes requires none of them
 		note := strings.TrimPrefix(e.Message, e.Reason+": ")
-		found = append(found, rolloutEvent{At: eventTime(e), Type: e.Type, Reason: e.Reason, Note: c.Flags.AddTo(note)})
+		found = append(found, rolloutEvent{At: at, Type: e.Type, Reason: e.Reason, Note: c.Flags.AddTo(note)})
 	}
 	slices.SortStableFunc(found, func(a, b rolloutEvent) int { return a.At.Compare(b.At) })
 	count := min(len(found), max(0, maxEvents)) // the user may have given a negative number
 	return found[len(found)-count:], nil
-}
-
-// eventTime returns when the Event happened. Kubernetes has several fields for it, and does not
-// require any of them.
-func eventTime(e *corev1.Event) time.Time {
-	return cmp.Or(e.EventTime.Time, e.LastTimestamp.Time, e.CreationTimestamp.Time)
 }
 
 func (h history) lines(style terminal.Style) []string {
@@ -252,17 +246,13 @@ func replacementText(p roll.PodRecord, attempts int) string {
 
 // result says in one word or a few how the rollout ended, or what it does now.
 func result(r roll.Summary) string {
-	if r.Superseded {
+	switch last := len(r.Stops) - 1; {
+	case r.Superseded:
 		return "not finished, because the template changed again"
-	}
-	if !r.Ended.IsZero() {
+	case !r.Ended.IsZero():
 		return "finished"
-	}
-	if len(r.Stops) > 0 {
-		last := r.Stops[len(r.Stops)-1]
-		if last.Until.IsZero() { // it has not ended
-			return strings.ToLower(string(last.Phase))
-		}
+	case last >= 0 && r.Stops[last].Until.IsZero(): // the stop has not ended
+		return strings.ToLower(string(r.Stops[last].Phase))
 	}
 	return "running"
 }

@@ -47,7 +47,7 @@ func restart(ctx context.Context, c *plugin.CLI, name string, pods []string) err
 		return err
 	}
 	var all []string
-	s := observe.Read(set, nil, cluster.Clock()).Set
+	s := plugin.ReadSet(set)
 	for i := range s.PodCount() {
 		all = append(all, s.PodName(i))
 	}

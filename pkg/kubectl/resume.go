@@ -74,19 +74,18 @@ func resumeChanges(s status.Status, haltID string, now time.Time) (changes map[s
 		changes[events.AnnotationPaused] = nil // removes the annotation
 		lines = append(lines, name+" is no longer paused")
 	}
-	if len(changes) == 0 && (s.Reason == roll.ReasonWaitingForWindow || s.Reason == roll.ReasonLastMemberHeld) {
+	switch {
+	case len(changes) > 0:
+	case s.Reason == roll.ReasonWaitingForWindow, s.Reason == roll.ReasonLastMemberHeld:
 		// Any change of the StatefulSet causes an event. This value names no halt.
 		changes[events.AnnotationResume] = fmt.Sprint("settings-", now.UnixMilli())
 		lines = append(lines, name+" waits for its time, which a resume does not end. etcdroll now reads its settings again")
-	}
-	if len(changes) == 0 && s.Reason == roll.ReasonRehearsalFailed {
+	case s.Reason == roll.ReasonRehearsalFailed:
 		changes[events.AnnotationResume] = fmt.Sprint("rehearse-", now.UnixMilli())
 		lines = append(lines, name+" is blocked by its rehearsal. etcdroll runs it again, unless one is running")
-	}
-	if len(changes) == 0 && s.Reason == roll.ReasonNotApproved {
+	case s.Reason == roll.ReasonNotApproved:
 		return nil, nil, fmt.Errorf("%s waits for the approval of its template. %s", name, s.Remedy)
-	}
-	if len(changes) == 0 {
+	default:
 		return nil, nil, fmt.Errorf("%s is neither halted nor paused, so there is nothing to resume. Its phase is %s. For more, run: %s", name, s.Phase, s.Command("status"))
 	}
 	return changes, lines, nil

@@ -74,13 +74,12 @@ func (w *waiter) run(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, w.timeout)
 	defer cancel()
 	watch := plugin.WatchSets(ctx, w.cluster, w.cluster.Namespace, plugin.OnlyNamed(name))
-	reread := time.NewTicker(rereadEvery)
-	defer reread.Stop()
+	reread := time.Tick(rereadEvery)
 	for {
 		select {
 		case <-ctx.Done():
 			return w.timeOver(ctx)
-		case <-reread.C:
+		case <-reread:
 		case <-watch.Changed: // the watch can show an old state, so it only says when to read
 		}
 		set, err := w.cluster.ManagedStatefulSet(ctx, name)
@@ -117,8 +116,7 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 		return true, nil
 	case s.Refused:
 		return true, stopped(s, "is refused")
-	case s.Phase != roll.PhaseHalted, isResumed, s.AutoResumes:
-	default:
+	case s.Phase == roll.PhaseHalted && !isResumed && !s.AutoResumes:
 		return true, stopped(s, "has halted")
 	}
 	w.printIfNew(s)
