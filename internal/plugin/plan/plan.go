@@ -180,12 +180,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status.Sta
 		return p
 	}
 	prediction := roll.Predict(observed.Observed)
-	for _, i := range prediction.Order {
-		p.PodsToReplace = append(p.PodsToReplace, observed.Set.PodName(i))
-	}
-	if prediction.Moves >= 0 {
-		p.MovesToCome = &prediction.Moves
-	}
+	p.PodsToReplace, p.MovesToCome = podsAndMoves(observed.Set, prediction)
 	if prediction.Plan.Pod >= 0 {
 		p.GatesFor = observed.Set.PodName(prediction.Plan.Pod)
 	}
@@ -204,7 +199,11 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s status.Sta
 	}
 	p.Configuration, p.NextWindow = observed.Settings.Explain(), observed.Schedule.Opens
 	p.Notes = planNotes(observed, s)
-	p.Jobs, p.NotChecked = jobsToRun(observed), notChecked(observed, s)
+	p.Jobs, p.NotChecked = jobsToRun(observed), s.NotChecked
+	// The function's record comes first, because the user may be unable to read what the function can.
+	if len(p.NotChecked) == 0 && observed.Draft != nil {
+		p.NotChecked = observed.Draft.NotChecked
+	}
 	return p
 }
 

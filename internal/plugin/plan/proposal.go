@@ -10,7 +10,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -54,12 +53,12 @@ func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, name
 		if len(names) > 0 && set.Name != names[0] {
 			continue
 		}
-		live, err := cluster.Client.AppsV1().StatefulSets(set.Namespace).Get(ctx, set.Name, metav1.GetOptions{})
+		live, err := cluster.In(set.Namespace).StatefulSet(ctx, set.Name)
 		switch name := set.Namespace + "/" + set.Name; {
 		case apierrors.IsNotFound(err):
 			skipped = append(skipped, name+" is not in the cluster. Check a new StatefulSet with kubectl etcdroll adopt -f")
 		case err != nil:
-			return plugin.WithRemedy("get statefulset "+name, err)
+			return err
 		case !events.IsManaged(live.Labels) && !events.IsManaged(set.Labels):
 			skipped = append(skipped, name+" was skipped, because etcdroll does not manage it")
 		default:
@@ -97,7 +96,7 @@ func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects,
 	if err != nil {
 		return proposal{}, err
 	}
-	p := proposal{Namespace: live.Namespace, Name: live.Name, Changes: []revisions.Change{}, PodsToReplace: []string{}, Findings: []status.Finding{}, Notes: observed.Notes}
+	p := proposal{Namespace: live.Namespace, Name: live.Name, Changes: []revisions.Change{}, Findings: []status.Finding{}, Notes: observed.Notes}
 	p.Changes = append(p.Changes, revisions.Differences("template", live.Spec.Template, proposed.Spec.Template)...)
 	p.addChangedConfigMaps(ctx, c, files, observed.Object)
 	p.judgeMetadata(live, proposed)
@@ -140,12 +139,7 @@ func (p *proposal) addChangedConfigMaps(ctx context.Context, c *plugin.Cluster, 
 
 func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Observation) {
 	forecast := roll.Predict(observed.Observed)
-	for _, i := range forecast.Order {
-		p.PodsToReplace = append(p.PodsToReplace, observed.Set.PodName(i))
-	}
-	if forecast.Moves >= 0 {
-		p.LeaderMoves = &forecast.Moves
-	}
+	p.PodsToReplace, p.LeaderMoves = podsAndMoves(observed.Set, forecast)
 	forecast.Verdict = forecast.Verdict.For(guard.ForAdopt)
 	if problem := cmp.Or(observed.ConfigProblem, observed.Settings.Misread()); problem != nil {
 		code := guard.Code(problem.Reason)

@@ -19,7 +19,7 @@ func (p proposal) lines(style terminal.Style) []string {
 		lines = append(lines, style.Wrap("  change   ", "           ", terminal.OneLine(c.String()))...)
 	}
 	if len(p.PodsToReplace) > 0 {
-		lines = append(lines, style.Wrap("  order    ", "           ", Plan{PodsToReplace: p.PodsToReplace, MovesToCome: p.LeaderMoves}.stepsToCome())...)
+		lines = append(lines, style.Wrap("  order    ", "           ", stepsToCome(p.PodsToReplace, p.LeaderMoves))...)
 	}
 	for _, f := range p.Findings {
 		lines = append(lines, check.Finding{Severity: check.Stop, What: f.Key + ": " + f.What, Remedy: f.Remedy}.Lines(style)...)

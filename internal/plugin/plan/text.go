@@ -37,7 +37,7 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 		add("what to do", p.Problem.Remedy)
 	}
 	if len(p.PodsToReplace) > 0 {
-		add("still to replace", p.stepsToCome())
+		add("still to replace", stepsToCome(p.PodsToReplace, p.MovesToCome))
 	}
 	if len(p.Jobs) > 0 {
 		add("Jobs", strings.Join(p.Jobs, "; "))
@@ -68,15 +68,6 @@ func (n nextStep) label() string {
 		return "why"
 	}
 	return "now"
-}
-
-// stepsToCome returns text such as "etcd-2, etcd-1, etcd-0; leader moves to come: 2".
-func (p Plan) stepsToCome() string {
-	moves := "unknown, because the leader is not known"
-	if p.MovesToCome != nil {
-		moves = fmt.Sprint(*p.MovesToCome)
-	}
-	return fmt.Sprintf("%s; leader moves to come: %s", strings.Join(p.PodsToReplace, ", "), moves)
 }
 
 // gateLines shows how many gates pass, and a line for each that does not or has a note. If all is true, each gate gets a line.
