@@ -14,31 +14,21 @@ import (
 )
 
 // ParseYAML does the same as yaml.Unmarshal, but is safe for a text from a ConfigMap, which many
-// people may edit.
+// people may edit. It refuses aliases, because a short text with aliases can use gigabytes of memory.
 func ParseYAML(text string, into any) error {
-	if err := refuseAliases(text); err != nil {
-		return err
+	if strings.Contains(text, "&") && strings.Contains(text, "*") {
+		var document yamlv3.Node // does not expand aliases
+		if err := yamlv3.Unmarshal([]byte(text), &document); err != nil {
+			return err
+		}
+		if hasAlias(&document) {
+			return errAlias
+		}
 	}
 	return yaml.Unmarshal([]byte(text), into)
 }
 
 var errAlias = errors.New("it has an alias (*): write it without anchors and aliases")
-
-// refuseAliases refuses YAML aliases, because a short text with aliases can use gigabytes
-// of memory.
-func refuseAliases(text string) error {
-	if !strings.Contains(text, "&") || !strings.Contains(text, "*") {
-		return nil
-	}
-	var document yamlv3.Node // does not expand aliases
-	if err := yamlv3.Unmarshal([]byte(text), &document); err != nil {
-		return err
-	}
-	if hasAlias(&document) {
-		return errAlias
-	}
-	return nil
-}
 
 // Octal finds a number that YAML reads as octal, and so as another one than it seems to be. The error says what to do.
 // The text must have passed ParseStrictly.

@@ -15,6 +15,10 @@ const (
 	Stop Severity = "stop" // the next rollout would not work, or would do harm
 	Warn Severity = "warn" // a rollout works, but is less safe than it could be
 	Note Severity = "note"
+
+	// Only doctor has these.
+	Passed  Severity = "ok"
+	Unknown Severity = "unknown" // never counts as ok
 )
 
 // Finding is one result of adopt or doctor, for example a problem and how to fix it.
@@ -51,9 +55,3 @@ func (f Finding) Lines(style terminal.Style) []string {
 	}
 	return lines
 }
-
-// Results of a check that only doctor has. The others are the constants stop (a problem) and note.
-const (
-	Passed  Severity = "ok"
-	Unknown Severity = "unknown" // never counts as ok
-)

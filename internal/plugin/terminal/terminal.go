@@ -111,6 +111,9 @@ func (s Style) rows(line string) int {
 	return max(1, (columnsOf(line)+s.Width-1)/s.Width)
 }
 
+// oneColumn matches a character with the colour codes before it, which take no room.
+var oneColumn = regexp.MustCompile("(?s)(?:" + colourCode.String() + ")*.")
+
 // Fit cuts a line at the width.
 func (s Style) Fit(line string) string {
 	if s.Width <= 0 || columnsOf(line) <= s.Width {
@@ -120,25 +123,11 @@ func (s Style) Fit(line string) string {
 	if s.Width <= len(end) {
 		end = ""
 	}
-	var b strings.Builder
-	room := s.Width - len(end)
-	for room > 0 {
-		code := colourCode.FindStringIndex(line)
-		if code != nil && code[0] == 0 { // the rest of the line begins with it, and it takes no room
-			b.WriteString(line[:code[1]])
-			line = line[code[1]:]
-			continue
-		}
-		_, size := utf8.DecodeRuneInString(line)
-		b.WriteString(line[:size])
-		line = line[size:]
-		room--
-	}
-	b.WriteString(end)
+	kept := strings.Join(oneColumn.FindAllString(line, s.Width-len(end)), "")
 	if s.Coloured {
-		b.WriteString(resetColour)
+		end += resetColour
 	}
-	return b.String()
+	return kept + end
 }
 
 // Wrap breaks the text at spaces into lines of the width. The first line starts with
@@ -149,21 +138,18 @@ func (s Style) Wrap(first, rest, text string) []string {
 	if i := slices.Index(words, "kubectl"); i >= 0 {
 		words = append(words[:i], strings.Join(words[i:], " ")) // the command counts as one word
 	}
-	var lines []string
-	line, hasWord := first, false
-	for _, word := range words {
-		isFull := s.Width > 0 && columnsOf(line)+1+columnsOf(word) > s.Width
-		if hasWord && isFull {
-			lines = append(lines, line)
-			line, hasWord = rest, false
+	lines := []string{first}
+	for i, word := range words {
+		switch last := len(lines) - 1; {
+		case i == 0:
+			lines[last] += word
+		case s.Width > 0 && columnsOf(lines[last])+1+columnsOf(word) > s.Width:
+			lines = append(lines, rest+word)
+		default:
+			lines[last] += " " + word
 		}
-		if hasWord {
-			line += " "
-		}
-		line += word
-		hasWord = true
 	}
-	return append(lines, line)
+	return lines
 }
 
 // Redrawer replaces the lines that it has drawn before.
