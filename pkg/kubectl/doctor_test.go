@@ -169,3 +169,15 @@ func TestTheCommandForHelmHasTheFlagsOfTheCluster(t *testing.T) {
 		t.Errorf("%q is missing in:\n%s", want, cluster.out.String())
 	}
 }
+
+func TestDoctorPrintsNoResultAfterAFailedRequest(t *testing.T) {
+	for _, resource := range []string{"serviceaccounts", "leases"} {
+		cluster := doctorCluster(nil)
+		cluster.client.PrependReactor("get", resource, func(clienttesting.Action) (bool, runtime.Object, error) {
+			return true, nil, apierrors.NewServiceUnavailable("restarting")
+		})
+		if code, text := cluster.run(t, "doctor"); code != plugin.ExitError || cluster.out.Len() > 0 {
+			t.Errorf("%s: exit code %d: %s\n%s", resource, code, text, cluster.out.String())
+		}
+	}
+}
