@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
 // The exit codes. The help of each command explains those that it uses.
@@ -34,7 +35,7 @@ func Problems(code int, errs []error) error {
 	if len(errs) == 0 {
 		return nil
 	}
-	return &Failure{code, multierror.Append(nil, errs...)}
+	return &Failure{code, safetext.JoinErrors(errs...)}
 }
 
 // Fail returns an error with which the program ends with this exit code.

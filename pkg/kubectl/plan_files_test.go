@@ -192,3 +192,12 @@ func TestPlanJudgesWithWhatTheFunctionMayRead(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanNamesTheFaultOfAConfigMapInTheFiles(t *testing.T) {
+	cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
+	cluster.in.WriteString(asManifest(func(set *appsv1.StatefulSet) { set.Annotations = map[string]string{events.AnnotationConfig: "roll"} }))
+	cluster.in.WriteString(`{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "roll"}, "data": {"config.yaml": 1}}`)
+	if code, text := cluster.run(t, "plan", "-f", "-"); code != plugin.ExitError || !golden.Matches(t, "a number", text) {
+		t.Errorf("exit code %d: %s", code, text)
+	}
+}
