@@ -125,7 +125,7 @@ test-upgrade: nodes-programs release-tool ## Each released commit of etcdroll be
 	$(ON_NODES) ./test/config -run TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt -args -upgrade
 
 .PHONY: test-charts
-test-charts: nodes-programs ## Rollouts for StatefulSets of well-known charts, on real nodes (root); writes docs/charts.md
+test-charts: nodes-programs ## Rollouts for StatefulSets of well-known charts, on real nodes (root); writes docs/adopt.md
 	$(ON_NODES) ./test/charts
 
 .PHONY: test-scale

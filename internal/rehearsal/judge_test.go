@@ -120,7 +120,7 @@ func TestRealEtcdRejectsFlagsInItsOwnWords(t *testing.T) {
 		version, program, _ := strings.Cut(entry, "=")
 		for flags, words := range map[string]string{
 			"--name=a --version=false":      "",
-			"--log-level=loud":              "", // docs/rehearsal.md names this limit
+			"--log-level=loud":              "", // docs/hooks.md names this limit
 			"--bogus":                       "flag provided but not defined: -bogus",
 			"--heartbeat-interval=x":        `invalid value "x" for flag -heartbeat-interval: parse error`,
 			"--enable-pprof=x":              "for -enable-pprof: parse error",

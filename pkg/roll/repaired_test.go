@@ -49,7 +49,7 @@ func TestARolloutContinuesAfterAMemberWasReplacedByHand(t *testing.T) {
 }
 
 // A rollout has replaced one pod, and waits for the PodDisruptionBudget. Meanwhile a person replaces a
-// member. Only without its record does the rollout accept the new member. docs/operations.md has the
+// member. Only without its record does the rollout accept the new member. docs/runbooks.md has the
 // command that removes the record.
 func TestABlockedRolloutAcceptsANewMemberWithoutItsRecord(t *testing.T) {
 	allowed := func(disruptions int) func(*Observed) {

@@ -23,7 +23,7 @@ import (
 // which use the exported fields.
 type chart struct {
 	Name     string // also the name of the namespace
-	Charts   string // its name in the table of docs/charts.md
+	Charts   string // its name in the table of docs/adopt.md
 	manifest string // in testdata; if it is empty, the file has the name of the chart
 	Replicas int
 	Scheme   string // http or https, for clients
@@ -31,7 +31,7 @@ type chart struct {
 	upgrade string  // image of the first rollout; if it is empty, the one that adopt recommends
 	config  string  // config.yaml, if adopt requires one
 	refused refusal // why etcdroll cannot roll it out; empty if it can
-	doFirst string  // what docs/charts.md tells users of this chart to do, apart from writing config.yaml
+	doFirst string  // what docs/adopt.md tells users of this chart to do, apart from writing config.yaml
 }
 
 // refusal is why etcdroll cannot roll out a chart.
@@ -90,14 +90,14 @@ const (
 	removeHook    = "Remove the `preStop` hook, which removes the member from the cluster when its pod stops"
 )
 
-// This test also writes its results into docs/charts.md, if all charts have run and passed.
+// This test also writes its results into docs/adopt.md, if all charts have run and passed.
 func TestChartsAreRolledOrRefused(t *testing.T) {
 	prepare(t)
 	rows := make([]string, len(charts))
 	t.Cleanup(func() {
 		if !t.Failed() && !slices.Contains(rows, "") {
 			const heading = "| chart | what to do first | result of our test |\n|---|---|---|\n"
-			must(t, measure.ReplaceFigures("../../docs/charts.md", "charts", heading+strings.Join(rows, "")))
+			must(t, measure.ReplaceFigures("../../docs/adopt.md", "charts", heading+strings.Join(rows, "")))
 		}
 	})
 	for i, c := range charts {
@@ -114,7 +114,7 @@ func TestChartsAreRolledOrRefused(t *testing.T) {
 	}
 }
 
-// tableRow returns the line of this chart in docs/charts.md.
+// tableRow returns the line of this chart in docs/adopt.md.
 func (s *testbed) tableRow() string {
 	doFirst := cmp.Or(s.doFirst, "Nothing")
 	if s.config != "" {

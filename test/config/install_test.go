@@ -257,9 +257,9 @@ func (s *session) removeTooEarly() {
 // upgradeEtcdroll upgrades etcdroll to the present chart after the first pod, and rolls it back
 // after the second. Each time, all pods of etcdroll are replaced, because the log level changes.
 func (s *session) upgradeEtcdroll() {
-	commands := slices.Concat(s.documentedCommands("docs/operations.md", "Upgrade etcdroll")...)
+	commands := slices.Concat(s.documentedCommands("docs/upgrade.md", "Upgrade etcdroll")...)
 	if len(commands) != 2 {
-		s.Fatalf("docs/operations.md has %d commands, want one to upgrade etcdroll and one to roll it back: %q", len(commands), commands)
+		s.Fatalf("docs/upgrade.md has %d commands, want one to upgrade etcdroll and one to roll it back: %q", len(commands), commands)
 	}
 	s.types(commands[0] + " --set logLevel=debug")
 	s.checkLogLevel("debug")

@@ -21,8 +21,7 @@ func text(t *testing.T, name string) string {
 
 // These documents name some reasons. If a reason gets another name, the documents must change too.
 func TestReasonsInTheDocumentsExist(t *testing.T) {
-	runbooks, _, _ := strings.Cut(text(t, "docs/runbooks.md"), "## What each reason means") // below, the names are generated
-	documents := runbooks + text(t, "docs/migration.md")
+	documents := text(t, "docs/runbooks.md") + text(t, "docs/adopt.md")
 	for _, reason := range []roll.Reason{roll.ReasonPartitionContention, roll.ReasonStatusStale, roll.ReasonRevisionNotCurrent} {
 		if !strings.Contains(documents, string(reason)) {
 			t.Errorf("no document mentions %s", reason)

@@ -14,12 +14,12 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/trigger"
 )
 
-// statusRows returns the rows of docs/status.md whose name has this prefix: the second cell by the name.
+// statusRows returns the rows of docs/reasons.md whose name has this prefix: the second cell by the name.
 func statusRows(t *testing.T, prefix string) map[string]string {
 	t.Helper()
 	rows := map[string]string{}
 	row := regexp.MustCompile("(?m)^\\| `(" + regexp.QuoteMeta(prefix) + "[^`]+)` \\|([^|]*)\\|")
-	for _, cells := range row.FindAllStringSubmatch(text(t, "docs/status.md"), -1) {
+	for _, cells := range row.FindAllStringSubmatch(text(t, "docs/reasons.md"), -1) {
 		rows[cells[1]] = strings.NewReplacer("`", "", " ", "").Replace(cells[2])
 	}
 	return rows
@@ -32,7 +32,7 @@ func TestTheReferenceHasEachAnnotationThatTheFunctionWrites(t *testing.T) {
 	}
 	got, want := slices.Sorted(maps.Keys(statusRows(t, "etcdroll.dev/"))), slices.Sorted(maps.Keys(written))
 	if !slices.Equal(got, want) {
-		t.Errorf("docs/status.md has\n%v\nand the function writes\n%v", got, want)
+		t.Errorf("docs/reasons.md has\n%v\nand the function writes\n%v", got, want)
 	}
 }
 
@@ -52,6 +52,6 @@ func TestTheReferenceHasEachMetricWithItsLabels(t *testing.T) {
 		}
 	}
 	if documented := statusRows(t, "etcdroll_"); len(served) == 0 || !maps.Equal(documented, served) {
-		t.Errorf("docs/status.md has\n%v\nand the trigger serves\n%v", documented, served)
+		t.Errorf("docs/reasons.md has\n%v\nand the trigger serves\n%v", documented, served)
 	}
 }

@@ -7,10 +7,10 @@ import (
 )
 
 func TestSupportedVersionsAreTheTestedOnes(t *testing.T) {
-	supported := findVersions(t, `(?m)^\| (?:Kubernetes|etcd) ([\d.]+) \|`, "docs/versions.md")
+	supported := findVersions(t, `(?m)^\| (?:Kubernetes|etcd) ([\d.]+) \|`, "docs/operations.md")
 	tested := findVersions(t, `(?:"|"etcd-|dl\.k8s\.io/)v(\d+\.\d+\.\d+)["/]`, "test/nodes/binaries/catalog.go", "test/nodes/releases.json")
 	if !slices.Equal(supported, tested) {
-		t.Errorf("docs/versions.md has %v, the tests run %v", supported, tested)
+		t.Errorf("docs/operations.md has %v, the tests run %v", supported, tested)
 	}
 }
 

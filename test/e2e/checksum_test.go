@@ -41,7 +41,7 @@ func TestAChecksumRestartsTheMembersWhenTheirSettingsChange(t *testing.T) {
 		s.reportFrom = s.observer.Mark()
 		p.types(change)
 		p.follows(operations, recipe)
-		status := strings.Fields(p.follows("docs/status.md", "converged-revision"))
+		status := strings.Fields(p.follows("docs/reasons.md", "converged-revision"))
 		if len(status) != 3 || status[0] != "Converged" || status[1] != status[2] {
 			t.Errorf("the recipe has ended before the rollout: %q", status)
 		}

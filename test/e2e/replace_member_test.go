@@ -80,6 +80,6 @@ func TestAMemberThatHasLostItsDataIsReplaced(t *testing.T) {
 	p := s.newPerson()
 	p.losesData(0)
 	p.startRollout(withFlags(canJoin))
-	p.follows(operations, "replace-member NAME POD", "POD", "etcd-0", "kubectl", "echo etcd-0 | kubectl")
+	p.follows(runbooks, "replace-member NAME POD", "POD", "etcd-0", "kubectl", "echo etcd-0 | kubectl")
 	p.waitSafeEnd()
 }

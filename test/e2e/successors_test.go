@@ -49,7 +49,7 @@ func (s *testbed) mountCertificates(o *etcdset.Options) {
 	})
 }
 
-// Harmful templates cost no restart. Then peer TLS is switched on under writes, as docs/changes.md says.
+// Harmful templates cost no restart. Then peer TLS is switched on under writes, as docs/operations.md says.
 func TestPeerTLSIsSwitchedOnInTheDocumentedWay(t *testing.T) {
 	t.Parallel()
 	s, o := emptyTestbed(t), quickOptions()

@@ -18,7 +18,7 @@ func fromVersion(version string) etcdset.Options {
 
 // An upgrade that skips a minor version is refused before the first pod is replaced. Two
 // upgrades, one minor version after the other, work. Between them, every member must write
-// a snapshot, because 3.7 crashes when it finds log entries of 3.5 (docs/versions.md).
+// a snapshot, because 3.7 crashes when it finds log entries of 3.5 (docs/operations.md).
 // Case ET-27 in test/cases.
 func TestAnUpgradeThatSkipsAMinorVersionIsRefused(t *testing.T) {
 	t.Parallel()

@@ -110,7 +110,7 @@ func (s *documentTestbed) checkConverged(output string) {
 }
 
 func (s *documentTestbed) migrateToEtcdroll() {
-	const guide, section = "docs/migration.md", "Step by step"
+	const guide, section = "docs/adopt.md", "Replace a script in a Job"
 	must(s.T, product.CreatePlaceholders(s.ctx, shared, s.namespace))
 	s.runBlock(guide, section, "cat > config.yaml")
 	s.checkContains(s.runBlock(guide, section, "kubectl etcdroll adopt NAME --config-file=config.yaml --dry-run=server"), events.LabelManaged)
@@ -194,7 +194,7 @@ func (s *documentTestbed) configureArgoCD() {
 // removeEtcdroll gives the StatefulSet back to Kubernetes. No pod may restart.
 func (s *documentTestbed) removeEtcdroll() {
 	s.reportFrom = s.observer.Mark()
-	s.checkContains(s.runBlock("docs/migration.md", "Going back", "kubectl etcdroll pause"), "condition met", "unlabeled")
+	s.checkContains(s.runBlock("docs/adopt.md", "Going back", "kubectl etcdroll pause"), "condition met", "unlabeled")
 	s.run("kubectl label statefulset etcd etcdroll.dev/managed=true")
 	s.run("kubectl etcdroll wait etcd --timeout=5m && kubectl etcdroll remove etcd")
 	s.waitUntil(startTimeout, "the StatefulSet is not unlocked", func(v observer.View) bool { return v.Set.Partition == 0 && v.AllUp() })

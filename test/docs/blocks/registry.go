@@ -23,12 +23,6 @@ const (
 	checksum  = "test/e2e/checksum_test.go: TestAChecksumRestartsTheMembersWhenTheirSettingsChange"
 )
 
-// Many blocks of the runbooks are the same command.
-var (
-	showsStatus = Proof{Test: plugin, MustContain: []string{`"status", "etcd"`}}
-	runsDoctor  = runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "etcdroll doctor")
-)
-
 // runs is the proof of a test that takes the block from the document. It selects the block by this text.
 func runs(test, text string) Proof {
 	return Proof{Test: test, MustContain: []string{`"` + text + `"`}}
@@ -57,9 +51,9 @@ var Registry = map[string]Proof{
 	"config/README.md | Let only etcdroll unlock the StatefulSet | kubectl apply -k config/components/lock-policy": {
 		Test: "test/config/lock_policy_test.go: TestTheMutatingLockPolicy", MustContain: []string{`"lock-policy"`}},
 
-	"docs/charts.md | Your chart and etcdroll | kubectl etcdroll adopt NAME": {
+	"docs/adopt.md | Adopt an existing etcd | kubectl etcdroll adopt NAME": {
 		Test: "test/charts/charts_test.go: TestChartsAreRolledOrRefused", MustContain: []string{"s.adopt(exitCommands)"}},
-	"docs/charts.md | Check a chart before you install it | helm template etcd ./chart | kubectl etcdroll adopt -f -": {
+	"docs/adopt.md | Check a chart before you install it | helm template etcd ./chart | kubectl etcdroll adopt -f -": {
 		Test: "pkg/kubectl/adopt_test.go: TestManifestsAreJudgedWithoutACluster", MustContain: []string{`"-f", "-"`}},
 
 	"docs/evidence.md | How long do writes pause? | make bench":                                                               {WhyUntested: "the benchmark needs the machine for itself; test/bench tests its table"},
@@ -78,7 +72,7 @@ var Registry = map[string]Proof{
 	"docs/gitops.md | kubectl | kubectl annotate statefulset NAME etcdroll.dev/release=v42 --overwrite --field-manager=etcdroll-plugin":    {Run: true},
 	"docs/gitops.md | kubectl | kubectl etcdroll wait NAME --timeout=30m":                                                                  {Run: true},
 	"docs/gitops.md | Argo CD | kubectl -n argocd patch configmap argocd-cm --type=merge --patch-file=config/gitops/argocd/argocd-cm.yaml": {Run: true},
-	"docs/configuration.md | Credentials belong to the StatefulSet | kubectl annotate secret etcd-auth --field-manager=etcdroll-plugin etcdroll.dev/statefulset=etcd": {
+	"docs/configuration.md | Credentials | kubectl annotate secret etcd-auth --field-manager=etcdroll-plugin etcdroll.dev/statefulset=etcd": {
 		Test: "test/e2e/credentials_test.go: TestAnEditorOfTheConfigMapGetsNoPassword", MustContain: []string{`"annotate secret payroll"`, `strings.Cut(message, "kubectl ")`}},
 
 	`docs/knative.md | Install without a broker | make install REGISTRY="$REGISTRY" SET=mode=knative`: runs(knative, "SET=mode=knative"),
@@ -91,9 +85,7 @@ var Registry = map[string]Proof{
 		Test: "test/knative/broker_test.go: TestTheBroker", MustContain: []string{`"docs/knative.md", "delete eventpolicy"`}},
 
 	"docs/kubectl.md | Install | go build -o ~/bin/kubectl-etcdroll ./cmd/kubectl-etcdroll": {Test: install},
-	"docs/kubectl.md | adopt | helm template etcd ./chart | kubectl etcdroll adopt -f - -o json": {
-		Test: "pkg/kubectl/adopt_test.go: TestManifestsAreJudgedWithoutACluster", MustContain: []string{`"-f", "-"`, `"-o", "json"`}},
-	"docs/kubectl.md | plan -f | helm template etcd ./chart | kubectl etcdroll plan -f - -n prod -o json": {
+	"docs/kubectl.md | plan | helm template etcd ./chart | kubectl etcdroll plan -f - -n prod -o json": {
 		Test: "pkg/kubectl/plan_files_test.go: TestPlanJudgesAManifestWithoutApplyingIt", MustContain: []string{"propose(t, "}},
 	"docs/security.md | If the function's token is stolen | kubectl apply -k config/components/function-changes": {
 		Test: "test/config/function_changes_test.go: TestTheFunctionsTokenChangesNothingElse", MustContain: []string{`"function-changes"`}},
@@ -114,61 +106,55 @@ var Registry = map[string]Proof{
 
 	"docs/operations.md | Restart when a ConfigMap or Secret changes | data=$(kubectl get configmap/etcd-settings secret/etcd-token -o jsonpath='{.data}{.binaryData}{.items[*].data}{.items[*].binaryData}') &&": runs(
 		checksum, "checksum/config"),
-	"docs/status.md | Annotations | kubectl get statefulset NAME -o jsonpath='{.metadata.annotations.etcdroll\\.dev/phase} {.metadata.annotations.etcdroll\\.dev/converged-revision} {.status.updateRevision}{\"\\n\"}'": runs(
+	"docs/reasons.md | Annotations | kubectl get statefulset NAME -o jsonpath='{.metadata.annotations.etcdroll\\.dev/phase} {.metadata.annotations.etcdroll\\.dev/converged-revision} {.status.updateRevision}{\"\\n\"}'": runs(
 		checksum, "converged-revision"),
 
 	"docs/operations.md | See all rollouts | kubectl etcdroll status --all-namespaces":                                                                                                 {Test: plugin, MustContain: []string{`"status", "--all-namespaces"`, `"history", "etcd"`}},
 	"docs/operations.md | Pause all rollouts | kubectl annotate statefulset --selector=etcdroll.dev/managed=true etcdroll.dev/paused=true --overwrite --field-manager=etcdroll-plugin": {Run: true},
 	"docs/operations.md | Pause all rollouts | kubectl annotate statefulset --selector=etcdroll.dev/managed=true etcdroll.dev/paused-":                                                 {Run: true},
-	"docs/operations.md | Upgrade etcdroll | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --wait":                                                                     {Test: install, MustContain: []string{`"docs/operations.md", "Upgrade etcdroll"`}},
-	"docs/operations.md | Upgrade etcdroll | helm rollback etcdroll --namespace etcd --wait":                                                                                           {Test: install, MustContain: []string{`"docs/operations.md", "Upgrade etcdroll"`}},
+	"docs/upgrade.md | Upgrade etcdroll | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --wait":                                                                        {Test: install, MustContain: []string{`"docs/upgrade.md", "Upgrade etcdroll"`}},
+	"docs/upgrade.md | Upgrade etcdroll | helm rollback etcdroll --namespace etcd --wait":                                                                                              {Test: install, MustContain: []string{`"docs/upgrade.md", "Upgrade etcdroll"`}},
 	"docs/operations.md | Uninstall etcdroll | kubectl etcdroll remove --all-namespaces": {
 		Test: "pkg/kubectl/remove_test.go: TestRemoveAllGoesOnAfterARefusal", MustContain: []string{`"remove", "-A"`}},
 
-	"docs/operations.md | A member has lost its data | kubectl etcdroll replace-member NAME POD":                                                                                                                            runs("test/e2e/replace_member_test.go: TestAMemberThatHasLostItsDataIsReplaced", "replace-member NAME POD"),
-	"docs/operations.md | etcd has lost its quorum | kubectl etcdroll status NAME":                                                                                                                                          runs("test/e2e/disasters_test.go: TestThePrintedCommandsBringBackALostQuorum", "etcdroll status NAME"),
-	"docs/operations.md | etcd has lost its quorum | ETCDCTL_ENDPOINTS=http://POD.NAME.NAMESPACE.svc.cluster.local:2379 etcdctl snapshot save snapshot.db":                                                                  runs("test/e2e/disasters_test.go: TestASnapshotOfTheLastMemberIsRestored", "snapshot save"),
-	"docs/operations.md | Restore a snapshot | kubectl delete statefulset NAME --cascade=foreground":                                                                                                                        runs("test/e2e/disasters_test.go: TestASnapshotOfTheLastMemberIsRestored", "--cascade=foreground"),
-	"docs/operations.md | Restore a snapshot | peer() { echo \"http://NAME-$1.NAME.NAMESPACE.svc:2380\"; }":                                                                                                                 runs("test/e2e/disasters_test.go: TestASnapshotOfTheLastMemberIsRestored", "etcdutl, snapshot, restore"),
-	"docs/operations.md | The StatefulSet was deleted | kubectl patch --local -f statefulset.yaml --type=merge -p '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":3}}}}' -o yaml | kubectl create -f - &&": runs("test/e2e/disasters_test.go: TestADeletedStatefulSetIsCreatedAgain", "patch --local"),
+	"docs/runbooks.md | A member has lost its data | kubectl etcdroll replace-member NAME POD":                                                                                                                            runs("test/e2e/replace_member_test.go: TestAMemberThatHasLostItsDataIsReplaced", "replace-member NAME POD"),
+	"docs/runbooks.md | etcd has lost its quorum | kubectl etcdroll status NAME":                                                                                                                                          runs("test/e2e/disasters_test.go: TestThePrintedCommandsBringBackALostQuorum", "etcdroll status NAME"),
+	"docs/runbooks.md | etcd has lost its quorum | ETCDCTL_ENDPOINTS=http://POD.NAME.NAMESPACE.svc.cluster.local:2379 etcdctl snapshot save snapshot.db":                                                                  runs("test/e2e/disasters_test.go: TestASnapshotOfTheLastMemberIsRestored", "snapshot save"),
+	"docs/runbooks.md | Restore a snapshot | kubectl delete statefulset NAME --cascade=foreground":                                                                                                                        runs("test/e2e/disasters_test.go: TestASnapshotOfTheLastMemberIsRestored", "--cascade=foreground"),
+	"docs/runbooks.md | Restore a snapshot | peer() { echo \"http://NAME-$1.NAME.NAMESPACE.svc:2380\"; }":                                                                                                                 runs("test/e2e/disasters_test.go: TestASnapshotOfTheLastMemberIsRestored", "etcdutl, snapshot, restore"),
+	"docs/runbooks.md | The StatefulSet was deleted | kubectl patch --local -f statefulset.yaml --type=merge -p '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":3}}}}' -o yaml | kubectl create -f - &&": runs("test/e2e/disasters_test.go: TestADeletedStatefulSetIsCreatedAgain", "patch --local"),
 
-	"docs/drains.md | Prepare your cluster | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set evictions=true --wait": {
+	"docs/operations.md | Drain nodes | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set evictions=true --wait": {
 		Test: "test/config/evictions_test.go: TestNodesAreDrainedUnderWrites", MustContain: []string{"deploy/charts/etcdroll --namespace etcd --set evictions=true --wait"}},
-	"docs/drains.md | If a drain does not continue | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'eviction reviewed'": runs(
+	"docs/runbooks.md | A drain does not continue | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'eviction reviewed'": runs(
 		"test/config/evictions_test.go: TestNodesAreDrainedUnderWrites", "eviction reviewed"),
 
 	"docs/gates.md | Override a gate | kubectl annotate statefulset NAME --field-manager=etcdroll-plugin --overwrite etcdroll.dev/override=\"gate=DisruptionAllowed,revision=$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}'),until=$(date -u +%FT23:59:59Z),reason=TEXT\"": {Run: true},
 
-	"docs/runbooks.md | Runbooks | kubectl etcdroll status NAME":   showsStatus,
-	"docs/runbooks.md | EtcdrollSetOpen | kubectl etcdroll doctor": runsDoctor,
+	"docs/runbooks.md | Runbooks | kubectl etcdroll status NAME":   {Test: plugin, MustContain: []string{`"status", "etcd"`}},
+	"docs/runbooks.md | EtcdrollSetOpen | kubectl etcdroll doctor": runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "etcdroll doctor"),
 	"docs/runbooks.md | EtcdrollSetOpen | kubectl patch statefulset NAME --type=merge --field-manager=etcdroll-plugin -p '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":3}}}}'": {Run: true},
-	"docs/runbooks.md | EtcdrollRollHalted | kubectl etcdroll status NAME":                                                                             showsStatus,
-	"docs/runbooks.md | EtcdrollRollHalted | kubectl etcdroll resume NAME":                                                                             runs("test/e2e/runbooks_test.go: TestTheRunbooksLockAStatefulSetAndResumeAHalt", "etcdroll resume NAME"),
-	"docs/runbooks.md | EtcdrollRollBlocked | kubectl etcdroll status NAME":                                                                            showsStatus,
-	"docs/runbooks.md | EtcdrollUnplannedElection | kubectl logs NAME-2 --since=24h | grep raft.node":                                                  {Run: true},
-	"docs/runbooks.md | EtcdrollNoProgress | kubectl etcdroll plan NAME":                                                                               runs("test/e2e/runbooks_test.go: TestTheRunbooksLockAStatefulSetAndResumeAHalt", "etcdroll plan NAME"),
-	"docs/runbooks.md | EtcdrollNoProgress | kubectl rollout restart deployment/etcdroll-trigger deployment/etcdroll-roll-fn":                          runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "rollout restart deployment"),
-	"docs/runbooks.md | EtcdrollNotRunning | kubectl etcdroll doctor":                                                                                  runsDoctor,
-	"docs/runbooks.md | EtcdrollSinkFails | kubectl etcdroll doctor":                                                                                   runsDoctor,
-	"docs/runbooks.md | EtcdrollSinkFails | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=20":                                 runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "--tail=20"),
-	"docs/runbooks.md | EtcdrollEvictionNotReviewed | kubectl etcdroll doctor":                                                                         runsDoctor,
-	"docs/runbooks.md | EtcdrollEventRefused | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'event sent.*refused'": runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "event sent"),
-	"docs/runbooks.md | EtcdrollEventRefused | kubectl set env deployment/etcdroll-roll-fn ETCDROLL_NAMESPACES- &&":                                    runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "ETCDROLL_NAMESPACES-"),
-	"docs/runbooks.md | EtcdrollDeadLetter | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'not delivered'":         runs("test/knative/broker_test.go: TestTheBroker", "not delivered"),
-	"docs/runbooks.md | EtcdrollDeadLetter | kubectl describe services.serving.knative.dev etcdroll-roll-fn":                                           runs("test/knative/broker_test.go: TestTheBroker", "describe services.serving"),
-	"docs/runbooks.md | Without the plugin | kubectl describe statefulset NAME":                                                                        {Run: true},
+	"docs/runbooks.md | EtcdrollRollHalted | kubectl etcdroll resume NAME":                                                                                                                                                                       runs("test/e2e/runbooks_test.go: TestTheRunbooksLockAStatefulSetAndResumeAHalt", "etcdroll resume NAME"),
+	"docs/runbooks.md | EtcdrollUnplannedElection | kubectl logs NAME-2 --since=24h | grep raft.node":                                                                                                                                            {Run: true},
+	"docs/runbooks.md | EtcdrollNoProgress | kubectl etcdroll plan NAME":                                                                                                                                                                         runs("test/e2e/runbooks_test.go: TestTheRunbooksLockAStatefulSetAndResumeAHalt", "etcdroll plan NAME"),
+	"docs/runbooks.md | EtcdrollNoProgress | kubectl rollout restart deployment/etcdroll-trigger deployment/etcdroll-roll-fn":                                                                                                                    runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "rollout restart deployment"),
+	"docs/runbooks.md | EtcdrollSinkFails | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=20":                                                                                                                           runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "--tail=20"),
+	"docs/runbooks.md | EtcdrollEventRefused | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'event sent.*refused'":                                                                                           runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "event sent"),
+	"docs/runbooks.md | EtcdrollEventRefused | kubectl set env deployment/etcdroll-roll-fn ETCDROLL_NAMESPACES- &&":                                                                                                                              runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "ETCDROLL_NAMESPACES-"),
+	"docs/runbooks.md | EtcdrollDeadLetter | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'not delivered'":                                                                                                   runs("test/knative/broker_test.go: TestTheBroker", "not delivered"),
+	"docs/runbooks.md | EtcdrollDeadLetter | kubectl describe services.serving.knative.dev etcdroll-roll-fn":                                                                                                                                     runs("test/knative/broker_test.go: TestTheBroker", "describe services.serving"),
+	"docs/runbooks.md | Without the plugin | kubectl describe statefulset NAME":                                                                                                                                                                  {Run: true},
 	"docs/runbooks.md | Without the plugin | kubectl annotate statefulset NAME --field-manager=etcdroll-plugin --overwrite etcdroll.dev/resume=\"$(kubectl get statefulset NAME -o jsonpath='{.metadata.annotations.etcdroll\\.dev/halt-id}')\"": {Run: true},
 
 	"docs/runbooks.md | Pods that need the new template | kubectl patch statefulset NAME --subresource=status --type=merge \\":                                                                                                runs("test/e2e/runbooks_test.go: TestAPersonGivesABrokenPodTheNewTemplate", "--subresource=status"),
 	"docs/runbooks.md | If you may not patch the status | kubectl patch statefulset NAME --type=merge --field-manager=etcdroll-plugin -p '{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}' &&": runs("test/e2e/runbooks_test.go: TestAPersonGivesABrokenPodTheNewTemplate", "OnDelete"),
-	"docs/runbooks.md | etcd is out of space | kubectl etcdroll status NAME":                                                                                                                                                  runs("test/e2e/incidents_test.go: TestAHigherQuotaRollsOutUnderTheAlarm", "etcdroll status NAME"),
 	"docs/runbooks.md | etcd is out of space | kubectl etcdroll disarm NAME":                                                                                                                                                  runs("test/e2e/incidents_test.go: TestAHigherQuotaRollsOutUnderTheAlarm", "etcdroll disarm NAME"),
 	"docs/runbooks.md | EtcdrollUnguardedRestart | kubectl etcdroll history NAME":                                                                                                                                             runs("test/e2e/incidents_test.go: TestARestartWithoutTheGatesIsReported", "etcdroll history NAME"),
 	"docs/runbooks.md | EtcdrollUnguardedRestart | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set lockPolicy=true --wait":                                                                 runs("test/config/paused_eviction_test.go: TestAPauseDuringAStepAllowsEvictions", "lockPolicy=true"),
 
-	"docs/migration.md | Step by step | cat > config.yaml <<'EOF'":                                                                                                     {Run: true},
-	"docs/migration.md | Step by step | kubectl etcdroll adopt NAME --config-file=config.yaml --dry-run=server":                                                        {Run: true},
-	"docs/migration.md | Step by step | kubectl etcdroll adopt NAME --config-file=config.yaml":                                                                         {Run: true},
-	"docs/migration.md | Step by step | kubectl patch statefulset NAME --type=merge -p '{\"spec\":{\"template\":{\"metadata\":{\"annotations\":{\"tried\":\"1\"}}}}}'": {Run: true},
-	"docs/migration.md | Going back | kubectl etcdroll pause NAME &&":                                                                                                  {Run: true},
+	"docs/adopt.md | Replace a script in a Job | cat > config.yaml <<'EOF'":                                                                                                     {Run: true},
+	"docs/adopt.md | Replace a script in a Job | kubectl etcdroll adopt NAME --config-file=config.yaml --dry-run=server":                                                        {Run: true},
+	"docs/adopt.md | Replace a script in a Job | kubectl etcdroll adopt NAME --config-file=config.yaml":                                                                         {Run: true},
+	"docs/adopt.md | Replace a script in a Job | kubectl patch statefulset NAME --type=merge -p '{\"spec\":{\"template\":{\"metadata\":{\"annotations\":{\"tried\":\"1\"}}}}}'": {Run: true},
+	"docs/adopt.md | Going back | kubectl etcdroll pause NAME &&":                                                                                                               {Run: true},
 }
