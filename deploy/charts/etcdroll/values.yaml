@@ -96,7 +96,7 @@ logLevel: info
 image:
   # The registry and folder of the two images, trigger and roll-fn.
   registry: ghcr.io/etcdroll
-  # If this is empty, a packaged chart pins the digests of its images, and a checkout uses latest.
+  # If this is empty, the tag is latest. Only the chart of make release pins digests by itself.
   # Set it if you copied the images with docker push, because the copies have other digests.
   tag: ""
   # What make image-push prints: {"trigger": "sha256:...", "roll-fn": "sha256:..."}. They replace the tag,
