@@ -3,7 +3,7 @@ package roll
 import "github.com/etcdroll/etcdroll/pkg/guard"
 
 // Reason says why the rollout is in its present state. It is always one of the constants
-// below. Explain describes each of them, also in docs/runbooks.md.
+// below. Explain describes each of them, also in docs/reasons.md.
 type Reason string
 
 // The reasons. People see these words in the annotations, events and logs of etcdroll.
@@ -89,7 +89,7 @@ const (
 	useNewTemplate    = "follow https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#pods-that-need-the-new-template"
 )
 
-// Reasons explains each reason. The table in docs/runbooks.md is generated from this list.
+// Reasons explains each reason. The table in docs/reasons.md is generated from this list.
 var Reasons = []Explanation{
 	because(ReasonConverged, "All pods run the latest template, and the StatefulSet is locked. All members were healthy when the rollout ended.",
 		guard.Say(nothing)),

@@ -64,7 +64,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 		add("what to do", s.Remedy)
 	}
 	if s.Health.State == noQuorum && s.Replicas > 0 {
-		add("runbook", manual+"operations.md#etcd-has-lost-its-quorum")
+		add("runbook", manual+"runbooks.md#etcd-has-lost-its-quorum")
 	} else if s.HaltID != "" && !s.CauseGone { // then the remedy has the command
 		lines = append(lines, style.Wrap("  ", "    ", s.ResumeAdvice())...)
 		add("runbook", manual+"runbooks.md#etcdrollrollhalted")
