@@ -71,5 +71,8 @@ func Refusal(errs ...error) error {
 			}
 		}
 	}
+	if code == plugin.ExitError { // the default, which must not hide the code of an error that is joined with this one
+		return safetext.JoinErrors(listed...)
+	}
 	return plugin.Problems(code, listed)
 }
