@@ -5,10 +5,11 @@ import (
 	"testing"
 )
 
-func TestOnlyAPlainAssignmentEmptiesAVariable(t *testing.T) {
+func TestAnAssignmentChangesOnlyWhatItDoesInAShell(t *testing.T) {
 	for text, want := range map[string]string{
-		`A=1; A+=; run "$A"`: "run 1",
-		`A=1; A=; run "$A"`:  "run ",
+		`A=1; A+=; run "$A"`:                          "run 1",
+		`A=1; A=; run "$A"`:                           "run ",
+		`A=1; f() { B=$A; }; A=2 C=3 f; run "$A$B$C"`: "run 12",
 	} {
 		calls, _ := Simulate(Host{}, []string{"sh", "-c", text})
 		if got := strings.Join(calls[len(calls)-1].Words, " "); got != want {

@@ -440,8 +440,7 @@ func (sim *simulation) simpleCommand(s *shell, c *syntax.CallExpr) exitStatus {
 		return success
 	}
 	if len(c.Assigns) > 0 { // NAME=value before a command is for this command only
-		before := s.vars
-		defer func() { s.vars = before }()
+		defer s.restore(c.Assigns, s.vars)
 		sim.assign(s, c.Assigns)
 		for _, a := range c.Assigns {
 			s.export(a.Name.Value)
@@ -454,6 +453,17 @@ func (sim *simulation) simpleCommand(s *shell, c *syntax.CallExpr) exitStatus {
 		return imitation(sim, s, words[1:])
 	}
 	return sim.start(s, words)
+}
+
+// restore undoes these assignments, and keeps what the command has assigned itself, as in IFS=, read A B.
+func (s *shell) restore(assigns []*syntax.Assign, before table[expand.Variable]) {
+	for _, a := range assigns {
+		if old, existed := before.lookup(a.Name.Value); existed {
+			s.vars.put(a.Name.Value, old)
+		} else {
+			s.vars.remove(a.Name.Value)
+		}
+	}
 }
 
 // callFunction simulates a call of a function that a container's script defines.
