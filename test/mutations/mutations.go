@@ -16,10 +16,11 @@ type Mutation struct {
 }
 
 const (
-	rollPackage    = "./pkg/roll"
-	guardPackage   = "./pkg/guard"
-	fnPackage      = "./pkg/fn"
-	observePackage = "./pkg/observe"
+	rollPackage      = "./pkg/roll"
+	guardPackage     = "./pkg/guard"
+	fnPackage        = "./pkg/fn"
+	observePackage   = "./pkg/observe"
+	successorPackage = "./internal/successor"
 
 	// These tests have many cases.
 	stateTest = "TestNextDecidesForEachState/"
@@ -246,26 +247,26 @@ var All = []Mutation{
 
 	{Case: "ET-45", Rule: "No member is replaced by a pod that conflicts with its stored state.",
 		Edit:        Edit{Func: "pkg/guard.changeSafe", First: noFault},
-		TestPackage: observePackage, Test: "TestEachConflictWithTheStoredStateBlocksTheFirstRestart"},
+		TestPackage: successorPackage, Test: "TestEachConflictWithTheStoredStateBlocksTheFirstRestart"},
 	{Case: "ET-45", Rule: "The new pod and the running members must accept each other's certificates.",
 		Edit:        Edit{Func: "internal/successor.handshake.dial", First: "return"},
-		TestPackage: observePackage, Test: "TestTheNewPodAndTheOthersMustAcceptEachOther"},
+		TestPackage: successorPackage, Test: "TestTheNewPodAndTheOthersMustAcceptEachOther"},
 	{Case: "ET-45", Rule: "An override for one finding waives no other.",
 		Edit:        Edit{Func: "pkg/guard.Override.names", First: "return o.Gate == f.Gate"},
-		TestPackage: observePackage, Test: "TestAnOverrideWaivesOneFinding"},
+		TestPackage: successorPackage, Test: "TestAnOverrideWaivesOneFinding"},
 	{Case: "ET-45", Rule: "A script that cannot be read blocks until it is accepted.",
 		Edit:        Edit{Func: "pkg/guard.riskFindings", First: "return nil"},
-		TestPackage: observePackage, Test: "TestAnUnreadableScriptBlocksUntilExactlyThatScriptIsAccepted"},
+		TestPackage: successorPackage, Test: "TestAnUnreadableScriptBlocksUntilExactlyThatScriptIsAccepted"},
 
 	{Case: "ET-45", Rule: "No member is upgraded to a version that would crash on its log.",
 		Edit:        Edit{Func: "internal/successor.comparison.upgradeTraps", First: "return"},
-		TestPackage: observePackage, Test: "TestAnUpgradeTo36WaitsUntilNoLogHasV2Requests"},
+		TestPackage: successorPackage, Test: "TestAnUpgradeTo36WaitsUntilNoLogHasV2Requests"},
 	{Case: "ET-45", Rule: "No member stops for a pod that provably cannot start.",
 		Edit:        Edit{Func: "internal/successor.comparison.startable", First: "return"},
-		TestPackage: observePackage, Test: "TestWhatProvablyCannotStartIsRefused"},
+		TestPackage: successorPackage, Test: "TestWhatProvablyCannotStartIsRefused"},
 	{Case: "ET-46", Rule: "An eviction is judged by the revision that the pod will get.",
 		Edit:        Edit{Func: "pkg/roll.view.afterEviction", First: `return v.o.Snapshot, ""`},
-		TestPackage: observePackage, Test: "TestAnEvictionIsJudgedByTheRevisionThatThePodWillGet"},
+		TestPackage: successorPackage, Test: "TestAnEvictionIsJudgedByTheRevisionThatThePodWillGet"},
 
 	{Case: "KN-04", Rule: "Every write raises the sequence number.",
 		Edit:        Edit{Func: "pkg/roll.view.finish", First: "v.o.Record.Seq--"},

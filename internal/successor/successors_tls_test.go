@@ -1,4 +1,4 @@
-package observe
+package successor_test
 
 import (
 	"crypto/ecdsa"
@@ -17,6 +17,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -165,11 +166,11 @@ func TestEachMemberIsAskedAsItsOwnPodSays(t *testing.T) {
 			c := newChange(t, test.before, test.after)
 			c.Secrets["a"], c.Secrets["b"] = a.secret(nil, a), b.secret(nil, b)
 			c.Secrets["password"] = observetest.OwnSecret(map[string][]byte{"password": []byte("x")})
-			c.StatefulSet.Annotations[events.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{ConfigKey: test.config}}
+			c.StatefulSet.Annotations[events.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{observe.ConfigKey: test.config}}
 			c.Pods["etcd-2"].Spec, c.Pods["etcd-2"].Labels[events.PodRevisionLabel] = c.StatefulSet.Spec.Template.Spec, observetest.NewRevision
 			s, d := c.decide(roll.Intent{})
 			var got []string
-			for _, e := range s.connection.Endpoints {
+			for _, e := range s.Connection().Endpoints {
 				_, route, _ := strings.Cut(e.Address, ":")
 				for name, ca := range map[string]peerCA{"a": a, "b": b} {
 					if e.TLS != nil && e.TLS.Certificates[0].Leaf.CheckSignatureFrom(ca.cert) == nil {

@@ -1,4 +1,4 @@
-package observe
+package successor_test
 
 import (
 	"strings"
