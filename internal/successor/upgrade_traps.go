@@ -63,6 +63,11 @@ func (c *Cluster) exposed(t trap) (members []guard.ID) {
 	return members
 }
 
+// CountsSnapshots says that the comparison needs MadeSnapshot of the members.
+func (c *Cluster) CountsSnapshots() bool {
+	return len(c.OldEntries) > 0 || slices.ContainsFunc(traps, c.hasSource)
+}
+
 // Exposed returns what to remember about the traps, because a member's count of snapshots ends at its restart.
 func (c *Cluster) Exposed() map[string][]guard.ID {
 	all := map[string][]guard.ID{}

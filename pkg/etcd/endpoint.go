@@ -58,4 +58,7 @@ type Reading struct {
 	AlarmsRead guard.Answer   // No: the etcd user may not read the alarms
 	Alarms     []guard.Alarm
 	Auth       guard.Answer // whether authentication is enabled in etcd
+
+	// ReadMetrics adds to Members what only their metrics say. It is nil if the probe has done that.
+	ReadMetrics func(context.Context)
 }

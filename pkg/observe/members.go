@@ -99,6 +99,7 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 func (s *Observation) probe(ctx context.Context) {
 	r := s.connection.Probe(ctx)
 	s.Members, s.Commit, s.AlarmsRead, s.Alarms, s.Auth = r.Members, r.Commit, r.AlarmsRead, r.Alarms, r.Auth
+	s.readMetrics = r.ReadMetrics
 }
 
 // findEndpoints returns the address of every member. This is always the IP address of the

@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -62,10 +64,11 @@ type Observation struct {
 	configMaps     podspec.ConfigMaps // ConfigMaps that the pod template uses
 	presentMaps    podspec.ConfigMaps // those that the pods use
 	connection     members.Connection
-	configReadable bool      // config.yaml, taken alone, is valid, so the limits are known
-	settingsUsable bool      // it also fits the template, so etcdroll may connect to its pods
-	forPerson      bool      // the plugin reads, with the permissions of its user
-	readAt         time.Time // local time at the moment when the API server's time was Now
+	readMetrics    func(context.Context) // nil unless they are still to be read
+	configReadable bool                  // config.yaml, taken alone, is valid, so the limits are known
+	settingsUsable bool                  // it also fits the template, so etcdroll may connect to its pods
+	forPerson      bool                  // the plugin reads, with the permissions of its user
+	readAt         time.Time             // local time at the moment when the API server's time was Now
 }
 
 // Connection is how the members were asked, for the commands with which a person changes etcd.
@@ -85,6 +88,13 @@ func (o *Observer) Decide(ctx context.Context, target events.Target, intent roll
 // readUntilDecided adds to the observation what roll.Next asks for, until there is a decision.
 func (o *Observer) readUntilDecided(ctx context.Context, s *Observation) (*Observation, roll.Decision, error) {
 	for {
+		if s.readMetrics != nil && dependsOnConnections(s.Observed) {
+			s.addMetrics(ctx)
+			s.updateNow(o.Clock())
+			if err := ctx.Err(); err != nil { // then missing metrics say nothing about the members
+				return nil, roll.Decision{}, err
+			}
+		}
 		var err error
 		d := roll.Next(s.Observed)
 		switch d.Needs {
@@ -192,7 +202,9 @@ func (o *Observer) checkOldHooks(ctx context.Context, s *Observation) error {
 	for _, pod := range s.PodObjects {
 		if pod != nil && s.configMaps != nil { // nil if readSettings failed
 			// An older template may use other ConfigMaps. If etcdroll may not read them, their scripts count as a risk.
-			_, err := readConfigMaps(ctx, cmp.Or(o.Present, o.API), s.Object.Namespace, &pod.Spec, s.presentMaps)
+			spec := pod.Spec
+			spec.Volumes = slices.DeleteFunc(slices.Clone(spec.Volumes), isTokenVolume)
+			_, err := readConfigMaps(ctx, cmp.Or(o.Present, o.API), s.Object.Namespace, &spec, s.presentMaps)
 			errs = append(errs, err)
 		}
 		for _, risk := range podspec.RiskOfPod(pod, s.presentMaps) {
@@ -201,6 +213,9 @@ func (o *Observer) checkOldHooks(ctx context.Context, s *Observation) error {
 	}
 	return safetext.JoinErrors(errs...)
 }
+
+// isTokenVolume says that Kubernetes has added the volume for the ServiceAccount. Its ConfigMap has no script or setting.
+func isTokenVolume(v corev1.Volume) bool { return strings.HasPrefix(v.Name, "kube-api-access-") }
 
 // pod reads the pod with index i. It returns nil if the pod does not exist.
 func (o *Observer) pod(ctx context.Context, set guard.Set, i int) (*corev1.Pod, error) {

@@ -36,6 +36,9 @@ func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, presen
 			c.HasInjected = c.HasInjected || len(own.Containers)+len(own.InitContainers) < len(pod.Spec.Containers)+len(pod.Spec.InitContainers)
 		}
 	}
+	if c.CountsSnapshots() {
+		s.addMetrics(ctx)
+	}
 	s.Successors, s.Starts, s.OldEntries = make([]guard.Successor, len(s.Pods)), c.Starts(), c.Exposed()
 	for i, pod := range s.Pods {
 		isEvicted := pod.UID == s.Intent.PodUID || s.Record.Eviction != nil && pod.UID == s.Record.Eviction.PodUID

@@ -33,6 +33,15 @@ type metrics struct {
 	madeSnapshot guard.Answer
 }
 
+// addMetrics asks for the active peers and the snapshots. A failure is not the member's fault, because etcd
+// can serve its metrics on another port.
+func addMetrics(ctx context.Context, e etcd.Endpoint, member *guard.Member) {
+	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
+	defer cancel()
+	m := readMetrics(ctx, e, member.ID)
+	member.ActivePeers, member.MadeSnapshot = m.activePeers, m.madeSnapshot
+}
+
 // readMetrics asks on the client port. The metrics need no login, so no password is sent.
 func readMetrics(ctx context.Context, e etcd.Endpoint, self guard.ID) metrics {
 	found, status := requestMetrics(ctx, e, authorityOf(e), self)

@@ -31,6 +31,9 @@ type Prober struct {
 	PollEvery     time.Duration // the longest pause between two questions during this wait
 	MaxLag        uint64        // Probe does not wait for a member that is more log entries behind
 	MoveTimeout   time.Duration // for a whole leader move
+
+	// MetricsOnDemand leaves the metrics to Reading.ReadMetrics. They cost a member more than all other calls together.
+	MetricsOnDemand bool
 }
 
 // New returns a Prober with the default times.
@@ -67,6 +70,11 @@ func (p Prober) Probe(ctx context.Context, endpoints []etcd.Endpoint, credential
 	askAll(sessions, func(s *session) { s.readLastStatus(ctx) })
 
 	r.Members = membersOf(sessions)
+	if p.MetricsOnDemand {
+		r.ReadMetrics = func(ctx context.Context) {
+			askAll(leaderFirst(sessions), func(s *session) { addMetrics(ctx, s.endpoint, &r.Members[s.endpoint.Index]) })
+		}
+	}
 	return r
 }
 
@@ -82,7 +90,9 @@ func (p Prober) askInParallel(ctx context.Context, sessions []*session, r *etcd.
 		memberCalls.Go(func() { s.catchUp(ctx, r.Commit, p) })
 		memberCalls.Go(func() { s.listPeers(ctx) })
 		memberCalls.Go(func() { s.checkRead(ctx) })
-		memberCalls.Go(func() { s.askMetrics(ctx) })
+		if !p.MetricsOnDemand {
+			memberCalls.Go(func() { addMetrics(ctx, s.endpoint, &s.member) })
+		}
 		memberCalls.Wait()
 	})
 	clusterCalls.Wait()

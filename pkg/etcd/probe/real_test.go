@@ -33,6 +33,11 @@ func TestRealClusterPassesEveryGate(t *testing.T) {
 					t.Errorf("member %d: %+v", i, m)
 				}
 			}
+			later := Prober{MetricsOnDemand: true}.Probe(t.Context(), c.endpoints, etcd.Credentials{})
+			before := later.Members[follower].ActivePeers
+			if later.ReadMetrics(t.Context()); before != nil || len(later.Members[follower].ActivePeers) == 0 {
+				t.Errorf("on demand: active peers %v, and then %+v", before, later.Members[follower])
+			}
 			checkProbeTime(t, c, etcd.Credentials{}, 100*time.Millisecond)
 		})
 	}

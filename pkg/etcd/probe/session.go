@@ -88,15 +88,6 @@ func (s *session) listPeers(ctx context.Context) {
 	s.member.Peers, s.peersFailure = s.client.peers(ctx)
 }
 
-// askMetrics asks for the active peers and the snapshots. A failure is not the member's fault, because etcd
-// can serve its metrics on another port.
-func (s *session) askMetrics(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
-	defer cancel()
-	m := readMetrics(ctx, s.endpoint, s.member.ID)
-	s.member.ActivePeers, s.member.MadeSnapshot = m.activePeers, m.madeSnapshot
-}
-
 // credentialsRefused says that etcd does not accept the credentials, or that the user lacks a
 // permission.
 func credentialsRefused(f *Failure) bool {

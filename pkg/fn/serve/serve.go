@@ -171,7 +171,7 @@ func newHandler(options Options, api fn.API, log *slog.Logger, checkpoint fn.Che
 	h := &fn.Handler{
 		Observer: observe.Observer{
 			API: api, Clock: time.Now, Log: log, Unauthenticated: options.Senders.Anyone, Rehearse: options.Rehearse,
-			NewEtcdAPI: func(l guard.Limits) observe.EtcdAPI { return probe.New(l) },
+			NewEtcdAPI: func(l guard.Limits) observe.EtcdAPI { return probe.Prober{MaxLag: l.MaxLag, MetricsOnDemand: true} },
 			Resolve:    clusterdns.OfThisPod().Resolve,
 		},
 		Actor:      fn.Actor{API: api, Checkpoint: checkpoint},
