@@ -75,6 +75,7 @@ type setState struct {
 	lastSent      time.Time    // when the last event was sent
 	changed       bool         // the StatefulSet has changed since then
 	unseen        bool         // roll-fn has got no event since the last change, not even since its own write
+	quiet         bool         // see awaitsPod
 	dueAt         time.Time    // when to send the next event if nothing changes
 	continueEvent *event.Event // this next event, from roll-fn's last response; nil: the trigger makes one
 }
@@ -137,6 +138,7 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 	observed.Unauthenticated, observed.OnlyMetadata = t.Unauthenticated, true
 	observed.Intent.Hold = &roll.Hold{RequireApproval: t.Limits.RequireApproval} // takeDueEvent finds out whether it must wait
 	decision = roll.Next(observed)
+	state.quiet = awaitsPod(observed, decision, int(set.Status.ReadyReplicas))
 	before := state.rollout
 	state.rollout.update(key, set.Annotations, observed)
 	state.metrics.update(observed)
@@ -222,6 +224,9 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 	sendAt := state.dueAt
 	if state.changed {
 		sendAt = state.lastSent.Add(minInterval)
+	}
+	if end := state.lastSent.Add(quietInterval); state.quiet && end.After(sendAt) {
+		sendAt = end
 	}
 	if wait := sendAt.Sub(now); wait > 0 {
 		return nil, wait
