@@ -32,8 +32,9 @@ func (v *view) cooldownLeft() time.Duration {
 }
 
 // waitingTime corrects a waiting time that was computed from Now. The API server gives Now in whole seconds, so a
-// part of the present second, SinceFullSecond, is already over.
+// part of the present second, SinceFullSecond, is already over, and a check before the next one would find the same time.
 func (v *view) waitingTime(remaining time.Duration) time.Duration {
 	const margin = 50 * time.Millisecond // check just after the second has begun, not just before
+	remaining = (remaining + time.Second - 1).Truncate(time.Second)
 	return max(remaining-v.o.SinceFullSecond+margin, margin)
 }

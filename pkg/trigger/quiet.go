@@ -10,8 +10,30 @@ import (
 // are in settings that the trigger cannot read.
 const quietInterval = 5 * time.Second
 
+// quiet holds the events about a StatefulSet back while awaitsPod is true.
+type quiet struct {
+	lasts bool
+	ended time.Time
+}
+
+func (q *quiet) update(lasts bool, now time.Time) {
+	if q.lasts && !lasts {
+		q.ended = now
+	}
+	q.lasts = lasts
+}
+
+// until is the earliest time for the next event. Kubernetes writes the StatefulSet's status right after it has created
+// the pod, so a lock at that very moment would only get a conflict.
+func (q *quiet) until(lastSent time.Time) time.Time {
+	if q.lasts {
+		return lastSent.Add(quietInterval)
+	}
+	return q.ended.Add(minInterval)
+}
+
 // awaitsPod says that roll-fn could only wait, because Kubernetes is replacing one pod as planned and the others are
-// Ready. The cache shows each end of this state, so the lock and the next step come without a delay.
+// Ready. The cache shows each end of this state.
 func awaitsPod(o roll.Observed, d roll.Decision, ready int) bool {
 	step := o.Record.Step
 	if step == nil || step.Kind != roll.StepReplace || step.Target != o.Set.UpdateRevision || d.Write != nil || d.WatchesPods {

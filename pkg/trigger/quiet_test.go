@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"net/http"
 	"testing"
 	"time"
 
@@ -24,7 +25,11 @@ func TestAStartingPodCostsFewEventsAndDelaysNoOtherChange(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inSimulation(t, Limits{}, func(t *testing.T, sim *simulation) {
 				sim.answer = func(r events.Request, e event.Event) (events.Response, error) {
+					if r.Kind == events.KindDiverged && len(sim.sent) > 1 { // as after a check without a write
+						return events.Response{Status: http.StatusAccepted}, nil
+					}
 					return continueIn(r, e, time.Second), nil
+
 				}
 				sim.addConverged(etcdSet)
 				sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
@@ -39,9 +44,8 @@ func TestAStartingPodCostsFewEventsAndDelaysNoOtherChange(t *testing.T) {
 				time.Sleep(12 * time.Second)
 				sim.wantSendTimes(t, etcdSet, seconds(0, 5, 10)...)
 				sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) { change(sim, set) })
-				if times := sim.sendTimes(etcdSet); len(times) < 4 {
-					t.Errorf("events at %v, and none for the change", times)
-				}
+				time.Sleep(time.Second)
+				sim.wantSendTimes(t, etcdSet, append(seconds(0, 5, 10), 12*time.Second+minInterval)...)
 			})
 		})
 	}

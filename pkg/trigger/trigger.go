@@ -71,11 +71,11 @@ type Trigger struct {
 type setState struct {
 	rollout
 	metrics setMetrics
+	quiet   quiet
 
 	lastSent      time.Time    // when the last event was sent
 	changed       bool         // the StatefulSet has changed since then
 	unseen        bool         // roll-fn has got no event since the last change, not even since its own write
-	quiet         bool         // see awaitsPod
 	dueAt         time.Time    // when to send the next event if nothing changes
 	continueEvent *event.Event // this next event, from roll-fn's last response; nil: the trigger makes one
 }
@@ -138,7 +138,7 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 	observed.Unauthenticated, observed.OnlyMetadata = t.Unauthenticated, true
 	observed.Intent.Hold = &roll.Hold{RequireApproval: t.Limits.RequireApproval} // takeDueEvent finds out whether it must wait
 	decision = roll.Next(observed)
-	state.quiet = awaitsPod(observed, decision, int(set.Status.ReadyReplicas))
+	state.quiet.update(awaitsPod(observed, decision, int(set.Status.ReadyReplicas)), observed.Now)
 	before := state.rollout
 	state.rollout.update(key, set.Annotations, observed)
 	state.metrics.update(observed)
@@ -225,7 +225,7 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 	if state.changed {
 		sendAt = state.lastSent.Add(minInterval)
 	}
-	if end := state.lastSent.Add(quietInterval); state.quiet && end.After(sendAt) {
+	if end := state.quiet.until(state.lastSent); end.After(sendAt) {
 		sendAt = end
 	}
 	if wait := sendAt.Sub(now); wait > 0 {
@@ -299,6 +299,8 @@ func (t *Trigger) scheduleNext(key string, sent event.Event, response events.Res
 			delay = min(delay, maxEarlyDelay)
 		}
 		state.dueAt = now.Add(delay)
+	case state.dueAt.Before(now): // the earlier continueEvent would repeat the check that has just been made
+		state.dueAt = now.Add(firstDelay)
 	default: // the earlier continueEvent still has to be sent, and keeps its time
 	}
 	return state.dueAt.Sub(now)
