@@ -125,7 +125,7 @@ var checks = []GateInfo{
 		Say("If the alarm is CORRUPT, replace the member. If it is NOSPACE, raise --quota-backend-bytes in the template, or compact and defragment etcd. The status then shows the command that disarms the alarm.")),
 	gate(UpgradeSupported, Hard, upgradeSupported, ReadsMembers, ForReplace|ForAdopt,
 		"etcd supports the change to the new version",
-		Say("Roll out one minor version of etcd at a time, from its latest patch version, and do first what the message asks for.")),
+		Say("Roll out one minor version of etcd at a time, from its latest patch version. If the cause names a step, take it first.")),
 	gate(DatabaseBelowQuota, Soft, databaseBelowQuota, ReadsMembers, always,
 		"every database uses less than 95 % of its quota",
 		Say("Compact and defragment etcd, or raise --quota-backend-bytes in the template.")),

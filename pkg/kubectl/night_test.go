@@ -94,6 +94,22 @@ func TestDoctorAndTheListReportMistakesInTheSettings(t *testing.T) {
 	}
 }
 
+func TestAMemberWithoutALeaderIsNotShownAsAFollower(t *testing.T) {
+	cutOff := func(m []guard.Member) { m[1].Leader, m[1].Read = 0, guard.No }
+	s := exampleStatefulSet{set: newStatefulSet(markConverged), pods: testPods(oldRevision, oldRevision, oldRevision), changeMembers: cutOff}.status()
+	if screen := strings.Join(s.Lines(terminal.Style{}, false), "\n"); strings.Count(screen, "leaderless") != 1 || s.Members[1].Role != "follower" {
+		t.Errorf("role in JSON: %s\n%s", s.Members[1].Role, screen)
+	}
+}
+
+func TestStatusSaysThatNobodyWillReactToAChange(t *testing.T) {
+	changed := newStatefulSet(markConverged, func(s *appsv1.StatefulSet) { s.Status.UpdateRevision = newRevision })
+	c := newTestCluster(withPods(changed, oldRevision)...)
+	if c.run(t, "status", "etcd"); !strings.Contains(c.out.String(), "cause: etcdroll is not running") {
+		t.Error(c.out.String())
+	}
+}
+
 func TestInvalidSettingsDoNotHideTheHealth(t *testing.T) {
 	c := newTestCluster(append(withPods(newStatefulSet(markConverged, withConfigMap), oldRevision), configMap("cooldownSecond: 1"))...)
 	if c.run(t, "status", "etcd"); !strings.HasPrefix(c.out.String(), "all members up") || !strings.Contains(c.out.String(), "ConfigInvalid") {

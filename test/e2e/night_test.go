@@ -130,7 +130,7 @@ func TestAGuardedRestartDefragmentsAFullDatabase(t *testing.T) {
 		_, err = client.Txn(s.ctx).Then(puts...).Commit()
 	}
 	p := s.newPerson()
-	p.sees("writes refused", "--quota-backend-bytes")
+	p.sees("writes refused", "but not healthy", "of them in use", "--quota-backend-bytes")
 	last, err := client.Get(s.ctx, "key")
 	s.must(err)
 	_, err = client.Compact(s.ctx, last.Header.Revision, clientv3.WithCompactPhysical())

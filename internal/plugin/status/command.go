@@ -112,9 +112,9 @@ func (o statusOptions) showOne(ctx context.Context, c *plugin.Cluster) error {
 		return err
 	}
 	live.Answer = AskMembers(ctx, c, o.name)
-	if o.Structured() {
-		return o.Encode(live.Status())
+	s := live.Status()
+	if s.Cause == "" && s.Remedy == s.installationAdvice() && install.NewFunctionView(ctx, c).NotRunning() {
+		s.Cause, s.Advice = "etcdroll is not running, so it takes no step", "To see why, run: "+c.Flags.DoctorCommand(c.Namespace)
 	}
-	o.PrintLines(live.Status().Lines(o.Style(), o.Wide()))
-	return nil
+	return o.Print(s, s.Lines(o.Style(), o.Wide()))
 }

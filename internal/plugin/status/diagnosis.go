@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -79,7 +80,8 @@ func (d diagnosis) alarm() (string, guard.Advice) {
 		advice = guard.Say(advice.Text+" After that rollout, disarm the alarm ("+manual+"runbooks.md#etcd-is-out-of-space).").
 			Run("To change the flag without your deployment tool", "kubectl edit statefulset NAME")
 	}
-	return "a database has reached its quota", advice
+	largest := slices.MaxFunc(d.o.Members, func(a, b guard.Member) int { return cmp.Compare(a.DBSize, b.DBSize) })
+	return fmt.Sprintf("a database has reached its quota; the largest has %d bytes, %d of them in use", largest.DBSize, largest.DBInUse), advice
 }
 
 // membersDown names every pod that is down, and advises on the first. A pod that is just being replaced is no fault.

@@ -83,7 +83,7 @@ func (s Status) IsDegraded() bool { return s.Converged && len(s.Down) > 0 }
 
 // phaseText is the phase, with its colour. Converged alone would look healthy.
 func (s Status) phaseText() terminal.Cell {
-	if s.IsDegraded() {
+	if s.IsDegraded() || s.Converged && s.Health.State == writesRefused {
 		return terminal.Cell{Text: string(s.Phase) + ", but not healthy", Colour: terminal.Warning}
 	}
 	return terminal.Cell{Text: string(s.Phase), Colour: PhaseColours[s.Phase]}

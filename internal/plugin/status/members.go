@@ -24,6 +24,8 @@ type memberStatus struct {
 	Node    string   `json:"node,omitempty"`
 	Age     *float64 `json:"ageSeconds,omitempty"`
 	Detail  string   `json:"detail,omitempty"`
+
+	leaderless bool // it answers, and names no leader
 }
 
 func newMemberStatuses(observed roll.Observed) []memberStatus {
@@ -75,7 +77,7 @@ func (m *memberStatus) addAnswer(s guard.Snapshot, i, leader int) {
 		m.Detail = cmp.Or(m.Detail, answer.Detail)
 		return
 	}
-	m.Role, m.Version, m.ID = "follower", answer.Version, answer.ID.String()
+	m.Role, m.Version, m.ID, m.leaderless = "follower", answer.Version, answer.ID.String(), answer.Leader == 0
 	switch {
 	case i == leader, answer.ID == answer.Leader && answer.Read == guard.Yes: // a member that is cut off names none
 		m.Role = "leader"

@@ -190,11 +190,14 @@ func (s Status) memberTable() *terminal.Table {
 	return t
 }
 
-var memberColours = map[string]terminal.Colour{"new": terminal.Good, "yes": terminal.Good, "no": terminal.Warning, "terminating": terminal.Warning, "missing": terminal.Warning, "leader": terminal.Bold, "silent": terminal.Warning, "learner": terminal.Warning}
+var memberColours = map[string]terminal.Colour{"new": terminal.Good, "yes": terminal.Good, "no": terminal.Warning, "terminating": terminal.Warning, "missing": terminal.Warning, "leader": terminal.Bold, "silent": terminal.Warning, "leaderless": terminal.Warning, "learner": terminal.Warning}
 
 // row returns the cells for memberTable.
 func (m memberStatus) row() []terminal.Cell {
 	lag, age := "-", "-"
+	if m.leaderless { // a follower without lag would look healthy
+		m.Role, m.Lag = "leaderless", nil
+	}
 	if m.Lag != nil {
 		lag = fmt.Sprint(*m.Lag)
 	}
