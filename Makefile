@@ -42,7 +42,7 @@ install: ## Build etcdroll and its plugin, and install them (REGISTRY=registry.e
 	@deploy/install.sh
 
 .PHONY: demo
-demo: ## Three upgrades of etcd under load: two by Kubernetes alone, one with etcdroll (root, or KUBECONFIG=FILE for your own cluster)
+demo: ## An upgrade of etcd and a harmful template under load, with etcdroll and without (root, or KUBECONFIG=FILE for your own cluster)
 	test/demo/run.sh
 
 # Which rollouts make test makes: one for each guarantee in docs/evidence.md, or all with ROLLOUTS=test-e2e.
@@ -145,7 +145,7 @@ test-chaos: nodes-programs ## Remove the safety rules from etcdroll one by one; 
 	go run ./test/chaos -without $(or $(WITHOUT),all) -rounds $(or $(ROUNDS),6) -seed $(or $(SEED),1) -parallel $(or $(PARALLEL),3)
 
 .PHONY: bench
-bench: nodes-programs ## Rollouts with three kinds of client, with etcdroll and without; writes docs/evidence.md (root; RUNS=3; CONTINUE=1 after an interruption)
+bench: nodes-programs ## Good and bad days under load, with etcdroll and without; writes README.md and docs/evidence.md (root; RUNS=3; CONTINUE=1 after an interruption)
 	go run ./test/bench -runs $(or $(RUNS),3) $(if $(CONTINUE),-continue)
 
 .PHONY: bench-drains

@@ -22,8 +22,6 @@ const (
 // hits the leader.
 func (d day) disturb(r *upgrade.Rollout) {
 	switch d {
-	case healthy, slowPull, lateNode:
-		return
 	case cutOff:
 		r.Disturb = func(ctx context.Context, watch *observer.Observer) error { return fault.CutOff(ctx, watch.Pod(0)) }
 	case crashes:
@@ -31,6 +29,8 @@ func (d day) disturb(r *upgrade.Rollout) {
 			go crashNewVersion(ctx, watch, watch.Set().UpdateRevision)
 			return nil
 		}
+	default:
+		return
 	}
 	r.Leader, r.For = 1, badDayLasts
 }

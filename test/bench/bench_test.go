@@ -20,6 +20,18 @@ func TestTheDocumentHasTheTableOfAllRuns(t *testing.T) {
 	if err := measure.CheckFigures("../../docs/evidence.md", "benchmarks", table(runs), *update); err != nil {
 		t.Error(err)
 	}
+	if err := measure.CheckFigures("../../README.md", "bad days", headlineTable(runs), *update); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestTheHeadlineShowsEveryOutcomeOfBothMethods(t *testing.T) {
+	rows := on(smallQuota)[0].rows()
+	checkContains(t, headlineTable(runs{
+		{Row: rows[0].String(), MemberDown: new(9.0), WithoutWrites: 80, Recovery: Recovery{Commands: "revert, disarm"}},
+		{Row: rows[0].String(), MemberDown: new(30.0), WithoutWrites: 80, Recovery: Recovery{Commands: "revert"}},
+		{Row: rows[1].String(), MemberDown: new(40.0)},
+	}), "| a quota below the size | 9 to 30 / **40** | 80 / **0** | revert; or revert, disarm / **none** |")
 }
 
 var (
@@ -44,9 +56,9 @@ func TestEachCellHasTheSmallestAndTheLargestValue(t *testing.T) {
 		{Row: tunedRow, Number: 1, Pause: 0.1, Elections: 1, Took: 70, FailedWrites: 7},
 		{Row: row{scenarios[2], byDefault}.String(), Unfinished: "not finished after 90 (Blocked, NotHealthy)"},
 	}),
-		"| healthy cluster, 5 s DNS cache | tuned native update | 2 | 0.1 to 4.2 | 7 | 1 to 2 | 0 | 0 to 1 | not measured | 70 to 80 |\n",
-		"| etcdroll, cool-down 0 s, recommended template | 2 | 0.1 | 0 to 1 | 0 | 0 | 0 | not measured | 40 |\n",
-		"| not finished after 90 (Blocked, NotHealthy); 0 of 3 pods replaced |\n",
+		"| healthy cluster, 5 s DNS cache | tuned native update | 2 | 0.1 to 4.2 | 7 | 1 to 2 | 0 | 0 to 1 | - | 70 to 80 | - | - |\n",
+		"| etcdroll, cool-down 0 s, recommended template | 2 | 0.1 | 0 to 1 | 0 | 0 | 0 | - | 40 | - | - |\n",
+		"| not finished after 90 (Blocked, NotHealthy); 0 of 3 pods replaced | - | - |\n",
 		"was 0.09 s. Failed writes: 1, in 3 leader moves", "took 0.50 to 0.57 times as long")
 }
 
@@ -72,6 +84,11 @@ func TestEtcdrollMustMeetEachTarget(t *testing.T) {
 		"the median pause is 0.21 s":   {Row: fastestRow, Pause: 0.21},
 		"3 failed writes for 2 leader": {Row: fastestRow, FailedWrites: 3, Moves: 2},
 		"took 0.762 times as long":     {Row: fastestRow, Took: 61},
+		"down for 0.3 s":               {Row: on(movedData)[0].rows()[1].String(), MemberDown: new(0.3)},
+		"2.0 s without writes":         {Row: on(peerTLS)[0].rows()[1].String(), MemberDown: new(0.0), WithoutWrites: 2},
+		"1 failed writes with":         {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Failed: 1}},
+		"a write took 0.251 s":         {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Slowest: 0.251}},
+		"only 199 writes":              {Row: on(leaderMoves)[0].rows()[0].String(), Recipe: upgrade.Felt{Writes: 199}, Took: 1},
 		"replaced 2 pods":              {Row: row{scenarios[3], byDefault}.String(), Replaced: 2},
 	} {
 		if err := missedTargets(runs{native, r}); err == nil || !strings.Contains(err.Error(), want) {

@@ -20,8 +20,10 @@ import (
 )
 
 const (
-	namespace   = "bench"
-	etcdVersion = "3.6.16"
+	namespace    = "bench"
+	olderVersion = "3.5.35"
+	etcdVersion  = "3.6.16"
+	nextVersion  = "3.7.3"
 	// stagger keeps the rows from starting their pods at the same moment.
 	stagger = 3 * time.Second
 	// rolloutsAtOnce is what two processors can take. With more, the pauses and durations are those of the machine.
@@ -62,7 +64,7 @@ func (b *bench) measure(ctx context.Context) error {
 	}
 	defer func() { _ = registry.Close() }()
 	b.rolling = make(chan struct{}, rolloutsAtOnce)
-	var errs []error
+	errs := []error{b.measureHeadline(ctx, open)}
 	for i, group := range groups(open) {
 		errs = append(errs, b.sideBySide(ctx, fmt.Sprintf("group%d-", i), group))
 	}
@@ -70,14 +72,13 @@ func (b *bench) measure(ctx context.Context) error {
 }
 
 // groups returns the rows that share the machine. A row with the recommended template has it alone, because the
-// start of a neighbour's pod causes longer pauses than its target allows. The two rows of a slow day share it, and
-// the new nodes come last, because they keep running.
+// start of a neighbour's pod causes longer pauses than its target allows. The two rows of the late nodes share it,
+// and come last, because the nodes keep running.
 func groups(rows []row) (alone [][]row) {
-	var good, bad, pulls, nodes []row
+	var good, bad, nodes []row
 	for _, r := range rows {
 		switch {
-		case r.day == slowPull:
-			pulls = append(pulls, r)
+		case r.day.inHeadline():
 		case r.day == lateNode:
 			nodes = append(nodes, r)
 		case r.day.bad():
@@ -88,7 +89,7 @@ func groups(rows []row) (alone [][]row) {
 			good = append(good, r)
 		}
 	}
-	return append(alone, good, bad, pulls, nodes)
+	return append(alone, good, bad, nodes)
 }
 
 // install installs etcdroll as a user does.
@@ -100,7 +101,7 @@ func (b *bench) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if out, err := b.Shell(ctx, helm+" install etcdroll deploy/charts/etcdroll --create-namespace --wait --set jobs=true --namespace "+namespace); err != nil {
+	if out, err := b.Shell(ctx, helm+" install etcdroll deploy/charts/etcdroll --create-namespace --wait --set recommended=true --namespace "+namespace); err != nil {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
 	return nil
@@ -114,19 +115,25 @@ func (b *bench) sideBySide(ctx context.Context, prefix string, rows []row) error
 	for i, r := range rows {
 		measuring.Go(func() {
 			time.Sleep(time.Duration(i) * stagger)
-			if err := b.measureRow(ctx, fmt.Sprintf("%s%d", prefix, i), r, r.missing(saved, b.perRow)); err != nil {
-				errs[i] = fmt.Errorf("%s: %w", r, err)
-			}
+			errs[i] = b.measureRow(ctx, fmt.Sprintf("%s%d", prefix, i), r, r.missing(saved, b.perRow))
 		})
 	}
 	measuring.Wait()
 	return errors.Join(errs...)
 }
 
-func (b *bench) measureRow(ctx context.Context, name string, row row, numbers []int) error {
+func (b *bench) measureRow(ctx context.Context, name string, row row, numbers []int) (err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("%s: %w", row, err)
+			fmt.Println("failed:", err) // the other runs can take an hour
+		}
+	}()
 	fmt.Printf("%s: StatefulSet %s\n", row, name)
-	c, err := upgrade.Create(ctx, upgrade.Options{Client: b.Client, DNSCache: row.dnsCache, Namespace: namespace, Name: name,
-		Method: row.method, Version: etcdVersion, Megabytes: 1, Modify: row.day.place})
+	o := upgrade.Options{Client: b.Client, DNSCache: row.dnsCache, Namespace: namespace, Name: name,
+		Method: row.method, Version: etcdVersion, Megabytes: 1, Modify: row.day.place}
+	row.day.prepare(&o)
+	c, err := upgrade.Create(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -149,8 +156,12 @@ func (b *bench) measureRow(ctx context.Context, name string, row row, numbers []
 func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, number int) (run, error) {
 	const replacedFirst = upgrade.Members - 1
 	rollout := upgrade.Rollout{Change: etcdset.WithEnv("RUN", strconv.Itoa(number)), Leader: replacedFirst - number%upgrade.Members,
-		WritesPerSecond: b.writesPerSecond}
+		WritesPerSecond: row.day.rate(b.writesPerSecond), Serial: true}
 	row.day.disturb(&rollout)
+	var recovery Recovery
+	if row.day.harmful() {
+		b.addMistake(c, row.day, &rollout, &recovery)
+	}
 	if row.day == healthy { // on a bad day, few pods restart
 		if err := c.WaitUntilAtRest(ctx); err != nil {
 			return run{}, err
@@ -162,17 +173,18 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 	if err != nil {
 		return run{}, err
 	}
-	fmt.Printf("%s, run %d:\n%s", row, number, timeline(m))
+	fmt.Printf("%s, run %d:\n%s", row, number, timeline(m, rollout.WritesPerSecond))
 	neededMoves := 1
 	if rollout.Leader == replacedFirst {
 		neededMoves = 2 // away from that pod, and back to it
 	}
-	r := run{Row: row.String(), Number: number, Machine: b.machine, WritesPerSecond: b.writesPerSecond,
+	r := run{Row: row.String(), Number: number, Machine: b.machine, WritesPerSecond: rollout.WritesPerSecond,
+		WithoutWrites: seconds(m.WithoutWrites), Serial: m.Serial, Recipe: m.Recipe, Recovery: recovery,
 		Pause: seconds(m.Writes.LongestPause.Took), Client: m.Worst, FailedWrites: m.Writes.Failed,
 		LostWatchEvents: m.Lost.WatchEvents, LostLeases: m.Lost.Leases, Elections: m.Report.Unplanned,
 		Moves: m.Report.Planned, NeedlessMoves: max(0, m.Report.Planned-neededMoves), Replaced: len(m.Report.Deletions), Took: seconds(m.Took),
 		MemberDown: new(seconds(m.Report.MemberDown)), PeerDown: new(seconds(m.Report.PeerDown))}
-	if m.Took == 0 {
+	if m.Took == 0 && row.day.bad() {
 		r.Unfinished = stateAtTheEnd(m.Report.Final.Set)
 	}
 	return r, nil

@@ -18,7 +18,31 @@ const (
 	crashes  day = "the new version crashes after 20 s"
 	slowPull day = "the pull takes 30 s"
 	lateNode day = "each new node arrives after 60 s"
+
+	mistypedImage  day = "a mistyped image"
+	misspeltFlag   day = "a misspelt flag"
+	skippedMinor   day = "a skipped minor version"
+	movedData      day = "a moved data directory"
+	smallQuota     day = "a quota below the size"
+	peerTLS        day = "peer TLS switched on"
+	healthyUpgrade day = "a healthy upgrade"
+
+	muchData    day = "2 GB of data, 200 writes a second"
+	leaderMoves day = "30 leader moves"
 )
+
+// headline has the days of the README's table, in its order.
+var headline = []day{mistypedImage, misspeltFlag, skippedMinor, movedData, smallQuota, peerTLS, slowPull, healthyUpgrade}
+
+func (d day) inHeadline() bool { return slices.Contains(headline, d) }
+
+// on gives the days the default DNS cache.
+func on(days ...day) (list []scenario) {
+	for _, d := range days {
+		list = append(list, scenario{d, dnscache.CoreDNS})
+	}
+	return list
+}
 
 // bad says whether the rollout must not go on.
 func (d day) bad() bool { return d == cutOff || d == crashes }
@@ -37,8 +61,7 @@ func (s scenario) String() string {
 }
 
 // scenarios are in the order of the table.
-var scenarios = []scenario{{healthy, dnscache.CoreDNS}, {healthy, dnscache.AddOn}, {cutOff, dnscache.CoreDNS}, {crashes, dnscache.CoreDNS},
-	{slowPull, dnscache.CoreDNS}, {lateNode, dnscache.CoreDNS}}
+var scenarios = slices.Concat(on(healthy), []scenario{{healthy, dnscache.AddOn}}, on(cutOff, crashes, lateNode, leaderMoves, muchData), on(headline...))
 
 // row is a row of the table.
 type row struct {
@@ -55,21 +78,32 @@ var (
 	byDefault = upgrade.Method{Etcdroll: true, Recommended: true, Cooldown: 30}
 )
 
-// The two methods of a slow day have the same pod template.
+// The two methods of the headline: the best native set-up, and the README's installation.
+var (
+	peer      = upgrade.Method{MinReady: upgrade.Tuned.MinReady, Recommended: true}
+	installed = upgrade.Method{Etcdroll: true, Recommended: true, Defaults: true, Cooldown: 30}
+)
+
+// The two methods for late nodes have the same pod template.
 var (
 	unrehearsed = upgrade.Method{MinReady: upgrade.Tuned.MinReady, Recommended: true, LocalProbe: true}
 	rehearsed   = upgrade.Method{Etcdroll: true, Recommended: true, Rehearse: true}
 )
 
 func (s scenario) rows() []row {
+	if s.day.inHeadline() {
+		return []row{{s, peer}, {s, installed}}
+	}
 	switch s.day {
+	case muchData, leaderMoves:
+		return []row{{s, installed}}
 	case cutOff:
 		tuned := upgrade.Tuned
 		tuned.LocalProbe = true // with /readyz, the member would not stay Ready
 		return []row{{s, tuned}, {s, byDefault}}
 	case crashes:
 		return []row{{s, upgrade.Tuned}, {s, byDefault}}
-	case slowPull, lateNode:
+	case lateNode:
 		return []row{{s, unrehearsed}, {s, rehearsed}}
 	}
 	return []row{{s, upgrade.Ordinary}, {s, upgrade.Tuned},
@@ -84,9 +118,9 @@ func allRows(condition func(row) bool) (rows []row) {
 	return slices.DeleteFunc(rows, func(r row) bool { return !condition(r) })
 }
 
-// missing returns the numbers of the runs that the row still needs. A bad or slow day has one run.
+// missing returns the numbers of the runs that the row still needs. Outside the headline, only a healthy cluster has several.
 func (r row) missing(saved runs, perRow int) (numbers []int) {
-	if r.day != healthy {
+	if r.day != healthy && !r.day.inHeadline() {
 		perRow = min(perRow, 1)
 	}
 	for number := range perRow {

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/test/measure"
+	"github.com/etcdroll/etcdroll/test/upgrade"
 )
 
 // run is the result of one rollout. All times are in seconds.
@@ -33,6 +34,10 @@ type run struct {
 	PeerDown        *float64 `json:",omitempty"` // the same, without the time in which a stopping member still served its peers
 	Took            float64
 	Unfinished      string `json:",omitempty"` // the state at the end, if the rollout did not finish; then Took is 0
+
+	WithoutWrites  float64      `json:",omitempty"`
+	Serial, Recipe upgrade.Felt `json:",omitzero"` // older runs lack them
+	Recovery
 }
 
 type runs []run
@@ -89,7 +94,7 @@ func readRuns(docs string) (all runs, err error) {
 	}
 }
 
-// publish saves the runs and updates the figures in the document.
+// publish saves the runs and updates the figures in the documents.
 func publish(docs string, all runs) error {
 	var text bytes.Buffer
 	lines := json.NewEncoder(&text)
@@ -101,5 +106,7 @@ func publish(docs string, all runs) error {
 	if err := os.WriteFile(filepath.Join(docs, runsFile), text.Bytes(), 0o644); err != nil {
 		return err
 	}
-	return measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), "benchmarks", table(all))
+	return errors.Join(
+		measure.ReplaceFigures(filepath.Join(docs, "..", "README.md"), "bad days", headlineTable(all)),
+		measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), "benchmarks", table(all)))
 }

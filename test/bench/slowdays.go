@@ -68,6 +68,11 @@ func (b *bench) measureRollout(ctx context.Context, c *upgrade.Cluster, d day, r
 		return b.measureSlowPull(ctx, c, r)
 	case lateNode:
 		return b.measureLateNodes(ctx, c, r)
+	case leaderMoves:
+		return c.MeasureLeaderMoves(ctx, movesInRow, r.WritesPerSecond)
+	case healthyUpgrade, muchData:
+		r.Change, r.Timeout = etcdset.ToVersion(nextVersion), slowDayTimeout
+		return c.Measure(ctx, r)
 	default:
 		return c.Measure(ctx, r)
 	}

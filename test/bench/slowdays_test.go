@@ -33,8 +33,8 @@ func TestEachRowHasASavedRun(t *testing.T) {
 // pair returns the two runs of a slow day.
 func pair(d day, native, ours float64) runs {
 	s := scenario{d, dnscache.CoreDNS}
-	return runs{{Row: row{s, unrehearsed}.String(), MemberDown: &native, Replaced: 3, Took: 170},
-		{Row: row{s, rehearsed}.String(), MemberDown: &ours, Replaced: 3, Took: 180}}
+	return runs{{Row: s.rows()[0].String(), MemberDown: &native, Replaced: 3, Took: 170},
+		{Row: s.rows()[1].String(), MemberDown: &ours, Replaced: 3, Took: 180}}
 }
 
 func TestOnASlowDayAMemberMayBeDownForAQuarterOfTheNativeTime(t *testing.T) {
@@ -54,9 +54,9 @@ func TestTheTableInventsNoFigure(t *testing.T) {
 		pair(slowPull, 100, 12)...)
 	all[2].Machine, all[3].Machine = "new", "new"
 	all[2].PeerDown, all[3].PeerDown = new(90.0), new(9.0)
-	checkContains(t, table(all), "| not measured | 80 |\n", "| 100.0 | 170 |\n", "| 12.0 | 180 |\n", "down 0.12 times as long",
+	checkContains(t, table(all), "| - | 80 | - | - |\n", "| 100.0 | 170 | - | - |\n", "| 12.0 | 180 | - | - |\n", "down 0.12 times as long",
 		"No run is saved for: "+string(lateNode), "Machine: old.", "9.0 s against 90.0 s, or 0.10 times",
-		`In runs of "the pull takes 30 s, 5 s DNS cache", each client wrote 0 keys per second. Machine: new.`)
+		`In runs of "the pull takes 30 s", each client wrote up to 0 keys per second. Machine: new.`)
 }
 
 func TestAContinuedBenchmarkRepeatsBothRunsOfASlowDay(t *testing.T) {

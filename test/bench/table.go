@@ -23,7 +23,7 @@ var columns = []struct {
 
 // table returns the table in Markdown, and what follows from it.
 func table(all runs) string {
-	rows := allRows(func(r row) bool { return len(all.of(r)) > 0 })
+	rows := allRows(func(r row) bool { return len(all.of(r)) > 0 && !r.day.harmful() && r.day != leaderMoves })
 	if len(rows) == 0 {
 		return "No runs are saved. `make bench` writes its table here.\n"
 	}
@@ -32,19 +32,20 @@ func table(all runs) string {
 	for _, c := range columns {
 		b.WriteString(" " + c.name + " |")
 	}
-	b.WriteString(" seconds with a member down | duration, seconds |\n" + strings.Repeat("|---", 5+len(columns)) + "|\n")
+	b.WriteString(" seconds with a member down | duration, seconds | slowest write, seconds | with the recipe |\n" + strings.Repeat("|---", 7+len(columns)) + "|\n")
 	for _, row := range rows {
 		of := all.of(row)
 		fmt.Fprintf(&b, "| %s | %d |", row, len(of))
 		for _, c := range columns {
 			b.WriteString(" " + span(c.format, of.sorted(c.value)) + " |")
 		}
-		b.WriteString(" " + ifMeasured(of, memberDown) + " | " + duration(of) + " |\n")
+		b.WriteString(" " + ifMeasured(of, memberDown) + " | " + duration(of) + " | " + slowestWrites(of) + " |\n")
 	}
 	b.WriteString("\n")
 	for _, row := range rows {
 		b.WriteString(comparison(all, row))
 	}
+	b.WriteString("\n" + movesText(all))
 	if r := recommended(all); len(r) > 0 {
 		failed, moves := failedAndMoves(r)
 		fmt.Fprintf(&b, "\nWith the recommended template on a healthy cluster, the median of etcdroll's longest pauses was %.2f s. Failed writes: %d, in %d leader moves.\n",
@@ -56,11 +57,11 @@ func table(all runs) string {
 	}
 	for _, s := range scenarios {
 		if ratio, measured := downRatio(all, s, memberDown); measured {
-			fmt.Fprintf(&b, "When %s, a member was down %.2f times as long with rehearsals as in the %s.\n", s.day, ratio, unrehearsed)
+			fmt.Fprintf(&b, "When %s, a member was down %.2f times as long with rehearsals as in the %s.\n", s.day, ratio, peer)
 		}
 		if ratio, measured := downRatio(all, s, peerDown); measured {
 			fmt.Fprintf(&b, "Without etcd's graceful stop, it was %s s against %s s, or %.2f times as long.\n",
-				ifMeasured(all.of(row{s, rehearsed}), peerDown), ifMeasured(all.of(row{s, unrehearsed}), peerDown), ratio)
+				ifMeasured(all.of(s.rows()[1]), peerDown), ifMeasured(all.of(s.rows()[0]), peerDown), ratio)
 		}
 	}
 	for _, row := range allRows(func(r row) bool { return len(all.of(r)) == 0 }) {
@@ -76,13 +77,13 @@ func table(all runs) string {
 // the scenarios that differ from the first run.
 func conditions(all runs) string {
 	of := func(r run) string {
-		return fmt.Sprintf("client wrote %d keys per second. Machine: %s.\n", r.WritesPerSecond, r.Machine)
+		return fmt.Sprintf("client wrote up to %d keys per second. Machine: %s.\n", r.WritesPerSecond, r.Machine)
 	}
 	var others []string
 	where := map[string][]string{}
 	for _, s := range scenarios {
 		for _, r := range all.of(s.rows()...) {
-			text, name := of(r), `"`+s.String()+`"`
+			text, name := of(r), `"`+string(s.day)+`"`
 			if text == of(all[0]) || slices.Contains(where[text], name) {
 				continue
 			}
@@ -94,7 +95,7 @@ func conditions(all runs) string {
 	}
 	text := "\nEach " + of(all[0])
 	for _, other := range others {
-		text += fmt.Sprintf("\nIn runs of %s, each %s", strings.Join(where[other], " and "), other)
+		text += fmt.Sprintf("\nIn runs of %s, each %s", strings.Join(where[other], ", "), other)
 	}
 	return text
 }
@@ -102,9 +103,18 @@ func conditions(all runs) string {
 // ifMeasured gives no figure unless each run has one, because the cell would claim more runs than it has.
 func ifMeasured(of runs, value func(run) *float64) string {
 	if slices.ContainsFunc(of, func(r run) bool { return value(r) == nil }) {
-		return "not measured"
+		return "-"
 	}
 	return span("%.1f", of.sorted(func(r run) float64 { return *value(r) }))
+}
+
+// slowestWrites returns the cells of the two serial clients.
+func slowestWrites(of runs) string {
+	if slices.ContainsFunc(of, func(r run) bool { return r.Serial.Writes == 0 }) {
+		return "- | -"
+	}
+	return span("%.2f", of.sorted(func(r run) float64 { return r.Serial.Slowest })) + " | " +
+		span("%.2f", of.sorted(func(r run) float64 { return r.Recipe.Slowest }))
 }
 
 func duration(of runs) string {
@@ -114,20 +124,18 @@ func duration(of runs) string {
 	return span("%.0f", of.sorted(took))
 }
 
-// comparison says whether a native update wins, ties or loses against etcdroll in the same scenario. Each side is
+// comparison says whether a native update wins, ties or loses against etcdroll on a healthy cluster. Each side is
 // judged by its worst run, etcdroll over all its rows.
 func comparison(all runs, native row) string {
 	ours := allRows(func(r row) bool { return r.scenario == native.scenario && r.method.Etcdroll && len(all.of(r)) > 0 })
-	if native.method.Etcdroll || len(ours) == 0 {
+	if native.method.Etcdroll || len(ours) == 0 || native.day != healthy {
 		return ""
 	}
 	theirPause, ourPause := slices.Max(all.of(native).sorted(pause)), slices.Max(all.of(ours...).sorted(pause))
 	verb := map[int]string{-1: "wins against", 0: "ties with", 1: "loses against"}[upgrade.ComparePauses(fromSeconds(theirPause), fromSeconds(ourPause))]
 	text := fmt.Sprintf("- **%s:** the %s %s etcdroll on the longest pause (%.1f s and %.1f s).", native.scenario, native.method, verb, theirPause, ourPause)
-	if native.day == healthy {
-		slower := slices.DeleteFunc(slices.Clone(ours), func(r row) bool { return all.of(r).median(took) <= all.of(native).median(took) })
-		text += fmt.Sprintf(" It is faster than %d of etcdroll's %d rows.", len(slower), len(ours))
-	}
+	slower := slices.DeleteFunc(slices.Clone(ours), func(r row) bool { return all.of(r).median(took) <= all.of(native).median(took) })
+	text += fmt.Sprintf(" It is faster than %d of etcdroll's %d rows.", len(slower), len(ours))
 	return text + "\n"
 }
 

@@ -17,6 +17,9 @@ const (
 // maxDownRatio is the target of a slow day: etcdroll's time with a member down, divided by the native update's.
 const maxDownRatio = 0.25
 
+// maxRecipeWrite is the target for a client with the recipe of the manual, in seconds.
+const maxRecipeWrite = 0.25
+
 // missedTargets returns an error for each target of etcdroll that the runs miss.
 func missedTargets(all runs) error {
 	var missed []error
@@ -36,6 +39,15 @@ func missedTargets(all runs) error {
 	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day.bad() })...) {
 		check(r.Replaced <= 1, "%s: etcdroll went on, and replaced %d pods", r.Row, r.Replaced)
 	}
+	for _, r := range all.of(allRows(func(r row) bool { return r.method.Etcdroll && r.day.harmful() })...) {
+		check(r.Replaced == 0 && *r.MemberDown == 0, "%s: a member was down for %.1f s, and %d pods were replaced", r.Row, *r.MemberDown, r.Replaced)
+		check(r.WithoutWrites == 0, "%s: %.1f s without writes", r.Row, r.WithoutWrites)
+	}
+	for _, r := range all.of(on(leaderMoves)[0].rows()...) {
+		check(float64(r.Recipe.Writes) >= heavyRate*r.Took, "%s: only %d writes in %.0f s with the recipe", r.Row, r.Recipe.Writes, r.Took)
+		check(r.Recipe.Failed == 0, "%s: %d failed writes with the recipe", r.Row, r.Recipe.Failed)
+		check(r.Recipe.Slowest <= maxRecipeWrite, "%s: a write took %.3f s with the recipe", r.Row, r.Recipe.Slowest)
+	}
 	if r := recommended(all); len(r) > 0 {
 		failed, moves := failedAndMoves(r)
 		check(r.median(pause) <= maxMedianPause, "recommended template: the median pause is %.2f s", r.median(pause))
@@ -46,7 +58,7 @@ func missedTargets(all runs) error {
 	}
 	for _, s := range scenarios {
 		if ratio, measured := downRatio(all, s, memberDown); measured {
-			check(ratio <= maxDownRatio, "%s: a member was down %.3f times as long as in the %s", s, ratio, unrehearsed)
+			check(ratio <= maxDownRatio, "%s: a member was down %.3f times as long as in the %s", s, ratio, peer)
 		}
 	}
 	return errors.Join(missed...)
@@ -54,11 +66,15 @@ func missedTargets(all runs) error {
 
 // downRatio divides etcdroll's time with a member down by the native update's, on a slow day.
 func downRatio(all runs, s scenario, down func(run) *float64) (ratio float64, measured bool) {
-	ours, native := all.of(row{s, rehearsed}), all.of(row{s, unrehearsed})
+	if !s.day.slow() {
+		return 0, false
+	}
+	native, ours := all.of(s.rows()[0]), all.of(s.rows()[1])
 	if len(ours) == 0 || len(native) == 0 || down(ours[0]) == nil || down(native[0]) == nil {
 		return 0, false
 	}
-	return *down(ours[0]) / *down(native[0]), true
+	value := func(r run) float64 { return *down(r) }
+	return ours.median(value) / native.median(value), true
 }
 
 // recommended returns the runs with the recommended template on a healthy cluster.

@@ -9,11 +9,11 @@ import (
 	"github.com/etcdroll/etcdroll/test/upgrade"
 )
 
-// shownPause is the shortest pause in a timeline.
+// shownPause is the shortest pause in a timeline, beyond the time between two writes.
 const shownPause = 120 * time.Millisecond
 
 // timeline puts what the clients have noticed between the steps of the rollout, which shows the cause.
-func timeline(m upgrade.Result) string {
+func timeline(m upgrade.Result, writesPerSecond int) string {
 	var lines []string
 	add := func(at time.Time, format string, args ...any) {
 		if !at.IsZero() {
@@ -29,7 +29,7 @@ func timeline(m upgrade.Result) string {
 		add(r.Ready, "pod %d Ready", r.Index)
 	}
 	for _, p := range m.Writes.Pauses {
-		if p.Took >= shownPause {
+		if p.Took >= shownPause+time.Second/time.Duration(writesPerSecond) {
 			add(p.From, "  pause of %.2f s", p.Took.Seconds())
 		}
 	}

@@ -59,14 +59,14 @@ func TestThePictureHasARowForEachUpgrade(t *testing.T) {
 	report := observer.Report{To: began.Add(time.Minute)}
 	paused := result{upgrade.Ordinary, upgrade.Result{Began: began, Report: report,
 		Writes: writer.Stats{LongestPause: writer.Pause{Took: 4 * time.Second}, Pauses: []writer.Pause{{From: began.Add(time.Second), Took: 4 * time.Second}}}}}
-	picture := demo{}.draw([]result{paused, {withEtcdroll, upgrade.Result{Began: began, Report: report}}})
-	for _, want := range []string{"ordinary native update", "longest pause: 4.0 s", "etcdroll, cool-down 0 s, recommended template", "longest pause: under 0.1 s"} {
+	picture := demo{}.draw([]result{paused, {withEtcdroll, upgrade.Result{Began: began, Report: report}}}, []result{{upgrade.Tuned, paused.Result}})
+	for _, want := range []string{"A bad day", "tuned native update", "ordinary native update", "longest pause: 4.0 s", "etcdroll, cool-down 0 s, recommended template", "longest pause: under 0.1 s"} {
 		if !strings.Contains(picture, want) {
 			t.Errorf("the picture does not say %q", want)
 		}
 	}
-	if got := strings.Count(picture, `class="pause"`); got != 1 {
-		t.Errorf("%d pauses, want 1", got)
+	if got := strings.Count(picture, `class="pause"`); got != 2 {
+		t.Errorf("%d pauses, want 2", got)
 	}
 }
 

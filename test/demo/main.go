@@ -1,5 +1,5 @@
 // Command demo upgrades three etcd clusters under load: with an ordinary native
-// update, with a tuned one, and with etcdroll. run.sh starts it
+// update, with a tuned one, and with etcdroll. Then the last two get a harmful template. run.sh starts it
 // in a pod, because only pods can reach the etcd members.
 package main
 
@@ -84,20 +84,24 @@ func (d demo) run(ctx context.Context) error {
 		d.DNSCache = dnscache.AddOn // the longest usual one
 	}
 	d.introduce()
-	results, err := d.upgradeAll(ctx)
+	ordinary := newLane(upgrade.Ordinary, nil)
+	tuned, etcdroll := newLane(upgrade.Tuned, nil), newLane(upgrade.Method{Etcdroll: true, Recommended: true, Cooldown: d.cooldown}, ordinary)
+	results, err := d.upgradeAll(ctx, ordinary, tuned, etcdroll)
 	if err != nil {
 		return err
 	}
 	compare(os.Stdout, results)
-	return d.savePicture(ctx, results)
+	harmed, err := d.badDay(ctx, []*upgrade.Cluster{tuned.cluster, etcdroll.cluster})
+	if err != nil {
+		return err
+	}
+	reportBadDay(os.Stdout, harmed)
+	return d.savePicture(ctx, d.draw(results, harmed))
 }
 
 // upgradeAll makes the tuned update, which is the slowest, and next to it the other two, one after the other. All
 // three at once would leave two cores too little room for restarts. The result of etcdroll is the last one.
-func (d demo) upgradeAll(ctx context.Context) ([]result, error) {
-	ordinary := newLane(upgrade.Ordinary, nil)
-	lanes := []*lane{ordinary, newLane(upgrade.Tuned, nil),
-		newLane(upgrade.Method{Etcdroll: true, Recommended: true, Cooldown: d.cooldown}, ordinary)}
+func (d demo) upgradeAll(ctx context.Context, lanes ...*lane) ([]result, error) {
 	defer d.screen.show(func() string { return d.live(lanes) })()
 	results, errs := make([]result, len(lanes)), make([]error, len(lanes))
 	var upgrades sync.WaitGroup
@@ -124,7 +128,7 @@ func (d demo) upgrade(ctx context.Context, name string, l *lane) (upgrade.Result
 	if err != nil {
 		return upgrade.Result{}, err
 	}
-	l.created(c.Observer)
+	l.created(c)
 	if l.after != nil {
 		<-l.after.done
 	}
@@ -137,8 +141,8 @@ func (d demo) upgrade(ctx context.Context, name string, l *lane) (upgrade.Result
 func (d demo) writesOfEachClient() int { return max(1, (d.writes+1)/clientsPerCluster) }
 
 // savePicture saves the picture in a ConfigMap, from which run.sh reads it.
-func (d demo) savePicture(ctx context.Context, results []result) error {
+func (d demo) savePicture(ctx context.Context, picture string) error {
 	_, err := d.Client.CoreV1().ConfigMaps(d.Namespace).Create(ctx, &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Name: "picture"}, Data: map[string]string{"pauses.svg": d.draw(results)}}, metav1.CreateOptions{})
+		ObjectMeta: metav1.ObjectMeta{Name: "picture"}, Data: map[string]string{"pauses.svg": picture}}, metav1.CreateOptions{})
 	return err
 }

@@ -2,12 +2,14 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
 
 const (
-	width, left, right = 900, 56, 12
+	width, left, right = 900, 24, 24
+	titleHeight        = 36
 	rowHeight          = 58
 	// shortestDrawn is the shortest pause that can be seen in the picture.
 	shortestDrawn = 200 * time.Millisecond
@@ -21,18 +23,34 @@ type picture struct {
 
 // draw draws the picture for the README. Each upgrade is a bar, which is red while
 // a client could not write.
-func (d demo) draw(results []result) string {
+func (d demo) draw(good, bad []result) string {
 	p := &picture{}
-	for _, r := range results {
+	for _, r := range slices.Concat(good, bad) {
 		p.length = max(p.length, r.measuredFor())
 	}
-	height := 40 + len(results)*rowHeight + 24
+	height := 2*titleHeight + (len(good)+len(bad))*rowHeight + 44
 	p.add(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="ui-sans-serif, system-ui, sans-serif" font-size="13">`, width, height)
 	p.add(`<style>text{fill:#57606a}.title{font-size:15px;font-weight:600}.strong{font-weight:600}.writes{fill:#2da44e}.pause{fill:#cf222e}
 @media (prefers-color-scheme: dark){text{fill:#9aa4af}}</style>`)
-	p.text(left, 20, "title", "start", d.title())
+	p.day(0, "A bad day: the new quota is below the size of the database, and nobody reverts it", bad)
+	p.day(titleHeight+len(bad)*rowHeight, "A good day: an upgrade to the next minor version", good)
+	step := 5 * time.Second
+	for p.length/step > 12 {
+		step *= 2
+	}
+	for at := time.Duration(0); at <= p.length; at += step {
+		p.text(p.x(at), float64(height-32), "", "middle", fmt.Sprintf("%.0f s", at.Seconds()))
+	}
+	p.text(left, float64(height-8), "", "start", d.legend())
+	p.add("</svg>")
+	return p.String()
+}
+
+// day draws a title and its bars, from the top down.
+func (p *picture) day(top int, title string, results []result) {
+	p.text(left, float64(top+22), "title", "start", title)
 	for i, r := range results {
-		y := float64(40 + i*rowHeight)
+		y := float64(top + titleHeight + i*rowHeight)
 		p.text(left, y+12, "", "start", r.method.String())
 		p.text(width-right, y+12, "strong", "end", "longest pause: "+seconds(r.pause()))
 		p.bar("writes", 0, r.measuredFor(), y+18)
@@ -42,23 +60,14 @@ func (d demo) draw(results []result) string {
 			}
 		}
 	}
-	step := 5 * time.Second
-	for p.length/step > 12 {
-		step *= 2
-	}
-	for at := time.Duration(0); at <= p.length; at += step {
-		p.text(p.x(at), float64(height-10), "", "middle", fmt.Sprintf("%.0f s", at.Seconds()))
-	}
-	p.add("</svg>")
-	return p.String()
 }
 
-func (d demo) title() string {
+func (d demo) legend() string {
 	setup := fmt.Sprintf("three clients, %d writes per second", d.writes)
 	if d.dnsCache > 0 {
 		setup += fmt.Sprintf(", %d s DNS cache", d.dnsCache)
 	}
-	return "Writes during an upgrade of etcd (" + setup + "). Red: a client cannot write"
+	return "Red: a client cannot write (" + setup + ")"
 }
 
 // measuredFor can be longer than the upgrade, because a pause can outlast it.

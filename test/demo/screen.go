@@ -59,20 +59,20 @@ type lane struct {
 	done   chan struct{}
 
 	mu           sync.Mutex
-	watch        *observer.Observer // nil until the cluster runs
-	clients      writer.Clients     // nil until the upgrade begins
-	began, ended time.Time          // of the measurement
-	took         time.Duration      // the upgrade
+	cluster      *upgrade.Cluster // nil until it runs
+	clients      writer.Clients   // nil until the upgrade begins
+	began, ended time.Time        // of the measurement
+	took         time.Duration    // the upgrade
 }
 
 func newLane(m upgrade.Method, after *lane) *lane {
 	return &lane{method: m, after: after, done: make(chan struct{})}
 }
 
-func (l *lane) created(watch *observer.Observer) {
+func (l *lane) created(c *upgrade.Cluster) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.watch = watch
+	l.cluster = c
 }
 
 func (l *lane) begin(clients writer.Clients) {
@@ -101,10 +101,10 @@ func (l *lane) describe(writesPerSecond int) string {
 	defer l.mu.Unlock()
 	name := nameOf(l.method)
 	switch {
-	case l.watch == nil:
+	case l.cluster == nil:
 		return name + ": creating three members\n"
 	case l.clients == nil:
-		return fmt.Sprintf("%s: waiting to begin; the new cluster has been Ready for %.0f s\n", name, l.watch.ReadyFor()[0].Seconds())
+		return fmt.Sprintf("%s: waiting to begin; the new cluster has been Ready for %.0f s\n", name, l.cluster.Observer.ReadyFor()[0].Seconds())
 	}
 	measured := time.Since(l.began)
 	state := fmt.Sprintf("upgrading for %.0f s", measured.Seconds())
@@ -119,7 +119,7 @@ func (l *lane) describe(writesPerSecond int) string {
 		writes = append(writes, c.Writes(l.began)...)
 	}
 	return fmt.Sprintf("%s: %s, longest pause %s\n  writes   %s\n  members  %s\n", name, state,
-		seconds(l.clients.Stats(l.began).LongestPause.Took), bars(writes, l.began, measured, writesPerSecond), members(l.watch))
+		seconds(l.clients.Stats(l.began).LongestPause.Took), bars(writes, l.began, measured, writesPerSecond), members(l.cluster.Observer))
 }
 
 func members(watch *observer.Observer) string {

@@ -10,13 +10,14 @@ import (
 // MiB is 2^20 bytes.
 const MiB = 1 << 20
 
-// Memory is how many bytes of memory a process uses now, and how many it used at most.
-type Memory struct{ Now, Peak int64 }
+// Memory is how many bytes of memory a process uses now, and how many it used at most. Files is the part of
+// Now that the kernel can read again from the program's file.
+type Memory struct{ Now, Peak, Files int64 }
 
 // MemoryOf returns the memory of a running process.
 func MemoryOf(pid int) (m Memory, err error) {
 	file := fmt.Sprintf("/proc/%d/status", pid)
-	for name, result := range map[string]*int64{"VmRSS": &m.Now, "VmHWM": &m.Peak} {
+	for name, result := range map[string]*int64{"VmRSS": &m.Now, "VmHWM": &m.Peak, "RssFile": &m.Files} {
 		text, _ := lineOf(file, name)
 		var kib int64
 		if _, err := fmt.Sscanf(text, "%d kB", &kib); err != nil {

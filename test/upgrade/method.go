@@ -14,6 +14,7 @@ import (
 // Method is who replaces the pods, and with which settings.
 type Method struct {
 	Etcdroll    bool
+	Defaults    bool // etcdroll gets no config.yaml, so Cooldown must be its default
 	Cooldown    int  // cooldownSeconds of etcdroll
 	Recommended bool // the pods have the preStop sleep of the sample in config/etcd
 	Rehearse    bool // the setting rehearse of etcdroll, which must be installed with jobs: true
@@ -37,6 +38,11 @@ const (
 
 func (m Method) String() string {
 	switch {
+	case m.Defaults:
+		return "etcdroll"
+	case m.LocalProbe:
+		m.LocalProbe = false
+		return m.String() + ", weaker probe"
 	case m.Rehearse:
 		m.Rehearse = false
 		return m.String() + ", `rehearse: true`"
@@ -52,11 +58,10 @@ func (m Method) String() string {
 
 // config returns etcdroll's config.yaml.
 func (m Method) config() map[string]any {
-	config := map[string]any{"cooldownSeconds": m.Cooldown}
-	if m.Rehearse {
-		config["rehearse"] = true
+	if m.Defaults {
+		return nil
 	}
-	return config
+	return map[string]any{"cooldownSeconds": m.Cooldown, "rehearse": m.Rehearse}
 }
 
 // configure gives a StatefulSet the settings of the method.

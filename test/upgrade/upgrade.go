@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -57,6 +56,12 @@ type Rollout struct {
 	Disturb func(context.Context, *observer.Observer) error
 	// For is how long to measure a rollout that need not finish. With 0, the measurement ends with the rollout.
 	For time.Duration
+	// Recover ends the harm of the change after For, while the measurement goes on. It can be nil.
+	Recover func(context.Context) error
+	// Brief waits neither for the cluster to be at rest before the change, nor for the clients after For.
+	Brief bool
+	// Serial adds the two serial clients.
+	Serial bool
 	// Timeout is for a rollout that must finish, but needs longer than most.
 	Timeout time.Duration
 	// Began is called right before the change. It can be nil.
@@ -73,6 +78,9 @@ type Result struct {
 	Worst  string // the kind of client with the longest pause
 	Lost   writer.Losses
 	Report observer.Report
+
+	WithoutWrites  time.Duration // the sum of the noticeable pauses of the worst client, also of a serial one
+	Serial, Recipe Felt
 }
 
 const (
@@ -112,25 +120,31 @@ func (c *Cluster) fill(ctx context.Context) error {
 	if err := c.Observer.Until(ctx, startTimeout, "the members do not start", observer.View.AllUp); err != nil {
 		return err
 	}
-	endpoints, err := c.set.Endpoints(ctx)
-	if err != nil {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	// Members can be Ready before they have a leader, and their names can be missing in the DNS cache.
 	if err := poll(ctx, startTimeout, func() bool { return c.set.MoveLeader(ctx, 0) == nil }); err != nil {
 		return fmt.Errorf("the members elect no leader: %w", err)
 	}
-	return writer.Fill(ctx, slices.Collect(maps.Values(endpoints)), c.Megabytes, 128<<10)
+	return writer.Fill(ctx, c.endpoints(), c.Megabytes, 30<<10)
+}
+
+// endpoints has the names of the pods.
+func (c *Cluster) endpoints() (urls []string) {
+	for _, host := range c.set.HostNames() {
+		urls = append(urls, fmt.Sprintf("http://%s.cluster.local:%d", host, etcdset.ClientPort))
+	}
+	return urls
 }
 
 // Measure makes one rollout. It fails if etcd loses an acknowledged write.
 func (c *Cluster) Measure(ctx context.Context, rollout Rollout) (Result, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if err := c.WaitUntilAtRest(ctx); err != nil {
-		return Result{}, err
+	if !rollout.Brief {
+		if err := c.WaitUntilAtRest(ctx); err != nil {
+			return Result{}, err
+		}
 	}
 	if err := c.set.MoveLeader(ctx, rollout.Leader); err != nil {
 		return Result{}, err
@@ -144,8 +158,16 @@ func (c *Cluster) Measure(ctx context.Context, rollout Rollout) (Result, error) 
 	if err != nil {
 		return Result{}, err
 	}
-	time.Sleep(warmUp)
-	r, err := c.roll(ctx, rollout, clients)
+	roll := func() (Result, error) {
+		time.Sleep(warmUp)
+		return c.roll(ctx, rollout, clients)
+	}
+	var r Result
+	if rollout.Serial {
+		r, err = c.withSerialClients(ctx, rollout.WritesPerSecond, roll)
+	} else {
+		r, err = roll()
+	}
 	return r, errors.Join(err, clients.Stop(ctx))
 }
 
@@ -162,10 +184,11 @@ func (c *Cluster) WaitUntilAtRest(ctx context.Context) error {
 func (c *Cluster) atRest() bool {
 	ages := c.Observer.ReadyFor()
 	waits := max(c.DNSCache, time.Duration(max(c.Method.Cooldown, c.Method.MinReady))*time.Second)
-	return c.finished(c.Observer.View()) && ages[0] > waits && ages[1] > dnscache.Reconnected(c.DNSCache)
+	return c.Finished(c.Observer.View()) && ages[0] > waits && ages[1] > dnscache.Reconnected(c.DNSCache)
 }
 
-func (c *Cluster) finished(v observer.View) bool {
+// Finished says that all pods are updated and Ready, and that etcdroll agrees.
+func (c *Cluster) Finished(v observer.View) bool {
 	return v.AllUpdated() && v.AllUp() && (!c.Method.Etcdroll || v.Converged())
 }
 
@@ -178,7 +201,7 @@ func (c *Cluster) roll(ctx context.Context, rollout Rollout, clients writer.Clie
 	if err := c.set.Edit(ctx, rollout.Change); err != nil {
 		return r, err
 	}
-	finished := func(v observer.View) bool { return v.Set.UpdateRevision != oldRevision && c.finished(v) }
+	finished := func(v observer.View) bool { return v.Set.UpdateRevision != oldRevision && c.Finished(v) }
 	timeout := cmp.Or(rollout.For, rollout.Timeout, rolloutTimeout)
 	if err := c.Observer.Until(ctx, timeout, "the rollout does not finish", finished); err == nil {
 		r.Took = time.Since(r.Began)
@@ -186,9 +209,14 @@ func (c *Cluster) roll(ctx context.Context, rollout Rollout, clients writer.Clie
 		return r, err
 	}
 	time.Sleep(max(writer.WriteTimeout, rollout.For-time.Since(r.Began))) // a write of the last moment can still fail
+	if rollout.Recover != nil {
+		if err := rollout.Recover(ctx); err != nil {
+			return r, fmt.Errorf("recover: %w; %s", err, c.Observer.View())
+		}
+	}
 	end := time.Now()
 	// After a timeout, the pause counts as far as it has come.
-	_ = poll(ctx, recoveryTimeout, func() bool { return clients.Writing(end) })
+	_ = poll(ctx, recoveryTimeout, func() bool { return rollout.Brief || clients.Writing(end) })
 	if r.Report, err = c.Observer.Report(mark); err != nil {
 		return r, err
 	}
@@ -196,6 +224,9 @@ func (c *Cluster) roll(ctx context.Context, rollout Rollout, clients writer.Clie
 	r.Worst = slices.MaxFunc(clients, func(a, b *writer.Client) int {
 		return cmp.Compare(a.Stats(r.Began).LongestPause.Took, b.Stats(r.Began).LongestPause.Took)
 	}).Kind
+	for _, client := range clients {
+		r.WithoutWrites = max(r.WithoutWrites, withoutWrites(client.Stats(r.Began)))
+	}
 	r.Lost = clients.Losses(ctx)
 	return r, nil
 }

@@ -30,7 +30,7 @@ func runs(test, text string) Proof {
 
 // Registry has the proof of every block, by its name.
 var Registry = map[string]Proof{
-	"README.md | etcdroll | make demo    # three upgrades of etcd under load: two native, one with etcdroll": {
+	"README.md | etcdroll | make demo    # a good day and a bad day under load, with etcdroll and without": {
 		WhyUntested: "the demo measures upgrades and needs the machine for itself; make test is what CI runs"},
 	"README.md | Install | make install SET=recommended=true":                                                                  {Test: install, MustContain: []string{"s.installs[0]"}},
 	"README.md | Install | kubectl etcdroll adopt etcd --namespace etcd":                                                       {Test: install, MustContain: []string{"s.adopts[0]"}},
@@ -56,7 +56,7 @@ var Registry = map[string]Proof{
 	"docs/adopt.md | Check a chart before you install it | helm template etcd ./chart | kubectl etcdroll adopt -f -": {
 		Test: "pkg/kubectl/adopt_test.go: TestManifestsAreJudgedWithoutACluster", MustContain: []string{`"-f", "-"`}},
 
-	"docs/evidence.md | How long do writes pause? | make bench":                                                               {WhyUntested: "the benchmark needs the machine for itself; test/bench tests its table"},
+	"docs/evidence.md | What do clients feel? | make bench":                                                                   {WhyUntested: "the benchmark needs the machine for itself; test/bench tests its table"},
 	"docs/evidence.md | What if something fails during a rollout? | make chaos ROUNDS=20":                                     {WhyUntested: "takes too long; test/chaos has tests for its parts"},
 	"docs/evidence.md | Do the tests notice a missing safety rule? | make test-mutations":                                     {WhyUntested: "CI runs it"},
 	"docs/evidence.md | What does it cost? | make bench-scale bench-footprint":                                                {WhyUntested: "the measurements need the machine for themselves; the programs have tests for their tables"},

@@ -134,6 +134,11 @@ func WithEnv(name, value string) func(*corev1.PodTemplateSpec) {
 	}
 }
 
+// WithFlag adds a flag of etcd. It wins over an earlier one of the same name.
+func WithFlag(flag string) func(*corev1.PodTemplateSpec) {
+	return func(t *corev1.PodTemplateSpec) { t.Spec.Containers[0].Args = append(t.Spec.Containers[0].Args, flag) }
+}
+
 // WithPreStopSleep lets etcd serve for this time after its pod was deleted.
 func WithPreStopSleep(d time.Duration) func(*corev1.PodTemplateSpec) {
 	return func(t *corev1.PodTemplateSpec) {

@@ -75,34 +75,40 @@ func StartWith(endpoints []string, perSecond int, members access.Access) (*Write
 }
 
 func start(client *clientv3.Client, members []string, a access.Access, perSecond int) *Writer {
+	return startTicks(client, members, a, perSecond, func(w *Writer, n int) {
+		w.wait.Go(func() { w.put(n, PlainPut, WriteTimeout) })
+	})
+}
+
+func startTicks(client *clientv3.Client, members []string, a access.Access, perSecond int, onTick func(*Writer, int)) *Writer {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &Writer{client: client, prefix: "/etcdroll-writer/" + rand.Text()[:8] + "/", members: members, access: a, cancel: cancel, last: time.Now()}
-	w.wait.Go(func() { w.run(ctx, time.Second/time.Duration(perSecond)) })
+	w.wait.Go(func() { w.run(ctx, time.Second/time.Duration(perSecond), onTick) })
 	return w
 }
 
-func (w *Writer) run(ctx context.Context, every time.Duration) {
+func (w *Writer) run(ctx context.Context, every time.Duration, onTick func(*Writer, int)) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
-	for n := 0; ; n++ {
+	for n := 0; ctx.Err() == nil; n++ {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			w.wait.Go(func() { w.put(n) })
+			onTick(w, n)
 		}
 	}
 }
 
 // put writes key number n and records the result.
-func (w *Writer) put(n int) {
-	ctx, cancel := context.WithTimeout(context.Background(), WriteTimeout)
+func (w *Writer) put(n int, put Put, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	w.mu.Lock()
 	w.sent++
 	w.mu.Unlock()
 	began := time.Now()
-	_, err := w.client.Put(ctx, w.key(n), w.key(n))
+	err := put(ctx, w.client, w.key(n))
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -106,7 +106,8 @@ func (b *measurement) rollOutNine(ctx context.Context) ([]figure, error) {
 	}
 	entries, err := audit.FinishedBetween(b.cluster.AuditLog, began, time.Now(), b.installation.FunctionUser())
 	reads, _ := requestsByRead(entries)
-	return figuresOfNine(peak.Peak, after-before, len(reads), report), err
+	return append(figuresOfNine(peak.Peak, after-before, len(reads), report),
+		newFigure("nine members with TLS: memory that holds pages of the program's file", inMiB(peak.Files))), err
 }
 
 func figuresOfNine(peak int64, used time.Duration, reads int, r observer.Report) []figure {

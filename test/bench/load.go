@@ -1,0 +1,46 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
+	"github.com/etcdroll/etcdroll/test/upgrade"
+)
+
+const (
+	heavyRate  = 200 // writes per second
+	clients    = 5   // of a rollout
+	movesInRow = 30
+)
+
+// prepare changes the cluster on which the day begins.
+func (d day) prepare(o *upgrade.Options) {
+	switch d {
+	case skippedMinor:
+		o.Version = olderVersion
+	case muchData:
+		o.Megabytes, o.Modify = 2000, etcdset.Template(etcdset.WithFlag("--quota-backend-bytes=4294967296"))
+	}
+}
+
+// rate is how often each client writes in a second.
+func (d day) rate(usual int) int {
+	switch {
+	case d.inHeadline():
+		return headlineRate
+	case d == muchData:
+		return heavyRate / clients
+	case d == leaderMoves:
+		return 2 * heavyRate // a serial client skips the ticks during a write, and must still reach heavyRate
+	}
+	return usual
+}
+
+// movesText reports the leader moves without a rollout.
+func movesText(all runs) (text string) {
+	for _, r := range all.of(on(leaderMoves)[0].rows()...) {
+		text += fmt.Sprintf("In %s within %.0f s, %d of %d writes of the serial client failed, and the slowest took %.2f s. With the recipe, %d of %d failed, and the slowest took %.2f s.\n",
+			leaderMoves, r.Took, r.Serial.Failed, r.Serial.Writes, r.Serial.Slowest, r.Recipe.Failed, r.Recipe.Writes, r.Recipe.Slowest)
+	}
+	return text
+}
