@@ -60,5 +60,5 @@ type Reading struct {
 	Auth       guard.Answer // whether authentication is enabled in etcd
 
 	// ReadMetrics adds to Members what only their metrics say. It is nil if the probe has done that.
-	ReadMetrics func(context.Context)
+	ReadMetrics func(context.Context) `json:"-"`
 }
