@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/internal/patch"
@@ -230,23 +229,17 @@ func (a *Actor) makeCall(ctx context.Context, observed *observe.Observation, e r
 	if hasDeadline && !time.Now().Before(deadline) {
 		return errTooLate
 	}
+	a.Checkpoint.reach(BeforeEffect) // only tests use the checkpoints
+	defer a.Checkpoint.reach(AfterEffect)
 	switch e.Kind {
 	case roll.MoveLeader:
-		return a.moveLeader(ctx, observed, e)
+		return observed.MoveLeader(ctx, e.Index, e.To)
 	case roll.DeletePod:
 		return a.deletePod(ctx, observed, e)
 	case roll.CreateJob, roll.DeleteJob:
 		return a.callForJob(ctx, observed, e)
 	}
 	return nil
-}
-
-// moveLeader asks the leader to hand over to another member.
-func (a *Actor) moveLeader(ctx context.Context, observed *observe.Observation, e roll.Effect) error {
-	a.Checkpoint.reach(BeforeEffect) // only tests use the checkpoints
-	err := observed.MoveLeader(ctx, e.Index, e.To)
-	a.Checkpoint.reach(AfterEffect)
-	return err
 }
 
 // deletePod deletes exactly the pod that was observed. The resourceVersion of a broken pod
@@ -257,26 +250,17 @@ func (a *Actor) deletePod(ctx context.Context, observed *observe.Observation, e 
 		return fmt.Errorf("delete pod: index %d was not observed", e.Index)
 	}
 	pod := observed.PodObjects[e.Index]
-	err := a.deleteExactly(ctx, pod, e.PodUID)
+	err := a.API.DeletePod(ctx, pod.Namespace, pod.Name, PodIdentity{UID: e.PodUID, ResourceVersion: pod.ResourceVersion})
 	if apierrors.IsConflict(err) {
 		current, readErr := a.API.Pod(ctx, pod.Namespace, pod.Name)
 		if readErr == nil && stillToDelete(observe.Pod(current, observed.Object.UID), observed.Pod(e.Index)) {
-			err = a.deleteExactly(ctx, current, e.PodUID)
+			err = a.API.DeletePod(ctx, pod.Namespace, pod.Name, PodIdentity{UID: e.PodUID, ResourceVersion: current.ResourceVersion})
 		}
 	}
 	if err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
 		return nil // if the pod has changed, the next event decides again
 	}
 	return fmt.Errorf("delete pod %s/%s: %w", pod.Namespace, pod.Name, err)
-}
-
-// deleteExactly deletes the pod that the decision is about, unless it was replaced or has changed since
-// etcdroll read it.
-func (a *Actor) deleteExactly(ctx context.Context, pod *corev1.Pod, decidedUID string) error {
-	a.Checkpoint.reach(BeforeEffect) // only tests use the checkpoints
-	err := a.API.DeletePod(ctx, pod.Namespace, pod.Name, PodIdentity{UID: decidedUID, ResourceVersion: pod.ResourceVersion})
-	a.Checkpoint.reach(AfterEffect)
-	return err
 }
 
 // stillToDelete reports whether the decision to delete the observed pod is still right for

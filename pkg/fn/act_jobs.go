@@ -30,13 +30,11 @@ func (a *Actor) callForJob(ctx context.Context, observed *observe.Observation, e
 		return errNoJobAPI
 	}
 	var err error
-	a.Checkpoint.reach(BeforeEffect) // only tests use the checkpoints
 	if e.Kind == roll.CreateJob {
 		err = api.CreateJob(ctx, observed.NewJob)
 	} else {
 		err = api.DeleteJob(ctx, observed.Target.Namespace, e.Job, e.JobUID)
 	}
-	a.Checkpoint.reach(AfterEffect)
 	if err == nil || e.Kind == roll.DeleteJob && apierrors.IsNotFound(err) {
 		return nil
 	}

@@ -164,7 +164,7 @@ var All = []Mutation{
 		TestPackage: fnPackage, Test: "TestAJobThatCannotStartBlocksUntilTheCauseIsGone"},
 
 	{Case: "ET-01", Rule: "The request to move the leader goes to the leader itself.",
-		Edit:        Edit{Func: "pkg/fn.Actor.moveLeader", First: "e.Index = 0"},
+		Edit:        Edit{Func: "pkg/observe.Observation.MoveLeader", First: "index = 0"},
 		TestPackage: fnPackage, Test: "TestLeaderMoveIsRecordedBeforeTheLeaderIsAsked"},
 
 	{Case: "ET-03", Rule: "After a failed leader move, etcdroll tries another candidate, and only a few times.",

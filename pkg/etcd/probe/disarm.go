@@ -18,9 +18,11 @@ func (p Prober) DisarmNoSpace(ctx context.Context, e etcd.Endpoint, credentials 
 	return p.Administer(ctx, e, credentials, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(raisedBy), Alarm: pb.AlarmType_NOSPACE})
 }
 
-// Administer sends one of etcd's requests about an alarm or the membership. Only the plugin does this, for a person.
+// Administer sends one of etcd's requests about the leader, an alarm or the membership, once. Only the plugin sends the
+// latter two, for a person.
 func (p Prober) Administer(ctx context.Context, e etcd.Endpoint, credentials etcd.Credentials, request any) error {
-	client, failure := newClient(e, credentials, p.withDefaults().CallTimeout)
+	p = p.withDefaults()
+	client, failure := newClient(e, credentials, p.CallTimeout)
 	if failure != nil {
 		return failure
 	}
@@ -29,6 +31,9 @@ func (p Prober) Administer(ctx context.Context, e etcd.Endpoint, credentials etc
 		return failure
 	}
 	switch cluster := pb.NewClusterClient(client.conn); r := request.(type) {
+	case *pb.MoveLeaderRequest:
+		client.timeout = p.MoveTimeout // the leader answers only after the move, which may take longer than other calls
+		_, failure = call(ctx, client, "MoveLeader", pb.NewMaintenanceClient(client.conn).MoveLeader, r)
 	case *pb.AlarmRequest:
 		_, failure = call(ctx, client, "Alarm", pb.NewMaintenanceClient(client.conn).Alarm, r)
 	case *pb.MemberRemoveRequest:

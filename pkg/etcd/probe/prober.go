@@ -157,27 +157,17 @@ func readAlarms(ctx context.Context, answering []*session) (guard.Answer, []guar
 	return answer, nil
 }
 
-// readAuth says whether authentication is enabled in etcd. It asks only if the logins have not
-// shown it.
+// readAuth says whether authentication is enabled in etcd. It asks only if the logins have not shown it. Among these,
+// one Yes counts more than any No, because a member that is behind may not know yet that authentication was enabled.
 func readAuth(ctx context.Context, sessions, answering []*session) guard.Answer {
-	if enabled := authSeenAtLogin(sessions); enabled != guard.Unknown {
-		return enabled
-	}
-	for _, s := range answering {
-		if enabled := s.client.authEnabled(ctx); enabled != guard.Unknown {
-			return enabled
-		}
-	}
-	return guard.Unknown
-}
-
-// authSeenAtLogin says whether authentication is enabled, as far as the logins have shown it.
-// One Yes counts more than any No, because a member that is behind may not know yet that
-// authentication was enabled.
-func authSeenAtLogin(sessions []*session) guard.Answer {
 	enabled := guard.Unknown
 	for _, s := range sessions {
 		enabled = max(enabled, s.auth) // Yes is greater than No, and No than Unknown
+	}
+	for _, s := range answering {
+		if enabled == guard.Unknown {
+			enabled = s.client.authEnabled(ctx)
+		}
 	}
 	return enabled
 }

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -194,11 +195,8 @@ func minorVersion(version string) string {
 // result returns the member with the failure that is the likely cause of the others. For example, a failed login
 // makes later calls fail too.
 func (s *session) result() guard.Member {
-	for _, f := range []*Failure{s.loginFailure, s.statusFailure, s.lastStatusFailure, s.readFailure, s.peersFailure, s.alarmFailure} {
-		if f != nil {
-			s.member.Problem, s.member.Detail, s.member.Setting = f.Problem, f.Error(), f.Setting
-			break
-		}
+	if f := cmp.Or(s.loginFailure, s.statusFailure, s.lastStatusFailure, s.readFailure, s.peersFailure, s.alarmFailure); f != nil {
+		s.member.Problem, s.member.Detail, s.member.Setting = f.Problem, f.Error(), f.Setting
 	}
 	return s.member
 }

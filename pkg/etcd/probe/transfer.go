@@ -16,20 +16,7 @@ func (p Prober) MoveLeader(ctx context.Context, leader etcd.Endpoint, credential
 	p = p.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, p.MoveTimeout)
 	defer cancel()
-	client, failure := newClient(leader, credentials, p.CallTimeout)
-	if failure != nil {
-		return failure
-	}
-	defer client.close()
-	if _, failure := client.logIn(ctx); failure != nil {
-		return failure
-	}
-	client.timeout = p.MoveTimeout // the leader answers only after the move, which may take longer than other calls
-	_, failure = call(ctx, client, "MoveLeader", pb.NewMaintenanceClient(client.conn).MoveLeader, &pb.MoveLeaderRequest{TargetID: uint64(to)})
-	if failure != nil {
-		return failure
-	}
-	return nil // returning a nil *Failure would make err != nil
+	return p.Administer(ctx, leader, credentials, &pb.MoveLeaderRequest{TargetID: uint64(to)})
 }
 
 // Leads asks one member whether it is the leader. The answer is Unknown if the call fails.

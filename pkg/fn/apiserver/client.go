@@ -53,7 +53,7 @@ func New(config *rest.Config) (*Client, error) {
 	}
 	scheme := runtime.NewScheme()
 	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"})
-	codecs := serializer.NewCodecFactory(scheme) // also knows the types that are added later
+	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion() // also knows the types that are added later
 	c := &Client{}
 	for _, g := range []struct {
 		version  schema.GroupVersion
@@ -71,7 +71,7 @@ func New(config *rest.Config) (*Client, error) {
 		if err := g.addTypes(scheme); err != nil {
 			return nil, fmt.Errorf("register API types: %w", err)
 		}
-		if *g.to, err = clientFor(config, g.version, codecs, connection); err != nil {
+		if *g.to, err = clientFor(config, g.version, connection); err != nil {
 			return nil, fmt.Errorf("API server client for %s: %w", g.version, err)
 		}
 	}
@@ -79,14 +79,13 @@ func New(config *rest.Config) (*Client, error) {
 }
 
 // clientFor makes the client of one API group. All groups share the connection.
-func clientFor(config *rest.Config, version schema.GroupVersion, codecs serializer.CodecFactory, connection *http.Client) (rest.Interface, error) {
+func clientFor(config *rest.Config, version schema.GroupVersion, connection *http.Client) (rest.Interface, error) {
 	config = rest.CopyConfig(config)
 	config.GroupVersion = &version
 	config.APIPath = "/apis"
 	if version.Group == "" {
 		config.APIPath = "/api"
 	}
-	config.NegotiatedSerializer = codecs.WithoutConversion()
 	return rest.RESTClientForConfigAndClient(config, connection)
 }
 

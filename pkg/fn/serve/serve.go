@@ -17,7 +17,6 @@ import (
 	"syscall"
 	"time"
 
-	"k8s.io/client-go/rest"
 	"knative.dev/pkg/network/handlers"
 
 	"github.com/etcdroll/etcdroll/internal/clusterdns"
@@ -87,7 +86,11 @@ func run(ctx context.Context, options Options, log *slog.Logger, checkpoint fn.C
 	if options.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	config, api, err := connect(options.Kubeconfig)
+	config, err := commandline.RESTConfig(options.Kubeconfig)
+	if err != nil {
+		return err
+	}
+	api, err := apiserver.New(config)
 	if err != nil {
 		return err
 	}
@@ -136,16 +139,6 @@ func run(ctx context.Context, options Options, log *slog.Logger, checkpoint fn.C
 	case <-ctx.Done():
 	}
 	return drain(s, drainer, stopping, log)
-}
-
-// connect makes the client of the API server.
-func connect(kubeconfig string) (*rest.Config, *apiserver.Client, error) {
-	config, err := commandline.RESTConfig(kubeconfig)
-	if err != nil {
-		return nil, nil, err
-	}
-	api, err := apiserver.New(config)
-	return config, api, err
 }
 
 // drain shuts the server down without losing an event. It ends the requests in which roll-fn still waits for the
