@@ -1,4 +1,4 @@
-package observe
+package credentials_test
 
 import (
 	"testing"
@@ -7,12 +7,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/test/selfsigned"
 )
 
 // Each case mounts the certificates in another way. etcd always finds them as ca.crt, tls.crt and
 // tls.key in /etc/etcd/tls.
 func TestCertificatesAreFoundThroughTheVolumeMounts(t *testing.T) {
-	cert, key := newCertificate(t, "etcd", noon.Add(time.Hour))
+	cert, key := selfsigned.New(t, "etcd", observetest.Noon.Add(time.Hour))
 	data := map[string][]byte{"ca.crt": cert, "tls.crt": cert, "tls.key": key, "odd-ca": cert, "odd-cert": cert, "odd-key": key}
 	secret := func(items ...corev1.KeyToPath) corev1.VolumeSource {
 		return corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "etcd-tls", Items: items}}
@@ -53,7 +55,7 @@ func TestCertificatesAreFoundThroughTheVolumeMounts(t *testing.T) {
 			mount.Name = "tls"
 			etcd.VolumeMounts = append(etcd.VolumeMounts, mount)
 		}
-		got, problem, err := readConfigured(t, cluster, noConfigYAML)
+		got, problem, err := readConfigured(t, cluster, "")
 		if problem != nil || err != nil || got.TLS == nil || len(got.TLS.Certificates) != 1 || got.TLS.RootCAs == nil {
 			t.Errorf("%s: %v, %v", name, problem, err)
 			continue
