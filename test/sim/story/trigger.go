@@ -2,15 +2,19 @@ package story
 
 import "github.com/etcdroll/etcdroll/pkg/roll"
 
-// trigger is pkg/trigger for the simulated world. It sends an event at once after each change. While nothing changes, it
-// polls less often than the real one: after 10, 30, 70, 150 and 310 seconds, just past the default deadlines, and so on.
+// trigger is pkg/trigger for the simulated world. It sends an event at once after each change, unless it awaits a pod.
+// While nothing changes, it polls less often than the real one: after 10, 30, 70, 150 and 310 seconds, just past the
+// default deadlines, and so on.
 type trigger struct {
 	due, gap seconds // when it looks next, and how long it waits after that
 	lastSent seconds
 	unseen   bool // the function has got no event since the last change
 }
 
-const firstGap seconds = 10
+const (
+	firstGap      seconds = 10
+	quietInterval seconds = 5
+)
 
 // changed is called after each change of the StatefulSet, or of the metadata of a pod.
 func (w *world) changed() {
@@ -37,6 +41,10 @@ func (w *world) unwatchedChange() {
 
 func (w *world) runTrigger() {
 	o := w.observeMetadata()
+	if w.now < w.lastSent+quietInterval && w.awaitsPod(o) {
+		w.due = w.lastSent + quietInterval
+		return
+	}
 	w.unseen = w.unseen || o.Scheduled() && w.now-w.lastSent >= hour
 	needsEvent := func(hold roll.Hold) bool {
 		o.Intent.Hold = &hold
@@ -74,4 +82,24 @@ func waitsToStart(o *roll.Observed) bool {
 	ranAJob := r.Jobs.Begun() && !o.Blocked()
 	started := !o.Converged() && !standsStill && o.RecordUnfinished() && (madeAStep || ranAJob)
 	return len(o.Outdated()) > 0 && !started
+}
+
+// awaitsPod follows pkg/trigger/quiet.go: few events are sent while Kubernetes replaces one pod as planned.
+func (w *world) awaitsPod(o roll.Observed) bool {
+	step := o.Record.Step
+	if step == nil || step.Kind != roll.StepReplace || step.Target != o.Set.UpdateRevision {
+		return false
+	}
+	o.Intent.Hold = &roll.Hold{RequireApproval: w.has(approval)}
+	if d := roll.Next(o); d.Write != nil || d.WatchesPods {
+		return false
+	}
+	ready := 0
+	for i := range w.slots {
+		ready += pick(w.slots[i].exists && w.slots[i].ready, 1, 0)
+	}
+	if pod := o.Pod(step.Index); !pod.Missing() {
+		return pod.UID != step.PodUID && ready == o.Set.Replicas-1
+	}
+	return ready >= o.Set.Replicas-1
 }
