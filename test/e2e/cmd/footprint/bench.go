@@ -62,7 +62,7 @@ func (b *measurement) createSet(ctx context.Context, namespace, name string) (*e
 	if err != nil {
 		return nil, nil, err
 	}
-	o, err := observer.Start(ctx, b.cluster.Client, namespace, name)
+	o, err := observer.StartCheap(ctx, b.cluster.Client, namespace, name)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -32,7 +32,10 @@ func measureAll(ctx context.Context, c *cluster.Cluster) error {
 		return err
 	}
 	dist := filepath.Join(root, "dist")
-	programs := product.Programs{Trigger: programPath(dist, "trigger"), Function: programPath(dist, "roll-fn")}
+	programs := product.Programs{Trigger: programPath(dist, "trigger"), Function: filepath.Join(c.Dir, "roll-fn")}
+	if err := unpack(programPath(dist, "roll-fn"), programs.Function); err != nil {
+		return err
+	}
 	logDuration := progress()
 	for _, m := range []struct {
 		what string
