@@ -44,9 +44,6 @@ func IsPlainName(name string) bool {
 // For returns the advice with a command that can be pasted. If a name is unknown, it points to kubectl etcdroll
 // status instead. Some names come from annotations, so one that a shell could interpret counts as unknown.
 func (a Advice) For(s Subject) Advice {
-	if a.Command == "" {
-		return a
-	}
 	otherNamespace, other, _ := strings.Cut(s.Other, "/")
 	names := map[string][]string{
 		"NAME": {s.Set.Name, s.Set.Namespace}, "POD": {s.Pod, s.Set.Namespace}, "OTHER": {other, otherNamespace},

@@ -74,8 +74,9 @@ func (p PodSet) Indexes() (list []int) {
 
 // fault is one thing that a gate objects to.
 type fault struct {
-	text string
-	pods PodSet
+	text    string
+	pods    PodSet
+	lasting bool // only for OthersReachable: its bound is over, so waiting will probably not help
 }
 
 func pass(measured, threshold string) Finding {

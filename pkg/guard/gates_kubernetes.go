@@ -48,7 +48,7 @@ func podsReady(s Snapshot, p Plan) Finding {
 	var problems []fault
 	for i := range s.Set.PodCount() {
 		if problem := podProblem(s.Pod(i)); problem != "" && !p.mayBeDown(i) && !s.Up(i) {
-			problems = append(problems, fault{s.Set.PodName(i) + " " + problem, podSet(i)})
+			problems = append(problems, fault{text: s.Set.PodName(i) + " " + problem, pods: podSet(i)})
 		}
 	}
 	if len(problems) > 0 {
@@ -66,10 +66,8 @@ func podProblem(p Pod) string {
 		return "belongs to another owner"
 	case p.Terminating:
 		return "is terminating"
-	case !p.Ready && p.Detail != "":
-		return "is not Ready: " + p.Detail
 	case !p.Ready:
-		return "is not Ready"
+		return withDetail("is not Ready", p.Detail)
 	}
 	return ""
 }
@@ -90,14 +88,14 @@ func readyLongEnough(s Snapshot, p Plan) Finding {
 	measured := fmt.Sprintf("%s Ready for %s", s.Set.PodName(newest), shortest.Truncate(time.Second))
 	if i, probation := onProbation(s, p); i >= 0 && s.Up(newest) {
 		measured = fmt.Sprintf("%s Ready for %s, and its new liveness probe needs %s to fail", s.Set.PodName(i), ReadyFor(s, i).Truncate(time.Second), probation)
-		f := failWith([]fault{{measured, podSet(i)}}, "Ready for "+probation.String())
+		f := failWith([]fault{{text: measured, pods: podSet(i)}}, "Ready for "+probation.String())
 		if pod := s.Pod(i); !pod.Started.IsZero() && !pod.FirstRun {
 			f.Code, f.Measured = CodeRestartedOnProbation, measured+"; etcd was restarted in this pod, so check that probe"
 		}
 		return f
 	}
 	if !s.Up(newest) || shortest < need {
-		return failWith([]fault{{measured, podSet(newest)}}, threshold)
+		return failWith([]fault{{text: measured, pods: podSet(newest)}}, threshold)
 	}
 	return pass(measured, threshold)
 }

@@ -22,7 +22,7 @@ func memberProblems(s Snapshot, p Plan, problem func(i int, m Member) string) []
 			continue
 		}
 		if text := problem(i, s.Member(i)); text != "" {
-			problems = append(problems, fault{s.Set.PodName(i) + " " + text, podSet(i)})
+			problems = append(problems, fault{text: s.Set.PodName(i) + " " + text, pods: podSet(i)})
 		}
 	}
 	return problems
@@ -48,7 +48,7 @@ func membersReachable(s Snapshot, p Plan) Finding {
 		if m.Reached && m.ID != 0 {
 			return ""
 		}
-		return "did not answer" + detail(m)
+		return withDetail("did not answer", m.Detail)
 	})
 	f := failIfAny(s, problems, "all answered", "every member answers Status")
 	for _, i := range f.Pods.Indexes() {
@@ -64,18 +64,17 @@ func linearizableRead(s Snapshot, p Plan) Finding {
 		if m.Read == Yes {
 			return ""
 		}
-		return "gave no linearizable read" + detail(m)
+		return withDetail("gave no linearizable read", m.Detail)
 	})
 	return failIfAny(s, problems, "all answered", "every voter answers a linearizable read")
 }
 
-// detail is the end of a message: why the call to the member failed; "" when that is not
-// known.
-func detail(m Member) string {
-	if m.Detail == "" {
-		return ""
+// withDetail adds what etcd or Kubernetes says about the problem, if that is known.
+func withDetail(problem, detail string) string {
+	if detail == "" {
+		return problem
 	}
-	return ": " + m.Detail
+	return problem + ": " + detail
 }
 
 // membershipMatches passes when every member lists exactly the members that run in the
@@ -191,10 +190,8 @@ func noLearners(s Snapshot, p Plan) Finding {
 		if m.Learner {
 			return "is a learner"
 		}
-		for _, peer := range m.Peers {
-			if peer.Learner {
-				return "lists learner " + peer.ID.String()
-			}
+		if i := slices.IndexFunc(m.Peers, func(peer Peer) bool { return peer.Learner }); i >= 0 {
+			return "lists learner " + m.Peers[i].ID.String()
 		}
 		return ""
 	})

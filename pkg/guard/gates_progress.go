@@ -45,8 +45,8 @@ func revisionsConsistent(s Snapshot, p Plan) Finding {
 			most, problems = len(others), nil
 		}
 		if len(others) == most {
-			problems = append(problems, fault{fmt.Sprintf("%s is at revision %d after index %d, but %s",
-				s.Set.PodName(i), a.Last.Revision, a.Last.Applied, strings.Join(others, " and ")), podSet(i)})
+			problems = append(problems, fault{text: fmt.Sprintf("%s is at revision %d after index %d, but %s",
+				s.Set.PodName(i), a.Last.Revision, a.Last.Applied, strings.Join(others, " and ")), pods: podSet(i)})
 		}
 	}
 	return failIfAny(s, problems, "no contradiction", "equal applied index has equal revision")

@@ -89,12 +89,6 @@ func Connected(s Snapshot, i, j int) Answer {
 	return Unknown
 }
 
-// obstacle is one reason why clients or peers may not reach a member.
-type obstacle struct {
-	fault
-	lasting bool // its bound is over, so waiting will probably not help
-}
-
 // othersReachable passes when clients and peers can use the members that stay while the pod is down. It leaves out
 // pods that are down and members that do not answer, because hard gates report them.
 func othersReachable(s Snapshot, p Plan) Finding {
@@ -113,29 +107,25 @@ func othersReachable(s Snapshot, p Plan) Finding {
 		cache, source := dnsCache(s)
 		return pass(fmt.Sprintf("DNS caches keep a name for %s (%s)", cache, source), threshold)
 	}
-	var faults []fault
-	for _, o := range obstacles {
-		faults = append(faults, o.fault)
-	}
-	f := failWith(faults, threshold)
-	f.Temporary = !slices.ContainsFunc(obstacles, func(o obstacle) bool { return o.lasting })
+	f := failWith(obstacles, threshold)
+	f.Temporary = !slices.ContainsFunc(obstacles, func(o fault) bool { return o.lasting })
 	return f
 }
 
 // nameObstacles reports each pod whose name may not lead to it yet. A name that does not resolve proves nothing,
 // because the fault may be in etcdroll's own pod. So it only prolongs the wait, and only if other names resolve.
-func nameObstacles(s Snapshot, staying []int) []obstacle {
+func nameObstacles(s Snapshot, staying []int) []fault {
 	cache, source := dnsCache(s)
 	dnsWorks := slices.ContainsFunc(s.DNS.Names, func(n Name) bool { return n.Current != Unknown })
-	var list []obstacle
+	var list []fault
 	for _, i := range staying {
 		switch pod, name := s.Set.PodName(i), at(s.DNS.Names, i); {
 		case !nameSettled(s, i):
-			list = append(list, obstacle{fault: fault{fmt.Sprintf("DNS caches may have the old address of %s until it has been Ready for %s (%s)", pod, cache, source), podSet(i)}})
+			list = append(list, fault{text: fmt.Sprintf("DNS caches may have the old address of %s until it has been Ready for %s (%s)", pod, cache, source), pods: podSet(i)})
 		case name.Current == No:
-			list = append(list, obstacle{fault{fmt.Sprintf("the name of %s resolves to %s, which is not its address", pod, name.Address), podSet(i)}, reconnected(s, i)})
+			list = append(list, fault{text: fmt.Sprintf("the name of %s resolves to %s, which is not its address", pod, name.Address), pods: podSet(i), lasting: reconnected(s, i)})
 		case name.Current == Unknown && dnsWorks && !reconnected(s, i):
-			list = append(list, obstacle{fault: fault{fmt.Sprintf("the name of %s does not resolve yet", pod), podSet(i)}})
+			list = append(list, fault{text: fmt.Sprintf("the name of %s does not resolve yet", pod), pods: podSet(i)})
 		}
 	}
 	return list
@@ -143,7 +133,7 @@ func nameObstacles(s Snapshot, staying []int) []obstacle {
 
 // clientObstacles reports that a client with the names of all pods may be connected to none of those that stay.
 // One is enough, because the client sends each request to a member that it is connected to.
-func clientObstacles(s Snapshot, staying []int) []obstacle {
+func clientObstacles(s Snapshot, staying []int) []fault {
 	if len(staying) == 0 {
 		return nil
 	}
@@ -152,23 +142,23 @@ func clientObstacles(s Snapshot, staying []int) []obstacle {
 	if reconnected(s, first) {
 		return nil
 	}
-	return []obstacle{{fault: fault{fmt.Sprintf("clients may not have reconnected to %s until it has been Ready for %s", s.Set.PodName(first), reconnectedAfter(s, first)), podSet(first)}}}
+	return []fault{{text: fmt.Sprintf("clients may not have reconnected to %s until it has been Ready for %s", s.Set.PodName(first), reconnectedAfter(s, first)), pods: podSet(first)}}
 }
 
 // peerObstacles reports each pair of followers that may not be connected. They need each other as soon as the
 // leader changes.
-func peerObstacles(s Snapshot, staying []int) []obstacle {
+func peerObstacles(s Snapshot, staying []int) []fault {
 	leader := s.LeaderIndex()
 	followers := slices.DeleteFunc(slices.Clone(staying), func(i int) bool { return i == leader || !s.Member(i).Reached })
-	var list []obstacle
+	var list []fault
 	for n, j := range followers {
 		for _, i := range followers[:n] {
 			pair := s.Set.PodName(i) + " and " + s.Set.PodName(j)
 			switch Connected(s, i, j) {
 			case No:
-				list = append(list, obstacle{fault{pair + " are not connected to each other", podSet(i, j)}, reconnected(s, i) && reconnected(s, j)})
+				list = append(list, fault{text: pair + " are not connected to each other", pods: podSet(i, j), lasting: reconnected(s, i) && reconnected(s, j)})
 			case Unknown:
-				list = append(list, obstacle{fault: fault{pair + " may not be connected to each other yet", podSet(i, j)}})
+				list = append(list, fault{text: pair + " may not be connected to each other yet", pods: podSet(i, j)})
 			}
 		}
 	}

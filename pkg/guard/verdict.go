@@ -101,18 +101,13 @@ func Judge(s Snapshot, p Plan) Verdict {
 		v = append(v, c.judge(s, p))
 	}
 	if !v.Get(MembersReachable).Passed {
-		v.markUnreachable(s, p) // so that messages leave out the gates that fail only for this reason
+		// Messages leave out the gates that fail only because a member does not answer. MembersReachable already reports it.
+		p.ignoreUnreachable = true
+		for i, c := range checks {
+			v[i].BecauseUnreachable = !v[i].Passed && c.Gate != MembersReachable && c.judge(s, p).Passed
+		}
 	}
 	return v
-}
-
-// markUnreachable marks the findings that fail only because a member does not answer, so that messages can leave
-// them out. MembersReachable already reports this member.
-func (v Verdict) markUnreachable(s Snapshot, p Plan) {
-	p.ignoreUnreachable = true
-	for i, c := range checks {
-		v[i].BecauseUnreachable = !v[i].Passed && c.Gate != MembersReachable && c.judge(s, p).Passed
-	}
 }
 
 // JudgeGate evaluates one gate, for decisions that depend only on that gate.
