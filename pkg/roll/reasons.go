@@ -81,6 +81,11 @@ func because(r Reason, meaning string, advice guard.Advice) Explanation {
 	return Explanation{r, meaning, advice.String(), advice}
 }
 
+// normal explains a reason that needs no person.
+func normal(r Reason, meaning string) Explanation {
+	return because(r, meaning, guard.Say(nothing))
+}
+
 const (
 	nothing           = "Nothing to do."
 	resume            = "kubectl etcdroll resume NAME"
@@ -91,46 +96,32 @@ const (
 
 // Reasons explains each reason. The table in docs/reasons.md is generated from this list.
 var Reasons = []Explanation{
-	because(ReasonConverged, "All pods run the latest template, and the StatefulSet is locked. All members were healthy when the rollout ended.",
-		guard.Say(nothing)),
-	because(ReasonPartitionHandedBack, "etcdroll no longer owns the field partition. So your deployment tool can apply the manifest without a conflict.",
-		guard.Say(nothing)),
-	because(ReasonStaleEvent, "etcdroll has ignored an event that is outdated, or that may not start a rollout.",
-		guard.Say(nothing)),
+	normal(ReasonConverged, "All pods run the latest template, and the StatefulSet is locked. All members were healthy when the rollout ended."),
+	normal(ReasonPartitionHandedBack, "etcdroll no longer owns the field partition. So your deployment tool can apply the manifest without a conflict."),
+	normal(ReasonStaleEvent, "etcdroll has ignored an event that is outdated, or that may not start a rollout."),
 	because(ReasonNotManaged, "The StatefulSet does not have the label etcdroll.dev/managed=true.",
 		guard.Say("").Run("To let etcdroll manage the StatefulSet", "kubectl etcdroll adopt NAME")),
-	because(ReasonGone, "The StatefulSet or the pod has been deleted.",
-		guard.Say(nothing)),
+	normal(ReasonGone, "The StatefulSet or the pod has been deleted."),
 	because(ReasonStatusStale, "Kubernetes has not processed the latest change of the StatefulSet yet.",
 		guard.Say(waitForKubernetes)),
 	because(ReasonFoundUnlocked, "The StatefulSet is new, or another tool has unlocked it. etcdroll locks it.",
 		guard.Say("If the StatefulSet is not new, remove the partition from your manifest.").Run("To see which tool has set it", "kubectl get statefulset NAME -o yaml --show-managed-fields")),
-	because(ReasonReplacing, "One pod is being replaced.",
-		guard.Say(nothing)),
-	because(ReasonRelocked, "The new pod exists, and etcdroll has locked the StatefulSet again.",
-		guard.Say(nothing)),
+	normal(ReasonReplacing, "One pod is being replaced."),
+	normal(ReasonRelocked, "The new pod exists, and etcdroll has locked the StatefulSet again."),
 	because(ReasonNotReplaced, "etcdroll has locked the StatefulSet again before Kubernetes replaced the pod.",
 		guard.Say("Wait, because etcdroll tries again. If this happens several times, check whether kube-controller-manager runs.")),
-	because(ReasonRecovered, "etcdroll has deleted a broken pod, and Kubernetes creates it again.",
-		guard.Say(nothing)),
-	because(ReasonCurrentRevisionSet, "etcdroll has chosen the template from which Kubernetes creates missing pods.",
-		guard.Say(nothing)),
-	because(ReasonMovingLeader, "The leadership moves to another member. After that, etcdroll waits for 5 seconds, so that clients can reconnect.",
-		guard.Say(nothing)),
-	because(ReasonEvicting, "A pod is being evicted, for example because its node is drained. etcdroll waits until the new pod is Ready.",
-		guard.Say(nothing)),
-	because(ReasonPodMissing, "The old pod is terminating, or the new pod does not exist yet.",
-		guard.Say(nothing)),
-	because(ReasonCoolingDown, "The members are healthy. etcdroll waits until all pods have been Ready for the cool-down time, which is 30 seconds by default.",
-		guard.Say(nothing)),
-	because(ReasonReconnecting, "The members are healthy. etcdroll waits until clients and peers have found the new address of a restarted member.",
-		guard.Say(nothing)),
+	normal(ReasonRecovered, "etcdroll has deleted a broken pod, and Kubernetes creates it again."),
+	normal(ReasonCurrentRevisionSet, "etcdroll has chosen the template from which Kubernetes creates missing pods."),
+	normal(ReasonMovingLeader, "The leadership moves to another member. After that, etcdroll waits for 5 seconds, so that clients can reconnect."),
+	normal(ReasonEvicting, "A pod is being evicted, for example because its node is drained. etcdroll waits until the new pod is Ready."),
+	normal(ReasonPodMissing, "The old pod is terminating, or the new pod does not exist yet."),
+	normal(ReasonCoolingDown, "The members are healthy. etcdroll waits until all pods have been Ready for the cool-down time, which is 30 seconds by default."),
+	normal(ReasonReconnecting, "The members are healthy. etcdroll waits until clients and peers have found the new address of a restarted member."),
 	because(ReasonRevisionNotCurrent, "All pods run the latest template, but the status of the StatefulSet does not show this yet.",
 		guard.Say(waitForKubernetes)),
 	because(ReasonForming, "No pod has an old template, but not all members are healthy.",
 		guard.Say("Wait until all pods are Ready.").Run("If a pod does not start", "kubectl describe pod POD")),
-	because(ReasonResumed, "The rollout continues after a halt, or after it has waited for other StatefulSets or for its time. etcdroll checks all members again.",
-		guard.Say(nothing)),
+	normal(ReasonResumed, "The rollout continues after a halt, or after it has waited for other StatefulSets or for its time. etcdroll checks all members again."),
 	because(ReasonPaused, "A person has paused the rollout.",
 		guard.Say("").Run("To continue", resume)),
 	because(ReasonNotApproved, "The present pod template is not approved.",
@@ -143,12 +134,10 @@ var Reasons = []Explanation{
 		guard.Say("Wait, or change the setting.").Run("To let etcdroll read a changed setting at once", resume)),
 	because(ReasonLastMemberHeld, "All members but one run the new template, and the setting holdBeforeLastMember holds the last one.",
 		guard.Say("Check your clients. To go back, revert the template.").Run("To update the last member", "kubectl etcdroll approve NAME")),
-	because(ReasonRehearsing, "A Job tries the new template while the member still runs.",
-		guard.Say(nothing)),
+	normal(ReasonRehearsing, "A Job tries the new template while the member still runs."),
 	because(ReasonRehearsalFailed, "The rehearsal shows that the next pod would not start. Its member keeps running.",
 		guard.Say("Correct the template, or supply the image, Secret or node that it lacks. etcdroll retries by itself, ever more rarely. If the rehearsal is wrong, override the gate Rehearsal, or set rehearse: false.").Run("To retry at once", resume)),
-	because(ReasonRunningHook, "The Job of hooks.before or hooks.afterEach runs.",
-		guard.Say(nothing)),
+	normal(ReasonRunningHook, "The Job of hooks.before or hooks.afterEach runs."),
 	because(ReasonHookFailed, "The Job of a hook has failed. It stays for a day, or until you resume the rollout or change the template.",
 		guard.Say("Read the log of the Job that the message names, and repair the cause. To go on without the hook, remove its setting first.").Run("To resume, which runs the hook again", resume)),
 	because(ReasonJobRefused, "etcdroll cannot create or read the Job of a rehearsal or a hook.",
