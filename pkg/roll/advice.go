@@ -13,7 +13,7 @@ func (o Observed) Advice(r Reason) guard.Advice {
 	if about := o.Record.About; len(about) > 0 {
 		pod = about[0]
 	} else if o.Halted() { // an older version has not recorded the pod
-		pod = slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return !p.Usable() })
+		pod = o.lowestUnusable()
 	}
 	if pod >= 0 && pod < o.Set.PodCount() {
 		subject.Pod, subject.Node = o.Set.PodName(pod), o.Pod(pod).Node

@@ -115,10 +115,15 @@ func (o Observed) servingPods() []int {
 	})
 }
 
+// lowestUnusable is noPod if all pods are usable.
+func (o Observed) lowestUnusable() int {
+	return slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return !p.Usable() })
+}
+
 // heldBack says that Kubernetes would not create the pod at index i now. Under OrderedReady it waits for all lower pods.
 func (o Observed) heldBack(i int) bool {
-	lower := o.Pods[:min(max(0, i), len(o.Pods))]
-	return o.Set.Management != guard.Parallel && slices.ContainsFunc(lower, func(p guard.Pod) bool { return !p.Usable() })
+	lowest := o.lowestUnusable()
+	return o.Set.Management != guard.Parallel && lowest != noPod && lowest < i
 }
 
 // cannotScaleDown says that Kubernetes keeps the pods above the replicas, because a lower one is not Ready.
@@ -128,7 +133,7 @@ func (o Observed) cannotScaleDown() bool {
 
 // behindARepair says that Kubernetes will not create this missing pod before a lower one is repaired. No step waits for it.
 func (o Observed) behindARepair(i int) bool {
-	lowest := slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return !p.Usable() })
+	lowest := o.lowestUnusable()
 	return !o.Pod(i).Exists && o.heldBack(i) && o.OutdatedAt(lowest) && o.state(lowest) == podBroken
 }
 

@@ -55,16 +55,14 @@ type Step struct {
 	LowestApplied uint64    `json:"lowestApplied,omitempty"` // applied index of the slowest member at ProblemAt; 0 when members are not just behind
 }
 
-// replaces says that the step replaces a pod. It is false when no step is running (nil).
-func (s *Step) replaces() bool {
-	return s != nil && (s.Kind == StepReplace || s.Kind == StepRecover || s.Kind == StepDelete)
-}
+// is says that a step is running (not nil), and is of one of these kinds.
+func (s *Step) is(kinds ...StepKind) bool { return s != nil && slices.Contains(kinds, s.Kind) }
 
-// loweredPartition says that the step lowered the partition, so that Kubernetes replaces one
-// pod. It is false when no step is running (nil).
-func (s *Step) loweredPartition() bool {
-	return s != nil && (s.Kind == StepReplace || s.Kind == StepRecover)
-}
+// replaces says that the step replaces a pod.
+func (s *Step) replaces() bool { return s.is(StepReplace, StepRecover, StepDelete) }
+
+// loweredPartition says that the step lowered the partition, so that Kubernetes replaces one pod.
+func (s *Step) loweredPartition() bool { return s.is(StepReplace, StepRecover) }
 
 // isOldPod says that p is still the pod that the step is to replace.
 func (s Step) isOldPod(p guard.Pod) bool { return p.UID == s.PodUID }

@@ -17,7 +17,7 @@ func (r *Record) countElections(s guard.Snapshot) {
 		r.FirstTerm, r.Term = term, term
 	}
 	r.endMove(s, term)
-	if moving := r.Step != nil && r.Step.Kind == StepMove; term == 0 && r.Term > 0 && !moving {
+	if term == 0 && r.Term > 0 && !r.Step.is(StepMove) {
 		term = leadersTerm(s)
 	}
 	if r.UnconfirmedMove != nil && !r.confirmMove(s, term) {
@@ -60,7 +60,7 @@ func (r *Record) noteUnwatched(o Observed) {
 // result, because the answer to the call may have been lost.
 func (r *Record) endMove(s guard.Snapshot, term uint64) {
 	step := r.Step
-	if step == nil || step.Kind != StepMove || !s.Probed {
+	if !step.is(StepMove) || !s.Probed {
 		return
 	}
 	leader := s.Member(s.LeaderIndex()).ID
@@ -104,7 +104,7 @@ func (r *Record) confirmMove(s guard.Snapshot, term uint64) bool {
 // openMove is the leader move whose result is not known yet; the zero value when there is none.
 func (r Record) openMove() UnconfirmedMove {
 	switch step := r.Step; {
-	case step != nil && step.Kind == StepMove:
+	case step.is(StepMove):
 		return UnconfirmedMove{From: step.From, To: step.To, Started: step.Started}
 	case r.UnconfirmedMove != nil:
 		return *r.UnconfirmedMove

@@ -107,7 +107,7 @@ func (r Record) scaled(set guard.Set) bool {
 // deadline when the StatefulSet is scaled up again.
 func (r *Record) forgetRemovedPods(set guard.Set) {
 	maps.DeleteFunc(r.Members, func(i int, _ guard.ID) bool { return i >= set.Replicas })
-	if step := r.Step; step.replaces() && step.Index >= set.Replicas || step != nil && step.Kind == StepAwaitMissingPod && !set.Unlocked() {
+	if step := r.Step; step.replaces() && step.Index >= set.Replicas || step.is(StepAwaitMissingPod) && !set.Unlocked() {
 		r.Step = nil
 	}
 }

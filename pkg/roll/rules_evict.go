@@ -52,7 +52,7 @@ func (v *view) answerEviction() Decision {
 			"which no pod runs any more; it can be evicted when the rollout has finished", v.o.Set.CurrentRevision))
 	case !v.o.Probed: // only the members show whether a step is over
 		return v.readFirst(Members)
-	case step != nil && step.Kind == StepMove:
+	case step.is(StepMove):
 		return v.refuse(ReasonMovingLeader, index, "leadership is moving to "+v.o.Set.PodName(step.ToIndex))
 	case step.replaces() && (step.Index != index || pod.Ready): // a new pod that does not start may leave its node
 		return v.refuse(ReasonReplacing, index, v.o.Set.PodName(step.Index)+" is being replaced")

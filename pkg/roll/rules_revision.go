@@ -148,10 +148,10 @@ func (v *view) worksOn(revision string) bool {
 // proven says that a step to the new revision has finished, its hook included, and that it is not withheld. After a revert,
 // the members that have run it all along are the proof.
 func (v *view) proven() bool {
-	works, cooldown := false, v.o.Limits.ReadyTime(v.o.Set.MinReady)
-	for i := range v.o.Set.PodCount() {
-		works = works || v.hasNewPod(i) && serves(v.o.Member(i)) && v.o.Up(i) && guard.ReadyFor(v.o.Snapshot, i) >= cooldown
-	}
+	cooldown := v.o.Limits.ReadyTime(v.o.Set.MinReady)
+	works := v.o.anyPod(func(i int) bool {
+		return v.hasNewPod(i) && serves(v.o.Member(i)) && v.o.Up(i) && guard.ReadyFor(v.o.Snapshot, i) >= cooldown
+	})
 	_, hookDue := v.dueAfterEach()
 	return works && !v.withheld() && (v.target() == v.rec.Base || !hookDue && !v.rec.Step.replaces())
 }

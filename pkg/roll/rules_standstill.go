@@ -2,7 +2,6 @@ package roll
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -11,10 +10,8 @@ import (
 // onlyAHint keeps an event that knows no holds from starting or resuming a rollout. The trigger sees the same change.
 func onlyAHint(v *view) (Decision, bool) {
 	underWay := len(v.rec.Pods) > 0 && !v.o.StandsStill()
-	if v.o.Intent.Kind != Hint || underWay || len(v.o.Outdated()) == 0 {
-		return Decision{}, false
-	}
-	return v.done(ReasonStaleEvent, "only an event of the trigger starts a rollout"), true
+	wouldStart := v.o.Intent.Kind == Hint && !underWay && len(v.o.Outdated()) > 0
+	return v.done(ReasonStaleEvent, "only an event of the trigger starts a rollout"), wouldStart
 }
 
 // waitsForAPerson reports what even a repair waits for. Every cause does, so no member has to be asked.
@@ -34,10 +31,8 @@ func waitsForAPerson(v *view) (Decision, bool) {
 func recordedWait(v *view) (Decision, bool) {
 	sameHold := v.o.Held() && v.rec.Hold == v.o.Record.Hold && v.rec.Target == v.o.Record.Target && len(v.o.Outdated()) > 0
 	held := sameHold && v.o.Status.Phase == PhasePending && !v.o.Status.WaitsForSchedule()
-	if !v.o.OnlyMetadata || !held && !(v.o.Scheduled() && v.rec.Hold.WaitsFor == "") {
-		return Decision{}, false
-	}
-	return v.done(v.o.Status.Reason, v.o.Status.Message), true
+	scheduled := v.o.Scheduled() && v.rec.Hold.WaitsFor == ""
+	return v.done(v.o.Status.Reason, v.o.Status.Message), v.o.OnlyMetadata && (held || scheduled)
 }
 
 // waitsForItsTurn reports what the table makes the next pod wait for, and when this is over. Jobs come after the gates.
@@ -48,7 +43,7 @@ func waitsForItsTurn(v *view) (Decision, bool) {
 		return v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time"), true
 	case !waits:
 		return Decision{}, false
-	case slices.ContainsFunc(v.o.Pods, func(p guard.Pod) bool { return !p.Usable() }): // Pending would raise no alert
+	case v.o.lowestUnusable() != noPod: // Pending would raise no alert
 		strict := v.o.Snapshot
 		strict.Serving = nil
 		verdict := guard.Judge(strict, guard.HealthOnly).For(guard.ForHealth)

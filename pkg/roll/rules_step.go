@@ -19,10 +19,7 @@ func changingTemplate(v *view) (Decision, bool) {
 // membersNotAsked asks for the state of all members. The next rules take a member down, so
 // they need to know it.
 func membersNotAsked(v *view) (Decision, bool) {
-	if v.o.Probed {
-		return Decision{}, false
-	}
-	return v.readFirst(Members), true
+	return v.readFirst(Members), !v.o.Probed
 }
 
 // nothingOutdated waits until an unhealthy cluster is healthy again. etcdroll has nothing to replace: the cluster is

@@ -64,7 +64,7 @@ func (v *view) foundUnlocked() Decision {
 		return v.lock(ReasonFoundUnlocked, noPod, fmt.Sprintf("the StatefulSet was unlocked, with partition %d", v.o.Set.Partition))
 	}
 	step := v.rec.Step
-	if step == nil || step.Kind != StepAwaitMissingPod {
+	if !step.is(StepAwaitMissingPod) {
 		d := v.step(StepNote, ReasonFoundUnlocked, noPod, "the StatefulSet is unlocked while a pod is missing; etcdroll locks it when the pod exists")
 		d.Write.Record.Step = &Step{Kind: StepAwaitMissingPod, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now}
 		return v.keepStatus(d)

@@ -89,7 +89,7 @@ func (v *view) markConverged() Decision {
 func movingLeader(v *view) (Decision, bool) {
 	step := v.rec.Step
 	switch {
-	case step == nil || step.Kind != StepMove || v.since(step.Started) >= v.o.Limits.CallWindow:
+	case !step.is(StepMove) || v.since(step.Started) >= v.o.Limits.CallWindow:
 		return Decision{}, false
 	case !v.o.Probed:
 		return v.readFirst(Members), true

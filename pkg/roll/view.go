@@ -88,7 +88,7 @@ func (v *view) step(kind StepKind, r Reason, index int, message string) Decision
 func (v *view) lock(r Reason, index int, message string) Decision {
 	d := v.step(StepLock, r, index, message)
 	d.Write.Partition, d.Write.SetPartition = v.o.Set.Replicas, true
-	if step := d.Write.Record.Step; step != nil && step.Kind == StepAwaitMissingPod {
+	if step := d.Write.Record.Step; step.is(StepAwaitMissingPod) {
 		d.Write.Record.Step = nil // it has only waited until etcdroll can lock
 	} else if step != nil {
 		step.PartitionChanged = true

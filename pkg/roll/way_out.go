@@ -23,12 +23,8 @@ func (v *view) blockWithWayOut(r Reason, verdict guard.Verdict, message string) 
 	case index == noPod:
 		return v.withCommand(d, wakePurpose, v.wakeCommand())
 	}
-	plan := guard.Plan{Pod: index, PodBroken: true}
-	for i := range v.o.Set.PodCount() {
-		if !v.o.Member(i).Reached || quorum && !serves(v.o.Member(i)) {
-			plan = plan.Despite(i)
-		}
-	}
+	down := v.o.podsWhere(func(i int) bool { return !v.o.Member(i).Reached || quorum && !serves(v.o.Member(i)) })
+	plan := guard.Plan{Pod: index, PodBroken: true}.Despite(down...)
 	// The deletion of a pod whose member does not serve costs no voter. So once the other gates have had time to pass,
 	// or cannot pass for want of a quorum, only the template must be safe.
 	stop := v.rec.openStop()
