@@ -2,6 +2,7 @@
 package window
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,14 +54,11 @@ func (l List) NextOpening(now time.Time) time.Time {
 func (l List) String() string {
 	var all []string
 	for _, w := range l {
-		days := []string{"daily"}
-		if len(w.Days) > 0 {
-			days = nil
-		}
+		var days []string
 		for _, day := range w.Days {
 			days = append(days, day.String()[:3])
 		}
-		all = append(all, fmt.Sprintf("%s %s-%s %s", strings.Join(days, ","), clockText(w.From), clockText(w.To), w.Zone))
+		all = append(all, fmt.Sprintf("%s %s-%s %s", cmp.Or(strings.Join(days, ","), "daily"), clockText(w.From), clockText(w.To), w.Zone))
 	}
 	return strings.Join(all, "; ")
 }
