@@ -18,10 +18,13 @@ import (
 func AsTemplate(set *appsv1.StatefulSet, pod *corev1.Pod) *appsv1.StatefulSet {
 	older, pod := *set, WithoutInjected(pod)
 	older.Spec.Template = corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}
-	older.Spec.Template.Spec.Volumes = slices.DeleteFunc(slices.Clone(pod.Spec.Volumes), func(v corev1.Volume) bool {
-		return hasClaimTemplate(set, v.Name)
-	})
+	older.Spec.Template.Spec.Volumes = WithoutClaimTemplates(set, pod.Spec.Volumes)
 	return &older
+}
+
+// WithoutClaimTemplates leaves out the volumes for which Kubernetes gives the pod a claim of the StatefulSet.
+func WithoutClaimTemplates(set *appsv1.StatefulSet, volumes []corev1.Volume) []corev1.Volume {
+	return slices.DeleteFunc(slices.Clone(volumes), func(v corev1.Volume) bool { return hasClaimTemplate(set, v.Name) })
 }
 
 func hasClaimTemplate(set *appsv1.StatefulSet, volume string) bool {

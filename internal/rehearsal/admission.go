@@ -54,7 +54,7 @@ func (b *builder) forbiddenFields() (baseline, restricted []string) {
 	}
 	for _, v := range t.Volumes {
 		switch {
-		case b.isReplaced(v), showsObjects(v), v.VolumeSource == corev1.VolumeSource{}:
+		case showsObjects(v), v.VolumeSource == corev1.VolumeSource{}:
 		case v.HostPath != nil:
 			baseline = append(baseline, "hostPath volume "+v.Name)
 		case v.EmptyDir == nil && v.PersistentVolumeClaim == nil && v.CSI == nil && v.Ephemeral == nil:

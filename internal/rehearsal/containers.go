@@ -128,12 +128,12 @@ func (b *builder) skipFlags(names []string) {
 // skipOtherSettings reports what etcd reads only after it has handled --version.
 func (b *builder) skipOtherSettings() {
 	etcd := b.member.Etcd
+	hasOthers := b.member.Value("config-file") != podspec.Value{Known: true}
 	for flag := range etcd.Values() {
-		if _, from := etcd.Setting(flag); !strings.HasPrefix(string(from), "argument ") {
-			b.skip("etcd's variables and configuration file")
-		}
+		_, from := etcd.Setting(flag)
+		hasOthers = hasOthers || !strings.HasPrefix(string(from), "argument ")
 	}
-	if !b.member.Value("config-file").Known || b.member.Value("config-file").Text != "" {
+	if hasOthers {
 		b.skip("etcd's variables and configuration file")
 	}
 }

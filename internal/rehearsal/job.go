@@ -57,6 +57,7 @@ func (b *builder) skip(what string) {
 func JobSpec(f Facts) (spec batchv1.JobSpec, notChecked []string) {
 	f.Pod = cmp.Or(f.Pod, &corev1.Pod{})
 	t := f.Set.Spec.Template.Spec.DeepCopy()
+	t.Volumes = podspec.WithoutClaimTemplates(f.Set, t.Volumes)
 	b := &builder{Facts: f, member: podspec.MemberOf(f.Set, f.Index, f.ConfigMaps), template: t}
 	pod := corev1.PodTemplateSpec{
 		ObjectMeta: metav1.ObjectMeta{Annotations: annotations(f.Set.Spec.Template.Annotations)},

@@ -38,9 +38,7 @@ const maxWords = 600
 // Judge reads the result from the Job's pod and from the Warnings about both. The Job's own result says nothing,
 // because the containers that only pull their image always fail. The text has the words of Kubernetes or etcd. With
 // Passed, it is empty or says what else was not checked.
-func Judge(job *batchv1.Job, pods []corev1.Pod, events []corev1.Event) (State, string) {
-	var state State
-	var words string
+func Judge(job *batchv1.Job, pods []corev1.Pod, events []corev1.Event) (state State, words string) {
 	if pod := podOf(job, pods); pod != nil {
 		state, words = judgePod(&job.Spec.Template, pod, events)
 	} else {
@@ -73,17 +71,15 @@ func judgePod(template *corev1.PodTemplateSpec, pod *corev1.Pod, events []corev1
 		state, words := judgeContainer(&c, stateOf(pod, c.Name), template.Annotations[annotationMustStart] == c.Name)
 		found[state] = cmp.Or(found[state], words)
 	}
-	if words, passed := found[Passed]; passed && len(found) == 1 {
-		return Passed, words
-	}
-	if words, failed := found[Failed]; failed {
-		return Failed, words
-	}
-	if pod.Status.Phase == corev1.PodFailed {
+	switch _, passed := found[Passed]; {
+	case passed && len(found) == 1:
+		return Passed, found[Passed]
+	case found[Failed] != "":
+		return Failed, found[Failed]
+	case pod.Status.Phase == corev1.PodFailed:
 		return Failed, "the pod has ended early: " + cmp.Or(pod.Status.Message, pod.Status.Reason, "Kubernetes gives no reason")
-	}
-	if words, stuck := found[Stuck]; stuck {
-		return Stuck, words
+	case found[Stuck] != "":
+		return Stuck, found[Stuck]
 	}
 	return judgeSandbox(pod, events)
 }

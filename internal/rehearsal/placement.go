@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -177,11 +178,8 @@ func onlyNode(name string) *corev1.NodeSelector {
 
 // both selects the nodes that a and b select. nil selects all nodes, and an empty term none.
 func both(a, b *corev1.NodeSelector) *corev1.NodeSelector {
-	if a == nil {
-		return b.DeepCopy()
-	}
-	if b == nil {
-		return a
+	if a == nil || b == nil {
+		return cmp.Or(a, b).DeepCopy()
 	}
 	var terms []corev1.NodeSelectorTerm
 	for _, x := range a.NodeSelectorTerms {

@@ -14,7 +14,7 @@ func (b *builder) volumes() (kept []corev1.Volume) {
 	for _, v := range b.template.Volumes {
 		mounted := slices.ContainsFunc(containers, func(c corev1.Container) bool { return podspec.Mounts(c, v.Name) })
 		switch {
-		case b.isReplaced(v), v.EmptyDir != nil, v.VolumeSource == corev1.VolumeSource{}, b.usesClaimAlready(v):
+		case v.EmptyDir != nil, v.VolumeSource == corev1.VolumeSource{}, b.usesClaimAlready(v):
 		case !showsObjects(v):
 			b.skip("volume " + v.Name)
 		case mounted: // the kubelet ignores the others
@@ -31,15 +31,10 @@ func showsObjects(v corev1.Volume) bool {
 	return v.Secret != nil || v.ConfigMap != nil || v.DownwardAPI != nil || v.Projected != nil || v.Image != nil
 }
 
-// isReplaced says that Kubernetes gives the pod a claim of the StatefulSet instead of this volume.
-func (f Facts) isReplaced(v corev1.Volume) bool {
-	return slices.ContainsFunc(f.Set.Spec.VolumeClaimTemplates, func(c corev1.PersistentVolumeClaim) bool { return c.Name == v.Name })
-}
-
 // Claims names the claims that the successor needs, and that Kubernetes does not create.
 func (f Facts) Claims() (names []string) {
-	for _, v := range f.Set.Spec.Template.Spec.Volumes {
-		if v.PersistentVolumeClaim != nil && !f.isReplaced(v) {
+	for _, v := range podspec.WithoutClaimTemplates(f.Set, f.Set.Spec.Template.Spec.Volumes) {
+		if v.PersistentVolumeClaim != nil {
 			names = append(names, v.PersistentVolumeClaim.ClaimName)
 		}
 	}
