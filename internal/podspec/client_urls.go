@@ -101,8 +101,7 @@ func parseClientURL(text string) (ClientURL, bool) {
 		return ClientURL{}, false
 	}
 	host := strings.Trim(rest[:colon], "[]")
-	ip := net.ParseIP(host)
-	u := ClientURL{Scheme: scheme, Host: host, Loopback: host == "localhost" || (ip != nil && ip.IsLoopback())}
+	u := ClientURL{Scheme: scheme, Host: host, Loopback: host == "localhost" || net.ParseIP(host).IsLoopback()}
 	if port, err := strconv.Atoi(rest[colon+1:]); err == nil && port > 0 && port <= 65535 {
 		u.Port = port
 	}

@@ -56,11 +56,9 @@ func storageOf(set *appsv1.StatefulSet, etcd Process, file string) (kind guard.S
 	if !isComplete {
 		return guard.StorageUnknown, file + " is in the working directory of the image"
 	}
-	if script.IsUnknown(file) {
-		start := strings.Index(file, "$(")
-		known, unknown := file[:start], file[start:]
+	if known, unknown, hasUnknown := strings.Cut(file, "$("); hasUnknown {
 		if _, _, found := mountOf(c, known); !found {
-			return guard.StorageUnknown, "the value of " + unknown + " is not known"
+			return guard.StorageUnknown, "the value of $(" + unknown + " is not known"
 		}
 	}
 	mount, _, found := mountOf(c, file)

@@ -22,7 +22,7 @@ const DefaultClientPort = 2379
 type Process struct {
 	Container           *corev1.Container  // nil if no container is known to run etcd
 	flags               []string           // names of the flags on the command line, without dashes
-	shadowed            []string           // flags that a variable sets too
+	Shadowed            []string           // flags that a variable sets too; etcd then refuses to start
 	settings            map[string]setting // by the name of the flag
 	URLsOfOtherCommands []ClientURL        // where etcd listens for clients if the script runs another etcd command
 	otherDataDirs       []string           // data directories that etcd may use instead of its setting data-dir
@@ -182,7 +182,7 @@ func (pod Start) memberSettings(c *corev1.Container, call script.Call, arguments
 	p.addVariables(call.Env)
 	file, _ := p.Setting("config-file")
 	if file == "" {
-		p.shadowed = slices.DeleteFunc(slices.Clone(p.flags), func(flag string) bool { return call.Env[VariableOf(flag)] == "" })
+		p.Shadowed = slices.DeleteFunc(slices.Clone(p.flags), func(flag string) bool { return call.Env[VariableOf(flag)] == "" })
 		return p
 	}
 	file, _ = p.absolutePath(file)

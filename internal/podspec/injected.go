@@ -8,12 +8,11 @@ import (
 )
 
 // owned is a part of a pod's managedFields, as each of its managers has it.
-type owned []map[string]json.RawMessage
+type owned []map[string]any
 
 func (o owned) below(key string) (parts owned) {
 	for _, fields := range o {
-		var part map[string]json.RawMessage
-		if json.Unmarshal(fields[key], &part) == nil {
+		if part, has := fields[key].(map[string]any); has {
 			parts = append(parts, part)
 		}
 	}
@@ -37,7 +36,7 @@ func ownedItems[T any](list []T, o owned, key string, value func(T) string) []T 
 func WithoutInjected(pod *corev1.Pod) *corev1.Pod {
 	var all owned
 	for _, e := range pod.ManagedFields {
-		var fields map[string]json.RawMessage
+		var fields map[string]any
 		if e.FieldsV1 != nil && json.Unmarshal(e.FieldsV1.GetRawBytes(), &fields) == nil {
 			all = append(all, fields)
 		}

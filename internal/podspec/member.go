@@ -140,25 +140,19 @@ func isSeparator(r rune) bool { return strings.ContainsRune("\x00 \t\n=\"';", r)
 
 // User returns the ID under which etcd runs; nil if the image decides.
 func (m Member) User() *int64 {
-	var none corev1.SecurityContext
-	return cmp.Or(ptr.Deref(m.Etcd.Container.SecurityContext, none).RunAsUser, m.podSecurity().RunAsUser)
-}
-
-func (m Member) podSecurity() corev1.PodSecurityContext {
-	return ptr.Deref(m.Spec().SecurityContext, corev1.PodSecurityContext{})
+	ofPod := ptr.Deref(m.Spec().SecurityContext, corev1.PodSecurityContext{})
+	return cmp.Or(ptr.Deref(m.Etcd.Container.SecurityContext, corev1.SecurityContext{}).RunAsUser, ofPod.RunAsUser)
 }
 
 // MayTakeOverFiles reports whether the kubelet or a script may give the files of another user to etcd.
 func (m Member) MayTakeOverFiles() bool {
 	changesOwner := func(c corev1.Container) bool { return strings.Contains(strings.Join(commandLine(&c), " "), "chown") }
-	return m.podSecurity().FSGroup != nil || slices.ContainsFunc(m.Spec().InitContainers, changesOwner)
+	ofPod := m.Spec().SecurityContext
+	return ofPod != nil && ofPod.FSGroup != nil || slices.ContainsFunc(m.Spec().InitContainers, changesOwner)
 }
 
 // Version is that of etcd as the image names it; "" if it names none.
 func (m Member) Version() string { return imageVersion(m.Etcd.Container.Image) }
-
-// Shadowed lists the flags that a variable sets too. etcd then refuses to start.
-func (m Member) Shadowed() []string { return m.Etcd.shadowed }
 
 // VariableOf returns the variable that etcd accepts for a flag.
 func VariableOf(flag string) string {

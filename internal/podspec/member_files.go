@@ -122,20 +122,10 @@ func (m Member) MentionsFilesOf(other Member) bool {
 	return isMentioned && assumed.Files().Where == other.Files().Where
 }
 
-// IsProjected reports whether a file is on a projected volume, where one of several objects may have it.
-func (m Member) IsProjected(file string) bool {
+// HasOneSource reports whether the file is on the volume of one Secret or ConfigMap. On a projected volume, one of
+// several objects may have it.
+func (m Member) HasOneSource(file string) bool {
 	mount, _, _ := mountOf(m.Etcd.Container, file)
 	volume := volumeNamed(m.Spec(), mount.Name)
-	return volume != nil && volume.Projected != nil
-}
-
-// IsLeftOut reports whether the file is on the volume of a Secret or ConfigMap whose items do not have it.
-func (m Member) IsLeftOut(file string) bool {
-	mount, _, _ := mountOf(m.Etcd.Container, file)
-	volume := volumeNamed(m.Spec(), mount.Name)
-	if volume == nil || volume.Projected != nil || script.IsUnknown(file) || strings.Contains(file, "/..data/") {
-		return false
-	}
-	_, err := m.Pod.SecretOrConfigMapOf(m.Etcd.Container, file)
-	return err != nil && len(projections(volume)) > 0
+	return len(projections(volume)) > 0 && volume.Projected == nil
 }

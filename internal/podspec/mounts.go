@@ -54,9 +54,9 @@ func (pod Start) SecretOrConfigMapOf(c *corev1.Container, file string) (KeyRef, 
 	return KeyRef{}, fmt.Errorf("lies on volume %s, which has no Secret or ConfigMap for %s", mount.Name, inVolume)
 }
 
-// projection is a Secret or ConfigMap that a pod sees as files or as variables. If items is empty, it sees all keys
-// under their own names.
-type projection struct {
+// usedObject is an object that a pod refers to. It sees a Secret or ConfigMap as files or as variables; if items is
+// empty, all keys under their own names.
+type usedObject struct {
 	kind, name string
 	items      []corev1.KeyToPath
 	optional   *bool
@@ -64,27 +64,27 @@ type projection struct {
 
 // projections lists the Secrets and ConfigMaps of a volume, in the order in which to look for a
 // file. Those with items come first, because they name their files. The others may have any file.
-func projections(v *corev1.Volume) []projection {
+func projections(v *corev1.Volume) []usedObject {
 	switch {
 	case v == nil: // one of volumeClaimTemplates
 		return nil
 	case v.Secret != nil:
-		return []projection{{"Secret", v.Secret.SecretName, v.Secret.Items, v.Secret.Optional}}
+		return []usedObject{{"Secret", v.Secret.SecretName, v.Secret.Items, v.Secret.Optional}}
 	case v.ConfigMap != nil:
-		return []projection{{"ConfigMap", v.ConfigMap.Name, v.ConfigMap.Items, v.ConfigMap.Optional}}
+		return []usedObject{{"ConfigMap", v.ConfigMap.Name, v.ConfigMap.Items, v.ConfigMap.Optional}}
 	case v.Projected == nil:
 		return nil
 	}
-	var list []projection
+	var list []usedObject
 	for _, s := range v.Projected.Sources {
 		switch { // other sources, such as a token, show no object
 		case s.Secret != nil:
-			list = append(list, projection{"Secret", s.Secret.Name, s.Secret.Items, s.Secret.Optional})
+			list = append(list, usedObject{"Secret", s.Secret.Name, s.Secret.Items, s.Secret.Optional})
 		case s.ConfigMap != nil:
-			list = append(list, projection{"ConfigMap", s.ConfigMap.Name, s.ConfigMap.Items, s.ConfigMap.Optional})
+			list = append(list, usedObject{"ConfigMap", s.ConfigMap.Name, s.ConfigMap.Items, s.ConfigMap.Optional})
 		}
 	}
-	return preferring(list, func(p projection) bool { return len(p.items) > 0 })
+	return preferring(list, func(p usedObject) bool { return len(p.items) > 0 })
 }
 
 // preferring returns the preferred elements and then the others, each in their order.
@@ -99,22 +99,22 @@ func Mounts(c corev1.Container, volume string) bool {
 }
 
 // variableSources lists the Secrets and ConfigMaps from which a container gets variables.
-func variableSources(c corev1.Container) (list []projection) {
+func variableSources(c corev1.Container) (list []usedObject) {
 	for _, from := range c.EnvFrom {
 		if r := from.SecretRef; r != nil {
-			list = append(list, projection{"Secret", r.Name, nil, r.Optional})
+			list = append(list, usedObject{"Secret", r.Name, nil, r.Optional})
 		}
 		if r := from.ConfigMapRef; r != nil {
-			list = append(list, projection{"ConfigMap", r.Name, nil, r.Optional})
+			list = append(list, usedObject{"ConfigMap", r.Name, nil, r.Optional})
 		}
 	}
 	for _, e := range c.Env {
 		from := ptr.Deref(e.ValueFrom, corev1.EnvVarSource{})
 		if r := from.SecretKeyRef; r != nil {
-			list = append(list, projection{"Secret", r.Name, []corev1.KeyToPath{{Key: r.Key}}, r.Optional})
+			list = append(list, usedObject{"Secret", r.Name, []corev1.KeyToPath{{Key: r.Key}}, r.Optional})
 		}
 		if r := from.ConfigMapKeyRef; r != nil {
-			list = append(list, projection{"ConfigMap", r.Name, []corev1.KeyToPath{{Key: r.Key}}, r.Optional})
+			list = append(list, usedObject{"ConfigMap", r.Name, []corev1.KeyToPath{{Key: r.Key}}, r.Optional})
 		}
 	}
 	return list
@@ -126,11 +126,10 @@ func keyOf(items []corev1.KeyToPath, file string) (key string, found bool) {
 	if len(items) == 0 {
 		return file, file != "" && !strings.Contains(file, "/")
 	}
-	i := slices.IndexFunc(items, func(k corev1.KeyToPath) bool { return path.Clean(k.Path) == file })
-	if i < 0 {
-		return "", false
+	if item := lookup.Find(items, func(k corev1.KeyToPath) bool { return path.Clean(k.Path) == file }); item != nil {
+		return item.Key, true
 	}
-	return items[i].Key, true
+	return "", false
 }
 
 // mountOf finds the volume mount that a file of the container is in, to find out which Secret or volume the file comes
@@ -156,7 +155,7 @@ func volumeNamed(spec *corev1.PodSpec, name string) *corev1.Volume {
 // environment variables. etcdroll reads these ConfigMaps, and may use these Secrets. kind says which
 // of the two to return.
 func UsedObjects(kind string, spec *corev1.PodSpec) []string {
-	var used []projection
+	var used []usedObject
 	for i := range spec.Volumes {
 		used = append(used, projections(&spec.Volumes[i])...)
 	}

@@ -9,33 +9,29 @@ import (
 
 // RequiredObjects lists the objects without which Kubernetes does not create or start the pod. Key is empty if the pod
 // needs no particular key.
-func RequiredObjects(spec *corev1.PodSpec) []KeyRef {
-	var list []KeyRef
-	add := func(kind, name string, optional *bool, items ...corev1.KeyToPath) {
-		if name == "" || ptr.Deref(optional, false) {
-			return
-		}
-		list = append(list, KeyRef{Kind: kind, Name: name})
-		for _, item := range items {
-			list = append(list, KeyRef{kind, name, item.Key})
+func RequiredObjects(spec *corev1.PodSpec) (list []KeyRef) {
+	add := func(objects ...usedObject) {
+		for _, p := range objects {
+			if p.name != "" && !ptr.Deref(p.optional, false) {
+				list = append(list, KeyRef{Kind: p.kind, Name: p.name})
+				for _, item := range p.items {
+					list = append(list, KeyRef{p.kind, p.name, item.Key})
+				}
+			}
 		}
 	}
 	if spec.ServiceAccountName != "default" { // Kubernetes creates this one again
-		add("ServiceAccount", spec.ServiceAccountName, nil)
+		add(usedObject{kind: "ServiceAccount", name: spec.ServiceAccountName})
 	}
-	add("PriorityClass", spec.PriorityClassName, nil)
-	add("RuntimeClass", ptr.Deref(spec.RuntimeClassName, ""), nil)
+	add(usedObject{kind: "PriorityClass", name: spec.PriorityClassName})
+	add(usedObject{kind: "RuntimeClass", name: ptr.Deref(spec.RuntimeClassName, "")})
 	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
-		for _, p := range variableSources(c) {
-			add(p.kind, p.name, p.optional, p.items...)
-		}
+		add(variableSources(c)...)
 		for _, mount := range c.VolumeMounts { // the kubelet ignores a volume that nothing mounts
-			v := ptr.Deref(volumeNamed(spec, mount.Name), corev1.Volume{})
-			for _, p := range projections(&v) {
-				add(p.kind, p.name, p.optional, p.items...)
-			}
-			if v.PersistentVolumeClaim != nil {
-				add("PersistentVolumeClaim", v.PersistentVolumeClaim.ClaimName, nil)
+			v := volumeNamed(spec, mount.Name)
+			add(projections(v)...)
+			if v != nil && v.PersistentVolumeClaim != nil {
+				add(usedObject{kind: "PersistentVolumeClaim", name: v.PersistentVolumeClaim.ClaimName})
 			}
 		}
 	}

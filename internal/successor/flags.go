@@ -34,8 +34,8 @@ func (c *comparison) dangerousFlags() {
 
 // shadowedFlags reports a setting that the new pod has both as a flag and as a variable.
 func (c *comparison) shadowedFlags() {
-	for _, flag := range c.next.Shadowed() {
-		if !slices.Contains(c.old.Shadowed(), flag) || c.next.IsExact() && !slices.Contains(c.next.WithoutConfigMaps().Shadowed(), flag) {
+	for _, flag := range c.next.Etcd.Shadowed {
+		if !slices.Contains(c.old.Etcd.Shadowed, flag) || c.next.IsExact() && !slices.Contains(c.next.WithoutConfigMaps().Etcd.Shadowed, flag) {
 			c.conflict(guard.CodeFlagsInvalid, flag, "etcd would not start in the new %s, because it has both --%s and %s", c.pod(), flag, podspec.VariableOf(flag))
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
 // file is a file that a flag of etcd names.
@@ -39,9 +40,9 @@ func readFile(m podspec.Member, objects Objects, flag string) file {
 	if ref, err := m.Pod.SecretOrConfigMapOf(m.Etcd.Container, name); err == nil {
 		object := objects.Get(ref.Kind, ref.Name)
 		f.source, f.data, f.forbidden = ref.String(), object.Data[ref.Key], object.Exists == guard.Unknown
-		f.absent = object.Exists != guard.Unknown && len(f.data) == 0 && !m.IsProjected(name)
+		f.absent = object.Exists != guard.Unknown && len(f.data) == 0 && m.HasOneSource(name)
 	} else {
-		f.leftOut = m.IsLeftOut(name)
+		f.leftOut = m.HasOneSource(name) && !script.IsUnknown(name) && !strings.Contains(name, "/..data/")
 	}
 	return f
 }
