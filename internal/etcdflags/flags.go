@@ -62,30 +62,22 @@ func (t Table) IsBool(flag string) bool { return t.types[flag] == "bool" }
 
 // Wants says what etcd expects, if it cannot parse this value of the flag; otherwise "".
 func (t Table) Wants(flag, value string) (expected string) {
-	var err error
-	switch t.types[flag] {
-	case "bool":
-		_, err = strconv.ParseBool(value)
-		expected = "true or false"
-	case "int":
-		_, err = strconv.ParseInt(value, 0, 64)
-		expected = "a whole number"
-	case "uint":
-		_, err = strconv.ParseUint(value, 0, 64)
-		expected = "a whole number of 0 or more"
-	case "duration":
-		_, err = time.ParseDuration(value)
-		expected = "a duration such as 5s"
-	case "urls":
-		if value != "" && value != "*" && slices.ContainsFunc(strings.Split(value, ","), isNoURL) {
-			return "URLs such as http://HOST:PORT"
-		}
+	switch kind := t.types[flag]; {
+	case kind == "bool" && fails(strconv.ParseBool(value)):
+		return "true or false"
+	case kind == "int" && fails(strconv.ParseInt(value, 0, 64)):
+		return "a whole number"
+	case kind == "uint" && fails(strconv.ParseUint(value, 0, 64)):
+		return "a whole number of 0 or more"
+	case kind == "duration" && fails(time.ParseDuration(value)):
+		return "a duration such as 5s"
+	case kind == "urls" && value != "" && value != "*" && slices.ContainsFunc(strings.Split(value, ","), isNoURL):
+		return "URLs such as http://HOST:PORT"
 	}
-	if err == nil {
-		return ""
-	}
-	return expected
+	return ""
 }
+
+func fails(_ any, err error) bool { return err != nil }
 
 // WantsLater is Wants for the texts that etcd checks wherever they come from, also from a configuration file.
 func (t Table) WantsLater(flag, value string) (expected string) {
@@ -115,8 +107,7 @@ func (t Table) WantsLater(flag, value string) (expected string) {
 	case "tls-min-version", "tls-max-version":
 		return oneOf(value, "TLS1.2", "TLS1.3")
 	case "auto-compaction-retention":
-		_, noNumber := strconv.Atoi(value)
-		if _, noDuration := time.ParseDuration(value); noNumber != nil && noDuration != nil {
+		if fails(strconv.Atoi(value)) && fails(time.ParseDuration(value)) {
 			return "a number, or a duration such as 1h"
 		}
 	}

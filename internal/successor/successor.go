@@ -103,9 +103,7 @@ func (c *Cluster) CompareNewMembers() []guard.Successor {
 		}
 		return Object{}
 	}
-	for i := range c.Running {
-		c.Running[i] = c.Template
-	}
+	c.Running = slices.Repeat([]*appsv1.StatefulSet{c.Template}, len(c.Running))
 	for i := range c.Running {
 		one := comparison{Cluster: c, index: i, old: c.running(i), next: c.running(i)}
 		one.peerCertificates()
