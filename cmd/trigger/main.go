@@ -44,9 +44,7 @@ func run() int {
 	if err != nil {
 		return fail(err, exitWrongSettings)
 	}
-	if spans != nil { // a nil pointer in the interface would not compare equal to nil
-		options.Spans = spans
-	}
+	options.Spans = spans // a nil Exporter sends none
 	err = trigger.Run(ctx, options, log)
 	spans.CloseAndLog(log)
 	if err != nil {

@@ -17,13 +17,13 @@ type idsOfEvent struct{}
 
 // NewIDs returns the IDs for a span that has no parent. They are random, unless the work of the span has sent an
 // event: the receiver already knows the span by the IDs in this event.
-func (idsOfEvent) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
+func (ids idsOfEvent) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
 	if wanted, ok := ctx.Value(idsKey{}).(trace.SpanContext); ok && wanted.IsValid() {
 		return wanted.TraceID(), wanted.SpanID()
 	}
 	var random trace.TraceID
 	_, _ = rand.Read(random[:]) // never returns an error
-	return random, newSpanID()
+	return random, ids.NewSpanID(ctx, random)
 }
 
 // NewSpanID returns the ID for a span in an existing trace. It is random, unless the work of the span has sent an
@@ -32,11 +32,6 @@ func (idsOfEvent) NewSpanID(ctx context.Context, traceID trace.TraceID) trace.Sp
 	if wanted, ok := ctx.Value(idsKey{}).(trace.SpanContext); ok && wanted.IsValid() && wanted.TraceID() == traceID {
 		return wanted.SpanID()
 	}
-	return newSpanID()
-}
-
-// newSpanID returns a random ID.
-func newSpanID() trace.SpanID {
 	var random trace.SpanID
 	_, _ = rand.Read(random[:])
 	return random

@@ -58,13 +58,8 @@ func New(ctx context.Context, getenv func(string) string, service, version strin
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) {
 		log.Warn("traces not sent", "error", strings.Join(strings.Fields(err.Error()), " "))
 	}))
-	return newExporter(sdktrace.WithBatcher(client), sdktrace.WithResource(process)), nil
-}
-
-// newExporter returns an exporter whose spans have the IDs that the events name.
-func newExporter(options ...sdktrace.TracerProviderOption) *Exporter {
-	provider := sdktrace.NewTracerProvider(append(options, sdktrace.WithIDGenerator(idsOfEvent{}))...)
-	return &Exporter{provider: provider, tracer: provider.Tracer("github.com/etcdroll/etcdroll")}
+	provider := sdktrace.NewTracerProvider(sdktrace.WithBatcher(client), sdktrace.WithResource(process), sdktrace.WithIDGenerator(idsOfEvent{}))
+	return &Exporter{provider: provider, tracer: provider.Tracer("github.com/etcdroll/etcdroll")}, nil
 }
 
 // Export sends a span of work that is done.
@@ -72,9 +67,9 @@ func (e *Exporter) Export(s events.Span) {
 	if e == nil {
 		return
 	}
-	ctx := contextWithSpan(s.Parent)
-	ctx = context.WithValue(ctx, idsKey{}, spanContext(s.Produced)) // idsOfEvent takes the IDs of the new span from here
-	kind := trace.SpanKindConsumer                                  // the work was to handle an event
+	produced := trace.SpanContextFromContext(contextWithSpan(s.Produced))
+	ctx := context.WithValue(contextWithSpan(s.Parent), idsKey{}, produced) // idsOfEvent takes the IDs of the new span from here
+	kind := trace.SpanKindConsumer                                          // the work was to handle an event
 	if s.Parent == (events.Trace{}) {
 		kind = trace.SpanKindProducer // there was no event yet, and the work was to send the first one
 	}
@@ -106,11 +101,6 @@ func (e *Exporter) CloseAndLog(log *slog.Logger) {
 func contextWithSpan(t events.Trace) context.Context {
 	carrier := propagation.MapCarrier{"traceparent": t.Parent, "tracestate": t.State}
 	return propagation.TraceContext{}.Extract(context.Background(), carrier)
-}
-
-// spanContext converts the trace context of an event.
-func spanContext(t events.Trace) trace.SpanContext {
-	return trace.SpanContextFromContext(contextWithSpan(t))
 }
 
 // attributes converts log attributes to attributes of a span. It drops empty ones.
