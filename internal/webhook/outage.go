@@ -29,12 +29,9 @@ func (o *Outage) End() {
 	o.since, o.last = time.Time{}, time.Time{}
 }
 
-// length returns for how long the outage has lasted; 0 if there is none.
-func (o *Outage) length(now time.Time) time.Duration {
+// exceedsLimit says that there is an outage, and that it has lasted for more than OutageLimit.
+func (o *Outage) exceedsLimit() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.since.IsZero() {
-		return 0
-	}
-	return now.Sub(o.since)
+	return !o.since.IsZero() && time.Since(o.since) > OutageLimit
 }

@@ -135,7 +135,7 @@ func (v *Reviewer) waitForPermission(ctx context.Context, observed roll.Observed
 			why = cmp.Or(refusal, why)
 			select {
 			case <-ctx.Done():
-				if v.Outage.length(time.Now()) > OutageLimit {
+				if v.Outage.exceedsLimit() {
 					return Unreviewed, why
 				}
 				return refused, why

@@ -36,7 +36,11 @@ func (l Lease) Lead(ctx context.Context, work func(ctx context.Context)) error {
 	defer stop()
 	lost := false
 	var working sync.Mutex // held while work runs
-	lock := &checkedLock{Interface: l.lock(), lease: l, onRefusal: stop}
+	lock := &checkedLock{onRefusal: stop, LeaseLock: resourcelock.LeaseLock{
+		LeaseMeta:  metav1.ObjectMeta{Namespace: l.Namespace, Name: l.Name, OwnerReferences: l.Owner},
+		Client:     l.Client,
+		LockConfig: resourcelock.ResourceLockConfig{Identity: l.Identity},
+	}}
 	elector, err := leaderelection.NewLeaderElector(leaderelection.LeaderElectionConfig{
 		Lock: lock, LeaseDuration: l.Duration, RenewDeadline: l.Renew, RetryPeriod: l.Retry,
 		ReleaseOnCancel: true, Name: l.Name,
@@ -66,23 +70,13 @@ func (l Lease) Lead(ctx context.Context, work func(ctx context.Context)) error {
 	return nil
 }
 
-// lock returns the lock through which the elector reads and writes the Lease object.
-func (l Lease) lock() resourcelock.Interface {
-	return &resourcelock.LeaseLock{
-		LeaseMeta:  metav1.ObjectMeta{Namespace: l.Namespace, Name: l.Name},
-		Client:     l.Client,
-		LockConfig: resourcelock.ResourceLockConfig{Identity: l.Identity},
-	}
-}
-
 // checkedLock ends Lead at once if the API server refuses the lease, for example because an RBAC permission is missing. The
 // elector alone would try again for ever.
 //
 // Once this replica has held the lease, a refusal does not end Lead at once, because an API server that has just started
 // refuses everything for a moment. Lead then ends only if the lease cannot be renewed in time.
 type checkedLock struct {
-	resourcelock.Interface
-	lease     Lease
+	resourcelock.LeaseLock
 	onRefusal func() // ends Lead
 
 	// The elector makes all its requests in the goroutine of Lead, so these need no mutex.
@@ -92,25 +86,23 @@ type checkedLock struct {
 
 // Get reads the lease.
 func (l *checkedLock) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
-	record, raw, err := l.Interface.Get(ctx)
+	record, raw, err := l.LeaseLock.Get(ctx)
 	return record, raw, l.endIfRefused(err)
 }
 
 // Create creates the lease with an owner, so that Kubernetes deletes both together. The elector alone would set no owner.
 func (l *checkedLock) Create(ctx context.Context, record resourcelock.LeaderElectionRecord) error {
-	_, err := l.lease.Client.Leases(l.lease.Namespace).Create(ctx, &coordinationv1.Lease{
-		ObjectMeta: metav1.ObjectMeta{Namespace: l.lease.Namespace, Name: l.lease.Name, OwnerReferences: l.lease.Owner},
-		Spec:       resourcelock.LeaderElectionRecordToLeaseSpec(&record),
-	}, metav1.CreateOptions{})
+	lease := &coordinationv1.Lease{ObjectMeta: l.LeaseMeta, Spec: resourcelock.LeaderElectionRecordToLeaseSpec(&record)}
+	_, err := l.Client.Leases(lease.Namespace).Create(ctx, lease, metav1.CreateOptions{})
 	if err == nil {
-		_, _, err = l.Interface.Get(ctx) // the elector can only update a lease that it has read
+		_, _, err = l.LeaseLock.Get(ctx) // the elector can only update a lease that it has read
 	}
 	return l.afterWrite(err)
 }
 
 // Update takes, renews or gives back the lease.
 func (l *checkedLock) Update(ctx context.Context, record resourcelock.LeaderElectionRecord) error {
-	return l.afterWrite(l.Interface.Update(ctx, record))
+	return l.afterWrite(l.LeaseLock.Update(ctx, record))
 }
 
 // afterWrite handles the result of a write to the lease, and returns it. A successful write shows that this replica has held the

@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 	"time"
@@ -63,13 +64,10 @@ func stateOf(observed roll.Observed) string {
 
 // trueSince returns since when a condition is true, or the zero time if it is false. before is the last result.
 func trueSince(condition bool, before, now time.Time) time.Time {
-	switch {
-	case !condition:
+	if !condition {
 		return time.Time{}
-	case before.IsZero():
-		return now
 	}
-	return before
+	return cmp.Or(before, now)
 }
 
 var labelPattern = regexp.MustCompile(`^[A-Za-z]{1,40}$`)

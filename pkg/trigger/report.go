@@ -30,23 +30,20 @@ func (t *Trigger) report(observed roll.Observed, e event.Event, response events.
 		slog.String("set", targetOf(observed).String()), slog.String("target", observed.Set.UpdateRevision), slog.String("phase", string(observed.Status.Phase)),
 		slog.String("event", e.Type()), slog.String("result", result),
 	}
-	level := slog.LevelDebug
+	level, failure := slog.LevelDebug, ""
 	if result != events.ResultAccepted {
-		level = slog.LevelWarn
+		level, failure = slog.LevelWarn, detail
 	}
 	t.Log.LogAttrs(context.Background(), level, "event sent", append(attrs,
 		slog.String("id", e.ID()), slog.Int("status", response.Status), slog.String("detail", detail))...)
 	if t.Spans == nil {
 		return
 	}
-	s := events.Span{Start: begin, End: end, Attrs: attrs}
+	s := events.Span{Start: begin, End: end, Attrs: attrs, Failure: failure}
 	if e.Type() == events.TypeContinue { // roll-fn has made this event, so this span belongs below that of roll-fn
 		s.Name, s.Parent = "continue", events.TraceOf(&e)
 	} else { // the trigger has made this event, to ask roll-fn for a step
 		s.Name, s.Produced = "ask", events.TraceOf(&e)
-	}
-	if result != events.ResultAccepted {
-		s.Failure = detail
 	}
 	t.Spans.Export(s)
 }

@@ -99,7 +99,8 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 			}
 		}
 	}()
-	return t.sendEvents(ctx, options, clients)
+	err = t.sendEvents(ctx, options, clients)
+	return cmp.Or(err, nilIfStopped(ctx, context.Cause(ctx))) // ctx ends with a signal, or because a permission was removed
 }
 
 // New returns a trigger that does not send events yet.
@@ -128,19 +129,14 @@ func (t *Trigger) sendEvents(ctx context.Context, options Options, clients apiCl
 		t.Log.Info("sending", "workers", options.Workers)
 		t.runWorkers(ctx, options.Workers)
 	}
-	var err error
-	if options.LeaderElect {
-		err = Lease{
-			Client: clients.coordination, Namespace: options.leaseNamespace(), Name: options.LeaseName, Identity: identity(), Owner: clients.leaseOwner,
-			Duration: 15 * time.Second, Renew: 10 * time.Second, Retry: 2 * time.Second,
-		}.Lead(ctx, work)
-	} else {
+	if !options.LeaderElect {
 		work(ctx)
+		return nil
 	}
-	if err == nil { // ctx has ended: because of a signal, or because a permission was removed
-		return nilIfStopped(ctx, context.Cause(ctx))
-	}
-	return err
+	return Lease{
+		Client: clients.coordination, Namespace: options.leaseNamespace(), Name: options.LeaseName, Identity: identity(), Owner: clients.leaseOwner,
+		Duration: 15 * time.Second, Renew: 10 * time.Second, Retry: 2 * time.Second,
+	}.Lead(ctx, work)
 }
 
 // runWorkers sends events about the StatefulSets in the queue, until ctx ends. Then it waits for the last responses, but not
@@ -189,7 +185,7 @@ func listen(address string, health *Health, metrics *Metrics, log *slog.Logger) 
 
 // nilIfStopped returns nil instead of an error that was caused by the shutdown.
 func nilIfStopped(ctx context.Context, err error) error {
-	if ctx.Err() != nil && errors.Is(context.Cause(ctx), context.Canceled) {
+	if errors.Is(context.Cause(ctx), context.Canceled) {
 		return nil
 	}
 	return err
