@@ -30,11 +30,6 @@ func Decode(header http.Header, body io.Reader, limit int64) (*event.Event, erro
 	if err != nil {
 		return nil, err
 	}
-	return decode(header, raw)
-}
-
-// decode reads the event from a body that has been received whole.
-func decode(header http.Header, raw []byte) (*event.Event, error) {
 	// The SDK panics when a header is named "Ce-" and nothing more.
 	for name := range header {
 		if strings.EqualFold(name, "ce-") {
@@ -42,9 +37,7 @@ func decode(header http.Header, raw []byte) (*event.Event, error) {
 		}
 	}
 	message := cehttp.NewMessage(header, io.NopCloser(bytes.NewReader(raw)))
-	switch message.ReadEncoding() {
-	case binding.EncodingBinary, binding.EncodingStructured:
-	default:
+	if mode := message.ReadEncoding(); mode != binding.EncodingBinary && mode != binding.EncodingStructured {
 		return nil, ErrNotEvent
 	}
 	e, err := binding.ToEvent(context.Background(), message)

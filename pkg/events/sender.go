@@ -59,10 +59,7 @@ func NewSender(c SinkConfig) (*Sender, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.TLSClientConfig = &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	transport.MaxIdleConnsPerHost = 16 // the trigger sends several events at once, and the default is 2
-	timeout := c.TryTimeout
-	if timeout <= 0 {
-		timeout = DefaultTryTimeout
-	}
+	timeout := cmp.Or(max(c.TryTimeout, 0), DefaultTryTimeout)
 	return &Sender{
 		url: sink.String(), extraAttributes: extraAttributes, tokenPath: c.TokenPath, timeout: timeout,
 		client: &http.Client{
@@ -110,24 +107,14 @@ func (s *Sender) request(ctx context.Context, e event.Event, wantReply bool) (*h
 	if wantReply {
 		req.Header.Set("Prefer", "reply")
 	}
-	token, err := s.token()
-	if err != nil {
-		return nil, err
+	raw, err := os.ReadFile(s.tokenPath)               // for each POST, because Kubernetes renews the token within the hour
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // an empty path does not exist either
+		return nil, fmt.Errorf("read token: %w", err)
 	}
-	if token != "" {
+	if token := strings.TrimSpace(string(raw)); token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	return req, nil
-}
-
-// token reads the token with which the sink recognizes etcdroll; "" if there is none. The file is read for each POST,
-// because Kubernetes renews the token within the hour.
-func (s *Sender) token() (string, error) {
-	raw, err := os.ReadFile(s.tokenPath)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // an empty path does not exist either
-		return "", fmt.Errorf("read token: %w", err)
-	}
-	return strings.TrimSpace(string(raw)), nil
 }
 
 // readResponse reads the event in the response. If there is none, it keeps the beginning of the body for the log.
@@ -138,7 +125,7 @@ func readResponse(resp *http.Response) Response {
 		return r
 	}
 	if r.Accepted() {
-		r.Reply, err = decode(resp.Header, raw)
+		r.Reply, err = Decode(resp.Header, bytes.NewReader(raw), maxResponse)
 	}
 	if !r.Accepted() || errors.Is(err, ErrNotEvent) {
 		r.Text = oneLine(raw)
