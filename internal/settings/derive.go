@@ -25,7 +25,7 @@ const fromProbe podspec.Origin = "etcdctl in a probe"
 // show which container runs etcd, config.yaml must set the port, and whether etcd uses TLS.
 func (s *Settings) deriveAll(set *appsv1.StatefulSet) *roll.ConfigProblem {
 	s.derive("serviceName", "spec.serviceName of the StatefulSet", func() { s.Service = set.Spec.ServiceName })
-	s.deriveServerName(s.Etcd)
+	s.deriveServerName()
 	if s.Etcd.Container == nil {
 		if s.IsConfigured("clientPort") && s.IsConfigured("tls.enabled") {
 			return nil
@@ -33,8 +33,8 @@ func (s *Settings) deriveAll(set *appsv1.StatefulSet) *roll.ConfigProblem {
 		return Invalid("no container of the pod template runs etcd: none starts it, has the port %d or one named client, or is named etcd; if one runs it nevertheless, give clientPort and tls.enabled in %s",
 			podspec.DefaultClientPort, ConfigKey).SolvedBy("clientPort", "PORT")
 	}
-	s.derivePortAndTLS(s.Etcd)
-	s.deriveCertificate(s.Etcd)
+	s.derivePortAndTLS()
+	s.deriveCertificate()
 	s.derivePassword()
 	return nil
 }
@@ -42,30 +42,30 @@ func (s *Settings) deriveAll(set *appsv1.StatefulSet) *roll.ConfigProblem {
 // derivePortAndTLS finds out on which port the members serve clients, and whether they use TLS.
 // The client URLs of etcd show both. Otherwise a certificate shows that the members use TLS, and the
 // container port named client shows the port.
-func (s *Settings) derivePortAndTLS(etcd podspec.Process) {
-	if url := s.chooseURL(etcd.ClientURLs()); url != nil {
+func (s *Settings) derivePortAndTLS() {
+	if url := s.chooseURL(s.Etcd.ClientURLs()); url != nil {
 		s.derive("tls.enabled", url.From, func() { s.TLS = url.UsesTLS() })
 		if url.Port != 0 {
 			s.derive("clientPort", url.From, func() { s.Port = url.Port })
 		}
 	}
-	if cert, from := etcd.Setting("cert-file"); cert != "" && s.origins["tls.enabled"] == "" {
+	if cert, from := s.Etcd.Setting("cert-file"); cert != "" && s.origins["tls.enabled"] == "" {
 		s.derive("tls.enabled", from, func() { s.TLS = true })
 	}
-	if s.origins["tls.enabled"] == "" && s.FirstPod.ProbeCertificates(etcd.Container)["cert"] != "" {
+	if s.origins["tls.enabled"] == "" && s.FirstPod.ProbeCertificates(s.Etcd.Container)["cert"] != "" {
 		s.derive("tls.enabled", fromProbe, func() { s.TLS = true })
 	}
-	named := slices.IndexFunc(etcd.Container.Ports, func(p corev1.ContainerPort) bool { return p.Name == "client" })
+	named := slices.IndexFunc(s.Etcd.Container.Ports, func(p corev1.ContainerPort) bool { return p.Name == "client" })
 	if named >= 0 && s.origins["clientPort"] == "" {
-		s.derive("clientPort", "container port named client", func() { s.Port = int(etcd.Container.Ports[named].ContainerPort) })
+		s.derive("clientPort", "container port named client", func() { s.Port = int(s.Etcd.Container.Ports[named].ContainerPort) })
 	}
 }
 
 // deriveServerName takes the host name that the members advertise, because clients check the certificates against it.
 // It ignores IP addresses, because few certificates contain them. The host name found is that of the first pod, so the
 // placeholder {pod} takes the place of this pod's name. Then it fits every member.
-func (s *Settings) deriveServerName(etcd podspec.Process) {
-	text, from := etcd.Setting("advertise-client-urls")
+func (s *Settings) deriveServerName() {
+	text, from := s.Etcd.Setting("advertise-client-urls")
 	for _, u := range podspec.ParseClientURLs(text) {
 		if u.UsesTLS() && !u.Loopback && u.Host != "" && net.ParseIP(u.Host) == nil && !script.IsUnknown(u.Host) {
 			s.derive("tls.serverName", from, func() { s.ServerName = strings.ReplaceAll(u.Host, s.FirstPod.Meta.Name, "{pod}") })
@@ -126,11 +126,11 @@ func (s *Settings) chooseURL(urls []podspec.ClientURL) *podspec.ClientURL {
 // deriveCertificate chooses the certificate that etcdroll presents to the members, and the CA that
 // etcdroll trusts. It prefers the client certificate that the probes pass to etcdctl. Otherwise it
 // takes the certificate of the member itself.
-func (s *Settings) deriveCertificate(etcd podspec.Process) {
+func (s *Settings) deriveCertificate() {
 	if !s.TLS {
 		return
 	}
-	if files := s.FirstPod.ProbeCertificates(etcd.Container); s.TLSSecret == "" && files["cert"] != "" && files["key"] != "" {
+	if files := s.FirstPod.ProbeCertificates(s.Etcd.Container); s.TLSSecret == "" && files["cert"] != "" && files["key"] != "" {
 		s.derive("tls.certFile", fromProbe, func() { s.CertFile = files["cert"] })
 		s.derive("tls.keyFile", fromProbe, func() { s.KeyFile = files["key"] })
 		if files["cacert"] != "" {
@@ -138,7 +138,7 @@ func (s *Settings) deriveCertificate(etcd podspec.Process) {
 		}
 	}
 	fromFlag := func(key, flag string, to *string) {
-		if value, from := etcd.Setting(flag); value != "" && *to == "" {
+		if value, from := s.Etcd.Setting(flag); value != "" && *to == "" {
 			s.derive(key, from, func() { *to = value })
 		}
 	}

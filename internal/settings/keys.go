@@ -90,21 +90,20 @@ func readConfig(text string) (Settings, *roll.ConfigProblem) {
 	var errs []error
 	for _, path := range lookup.SortedKeys(values) {
 		old, isOld := oldnames.Find(oldnames.Setting, path)
-		if !isOld && keyAt(path) == nil && !isGroup(path) {
-			errs = append(errs, unknownKey(path, values))
-			continue
-		}
-		if !isOld {
-			errs = append(errs, s.set(path, values[path]))
-			continue
-		}
-		s.Notes = append(s.Notes, old.Note())
-		if _, both := values[old.New]; both && old.New != "" {
-			errs = append(errs, fmt.Errorf("key %s is the old name of %s: remove one of them", old.Old, old.New))
-		} else if old.New != "" && values[path] != nil {
-			if err := s.set(old.New, values[path]); err != nil {
-				errs = append(errs, fmt.Errorf("%w (given with its old name %s)", err, old.Old))
+		switch {
+		case isOld:
+			s.Notes = append(s.Notes, old.Note())
+			if _, both := values[old.New]; both && old.New != "" {
+				errs = append(errs, fmt.Errorf("key %s is the old name of %s: remove one of them", old.Old, old.New))
+			} else if old.New != "" && values[path] != nil {
+				if err := s.set(old.New, values[path]); err != nil {
+					errs = append(errs, fmt.Errorf("%w (given with its old name %s)", err, old.Old))
+				}
 			}
+		case keyAt(path) != nil || isGroup(path):
+			errs = append(errs, s.set(path, values[path]))
+		default:
+			errs = append(errs, unknownKey(path, values))
 		}
 	}
 	errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil })
@@ -185,10 +184,13 @@ func (k key) assign(field, value any) error {
 		return nil
 	}
 	n, err := strconv.ParseFloat(fmt.Sprint(value), 64)
-	_, mayBeFraction := field.(*float64)
+	kind, isOfKind := "whole number", n == math.Trunc(n)
+	if _, mayBeFraction := field.(*float64); mayBeFraction {
+		kind, isOfKind = "number", true
+	}
 	inBounds := n >= k.min && n <= k.max // false for NaN
-	if err != nil || !inBounds || (!mayBeFraction && n != math.Trunc(n)) {
-		return fmt.Errorf("write a %s from %v to %v", numberKind(mayBeFraction), plain(k.min), plain(k.max))
+	if err != nil || !inBounds || !isOfKind {
+		return fmt.Errorf("write a %s from %v to %v", kind, plain(k.min), plain(k.max))
 	}
 	switch field := field.(type) {
 	case *int:
@@ -201,11 +203,4 @@ func (k key) assign(field, value any) error {
 		*field = n
 	}
 	return nil
-}
-
-func numberKind(mayBeFraction bool) string {
-	if mayBeFraction {
-		return "number"
-	}
-	return "whole number"
 }

@@ -55,11 +55,9 @@ func (s *Settings) checkSetName(set *appsv1.StatefulSet) *roll.ConfigProblem {
 // checkTLSKeys refuses TLS keys that contradict each other. If TLS is off, the three
 // file paths may stay, because old configurations contain them.
 func (s *Settings) checkTLSKeys() *roll.ConfigProblem {
-	if !s.TLS && s.IsConfigured("tls.enabled") {
-		for _, k := range []string{"tls.secretName", "tls.serverName"} {
-			if s.IsConfigured(k) {
-				return Invalid("%s: key %s contradicts tls.enabled: false: remove one of them", ConfigKey, k)
-			}
+	for _, k := range []string{"tls.secretName", "tls.serverName"} {
+		if !s.TLS && s.IsConfigured("tls.enabled") && s.IsConfigured(k) {
+			return Invalid("%s: key %s contradicts tls.enabled: false: remove one of them", ConfigKey, k)
 		}
 	}
 	for _, k := range []string{"tls.caFile", "tls.certFile", "tls.keyFile"} {
