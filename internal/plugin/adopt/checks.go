@@ -85,12 +85,12 @@ func checkInstallation(facts adoptFacts) []check.Finding {
 	case in == nil: // manifests do not show the installation
 		return nil
 	case in.Found == guard.No:
-		return []check.Finding{in.NotInstalled(facts.flags, facts.set.Namespace)}
+		return []check.Finding{in.NotInstalled()}
 	case in.Found == guard.Unknown:
 		return []check.Finding{{Severity: check.Warn, Code: "InstallationNotChecked", Unproven: true, What: fmt.Sprintf("you have no permission to see whether etcdroll runs in namespace %s", in.Namespace),
 			Remedy: "when the StatefulSet is adopted, check that its phase becomes Converged: " + facts.statusCommand()}}
 	}
-	return facts.installation.NotRunning(facts.flags)
+	return facts.installation.NotRunning()
 }
 
 // neededRights lists the rights that etcdroll needs for this StatefulSet, and that an installation

@@ -105,7 +105,7 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	facts.notes = slices.Concat(claimed, facts.notes, optionalParts(ctx, cluster, facts))
+	facts.notes = slices.Concat(claimed, facts.notes, optionalParts(ctx, facts))
 	report := newReport(facts)
 	notAdopted := notReadyError(report)
 	if notAdopted == nil {
@@ -136,16 +136,16 @@ func (o *adoptOptions) claimFields(ctx context.Context, c *plugin.Cluster, set *
 }
 
 // optionalParts says what the installation lacks for the settings, and for a bad day.
-func optionalParts(ctx context.Context, c *plugin.Cluster, facts adoptFacts) []check.Finding {
+func optionalParts(ctx context.Context, facts adoptFacts) []check.Finding {
 	in := facts.installation
 	if in.Found == guard.No {
 		return nil
 	}
-	notes := append(in.JobNotes(ctx, c, facts.set.Name, facts.observed.Limits), in.OffNotes(ctx, c)...)
+	notes := append(in.JobNotes(ctx, facts.set.Name, facts.observed.Limits), in.OffNotes(ctx)...)
 	if facts.observed.Set.Strategy == guard.OnDelete { // has no lock, and checkRights demands the right to delete pods
-		return append(notes, in.OnDeleteNotes(ctx, c)...)
+		return append(notes, in.OnDeleteNotes(ctx)...)
 	}
-	return append(append(notes, in.RepairNotes(ctx, c)...), in.LockNotes(ctx, c)...)
+	return append(append(notes, in.RepairNotes(ctx)...), in.LockNotes(ctx)...)
 }
 
 // adopted is the result if the StatefulSet was changed.

@@ -68,20 +68,15 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		report("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
 	}
 	if in.Found != guard.No {
-		report("Repair", in.RepairNotes(ctx, e.Cluster), "etcdroll may give a new template to a broken member")
-		report("Lock", in.LockNotes(ctx, e.Cluster), "an admission policy protects the lock")
-		report("Off", in.OffNotes(ctx, e.Cluster), "")
+		report("Repair", in.RepairNotes(ctx), "etcdroll may give a new template to a broken member")
+		report("Lock", in.LockNotes(ctx), "an admission policy protects the lock")
+		report("Off", in.OffNotes(ctx), "")
 	}
 	return list, e.err
 }
 
-// kubectl returns a kubectl command for the namespace of the installation.
-func (e *examination) kubectl(format string, args ...any) string {
-	return e.Flags.Kubectl(e.installation.Namespace, format, args...)
-}
-
 func (e *examination) triggerLog() string {
-	return e.kubectl("logs deployment/%s --tail=20", install.TriggerName)
+	return e.installation.Kubectl("logs deployment/%s --tail=20", install.TriggerName)
 }
 
 // noRight returns the finding of a check that failed because the user lacks a right. The text says
@@ -102,7 +97,7 @@ func (e *examination) checkInstalled() []check.Finding {
 			What:   "etcdroll runs in namespace " + in.Namespace + ", but manages only other namespaces",
 			Remedy: "to check one of them, add -n NAMESPACE"}}
 	case in.Found == guard.No:
-		found := in.NotInstalled(e.Flags, e.Namespace)
+		found := in.NotInstalled()
 		found.What += " (" + in.Missing + ")"
 		if !in.HasObjects {
 			found.Remedy += ". To check another namespace, add -n NAMESPACE"
@@ -119,11 +114,11 @@ func (e *examination) checkInstalled() []check.Finding {
 // checkPods reports Deployments whose pods are not all available and of the new version.
 // Kubernetes keeps a pod of the old version if the new one does not start.
 func (e *examination) checkPods() []check.Finding {
-	list := e.installation.NotRunning(e.Flags)
+	list := e.installation.NotRunning()
 	for _, name := range e.installation.Updating {
 		list = append(list, check.Finding{Severity: check.Stop, Code: "Updating", What: "Deployment " + name + " has a pod that is of an old version or not available",
-			Remedy:   "wait for the pods with the command. If one does not start, run: " + e.kubectl("describe pods -l app.kubernetes.io/name=%s", name),
-			Commands: []string{e.kubectl("rollout status deployment/%s --timeout=5m", name)}})
+			Remedy:   "wait for the pods with the command. If one does not start, run: " + e.installation.Kubectl("describe pods -l app.kubernetes.io/name=%s", name),
+			Commands: []string{e.installation.WaitForPod(name)}})
 	}
 	return list
 }
@@ -148,14 +143,14 @@ func (e *examination) checkAccounts(ctx context.Context) []check.Finding {
 
 // accountMissing also advises new pods, because the tokens of the running ones belong to the deleted ServiceAccount.
 func (e *examination) accountMissing(name string) check.Finding {
-	restart := e.kubectl("rollout restart deployment/%s", name)
+	restart := e.installation.Kubectl("rollout restart deployment/%s", name)
 	if name == install.FunctionName && e.installation.Knative != nil {
-		restart = e.kubectl("delete pods -l serving.knative.dev/service=%s", name)
+		restart = e.installation.Kubectl("delete pods -l serving.knative.dev/service=%s", name)
 	}
 	found := check.Finding{Severity: check.Stop, Code: "AccountMissing", What: "ServiceAccount " + name + " is missing, so its pods have no access to the API server",
-		Remedy: "create it with the command", Commands: []string{e.kubectl("create serviceaccount %s", name)}}
+		Remedy: "create it with the command", Commands: []string{e.installation.Kubectl("create serviceaccount %s", name)}}
 	if !e.installation.ByHand() {
-		found = e.installation.Restore(e.Flags, found)
+		found = e.installation.Restore(found)
 	}
 	if len(found.Commands) == 0 {
 		found.Remedy += ". Then start new pods: " + restart
@@ -172,7 +167,7 @@ func (e *examination) checkRights() (list []check.Finding) {
 		rights[r.Allowed] = append(rights[r.Allowed], fmt.Sprintf("%s: %s %s", r.Account, r.Verb, r.Resource))
 	}
 	if len(rights[guard.No]) > 0 {
-		list = append(list, e.installation.Restore(e.Flags, check.Finding{Severity: check.Stop, Code: "RightMissing",
+		list = append(list, e.installation.Restore(check.Finding{Severity: check.Stop, Code: "RightMissing",
 			What: fmt.Sprintf("permissions are missing in namespace %s (%s)", e.Namespace, strings.Join(rights[guard.No], ", "))}))
 	}
 	if len(rights[guard.Unknown]) > 0 {

@@ -61,7 +61,7 @@ func (e *examination) checkEvictions(ctx context.Context) []check.Finding {
 			What:   "etcdroll did not review a dry-run eviction of pod " + pod + ". This is a problem if it was installed with evictions=true",
 			Remedy: "ask an administrator to run: " + e.Flags.DoctorCommand(e.Namespace)}
 	case webhookExists == guard.No:
-		found = in.Restore(e.Flags, check.Finding{Severity: check.Stop, Code: "WebhookMissing",
+		found = in.Restore(check.Finding{Severity: check.Stop, Code: "WebhookMissing",
 			What: "ValidatingWebhookConfiguration " + webhookName + " is missing, so etcdroll does not review node drains"})
 	case webhookExists == guard.Yes && slices.ContainsFunc(webhook.Webhooks, lacksCertificate):
 		found = check.Finding{Severity: check.Stop, Code: "WebhookUntrusted", Remedy: readLog,

@@ -45,9 +45,9 @@ func (e *examination) checkSink(ctx context.Context) []check.Finding {
 	found := check.Finding{Severity: check.Stop, Code: "WrongSink",
 		What:     fmt.Sprintf("the trigger sends its events to %q, which is not the function", in.Settings.Sink()),
 		Remedy:   "set the address with the command. If the trigger has the flag --sink or the variable K_SINK, remove them",
-		Commands: []string{e.kubectl("set env deployment/%s ETCDROLL_SINK=%s", install.TriggerName, right)}}
+		Commands: []string{e.installation.Kubectl("set env deployment/%s ETCDROLL_SINK=%s", install.TriggerName, right)}}
 	if !in.ByHand() {
-		found = in.Restore(e.Flags, found)
+		found = in.Restore(found)
 		found.Remedy = "remove --sink, K_SINK and ETCDROLL_SINK from your settings for the trigger. If you have none of them, " + found.Remedy
 	}
 	return []check.Finding{found}
@@ -57,7 +57,7 @@ func (e *examination) checkSink(ctx context.Context) []check.Finding {
 func (e *examination) checkBroker(ctx context.Context, sink *url.URL) (list []check.Finding) {
 	notChecked := func(why string) []check.Finding {
 		return []check.Finding{{Severity: check.Unknown, Code: "BrokerNotChecked", What: "the trigger sends its events to a broker of Knative, " + why,
-			Remedy: "check that all of these are ready: " + e.kubectl("get brokers.eventing.knative.dev,triggers.eventing.knative.dev")}}
+			Remedy: "check that all of these are ready: " + e.installation.Kubectl("get brokers.eventing.knative.dev,triggers.eventing.knative.dev")}}
 	}
 	if strings.Trim(sink.Path, "/") != e.installation.Namespace+"/"+brokerName {
 		return notChecked("which is not that of the installation")
@@ -73,12 +73,12 @@ func (e *examination) checkBroker(ctx context.Context, sink *url.URL) (list []ch
 		case exists == guard.Unknown:
 			return append(list, notChecked("and you may not read "+name)...)
 		case exists == guard.No:
-			list = append(list, e.installation.Restore(e.Flags, check.Finding{Severity: check.Stop, Code: "BrokerNotReady",
+			list = append(list, e.installation.Restore(check.Finding{Severity: check.Stop, Code: "BrokerNotReady",
 				What: name + " is missing, so events do not reach the function"}))
 		case object.WhyNotReady() != "":
 			list = append(list, check.Finding{Severity: check.Stop, Code: "BrokerNotReady",
 				What:   fmt.Sprintf("%s is not Ready (%s), so events may not reach the function", name, object.WhyNotReady()),
-				Remedy: "look for the reason in its conditions: " + e.kubectl("describe %s", name)})
+				Remedy: "look for the reason in its conditions: " + e.installation.Kubectl("describe %s", name)})
 		}
 	}
 	return list

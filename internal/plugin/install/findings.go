@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -18,14 +17,15 @@ const SeveralNamespaces = configGuide + "#several-namespaces"
 
 // NotInstalled is the finding for a namespace without a whole etcdroll. It advises a new installation
 // only if there is no trace of another one, whose settings it would overwrite.
-func (in *Installation) NotInstalled(flags plugin.ClusterFlags, namespace string) check.Finding {
+func (in *Installation) NotInstalled() check.Finding {
+	flags, namespace := in.cluster.Flags, in.cluster.Namespace
 	found := check.Finding{Severity: check.Stop, Code: "NotInstalled",
 		What: fmt.Sprintf("etcdroll is not installed for namespace %s, so a rollout would never start", namespace)}
 	switch {
 	case in.Settings.Watches(namespace) == guard.No:
 		found.Remedy = in.AddNamespace(namespace)
 	case in.HasObjects:
-		found = in.Restore(flags, found)
+		found = in.Restore(found)
 		found.Unproven = len(found.Commands) > 0 // the pods must still start
 	case in.hasHiddenObjects:
 		found.Remedy = "you may not see whether parts of an installation are left, so ask an administrator to run: " + flags.DoctorCommand(namespace)
@@ -40,7 +40,7 @@ func (in *Installation) NotInstalled(flags plugin.ClusterFlags, namespace string
 		if flags == "" { // otherwise it would install into another cluster
 			found.Commands = []string{makeInstall}
 		}
-		found.Commands = append(found.Commands, in.waitForPod(flags, FunctionName), in.waitForPod(flags, TriggerName))
+		found.Commands = append(found.Commands, in.WaitForPod(FunctionName), in.WaitForPod(TriggerName))
 	}
 	return found
 }
@@ -50,25 +50,30 @@ func (in *Installation) AddNamespace(namespace string) string {
 	return in.Change("add "+namespace+" to namespaces", "use the component namespaces in your kustomization") + ": " + SeveralNamespaces
 }
 
-// waitForPod returns the command that waits until a Deployment of etcdroll has its pods.
-func (in *Installation) waitForPod(flags plugin.ClusterFlags, deployment string) string {
-	return flags.Kubectl(in.Namespace, "rollout status deployment/%s --timeout=5m", deployment)
+// Kubectl returns a kubectl command for the namespace of the installation.
+func (in *Installation) Kubectl(format string, args ...any) string {
+	return in.cluster.Flags.Kubectl(in.Namespace, format, args...)
+}
+
+// WaitForPod returns the command that waits until a Deployment of etcdroll has its pods.
+func (in *Installation) WaitForPod(deployment string) string {
+	return in.Kubectl("rollout status deployment/%s --timeout=5m", deployment)
 }
 
 // NotRunning reports each Deployment of etcdroll that has no available pod, and a Knative Service that is not Ready.
-func (in *Installation) NotRunning(flags plugin.ClusterFlags) (list []check.Finding) {
+func (in *Installation) NotRunning() (list []check.Finding) {
 	for _, deployment := range in.unavailable {
 		list = append(list, check.Finding{Severity: check.Stop, Code: "NotRunning", Unproven: true,
 			What:     fmt.Sprintf("Deployment %s in namespace %s has no available pod, so a rollout would never start", deployment, in.Namespace),
-			Remedy:   "if it has 0 replicas, scale it up. Then wait for the pod with the command. If none starts, run: " + flags.Kubectl(in.Namespace, "describe pods -l app.kubernetes.io/name=%s", deployment),
-			Commands: []string{in.waitForPod(flags, deployment)}})
+			Remedy:   "if it has 0 replicas, scale it up. Then wait for the pod with the command. If none starts, run: " + in.Kubectl("describe pods -l app.kubernetes.io/name=%s", deployment),
+			Commands: []string{in.WaitForPod(deployment)}})
 	}
 	if in.Knative != nil && in.Knative.WhyNotReady() != "" {
 		const service = "services.serving.knative.dev/" + FunctionName
 		list = append(list, check.Finding{Severity: check.Stop, Code: "NotRunning", Unproven: true,
 			What:     fmt.Sprintf("Knative Service %s in namespace %s is not Ready (%s)", FunctionName, in.Namespace, in.Knative.WhyNotReady()),
-			Remedy:   "wait for it with the command. If it stays so, run: " + flags.Kubectl(in.Namespace, "describe %s", service),
-			Commands: []string{flags.Kubectl(in.Namespace, "wait %s --for=condition=Ready --timeout=5m", service)}})
+			Remedy:   "wait for it with the command. If it stays so, run: " + in.Kubectl("describe %s", service),
+			Commands: []string{in.Kubectl("wait %s --for=condition=Ready --timeout=5m", service)}})
 	}
 	return list
 }

@@ -11,8 +11,7 @@ import (
 
 // FunctionView says which Secrets the function may read and what its defaults are, so that a command judges as the function will.
 type FunctionView struct {
-	cluster *plugin.Cluster
-	find    func() (*Installation, error)
+	find func() (*Installation, error)
 
 	Notes  []string // where the permissions have mattered
 	Denied bool     // a Secret was hidden
@@ -20,7 +19,7 @@ type FunctionView struct {
 
 // NewFunctionView looks for the installation only when it is asked.
 func NewFunctionView(ctx context.Context, c *plugin.Cluster) *FunctionView {
-	return &FunctionView{cluster: c, find: sync.OnceValues(func() (*Installation, error) { return Find(ctx, c, nil) })}
+	return &FunctionView{find: sync.OnceValues(func() (*Installation, error) { return Find(ctx, c, nil) })}
 }
 
 // Rehearses says that rehearse is known to be the default.
@@ -34,7 +33,7 @@ func (v *FunctionView) MayRead(ctx context.Context, secret string) bool {
 	allowed := guard.Unknown
 	in, err := v.find()
 	if err == nil {
-		allowed = in.may(ctx, v.cluster, Right{Verb: "get", Resource: "secrets", Name: secret})
+		allowed = in.may(ctx, Right{Verb: "get", Resource: "secrets", Name: secret})
 	}
 	note := ""
 	if allowed == guard.No {
@@ -51,5 +50,5 @@ func (v *FunctionView) MayRead(ctx context.Context, secret string) bool {
 // NotRunning says that a program of etcdroll is known to be missing, or to have no pod.
 func (v *FunctionView) NotRunning() bool {
 	in, err := v.find()
-	return err == nil && (in.Found == guard.No || len(in.NotRunning(v.cluster.Flags)) > 0)
+	return err == nil && (in.Found == guard.No || len(in.NotRunning()) > 0)
 }

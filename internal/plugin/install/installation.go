@@ -38,8 +38,9 @@ type Installation struct {
 	Settings  Settings                  // of the trigger
 	Rights    []Right
 
-	others           []string // namespaces with other installations, if there is none for this one
-	unavailable      []string // Deployments without an available pod
+	cluster          *plugin.Cluster // with the namespace that Find was asked for
+	others           []string        // namespaces with other installations, if there is none for this one
+	unavailable      []string        // Deployments without an available pod
 	functionSettings Settings
 	installer        installer
 	hasHiddenObjects bool // the user may not look for all of them
@@ -58,7 +59,7 @@ type Right struct {
 // Find finds the installation that manages the namespace, and checks whether it has
 // the rights. The installation may run in another namespace, which the trigger's RoleBinding names.
 func Find(ctx context.Context, c *plugin.Cluster, rights []Right) (*Installation, error) {
-	in := &Installation{Namespace: c.Namespace, Pods: map[string]corev1.PodSpec{}, Rights: rights}
+	in := &Installation{Namespace: c.Namespace, Pods: map[string]corev1.PodSpec{}, Rights: rights, cluster: c}
 	binding, err := getTriggerBinding(ctx, c)
 	forbidden := apierrors.IsForbidden(err)
 	switch {
@@ -72,24 +73,23 @@ func Find(ctx context.Context, c *plugin.Cluster, rights []Right) (*Installation
 	default:
 		return nil, plugin.WithRemedy("get rolebinding "+TriggerName, err)
 	}
-	if err := in.findParts(ctx, c); err != nil {
+	if err := in.findParts(ctx); err != nil {
 		return nil, err
 	}
 	if apierrors.IsNotFound(err) {
 		in.ForOthers = in.Found == guard.Yes && in.Settings.Watches(c.Namespace) == guard.No
 		in.Found, in.Missing = guard.No, err.Error()
 	}
-	if in.Found == guard.No {
-		if forbidden { // the installation may run in another namespace
-			in.Found = guard.Unknown
-			return in, nil
-		}
-		in.findRemains(ctx, c)
-		return in, nil
-	}
-	for i := range in.Rights {
-		if err := in.checkRight(ctx, c, &in.Rights[i]); err != nil {
-			return nil, err
+	switch {
+	case in.Found == guard.No && forbidden: // the installation may run in another namespace
+		in.Found = guard.Unknown
+	case in.Found == guard.No:
+		in.findRemains(ctx)
+	default:
+		for i := range in.Rights {
+			if err := in.checkRight(ctx, &in.Rights[i]); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return in, nil
@@ -114,7 +114,7 @@ func getTriggerBinding(ctx context.Context, c *plugin.Cluster) (*rbacv1.RoleBind
 
 // findRemains looks for the other objects of a broken installation, because they show who has installed it. It also
 // looks for installations elsewhere, if the user may.
-func (in *Installation) findRemains(ctx context.Context, c *plugin.Cluster) {
+func (in *Installation) findRemains(ctx context.Context) {
 	found := func(o metav1.Object, err error) {
 		if err == nil {
 			in.record(o)
@@ -123,14 +123,14 @@ func (in *Installation) findRemains(ctx context.Context, c *plugin.Cluster) {
 		}
 	}
 	var get metav1.GetOptions
-	found(c.Client.AppsV1().Deployments(in.Namespace).Get(ctx, FunctionName, get))
-	found(c.Client.CoreV1().Services(in.Namespace).Get(ctx, FunctionName, get))
+	found(in.cluster.Client.AppsV1().Deployments(in.Namespace).Get(ctx, FunctionName, get))
+	found(in.cluster.Client.CoreV1().Services(in.Namespace).Get(ctx, FunctionName, get))
 	for _, name := range []string{TriggerName, FunctionName} {
-		found(c.Client.CoreV1().ServiceAccounts(in.Namespace).Get(ctx, name, get))
-		found(c.Client.RbacV1().Roles(c.Namespace).Get(ctx, name, get))
-		found(c.Client.RbacV1().RoleBindings(c.Namespace).Get(ctx, name, get))
+		found(in.cluster.Client.CoreV1().ServiceAccounts(in.Namespace).Get(ctx, name, get))
+		found(in.cluster.Client.RbacV1().Roles(in.cluster.Namespace).Get(ctx, name, get))
+		found(in.cluster.Client.RbacV1().RoleBindings(in.cluster.Namespace).Get(ctx, name, get))
 	}
-	if triggers, err := c.Client.AppsV1().Deployments(metav1.NamespaceAll).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + TriggerName}); err == nil {
+	if triggers, err := in.cluster.Client.AppsV1().Deployments(metav1.NamespaceAll).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + TriggerName}); err == nil {
 		for _, d := range triggers.Items {
 			in.others = append(in.others, d.Namespace)
 		}
@@ -138,8 +138,8 @@ func (in *Installation) findRemains(ctx context.Context, c *plugin.Cluster) {
 }
 
 // findParts finds out whether the trigger and the function are installed in in.namespace.
-func (in *Installation) findParts(ctx context.Context, c *plugin.Cluster) error {
-	err := in.readParts(ctx, c)
+func (in *Installation) findParts(ctx context.Context) error {
+	err := in.readParts(ctx)
 	switch {
 	case err == nil:
 		in.Found = guard.Yes
@@ -150,21 +150,21 @@ func (in *Installation) findParts(ctx context.Context, c *plugin.Cluster) error 
 	default:
 		return plugin.WithRemedy("look for etcdroll in namespace "+in.Namespace, err)
 	}
-	if in.Settings, err = readSettings(ctx, c, in, TriggerName); err != nil {
+	if in.Settings, err = readSettings(ctx, in.cluster, in, TriggerName); err != nil {
 		return err
 	}
-	in.functionSettings, err = readSettings(ctx, c, in, FunctionName)
+	in.functionSettings, err = readSettings(ctx, in.cluster, in, FunctionName)
 	return err
 }
 
 // readParts reads the trigger and the function. It returns the error of the first part that it cannot read.
-func (in *Installation) readParts(ctx context.Context, c *plugin.Cluster) error {
-	if err := in.readDeployment(ctx, c, TriggerName); err != nil {
+func (in *Installation) readParts(ctx context.Context) error {
+	if err := in.readDeployment(ctx, TriggerName); err != nil {
 		return err
 	}
-	err := in.readDeployment(ctx, c, FunctionName)
+	err := in.readDeployment(ctx, FunctionName)
 	if apierrors.IsNotFound(err) {
-		function, knativeErr := GetKnative(ctx, c, KnativeServices, in.Namespace, FunctionName)
+		function, knativeErr := GetKnative(ctx, in.cluster, KnativeServices, in.Namespace, FunctionName)
 		switch {
 		case knativeErr == nil:
 			in.record(&function.Metadata)
@@ -177,15 +177,15 @@ func (in *Installation) readParts(ctx context.Context, c *plugin.Cluster) error 
 		}
 	}
 	if err == nil {
-		_, err = c.Client.CoreV1().Services(in.Namespace).Get(ctx, FunctionName, metav1.GetOptions{})
+		_, err = in.cluster.Client.CoreV1().Services(in.Namespace).Get(ctx, FunctionName, metav1.GetOptions{})
 	}
 	return err
 }
 
 // readDeployment records the pod template of a Deployment, and whether its pods are available and
 // up to date.
-func (in *Installation) readDeployment(ctx context.Context, c *plugin.Cluster, name string) error {
-	d, err := c.Client.AppsV1().Deployments(in.Namespace).Get(ctx, name, metav1.GetOptions{})
+func (in *Installation) readDeployment(ctx context.Context, name string) error {
+	d, err := in.cluster.Client.AppsV1().Deployments(in.Namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return err
 	}
@@ -203,16 +203,16 @@ func (in *Installation) readDeployment(ctx context.Context, c *plugin.Cluster, n
 
 // checkRight asks the API server whether the ServiceAccount has the right, and records the answer in
 // r.allowed.
-func (in *Installation) checkRight(ctx context.Context, c *plugin.Cluster, r *Right) error {
+func (in *Installation) checkRight(ctx context.Context, r *Right) error {
 	account := fmt.Sprintf("system:serviceaccount:%s:%s", in.Namespace, cmp.Or(r.Account, FunctionName))
 	// Kubernetes puts every ServiceAccount into these groups, and a RoleBinding can name a group.
 	groups := []string{"system:serviceaccounts", "system:serviceaccounts:" + in.Namespace, "system:authenticated"}
-	review, err := c.Client.AuthorizationV1().LocalSubjectAccessReviews(c.Namespace).Create(ctx, &authorizationv1.LocalSubjectAccessReview{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace},
+	review, err := in.cluster.Client.AuthorizationV1().LocalSubjectAccessReviews(in.cluster.Namespace).Create(ctx, &authorizationv1.LocalSubjectAccessReview{
+		ObjectMeta: metav1.ObjectMeta{Namespace: in.cluster.Namespace},
 		Spec: authorizationv1.SubjectAccessReviewSpec{
 			User: account, Groups: groups,
 			ResourceAttributes: &authorizationv1.ResourceAttributes{
-				Namespace: c.Namespace, Verb: r.Verb, Group: r.Group, Resource: r.Resource, Subresource: r.Subresource, Name: r.Name,
+				Namespace: in.cluster.Namespace, Verb: r.Verb, Group: r.Group, Resource: r.Resource, Subresource: r.Subresource, Name: r.Name,
 			},
 		},
 	}, metav1.CreateOptions{})
@@ -224,7 +224,7 @@ func (in *Installation) checkRight(ctx context.Context, c *plugin.Cluster, r *Ri
 		r.Allowed = guard.Yes
 	case r.Group == eventsv1.GroupName: // the function then uses the core group
 		r.Group = ""
-		return in.checkRight(ctx, c, r)
+		return in.checkRight(ctx, r)
 	default:
 		r.Allowed = guard.No
 	}

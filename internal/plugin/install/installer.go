@@ -68,7 +68,7 @@ func (in *Installation) record(o metav1.Object) {
 func (in *Installation) ByHand() bool { return in.installer.tool == byHand }
 
 // Restore gives the finding about a deleted or changed object the remedy that applies the installation again.
-func (in *Installation) Restore(flags plugin.ClusterFlags, found check.Finding) check.Finding {
+func (in *Installation) Restore(found check.Finding) check.Finding {
 	found.Remedy, found.Commands = map[tool]string{
 		byHand:    "apply your manifests or your kustomization of etcdroll again: " + configGuide + "#install",
 		otherTool: "apply etcdroll again with the tool that has installed it",
@@ -78,7 +78,7 @@ func (in *Installation) Restore(flags plugin.ClusterFlags, found check.Finding) 
 		flux:      "reconcile the Flux Kustomization that installs etcdroll, or its HelmRelease with --force",
 	}[in.installer.tool], nil
 	if in.installer.tool == helm {
-		found.Commands = []string{in.restoreRelease(flags)}
+		found.Commands = []string{in.restoreRelease()}
 	}
 	return found
 }
@@ -86,8 +86,8 @@ func (in *Installation) Restore(flags plugin.ClusterFlags, found check.Finding) 
 // restoreRelease returns a Helm command that creates the deleted objects of etcdroll again. It rolls
 // the release back to its latest revision. If kubectl created the objects, the next helm upgrade could
 // end with a conflict.
-func (in *Installation) restoreRelease(flags plugin.ClusterFlags) string {
-	command := "helm" + flags.ForHelm() + " -n " + shellWord(cmp.Or(in.installer.namespace, in.Namespace))
+func (in *Installation) restoreRelease() string {
+	command := "helm" + in.cluster.Flags.ForHelm() + " -n " + shellWord(cmp.Or(in.installer.namespace, in.Namespace))
 	return fmt.Sprintf(`%[1]s rollback %[2]s "$(%[1]s history %[2]s --max 1 | awk 'END {print $1}')"`, command, shellWord(in.installer.release))
 }
 

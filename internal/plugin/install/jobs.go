@@ -5,14 +5,13 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // JobNotes says that the settings of a StatefulSet need Jobs, which the function may not create. An access review does
 // not show the admission policy, so a CronJob that the installation does not list is noticed only by the rollout.
-func (in *Installation) JobNotes(ctx context.Context, c *plugin.Cluster, set string, limits guard.Limits) []check.Finding {
+func (in *Installation) JobNotes(ctx context.Context, set string, limits guard.Limits) []check.Finding {
 	var used []string
 	value, component := "set jobs=true", "add the component jobs to your kustomization"
 	if limits.Rehearse {
@@ -25,8 +24,8 @@ func (in *Installation) JobNotes(ctx context.Context, c *plugin.Cluster, set str
 	if len(used) == 0 {
 		return nil
 	}
-	uses := fmt.Sprintf("%s/%s uses %s", c.Namespace, set, strings.Join(used, " and "))
-	switch in.may(ctx, c, createJobs) {
+	uses := fmt.Sprintf("%s/%s uses %s", in.cluster.Namespace, set, strings.Join(used, " and "))
+	switch in.may(ctx, createJobs) {
 	case guard.Yes:
 		return nil
 	case guard.No:

@@ -52,7 +52,7 @@ func (in *Installation) Mistakes(ctx context.Context, c *plugin.Cluster, set *ap
 		}
 	}
 	if in != nil && in.Found != guard.No {
-		list = append(list, in.JobNotes(ctx, c, set.Name, s.Limits)...)
+		list = append(list, in.JobNotes(ctx, set.Name, s.Limits)...)
 	}
 	return list
 }

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -26,29 +27,29 @@ var (
 	createJobs  = Right{Verb: "create", Group: "batch", Resource: "jobs"}
 )
 
-func (in *Installation) may(ctx context.Context, c *plugin.Cluster, r Right) guard.Answer {
+func (in *Installation) may(ctx context.Context, r Right) guard.Answer {
 	if in.knowsAccount() {
-		_ = in.checkRight(ctx, c, &r)
+		_ = in.checkRight(ctx, &r)
 	}
 	return r.Allowed
 }
 
 // RepairRights says whether the function may delete pods, and whether it may patch statefulsets/status.
-func (in *Installation) RepairRights(ctx context.Context, c *plugin.Cluster) (mayDelete, maySetRevision guard.Answer) {
-	return in.may(ctx, c, deletePods), in.may(ctx, c, setRevision)
+func (in *Installation) RepairRights(ctx context.Context) (mayDelete, maySetRevision guard.Answer) {
+	return in.may(ctx, deletePods), in.may(ctx, setRevision)
 }
 
 // OffNotes names the protections of the chart value recommended that are known to be off.
-func (in *Installation) OffNotes(ctx context.Context, c *plugin.Cluster) []check.Finding {
+func (in *Installation) OffNotes(ctx context.Context) []check.Finding {
 	lacks := func(binding string) bool {
-		_, err := c.Client.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, binding, metav1.GetOptions{})
+		_, err := in.cluster.Client.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, binding, metav1.GetOptions{})
 		return apierrors.IsNotFound(err)
 	}
 	_, seesFunction := in.Pods[FunctionName]
 	isOff := map[string]bool{
-		"repairPods":          in.may(ctx, c, deletePods) == guard.No,
-		"jobs":                in.may(ctx, c, createJobs) == guard.No,
-		"lockPolicy":          hasLockPolicy(ctx, c) == guard.No,
+		"repairPods":          in.may(ctx, deletePods) == guard.No,
+		"jobs":                in.may(ctx, createJobs) == guard.No,
+		"lockPolicy":          hasLockPolicy(ctx, in.cluster) == guard.No,
 		"functionChanges":     in.knowsAccount() && lacks("etcdroll-function-changes") && lacks("etcdroll-function-changes-"+in.Namespace),
 		"evictions":           in.Found == guard.Yes && !in.Settings.ReviewsEvictions(),
 		"rehearse by default": seesFunction && !in.rehearses(),
@@ -57,7 +58,7 @@ func (in *Installation) OffNotes(ctx context.Context, c *plugin.Cluster) []check
 	if len(isOff) == 0 {
 		return nil
 	}
-	return []check.Finding{{Severity: check.Note, Code: "ProtectionsOff", What: "these protections are off: " + strings.Join(slices.Sorted(maps.Keys(isOff)), ", "),
+	return []check.Finding{{Severity: check.Note, Code: "ProtectionsOff", What: "these protections are off: " + strings.Join(lookup.SortedKeys(isOff), ", "),
 		Remedy: "unless you have turned them off yourself, " + in.Change("set recommended=true", "add their components to your kustomization")}}
 }
 
@@ -67,9 +68,9 @@ func (in *Installation) knowsAccount() bool {
 }
 
 // RepairNotes says which repairs need a command of a person, because the function lacks a right.
-func (in *Installation) RepairNotes(ctx context.Context, c *plugin.Cluster) (notes []check.Finding) {
+func (in *Installation) RepairNotes(ctx context.Context) (notes []check.Finding) {
 	remedy := in.Change("set repairPods=true", "add the component repair-pods to your kustomization")
-	mayDelete, maySetRevision := in.RepairRights(ctx, c)
+	mayDelete, maySetRevision := in.RepairRights(ctx)
 	if mayDelete == guard.No {
 		notes = append(notes, check.Finding{Severity: check.Note, Code: "MayNotDeletePods",
 			What:   "etcdroll may not delete pods. So after you have reverted a bad image, the rollout halts until you run the command that status prints",
@@ -89,9 +90,9 @@ func (in *Installation) RepairNotes(ctx context.Context, c *plugin.Cluster) (not
 
 // OnDeleteNotes warns if the right to delete pods is only that of repairPods. An access review does not show its
 // admission policy, which refuses pods that are Ready.
-func (in *Installation) OnDeleteNotes(ctx context.Context, c *plugin.Cluster) []check.Finding {
+func (in *Installation) OnDeleteNotes(ctx context.Context) []check.Finding {
 	name := "etcdroll-repair-pods-" + in.Namespace
-	if _, err := c.Client.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, name, metav1.GetOptions{}); err != nil {
+	if _, err := in.cluster.Client.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, name, metav1.GetOptions{}); err != nil {
 		return nil
 	}
 	return []check.Finding{{Severity: check.Note, Code: "MayDeleteOnlyBrokenPods",
@@ -100,8 +101,8 @@ func (in *Installation) OnDeleteNotes(ctx context.Context, c *plugin.Cluster) []
 }
 
 // LockNotes says what can restart pods without etcdroll, unless a lock policy covers the namespace.
-func (in *Installation) LockNotes(ctx context.Context, c *plugin.Cluster) []check.Finding {
-	switch hasLockPolicy(ctx, c) {
+func (in *Installation) LockNotes(ctx context.Context) []check.Finding {
+	switch hasLockPolicy(ctx, in.cluster) {
 	case guard.Yes:
 		return nil
 	case guard.Unknown:
@@ -109,7 +110,7 @@ func (in *Installation) LockNotes(ctx context.Context, c *plugin.Cluster) []chec
 			What: "not checked whether an admission policy protects the lock (lockPolicy=true), because you cannot read the policies"}}
 	}
 	return []check.Finding{{Severity: check.Note, Code: "NoLockPolicy",
-		What: "no admission policy protects the lock in namespace " + c.Namespace + ". So Kubernetes restarts pods without the checks of etcdroll if a new " +
+		What: "no admission policy protects the lock in namespace " + in.cluster.Namespace + ". So Kubernetes restarts pods without the checks of etcdroll if a new " +
 			"template comes with partition: 0, with a StatefulSet that is deleted with --cascade=orphan and created again, or with kubectl replace",
 		Remedy: in.Change("set lockPolicy=true", "apply config/components/lock-policy")}}
 }

@@ -16,7 +16,7 @@ func withRightsOfFunction(ctx context.Context, c *plugin.Cluster, o roll.Observe
 		return decision, nil
 	}
 	if in, err := install.Find(ctx, c, nil); err == nil {
-		o.MayDelete, o.MaySetRevision = in.RepairRights(ctx, c)
+		o.MayDelete, o.MaySetRevision = in.RepairRights(ctx)
 		if own := roll.Next(o); o.MayDelete != guard.Unknown && o.MaySetRevision != guard.Unknown && own.Needs == decision.Needs {
 			if own.Effect.Kind == roll.DeletePod && o.Pod(own.Effect.Index).Ready {
 				notes = []string{"this command cannot see whether an admission policy lets etcdroll delete a pod that is Ready"}
