@@ -33,22 +33,24 @@ func CheckDryRun(value string) error {
 // PatchStatefulSet sends the change, and then gives up the ownership of the partition field. The body
 // must contain the resourceVersion, so that the request fails if another client has changed the StatefulSet.
 func PatchStatefulSet(ctx context.Context, cluster *Cluster, set *appsv1.StatefulSet, body map[string]any, dryRun []string) error {
-	text, err := json.Marshal(body)
-	if err != nil {
-		return err
-	}
-	api := cluster.Client.AppsV1().StatefulSets(set.Namespace)
-	written, err := api.Patch(ctx, set.Name, types.MergePatchType, text, metav1.PatchOptions{FieldManager: FieldManager, DryRun: dryRun})
+	written, err := cluster.mergePatch(ctx, set, body, dryRun...)
 	if apierrors.IsConflict(err) {
 		return fmt.Errorf("statefulset %s/%s was changed by another client at the same time: run the command again", set.Namespace, set.Name)
 	}
-	if err != nil {
-		return WithRemedy(fmt.Sprintf("patch statefulset %s/%s", set.Namespace, set.Name), err)
-	}
-	if len(dryRun) > 0 {
-		return nil
+	if err != nil || len(dryRun) > 0 {
+		return err
 	}
 	return GiveUpPartitionField(ctx, cluster, written)
+}
+
+func (c *Cluster) mergePatch(ctx context.Context, set *appsv1.StatefulSet, body map[string]any, dryRun ...string) (*appsv1.StatefulSet, error) {
+	text, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	options := metav1.PatchOptions{FieldManager: FieldManager, DryRun: dryRun}
+	written, err := c.Client.AppsV1().StatefulSets(set.Namespace).Patch(ctx, set.Name, types.MergePatchType, text, options)
+	return written, WithRemedy(fmt.Sprintf("patch statefulset %s/%s", set.Namespace, set.Name), err)
 }
 
 // GiveUpPartitionField removes the plugin from the field managers of the partition. Otherwise the tool that applies the

@@ -2,7 +2,6 @@ package plugin
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,7 +13,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
@@ -146,13 +144,9 @@ func (c *CLI) ConnectTo(ctx context.Context, name string) (*Cluster, *appsv1.Sta
 // resourceVersion, so it succeeds even if another program changes the StatefulSet at the
 // same time.
 func (c *Cluster) Annotate(ctx context.Context, set *appsv1.StatefulSet, annotations map[string]any) error {
-	body, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": annotations}})
+	written, err := c.mergePatch(ctx, set, map[string]any{"metadata": map[string]any{"annotations": annotations}})
 	if err != nil {
 		return err
-	}
-	written, err := c.Client.AppsV1().StatefulSets(set.Namespace).Patch(ctx, set.Name, types.MergePatchType, body, metav1.PatchOptions{FieldManager: FieldManager})
-	if err != nil {
-		return WithRemedy(fmt.Sprintf("patch statefulset %s/%s", set.Namespace, set.Name), err)
 	}
 	if _, err := c.ClaimFields(ctx, written); err != nil {
 		return fmt.Errorf("the change was made, but Flux could undo earlier ones: %w", err)

@@ -12,22 +12,14 @@ type ClusterFlags string
 
 // ClusterFlags returns the flags that chose the cluster, for the kubectl commands that the output suggests.
 func (c *CLI) ClusterFlags() ClusterFlags {
-	flags := []struct {
-		name  string
-		value *string
-	}{
-		{"kubeconfig", c.Flags.KubeConfig},
-		{"context", c.Flags.Context},
-		{"cluster", c.Flags.ClusterName},
-		{"server", c.Flags.APIServer},
-	}
-	var given string
-	for _, flag := range flags {
-		if *flag.value != "" {
-			given += " --" + flag.name + "=" + ShellQuoted(*flag.value)
+	given := func(name string, value *string) ClusterFlags {
+		if *value == "" {
+			return ""
 		}
+		return ClusterFlags(" --" + name + "=" + ShellQuoted(*value))
 	}
-	return ClusterFlags(given)
+	f := c.Flags
+	return given("kubeconfig", f.KubeConfig) + given("context", f.Context) + given("cluster", f.ClusterName) + given("server", f.APIServer)
 }
 
 // AddTo adds the user's flags, such as --context, to every kubectl command in the text. So a pasted command

@@ -64,8 +64,6 @@ func ErrorText(err error) string {
 // WithRemedy adds to an error of the API server which action failed, and what the user can
 // do about it.
 func WithRemedy(action string, err error) error {
-	var noResponse *url.Error
-	var noConnection *net.OpError
 	switch {
 	case err == nil:
 		return nil
@@ -77,7 +75,7 @@ func WithRemedy(action string, err error) error {
 		return fmt.Errorf("%s: the API server does not know you (%w): log in again, or check --kubeconfig and --context", action, err)
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("%s: no answer in time (%w): check --server and the network, or raise --request-timeout", action, err)
-	case errors.As(err, &noResponse), errors.As(err, &noConnection):
+	case errors.As(err, new(*url.Error)), errors.As(err, new(*net.OpError)):
 		return fmt.Errorf("%s: the API server cannot be reached (%w): check --kubeconfig, --context and --server", action, err)
 	}
 	return fmt.Errorf("%s: %w", action, err)

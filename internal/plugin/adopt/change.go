@@ -111,16 +111,6 @@ func (c *adoptChange) preview(set *appsv1.StatefulSet) *appsv1.StatefulSet {
 	return set
 }
 
-// write creates the ConfigMap, if there is one, and changes the StatefulSet in one request.
-func (c *adoptChange) write(ctx context.Context, cluster *plugin.Cluster, set *appsv1.StatefulSet, dryRun []string) error {
-	if c.configMap != nil {
-		if err := c.createConfigMap(ctx, cluster, dryRun); err != nil {
-			return err
-		}
-	}
-	return plugin.PatchStatefulSet(ctx, cluster, set, c.patch, dryRun)
-}
-
 // createConfigMap creates the ConfigMap for config.yaml. It accepts one that exists with the same
 // text, because an earlier adopt may have failed after it had created the ConfigMap.
 func (c *adoptChange) createConfigMap(ctx context.Context, cluster *plugin.Cluster, dryRun []string) error {

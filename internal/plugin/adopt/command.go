@@ -165,7 +165,13 @@ func (o *adoptOptions) apply(ctx context.Context, c *plugin.Cluster, set *appsv1
 		dryRun = []string{metav1.DryRunAll}
 		result = "This was a dry run, so nothing was changed. The API server accepts the change."
 	}
-	if err := change.write(ctx, c, set, dryRun); err != nil {
+	if change.configMap != nil {
+		err = change.createConfigMap(ctx, c, dryRun)
+	}
+	if err == nil {
+		err = plugin.PatchStatefulSet(ctx, c, set, change.patch, dryRun)
+	}
+	if err != nil {
 		return "It was not adopted, because of an error.", err
 	}
 	return result, nil

@@ -133,8 +133,8 @@ func (o *removeOptions) giveBack(ctx context.Context, c *plugin.Cluster, name st
 		return err
 	}
 	facts := newRemoveFacts(live)
-	change := facts.change()
-	if len(change.lines) == 0 {
+	body, changes := facts.change()
+	if len(changes) == 0 {
 		o.Printf("%s/%s: nothing to remove", c.Namespace, name)
 		if o.dryRun != "none" {
 			return nil
@@ -153,14 +153,14 @@ func (o *removeOptions) giveBack(ctx context.Context, c *plugin.Cluster, name st
 		result = "this is a dry run, so nothing was changed"
 	case "server":
 		result = "this is a dry run, so nothing was changed. The API server accepts the change"
-		err = plugin.PatchStatefulSet(ctx, c, live.Set, change.patch, []string{metav1.DryRunAll})
+		err = plugin.PatchStatefulSet(ctx, c, live.Set, body, []string{metav1.DryRunAll})
 	default:
-		err = plugin.PatchStatefulSet(ctx, c, live.Set, change.patch, nil)
+		err = plugin.PatchStatefulSet(ctx, c, live.Set, body, nil)
 	}
 	if err != nil {
 		return err
 	}
-	o.Printf("%s/%s: %s\n  %s", c.Namespace, name, result, strings.Join(change.lines, "\n  "))
+	o.Printf("%s/%s: %s\n  %s", c.Namespace, name, result, strings.Join(changes, "\n  "))
 	o.next = append(o.next, facts.next()...)
 	return nil
 }

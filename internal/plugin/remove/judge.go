@@ -73,31 +73,24 @@ func (f removeFacts) refusal(etcdrollWorks bool) (reason, remedy string) {
 	case len(f.outdated) > 0:
 		return "Kubernetes would otherwise replace these outdated pods now, without any check: " + strings.Join(f.outdated, ", "), finishRollout
 	case f.notReady != "":
-		wait := fmt.Sprintf("kubectl -n %s wait statefulset/%s --for=jsonpath='{.status.readyReplicas}'=%d --timeout=5m", f.set.Namespace, f.set.Name, o.Set.Replicas)
-		return "pod " + f.notReady + " is missing or not Ready", "Wait for it: " + f.flags.AddTo(wait) + orForce
+		wait := f.flags.Kubectl(f.set.Namespace, "wait statefulset/%s --for=jsonpath='{.status.readyReplicas}'=%d --timeout=5m", f.set.Name, o.Set.Replicas)
+		return "pod " + f.notReady + " is missing or not Ready", "Wait for it: " + wait + orForce
 	case etcdrollWorks && status.IsRolling(o):
 		return "etcdroll still checks the new pods", finishRollout
 	}
 	return "", ""
 }
 
-// removeChange is what remove changes in the StatefulSet.
-type removeChange struct {
-	patch map[string]any // for the API server
-	lines []string       // one for each change, with the old value; empty if there is nothing to change
-}
-
 // change returns a patch that unlocks the StatefulSet and removes all labels and annotations of
-// etcdroll.
-func (f removeFacts) change() removeChange {
-	var c removeChange
+// etcdroll. lines has one for each change, with the old value.
+func (f removeFacts) change() (body map[string]any, lines []string) {
 	if f.observed.Set.Deleting {
-		return c
+		return nil, nil
 	}
 	removedLabels := map[string]any{}
 	for _, key := range plugin.KeysOfEtcdroll(f.set.Labels) {
 		removedLabels[key] = nil
-		c.lines = append(c.lines, fmt.Sprintf("label %s: %q -> removed", key, f.set.Labels[key]))
+		lines = append(lines, fmt.Sprintf("label %s: %q -> removed", key, f.set.Labels[key]))
 	}
 	removedAnnotations := map[string]any{}
 	count := 0 // of those that etcdroll wrote
@@ -106,14 +99,14 @@ func (f removeFacts) change() removeChange {
 		if patch.WritesAnnotation(key) {
 			count++
 		} else { // a person wrote this one, and may want to set it again
-			c.lines = append(c.lines, fmt.Sprintf("annotation %s: %q -> removed", key, terminal.OneLine(f.set.Annotations[key])))
+			lines = append(lines, fmt.Sprintf("annotation %s: %q -> removed", key, terminal.OneLine(f.set.Annotations[key])))
 		}
 	}
 	if count > 0 {
-		c.lines = append(c.lines, fmt.Sprintf("annotations that etcdroll wrote: %d -> removed", count))
+		lines = append(lines, fmt.Sprintf("annotations that etcdroll wrote: %d -> removed", count))
 	}
 	owners, _ := ownership.Released(f.set.ManagedFields, plugin.FieldManager)
-	c.patch = map[string]any{"metadata": map[string]any{
+	body = map[string]any{"metadata": map[string]any{
 		"managedFields":   owners,                // in this request, or the label would count as lost
 		"resourceVersion": f.set.ResourceVersion, // the API server refuses the patch if the template has changed since the pods were read
 		"uid":             f.set.UID,
@@ -124,10 +117,10 @@ func (f removeFacts) change() removeChange {
 	s := f.observed.Set
 	hasPartition := s.Strategy == guard.RollingUpdate && s.Partition > 0
 	if s.LockedByPartition() || s.Managed && hasPartition {
-		c.patch["spec"] = patch.SpecWithPartition(0)
-		c.lines = append(c.lines, fmt.Sprintf("spec.updateStrategy.rollingUpdate.partition: %d -> 0 (unlocked)", s.Partition))
+		body["spec"] = patch.SpecWithPartition(0)
+		lines = append(lines, fmt.Sprintf("spec.updateStrategy.rollingUpdate.partition: %d -> 0 (unlocked)", s.Partition))
 	}
-	return c
+	return body, lines
 }
 
 var managedLabel = fieldpath.MakePathOrDie("metadata", "labels", events.LabelManaged)
@@ -139,7 +132,7 @@ func (f removeFacts) next() []string {
 	if f.observed.Set.Strategy == guard.OnDelete {
 		list[0] = "when you have changed the template, delete each pod, so that it gets the new template"
 	} else if len(f.outdated) > 0 {
-		list = append(list, "Kubernetes now replaces "+strings.Join(f.outdated, ", ")+". To wait for this, run: "+f.flags.AddTo(fmt.Sprintf("kubectl -n %s rollout status statefulset/%s", f.set.Namespace, f.set.Name)))
+		list = append(list, "Kubernetes now replaces "+strings.Join(f.outdated, ", ")+". To wait for this, run: "+f.flags.Kubectl(f.set.Namespace, "rollout status statefulset/%s", f.set.Name))
 	}
 	from := "your manifest too"
 	if tools := f.toolsThatLock(); len(tools) > 0 {
