@@ -28,14 +28,14 @@ func judge(facts adoptFacts) []check.Finding {
 			Remedy: "pass the ConfigMap with another -f. To get it from the cluster, run: " + facts.kubectl("get configmap %s -o yaml", facts.configMap)}}
 	}
 	checks := []func(adoptFacts) []check.Finding{
-		checkInstallation, checkRights, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
+		checkInstallation, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
 		checkClientAddress, checkPeers, checkDowntime,
 		checkTemplate, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkVersionTag, checkBudget, checkNotes,
 		checkMetadata,
 	}
 	if facts.configIsUnreadable() { // the other checks would be wrong without its settings
 		checks = []func(adoptFacts) []check.Finding{
-			checkInstallation, checkRights, checkSupported, checkConfiguration, checkRunningUpdate, checkPause, checkBudget, checkMetadata,
+			checkInstallation, checkSupported, checkConfiguration, checkRunningUpdate, checkPause, checkBudget, checkMetadata,
 		}
 	}
 	findings := []check.Finding{}
@@ -66,8 +66,8 @@ func (f adoptFacts) kubectl(format string, args ...any) string {
 	return f.flags.Kubectl(f.set.Namespace, format, args...)
 }
 
-func (f adoptFacts) statusCommand() string {
-	return f.flags.PluginCommand("status", f.set.Namespace, f.set.Name)
+func (f adoptFacts) pluginCommand(verb string) string {
+	return f.flags.PluginCommand(verb, f.set.Namespace, f.set.Name)
 }
 
 func (f adoptFacts) kubectlPatch(kind, name, patch string) string {
@@ -79,18 +79,20 @@ func (f adoptFacts) askAdministrator() string {
 	return fmt.Sprintf("ask an administrator of namespace %s to run: %s", f.set.Namespace, f.commandToAdopt())
 }
 
-// checkInstallation reports that etcdroll is not installed for the namespace, or does not run.
-func checkInstallation(facts adoptFacts) []check.Finding {
+// checkInstallation reports that etcdroll is not installed for the namespace, does not run, or lacks a right.
+func checkInstallation(facts adoptFacts) (list []check.Finding) {
 	switch in := facts.installation; {
 	case in == nil: // manifests do not show the installation
 		return nil
+	case in.Found == guard.Yes:
+		list = in.NotRunning()
 	case in.Found == guard.No:
-		return []check.Finding{in.NotInstalled()}
-	case in.Found == guard.Unknown:
-		return []check.Finding{{Severity: check.Warn, Code: "InstallationNotChecked", Unproven: true, What: fmt.Sprintf("you have no permission to see whether etcdroll runs in namespace %s", in.Namespace),
-			Remedy: "when the StatefulSet is adopted, check that its phase becomes Converged: " + facts.statusCommand()}}
+		list = []check.Finding{in.NotInstalled()}
+	default:
+		list = []check.Finding{{Severity: check.Warn, Code: "InstallationNotChecked", Unproven: true, What: fmt.Sprintf("you have no permission to see whether etcdroll runs in namespace %s", in.Namespace),
+			Remedy: "when the StatefulSet is adopted, check that its phase becomes Converged: " + facts.pluginCommand("status")}}
 	}
-	return facts.installation.NotRunning()
+	return append(list, checkRights(facts)...)
 }
 
 // neededRights lists the rights that etcdroll needs for this StatefulSet, and that an installation
@@ -108,9 +110,6 @@ func (f adoptFacts) neededRights() []install.Right {
 
 // checkRights reports each of the neededRights that the function lacks.
 func checkRights(facts adoptFacts) []check.Finding {
-	if facts.installation == nil { // manifests do not show the installation
-		return nil
-	}
 	var list []check.Finding
 	for _, r := range facts.installation.Rights {
 		what, value := "delete pods", "deletePods"
@@ -224,16 +223,12 @@ func checkConfiguration(facts adoptFacts) []check.Finding {
 		list = append(list, facts.configFinding(problem))
 	}
 	problem := facts.observed.ConfigProblem
-	if problem == nil {
+	isAboutSecret := problem != nil && problem.Reason == roll.ReasonCredentialsInvalid
+	switch {
+	case problem == nil, isAboutSecret && facts.lacksFiles(): // checkMissingFiles names the missing Secret
 		return list
-	}
-	if problem.Reason == roll.ReasonCredentialsInvalid {
-		if facts.lacksFiles() { // checkMissingFiles names the missing Secret
-			return list
-		}
-		if len(facts.denied) > 0 { // the Secret may be correct, but this user cannot read it
-			return []check.Finding{{Severity: check.Stop, Code: "SecretNotChecked", What: "you have no permission to read Secret " + strings.Join(facts.denied, ", ") + ", so the members were not checked", Remedy: facts.askAdministrator()}}
-		}
+	case isAboutSecret && len(facts.denied) > 0: // the Secret may be correct, but this user cannot read it
+		return []check.Finding{{Severity: check.Stop, Code: "SecretNotChecked", What: "you have no permission to read Secret " + strings.Join(facts.denied, ", ") + ", so the members were not checked", Remedy: facts.askAdministrator()}}
 	}
 	return append(list, facts.configFinding(problem))
 }

@@ -114,7 +114,7 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 	if report.Result == adopted {
 		report.next = []string{
 			fmt.Sprintf("add the label %s: \"true\" to the manifest of the StatefulSet too. Leave the partition out, unless you have lockPolicy before Kubernetes 1.36", events.LabelManaged),
-			"to see a rollout, run: " + facts.statusCommand(),
+			"to see a rollout, run: " + facts.pluginCommand("status"),
 		}
 	}
 	return errors.Join(notAdopted, o.Print(report, report.lines(o.Style())))
@@ -180,7 +180,7 @@ func (o *adoptOptions) apply(ctx context.Context, c *plugin.Cluster, set *appsv1
 // commandToAdopt returns the command that adopts the StatefulSet with the settings that the user
 // chose. Reports print it, so that the user can paste it after the problems are fixed.
 func (f adoptFacts) commandToAdopt() string {
-	command := f.flags.PluginCommand("adopt", f.set.Namespace, f.set.Name)
+	command := f.pluginCommand("adopt")
 	if f.options.configFile != "" {
 		command += " --config-file=" + plugin.ShellQuoted(f.options.configFile)
 	}

@@ -31,16 +31,14 @@ func (f adoptFacts) adviseValues(findings []check.Finding) []check.Finding {
 	}
 	for i, found := range findings {
 		values, changesChart := f.valuesFor(found)
-		advice := ""
+		advice := "make this change in the values of the release"
 		switch {
 		case len(values) > 0:
 			advice = "set in the values of the release: " + f.valuesText(values)
-		case changesChart && f.chart.prefix != "":
-			advice = "make this change in the values of the release, below the key " + strings.TrimSuffix(f.chart.prefix, ".")
-		case changesChart:
-			advice = "make this change in the values of the release"
-		default:
+		case !changesChart:
 			continue
+		case f.chart.prefix != "":
+			advice += ", below the key " + strings.TrimSuffix(f.chart.prefix, ".")
 		}
 		if found.Code == "NoBudget" { // a budget made by hand would collide with the one that the chart can make
 			findings[i].Remedy = "if the chart can create one, " + advice + ". Otherwise: " + found.Remedy

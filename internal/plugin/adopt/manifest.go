@@ -45,14 +45,14 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if facts.isForEtcdroll() {
-			if err := manifest.Refusal(api.faults...); err != nil {
-				return err
-			}
-			reports = append(reports, newManifestReport(facts))
-		} else {
+		if !facts.isForEtcdroll() {
 			others = append(others, set.Namespace+"/"+set.Name)
+			continue
 		}
+		if err := manifest.Refusal(api.faults...); err != nil {
+			return err
+		}
+		reports = append(reports, newManifestReport(facts))
 	}
 	switch {
 	case len(reports) == 0 && len(others) == 0:

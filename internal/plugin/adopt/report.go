@@ -40,14 +40,15 @@ type adoptReport struct {
 // newReport checks the StatefulSet, and decides whether etcdroll can manage it.
 func newReport(facts adoptFacts) adoptReport {
 	r := adoptReport{
-		Namespace: facts.set.Namespace, Name: facts.set.Name, Answer: ready, Findings: judge(facts), Derived: newDerivedSettings(facts.observed),
+		Namespace: facts.set.Namespace, Name: facts.set.Name, Answer: ready, Findings: judge(facts),
 		Changes: facts.change.descriptions, Result: "Nothing was changed.",
 	}
 	for _, found := range r.Findings {
 		r.Commands = append(r.Commands, found.Commands...)
 	}
-	if facts.lacksOwnConfig() || facts.configIsUnreadable() { // config.yaml may change these settings
-		r.Derived = nil
+	// etcdroll reads no settings during a deletion, and config.yaml may change them.
+	if !facts.observed.Set.Deleting && !facts.lacksOwnConfig() && !facts.configIsUnreadable() {
+		r.Derived = newDerivedSettings(facts.observed)
 	}
 	switch {
 	case slices.ContainsFunc(r.Findings, check.Finding.NeedsPerson):
@@ -99,9 +100,6 @@ type derivedSettings struct {
 
 // newDerivedSettings lists the settings that etcdroll has found by itself, so that the user can check them.
 func newDerivedSettings(observed *observe.Observation) *derivedSettings {
-	if observed.Set.Deleting { // then etcdroll does not read the settings
-		return nil
-	}
 	from := observed.Settings.OriginOf
 	storage := map[guard.Storage]string{guard.Persistent: "persistent", guard.Ephemeral: "lost with the pod", guard.StorageUnknown: "unknown"}
 	d := &derivedSettings{

@@ -154,7 +154,7 @@ func commandText(command []string) string {
 
 // bitnamiImage matches images such as docker.io/bitnami/etcd:3.5. In 2025, Docker Hub moved all their
 // tags to bitnamilegacy, except latest.
-var bitnamiImage = regexp.MustCompile(`^((?:(?:index\.)?docker\.io/)?bitnami)/(.+)$`)
+var bitnamiImage = regexp.MustCompile(`^((?:(?:index\.)?docker\.io/)?bitnami)/(.*:.*)$`)
 
 // checkImages reports images that Docker Hub no longer serves. Their pods start only on nodes that
 // already have a copy.
@@ -163,14 +163,10 @@ func checkImages(facts adoptFacts) []check.Finding {
 	spec := facts.set.Spec.Template.Spec
 	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
 		parts := bitnamiImage.FindStringSubmatch(c.Image)
-		if parts == nil {
+		if parts == nil || strings.HasSuffix(c.Image, ":latest") { // Docker Hub still serves the tag latest
 			continue
 		}
-		organisation, image := parts[1], parts[2]
-		if !strings.Contains(image, ":") || strings.HasSuffix(image, ":latest") { // Docker Hub still serves the tag latest
-			continue
-		}
-		newImage := organisation + "legacy/" + image
+		newImage := parts[1] + "legacy/" + parts[2]
 		remedy := "copy the image into your own registry. Or use the old image, which gets no updates. After etcdroll has adopted the StatefulSet, run: " +
 			facts.kubectl("set image statefulset/%s %s", facts.set.Name, plugin.ShellQuoted(c.Name+"="+newImage))
 		if t := facts.observed.Template; t.Data != guard.Persistent || t.RestartRisk != "" {

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -41,13 +42,7 @@ func (f Finding) NeedsPerson() bool { return f.Severity == Stop && len(f.Command
 // Lines returns the finding without its commands.
 func (f Finding) Lines(style terminal.Style) []string {
 	colours := map[Severity]terminal.Colour{Passed: terminal.Good, Stop: terminal.Bad, Unknown: terminal.Warning, Warn: terminal.Warning, Note: terminal.Faint}
-	label := string(f.Severity)
-	switch f.Severity {
-	case Stop:
-		label = "problem"
-	case Warn:
-		label = "warning"
-	}
+	label := cmp.Or(map[Severity]string{Stop: "problem", Warn: "warning"}[f.Severity], string(f.Severity))
 	const indent = "           "
 	lines := style.Wrap("  "+style.Paint(colours[f.Severity], label)+strings.Repeat(" ", len(indent)-len("  ")-len(label)), indent, terminal.OneLine(f.What))
 	if f.Remedy != "" {

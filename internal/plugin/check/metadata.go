@@ -44,25 +44,24 @@ func checkKeys(set *appsv1.StatefulSet) []Finding {
 }
 
 func strayKeys(meta metav1.ObjectMeta, owner string) (list []Finding) {
-	for _, has := range []struct {
-		place events.Place
-		keys  map[string]string
-	}{{events.Place{Field: "label", Owner: owner}, meta.Labels}, {events.Place{Field: "annotation", Owner: owner}, meta.Annotations}} {
-		for _, key := range lookup.SortedKeys(has.keys) {
+	keys := map[string]map[string]string{"label": meta.Labels, "annotation": meta.Annotations}
+	for _, field := range []string{"label", "annotation"} {
+		place := events.Place{Field: field, Owner: owner}
+		for _, key := range lookup.SortedKeys(keys[field]) {
 			meant, isOurs := meantKey(key)
 			right := events.Places[meant]
 			found := Finding{Severity: Warn, Code: "KeyUnknown",
-				What:   fmt.Sprintf("the %s %s of %s has no effect, because etcdroll has no such key", has.place.Field, safetext.Quoted(key), owner),
+				What:   fmt.Sprintf("the %s %s of %s has no effect, because etcdroll has no such key", field, safetext.Quoted(key), owner),
 				Remedy: fmt.Sprintf("write the %s %s on %s instead", right.Field, meant, right.Owner)}
 			switch {
-			case !isOurs, key == meant && right == has.place:
+			case !isOurs, key == meant && right == place:
 				continue
-			case key == events.LabelManaged && has.place == events.Place{Field: "label", Owner: "the pod template"}:
+			case key == events.LabelManaged && place == events.Place{Field: "label", Owner: "the pod template"}:
 				continue // adopt reports it as LabelInTemplate
 			case meant == "":
 				found.Remedy = "remove it, or use one of the annotations in docs/configuration.md"
 			case key == meant:
-				found.Code, found.What = "KeyMisplaced", fmt.Sprintf("%s has no effect as %s of %s", key, withArticle(has.place.Field), owner)
+				found.Code, found.What = "KeyMisplaced", fmt.Sprintf("%s has no effect as %s of %s", key, withArticle[field], owner)
 			}
 			list = append(list, found)
 		}
@@ -70,12 +69,7 @@ func strayKeys(meta metav1.ObjectMeta, owner string) (list []Finding) {
 	return list
 }
 
-func withArticle(field string) string {
-	if field == "annotation" {
-		return "an " + field
-	}
-	return "a " + field
-}
+var withArticle = map[string]string{"label": "a label", "annotation": "an annotation"}
 
 // meantKey returns the key of etcdroll that is closest to the given one. A key of another domain is ours only
 // if both its domain and its name are close, or if the domain differs only in case.

@@ -36,12 +36,12 @@ type file struct {
 
 // loader reads what the arguments of -f name.
 type loader struct {
-	stdin    io.Reader
-	command  string
-	loaded   []file
-	warnings []string
-	size     int
-	seen     map[string]bool // real paths, because links can form a circle
+	stdin   io.Reader
+	command string
+	loaded  []file
+	note    func(format string, args ...any)
+	size    int
+	seen    map[string]bool // real paths, because links can form a circle
 }
 
 func (l *loader) load(name string) error {
@@ -172,7 +172,7 @@ func (l *loader) skipKustomization(path string) error {
 		resolved, _ := filepath.EvalSymlinks(filepath.Join(filepath.Dir(path), name))
 		l.seen[resolved] = true
 	}
-	l.warnings = append(l.warnings, "only the plain files were read, because "+l.kustomizationError(path).Error())
+	l.note("only the plain files were read, because %v", l.kustomizationError(path))
 	return nil
 }
 

@@ -78,12 +78,9 @@ func (o Objects) Budgets(namespace string, pods int) []policyv1.PodDisruptionBud
 // percentages up, as Kubernetes does.
 func allowedDisruptions(spec policyv1.PodDisruptionBudgetSpec, pods int) int {
 	limit := cmp.Or(spec.MaxUnavailable, spec.MinAvailable)
-	if limit == nil {
-		return 0
-	}
 	const roundUp = true
 	allowed, err := intstr.GetScaledValueFromIntOrPercent(limit, pods, roundUp)
-	if err != nil {
+	if err != nil { // also without a limit
 		return 0
 	}
 	if spec.MaxUnavailable == nil { // the limit says how many must stay

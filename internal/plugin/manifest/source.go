@@ -31,14 +31,11 @@ func (s *Source) AddFlags(cmd *cobra.Command, usage string) {
 // A faulty object must not stop the work on another. So Read fails only for a StatefulSet that may run etcd, and
 // for a budget that may select its pods. A faulty ConfigMap or Secret fails when it is asked for.
 func (s Source) Read(stdin io.Reader, namespace string) (Objects, error) {
-	files := loader{stdin: stdin, command: cmp.Or(s.command, "adopt"), seen: map[string]bool{}}
+	objects := Objects{byID: map[id]*entry{}, filledLater: map[id]bool{}}
+	files := loader{stdin: stdin, command: cmp.Or(s.command, "adopt"), note: objects.note, seen: map[string]bool{}}
 	var problems []error
 	for _, name := range s.Files {
 		problems = append(problems, files.load(name))
-	}
-	objects := Objects{byID: map[id]*entry{}, filledLater: map[id]bool{}}
-	for _, warning := range files.warnings {
-		objects.note("%s", warning)
 	}
 	for _, f := range files.loaded {
 		text, err := safetext.Decode(f.content)
@@ -50,10 +47,7 @@ func (s Source) Read(stdin io.Reader, namespace string) (Objects, error) {
 		forEachDocument(f.name, text, func(d document) { objects.addDocument(d, namespace) })
 	}
 	problems = append(problems, objects.faultsThatMatter()...)
-	if err := Refusal(problems...); err != nil {
-		return Objects{}, err
-	}
-	return objects, nil
+	return objects, Refusal(problems...)
 }
 
 // maxListed is how many problems or notes are printed.
