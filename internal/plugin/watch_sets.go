@@ -29,9 +29,9 @@ func OnlyNamed(name string) metav1.ListOptions {
 }
 
 // WatchSets watches the StatefulSets that the selectors in only match, until ctx is done.
-func WatchSets(ctx context.Context, c *Cluster, namespace string, only metav1.ListOptions) *StatefulSetWatch {
+func WatchSets(ctx context.Context, c *Cluster, only metav1.ListOptions) *StatefulSetWatch {
 	w := &StatefulSetWatch{Changed: make(chan struct{}, 1)}
-	api := c.Client.AppsV1().StatefulSets(namespace)
+	api := c.Client.AppsV1().StatefulSets(c.Namespace)
 	requests := &cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 			o.FieldSelector, o.LabelSelector = only.FieldSelector, only.LabelSelector

@@ -73,7 +73,7 @@ func (w *waiter) run(ctx context.Context, name string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.timeout)
 	defer cancel()
-	watch := plugin.WatchSets(ctx, w.cluster, w.cluster.Namespace, plugin.OnlyNamed(name))
+	watch := plugin.WatchSets(ctx, w.cluster, plugin.OnlyNamed(name))
 	reread := time.Tick(rereadEvery)
 	for {
 		select {

@@ -113,13 +113,13 @@ func (p Plan) gateLines(style terminal.Style, all bool) []string {
 }
 
 func (p Plan) configurationTable(style terminal.Style) []string {
-	t := &terminal.Table{Indent: "    ", Columns: []terminal.Column{{Title: "KEY", Optional: terminal.NeverLeftOut}, {Title: "VALUE", Optional: terminal.NeverLeftOut}, {Title: "FROM", Optional: terminal.NeverLeftOut}, {Title: "MEANING", Optional: terminal.NeverLeftOut}}}
+	t := &terminal.Table{Indent: "    ", Columns: []terminal.Column{{Title: "KEY"}, {Title: "VALUE"}, {Title: "FROM"}, {Title: "MEANING"}}}
 	for _, s := range p.Configuration {
-		source := terminal.Cell{Text: string(s.Origin), Colour: terminal.Plain}
+		source := terminal.Cell{Text: string(s.Origin)}
 		if s.Origin == "default" {
 			source.Colour = terminal.Faint
 		}
-		t.Rows = append(t.Rows, []terminal.Cell{{Text: s.Key, Colour: terminal.Plain}, {Text: cmp.Or(s.Value, "-"), Colour: terminal.Plain}, source, {Text: s.About, Colour: terminal.Faint}})
+		t.Rows = append(t.Rows, []terminal.Cell{{Text: s.Key}, {Text: cmp.Or(s.Value, "-")}, source, {Text: s.About, Colour: terminal.Faint}})
 	}
 	const allColumns = true
 	return t.Lines(style, allColumns)

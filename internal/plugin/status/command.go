@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
@@ -36,9 +37,7 @@ Exit codes: 0 shown, 1 error.`,
 		Example: "  kubectl etcdroll status -A\n  kubectl etcdroll status etcd -n prod -w",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				o.name = args[0]
-			}
+			o.name = strings.Join(args, "")
 			return o.run(command.Context())
 		},
 	}
@@ -57,25 +56,24 @@ func (o statusOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	namespace := cluster.Namespace
 	if o.allNamespaces {
-		namespace = metav1.NamespaceAll
+		cluster = cluster.In(metav1.NamespaceAll)
 	}
 	switch {
 	case o.watch && o.name != "":
 		return o.watchOne(ctx, cluster)
 	case o.watch:
-		return o.watchAll(ctx, cluster, namespace)
+		return o.watchAll(ctx, cluster)
 	case o.name != "":
 		return o.showOne(ctx, cluster)
 	}
-	return o.showAll(ctx, cluster, namespace)
+	return o.showAll(ctx, cluster)
 }
 
-func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster, namespace string) error {
-	list, err := c.Client.AppsV1().StatefulSets(namespace).List(ctx, metav1.ListOptions{LabelSelector: events.ManagedSelector})
+func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster) error {
+	list, err := c.StatefulSets(ctx, metav1.ListOptions{LabelSelector: events.ManagedSelector})
 	if err != nil {
-		return plugin.WithRemedy("list statefulsets in "+plugin.NamespaceText(namespace), err)
+		return err
 	}
 	sets := make([]Status, len(list.Items))
 	workqueue.ParallelizeUntil(ctx, 16, len(sets), func(i int) {
@@ -89,7 +87,7 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster, namespace
 		return o.Encode(map[string]any{"items": sets})
 	}
 	if len(sets) == 0 {
-		_, _ = fmt.Fprintf(o.ErrOut, "etcdroll manages no StatefulSet in %s. To let it manage one, run: %s\n", plugin.NamespaceText(namespace), c.Flags.AddTo("kubectl etcdroll adopt NAME -n NAMESPACE"))
+		_, _ = fmt.Fprintf(o.ErrOut, "etcdroll manages no StatefulSet in %s. To let it manage one, run: %s\n", plugin.NamespaceText(c.Namespace), c.Flags.AddTo("kubectl etcdroll adopt NAME -n NAMESPACE"))
 		return nil
 	}
 	o.PrintLines(Table(sets, o.Style(), o.allNamespaces, o.Wide()))

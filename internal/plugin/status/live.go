@@ -69,20 +69,6 @@ func (v *LiveSet) readPods(ctx context.Context) error {
 	return nil
 }
 
-// takeFrom takes the newer StatefulSet from the watch. It returns an error if the StatefulSet
-// was deleted.
-func (v *LiveSet) takeFrom(watch *plugin.StatefulSetWatch) error {
-	sets, listed := watch.List()
-	if len(sets) == 1 {
-		v.Set = sets[0]
-		return nil
-	}
-	if listed {
-		return fmt.Errorf("statefulset %s/%s was deleted", v.Set.Namespace, v.Set.Name)
-	}
-	return nil
-}
-
 // Now is the API server's time, as far as it is known.
 func (v *LiveSet) Now() time.Time { return v.Cluster.Clock().Add(v.Answer.clockSkew) }
 

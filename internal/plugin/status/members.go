@@ -28,21 +28,8 @@ type memberStatus struct {
 	leaderless bool // it answers, and names no leader
 }
 
-func newMemberStatuses(observed roll.Observed) []memberStatus {
-	leader := observed.LeaderIndex()
-	list := make([]memberStatus, 0, observed.Set.PodCount())
-	for i := range observed.Set.PodCount() {
-		m := podStatus(observed, i)
-		if observed.Probed && observed.Pod(i).Exists {
-			m.addAnswer(observed.Snapshot, i, leader)
-		}
-		list = append(list, m)
-	}
-	return list
-}
-
-// podStatus returns what the pod shows of the member, without asking the member.
-func podStatus(observed roll.Observed, i int) memberStatus {
+// newMemberStatus returns what the pod shows and, if the member was asked, its answer.
+func newMemberStatus(observed roll.Observed, i int) memberStatus {
 	pod := observed.Pod(i)
 	m := memberStatus{Pod: observed.Set.PodName(i), Revision: "-", Ready: "missing", Role: "?", Node: pod.Node, Detail: pod.Detail}
 	if !pod.Exists {
@@ -66,11 +53,14 @@ func podStatus(observed roll.Observed, i int) memberStatus {
 		m.Ready = "no"
 	}
 	m.Age = new(max(0, observed.Now.Sub(pod.Created).Round(time.Second).Seconds()))
+	if observed.Probed {
+		m.addAnswer(observed.Snapshot, i)
+	}
 	return m
 }
 
-// addAnswer adds what the member at index i answered. leader is the index of the leader.
-func (m *memberStatus) addAnswer(s guard.Snapshot, i, leader int) {
+// addAnswer adds what the member at index i answered.
+func (m *memberStatus) addAnswer(s guard.Snapshot, i int) {
 	answer := s.Member(i)
 	if !answer.Reached {
 		m.Role = "silent"
@@ -79,7 +69,7 @@ func (m *memberStatus) addAnswer(s guard.Snapshot, i, leader int) {
 	}
 	m.Role, m.Version, m.ID, m.leaderless = "follower", answer.Version, answer.ID.String(), answer.Leader == 0
 	switch {
-	case i == leader, answer.ID == answer.Leader && answer.Read == guard.Yes: // a member that is cut off names none
+	case i == s.LeaderIndex(), answer.ID == answer.Leader && answer.Read == guard.Yes: // a member that is cut off names none
 		m.Role = "leader"
 	case answer.Learner:
 		m.Role = "learner"

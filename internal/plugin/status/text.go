@@ -171,8 +171,8 @@ func (s Status) ResumeAdvice() string {
 // numbers are left out first.
 func (s Status) memberTable() *terminal.Table {
 	t := &terminal.Table{Indent: "  ", Columns: []terminal.Column{
-		{Title: "MEMBER", Optional: terminal.NeverLeftOut}, {Title: "TEMPLATE", Optional: terminal.NeverLeftOut}, {Title: "READY", Optional: terminal.NeverLeftOut}, {Title: "ROLE", Optional: terminal.NeverLeftOut}, {Title: "LAG", Optional: terminal.NeverLeftOut}, {Title: "AGE", Optional: terminal.NeverLeftOut},
-		{Title: "VERSION", Optional: 1}, {Title: "MEMBER ID", Optional: 4}, {Title: "NODE", Optional: 2}, {Title: "REVISION", Optional: 3}, {Title: "", Optional: terminal.NeverLeftOut}, // the last one has the details
+		{Title: "MEMBER"}, {Title: "TEMPLATE"}, {Title: "READY"}, {Title: "ROLE"}, {Title: "LAG"}, {Title: "AGE"},
+		{Title: "VERSION", Optional: 1}, {Title: "MEMBER ID", Optional: 4}, {Title: "NODE", Optional: 2}, {Title: "REVISION", Optional: 3}, {Title: ""}, // the last one has the details
 	}}
 	hasDetails := false
 	for _, m := range s.Members {
@@ -204,7 +204,7 @@ func (m memberStatus) row() []terminal.Cell {
 	if m.Age != nil {
 		age = duration.HumanDuration(time.Duration(*m.Age * float64(time.Second)))
 	}
-	row := []terminal.Cell{{Text: m.Pod, Colour: terminal.Plain}, {Text: m.Revision, Colour: memberColours[m.Revision]}, {Text: m.Ready, Colour: memberColours[m.Ready]}, {Text: m.Role, Colour: memberColours[m.Role]}, {Text: lag, Colour: terminal.Plain}, {Text: age, Colour: terminal.Plain}}
+	row := []terminal.Cell{{Text: m.Pod}, {Text: m.Revision, Colour: memberColours[m.Revision]}, {Text: m.Ready, Colour: memberColours[m.Ready]}, {Text: m.Role, Colour: memberColours[m.Role]}, {Text: lag}, {Text: age}}
 	for _, text := range []string{m.Version, m.ID, m.Node, m.RevisionName, m.Detail} {
 		row = append(row, terminal.Cell{Text: cmp.Or(text, "-"), Colour: terminal.Faint})
 	}
@@ -215,8 +215,8 @@ func (m memberStatus) row() []terminal.Cell {
 // highest numbers are left out first.
 func Table(sets []Status, style terminal.Style, withNamespace, wide bool) []string {
 	t := &terminal.Table{Columns: []terminal.Column{
-		{Title: "NAMESPACE", Optional: terminal.NeverLeftOut}, {Title: "NAME", Optional: terminal.NeverLeftOut}, {Title: "HEALTH", Optional: terminal.NeverLeftOut}, {Title: "PHASE", Optional: terminal.NeverLeftOut}, {Title: "UPDATED", Optional: terminal.NeverLeftOut},
-		{Title: "READY", Optional: 2}, {Title: "LOCK", Optional: 1}, {Title: "REVISION", Optional: 4}, {Title: "AGE", Optional: 3}, {Title: "REASON", Optional: terminal.NeverLeftOut}, {Title: "MESSAGE", Optional: 5},
+		{Title: "NAMESPACE"}, {Title: "NAME"}, {Title: "HEALTH"}, {Title: "PHASE"}, {Title: "UPDATED"},
+		{Title: "READY", Optional: 2}, {Title: "LOCK", Optional: 1}, {Title: "REVISION", Optional: 4}, {Title: "AGE", Optional: 3}, {Title: "REASON"}, {Title: "MESSAGE", Optional: 5},
 	}}
 	for _, s := range sets {
 		t.Rows = append(t.Rows, s.row(style))
@@ -253,13 +253,13 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 		message = s.Step.String()
 	}
 	updated := fmt.Sprintf("%s %d/%d", style.Bar(s.Updated, s.Replicas, 6), s.Updated, s.Replicas)
-	row := []terminal.Cell{{Text: s.Namespace, Colour: terminal.Plain}, {Text: s.Name, Colour: terminal.Plain}, {Text: s.Health.State, Colour: healthColours[s.Health.State]}, phase, {Text: updated, Colour: terminal.Plain}, {Text: fmt.Sprintf("%d/%d", s.Ready, s.Replicas), Colour: terminal.Plain}}
+	row := []terminal.Cell{{Text: s.Namespace}, {Text: s.Name}, {Text: s.Health.State, Colour: healthColours[s.Health.State]}, phase, {Text: updated}, {Text: fmt.Sprintf("%d/%d", s.Ready, s.Replicas)}}
 	lock := s.Lock
 	if lock == "open" {
 		lock = "unlocked"
 	}
 	for _, text := range []string{lock, s.UpdateRevision, duration.HumanDuration(s.age), reason, cmp.Or(s.Cause, message)} {
-		row = append(row, terminal.Cell{Text: cmp.Or(text, "-"), Colour: terminal.Plain})
+		row = append(row, terminal.Cell{Text: cmp.Or(text, "-")})
 	}
 	return row
 }
@@ -278,10 +278,8 @@ func (s Status) Line() string {
 		return line
 	case s.Reason != "":
 		return line + ": " + string(s.Reason) + ": " + s.Message
-	case s.Message != "":
-		return line + ": " + s.Message
 	}
-	return line
+	return withDetail(line, s.Message)
 }
 
 // ShortDuration returns text such as 45s, 4m12s or 1h20m.

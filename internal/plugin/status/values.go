@@ -128,14 +128,15 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		observed.Record.Target == s.UpdateRevision && observed.Record.Refused == stored.OverrideDigest(set.Annotations)
 	s.addReason(observed)
 	if IsRolling(observed) {
-		started := observed.Record.Started
-		s.Started, s.Seconds = &started, max(0, observed.Now.Sub(started).Seconds())
+		s.Started, s.Seconds = new(observed.Record.Started), max(0, observed.Now.Sub(observed.Record.Started).Seconds())
 		s.Step = newStepStatus(observed)
 		s.addJobs(observed)
 	}
 	if len(observed.Pods) > 0 {
 		s.countPods(observed)
-		s.Members = newMemberStatuses(observed)
+		for i := range observed.Set.PodCount() {
+			s.Members = append(s.Members, newMemberStatus(observed, i))
+		}
 	}
 	s.Health = healthOf(observed, s.Ready)
 	s.addHealth(observed)

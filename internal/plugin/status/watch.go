@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -27,7 +28,7 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 	if err != nil {
 		return err
 	}
-	watch := plugin.WatchSets(ctx, c, c.Namespace, plugin.OnlyNamed(o.name))
+	watch := plugin.WatchSets(ctx, c, plugin.OnlyNamed(o.name))
 	newAddresses, answers := make(chan struct{}, 1), make(chan membersAnswer)
 	go keepAsking(ctx, c, o.name, newAddresses, answers)
 	redraw := time.Tick(redrawEvery)
@@ -50,16 +51,16 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 			readPods = slices.ContainsFunc(current.Members, func(m memberStatus) bool { return m.Ready != "yes" })
 		case live.Answer = <-answers:
 		case <-watch.Changed:
-			if err := live.takeFrom(watch); err != nil {
-				return err
+			if sets, listed := watch.List(); len(sets) == 1 {
+				live.Set = sets[0]
+			} else if listed {
+				return fmt.Errorf("statefulset %s/%s was deleted", c.Namespace, o.name)
 			}
 			readPods = true
 		}
 		live.watchErr = watch.Err()
 		if readPods {
-			if err := live.readPods(ctx); err != nil && live.watchErr == nil {
-				live.watchErr = err
-			}
+			live.watchErr = cmp.Or(live.watchErr, live.readPods(ctx))
 		}
 	}
 }
@@ -90,8 +91,8 @@ func keepAsking(ctx context.Context, c *plugin.Cluster, name string, newAddresse
 
 // watchAll shows the table of all managed StatefulSets again after each change of one of them,
 // and at least once a second.
-func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster, namespace string) error {
-	watch := plugin.WatchSets(ctx, c, namespace, metav1.ListOptions{LabelSelector: events.ManagedSelector})
+func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster) error {
+	watch := plugin.WatchSets(ctx, c, metav1.ListOptions{LabelSelector: events.ManagedSelector})
 	printer := o.changePrinter()
 	redraw := time.Tick(redrawEvery)
 	for {
@@ -104,7 +105,7 @@ func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster, namespac
 		sets, listed := watch.List()
 		watchErr := watch.Err()
 		if !listed && watchErr != nil {
-			return plugin.WithRemedy("watch statefulsets in "+plugin.NamespaceText(namespace), watchErr)
+			return plugin.WithRemedy("watch statefulsets in "+plugin.NamespaceText(c.Namespace), watchErr)
 		}
 		if !listed {
 			continue
@@ -113,7 +114,7 @@ func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster, namespac
 		for i, set := range sets {
 			list[i] = Of(c, set)
 		}
-		lines := []string{"etcdroll manages no StatefulSet in " + plugin.NamespaceText(namespace)}
+		lines := []string{"etcdroll manages no StatefulSet in " + plugin.NamespaceText(c.Namespace)}
 		if len(list) > 0 {
 			lines = Table(list, o.Style(), o.allNamespaces, o.Wide())
 		}
@@ -150,15 +151,17 @@ func (p *changePrinter) print(sets []Status, lines []string) {
 // printChanges prints what is different from the last call, except for durations.
 func (p *changePrinter) printChanges(set Status) {
 	var lines []string
-	name := set.Namespace + "/" + set.Name
-	if p.storeIfNew(name, fmt.Sprint(set.Health.State, set.Phase, set.Reason, set.Updated, set.Lock, set.Partition, set.HaltID, set.Converged, set.IsDegraded())) {
-		lines = append(lines, set.Line())
-	}
-	for _, m := range set.Members {
-		text := fmt.Sprintf("template %s, ready %s, %s", m.Revision, m.Ready, m.Role)
-		if p.storeIfNew(name+" "+m.Pod, text) {
-			lines = append(lines, name+" "+m.Pod+": "+text)
+	addIfNew := func(subject, state, line string) {
+		if p.printed[subject] != state {
+			p.printed[subject] = state
+			lines = append(lines, line)
 		}
+	}
+	name := set.Namespace + "/" + set.Name
+	addIfNew(name, fmt.Sprint(set.Health.State, set.Phase, set.Reason, set.Updated, set.Lock, set.Partition, set.HaltID, set.Converged, set.IsDegraded()), set.Line())
+	for _, m := range set.Members {
+		line := fmt.Sprintf("%s %s: template %s, ready %s, %s", name, m.Pod, m.Revision, m.Ready, m.Role)
+		addIfNew(name+" "+m.Pod, line, line)
 	}
 	if p.Structured() {
 		if len(lines) > 0 {
@@ -169,14 +172,4 @@ func (p *changePrinter) printChanges(set Status) {
 	for _, line := range lines {
 		p.Printf("%s %s", time.Now().UTC().Format(time.RFC3339), line)
 	}
-}
-
-// storeIfNew stores the text about a StatefulSet or member. It returns false if the last text
-// was the same.
-func (p *changePrinter) storeIfNew(name, text string) bool {
-	if p.printed[name] == text {
-		return false
-	}
-	p.printed[name] = text
-	return true
 }
