@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -9,11 +10,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -108,6 +112,53 @@ func TestStatusSaysThatNobodyWillReactToAChange(t *testing.T) {
 	if c.run(t, "status", "etcd"); !strings.Contains(c.out.String(), "cause: etcdroll is not running") {
 		t.Error(c.out.String())
 	}
+}
+
+func TestTheLogOfAWatchNamesALeaderlessMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clusterWithEtcdroll(newStatefulSet(markConverged))
+		c.members[1].Leader, c.members[1].Read = 0, guard.No
+		if log := watchForAMinute(t, c); !regexp.MustCompile(`etcd-1: .*leaderless`).MatchString(log) {
+			t.Error(log)
+		}
+		if slices.ContainsFunc(c.client.Actions(), func(a clienttesting.Action) bool { return a.Matches("get", "deployments") }) {
+			t.Error("the watch of a converged StatefulSet has looked for the installation")
+		}
+	})
+}
+
+func TestAWatchSaysForHowLongEtcdrollIsNotRunning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		changed := newStatefulSet(markConverged, func(s *appsv1.StatefulSet) { s.Status.UpdateRevision = newRevision })
+		c := newTestCluster(withPods(changed, oldRevision)...)
+		time.AfterFunc(32*time.Second, func() {
+			for _, object := range installationIn("db") {
+				if err := c.client.Tracker().Add(object); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+		var hints []bool
+		for line := range strings.Lines(watchForAMinute(t, c)) {
+			if strings.Contains(line, "db/etcd: ") {
+				hints = append(hints, strings.Contains(line, "etcdroll is not running"))
+			}
+		}
+		if !slices.Equal(slices.Compact(hints), []bool{true, false}) {
+			t.Error(c.out.String())
+		}
+	})
+}
+
+// watchForAMinute needs the clock of synctest.
+func watchForAMinute(t *testing.T, c *testCluster) string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if _, text := runCLI(ctx, c.cli(), "status", "etcd", "--watch"); text != "" {
+		t.Error(text)
+	}
+	return c.out.String()
 }
 
 func TestInvalidSettingsDoNotHideTheHealth(t *testing.T) {

@@ -153,7 +153,8 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 	s.Diagnose(set, observed.Observed, status.ReadEvidence(ctx, cluster, set, observed.PodObjects))
 	p := newPlan(observed, decision, s)
 	if view.NotRunning() {
-		p.NotRunning = "etcdroll is not running, so it takes no step. To see why, run: " + cluster.Flags.DoctorCommand(cluster.Namespace)
+		cause, advice := status.NotRunning(cluster)
+		p.NotRunning = cause + ". " + advice
 	}
 	p.Notes = slices.Concat(p.Notes, aboutRights, view.Notes)
 	if observed.Blocked() && decision.Outcome != roll.Blocked {

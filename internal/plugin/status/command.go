@@ -110,9 +110,7 @@ func (o statusOptions) showOne(ctx context.Context, c *plugin.Cluster) error {
 		return err
 	}
 	live.Answer = AskMembers(ctx, c, o.name)
+	live.checkInstallation(ctx)
 	s := live.Status()
-	if s.Cause == "" && s.Remedy == s.installationAdvice() && install.NewFunctionView(ctx, c).NotRunning() {
-		s.Cause, s.Advice = "etcdroll is not running, so it takes no step", "To see why, run: "+c.Flags.DoctorCommand(c.Namespace)
-	}
 	return o.Print(s, s.Lines(o.Style(), o.Wide()))
 }

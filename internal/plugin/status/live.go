@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -23,12 +24,13 @@ import (
 // ages: the StatefulSet comes from the watch, the pods are read after a change, and the
 // members are asked every second.
 type LiveSet struct {
-	Cluster  *plugin.Cluster
-	Set      *appsv1.StatefulSet
-	Pods     map[string]*corev1.Pod // by name
-	Answer   membersAnswer
-	evidence Evidence
-	watchErr error
+	Cluster    *plugin.Cluster
+	Set        *appsv1.StatefulSet
+	Pods       map[string]*corev1.Pod // by name
+	Answer     membersAnswer
+	evidence   Evidence
+	watchErr   error
+	notRunning bool // the last result of checkInstallation
 }
 
 // NewLiveSet reads the StatefulSet and its pods. It does not ask the members.
@@ -69,6 +71,16 @@ func (v *LiveSet) readPods(ctx context.Context) error {
 	return nil
 }
 
+// checkInstallation costs requests only while the StatefulSet waits for a first reaction of etcdroll.
+func (v *LiveSet) checkInstallation(ctx context.Context) {
+	v.notRunning = v.Status().awaitsEtcdroll && install.NewFunctionView(ctx, v.Cluster).NotRunning()
+}
+
+// NotRunning is what status and plan say if a program of etcdroll is missing or has no pod.
+func NotRunning(c *plugin.Cluster) (cause, advice string) {
+	return "etcdroll is not running, so it takes no step", "To see why, run: " + c.Flags.DoctorCommand(c.Namespace)
+}
+
 // Now is the API server's time, as far as it is known.
 func (v *LiveSet) Now() time.Time { return v.Cluster.Clock().Add(v.Answer.clockSkew) }
 
@@ -95,6 +107,9 @@ func (v *LiveSet) Status() Status {
 	}
 	s := New(v.Cluster.Flags, v.Set, observed, notes...)
 	s.Diagnose(v.Set, observed, v.evidence)
+	if s.notRunning = v.notRunning && s.awaitsEtcdroll && s.Cause == ""; s.notRunning {
+		s.Cause, s.Advice = NotRunning(v.Cluster)
+	}
 	return s
 }
 

@@ -192,19 +192,24 @@ func (s Status) memberTable() *terminal.Table {
 
 var memberColours = map[string]terminal.Colour{"new": terminal.Good, "yes": terminal.Good, "no": terminal.Warning, "terminating": terminal.Warning, "missing": terminal.Warning, "leader": terminal.Bold, "silent": terminal.Warning, "leaderless": terminal.Warning, "learner": terminal.Warning}
 
+// shownRole is Role for people, to whom a follower would look healthy.
+func (m memberStatus) shownRole() string {
+	if m.leaderless {
+		return "leaderless"
+	}
+	return m.Role
+}
+
 // row returns the cells for memberTable.
 func (m memberStatus) row() []terminal.Cell {
 	lag, age := "-", "-"
-	if m.leaderless { // a follower without lag would look healthy
-		m.Role, m.Lag = "leaderless", nil
-	}
-	if m.Lag != nil {
+	if m.Lag != nil && !m.leaderless {
 		lag = fmt.Sprint(*m.Lag)
 	}
 	if m.Age != nil {
 		age = duration.HumanDuration(time.Duration(*m.Age * float64(time.Second)))
 	}
-	row := []terminal.Cell{{Text: m.Pod}, {Text: m.Revision, Colour: memberColours[m.Revision]}, {Text: m.Ready, Colour: memberColours[m.Ready]}, {Text: m.Role, Colour: memberColours[m.Role]}, {Text: lag}, {Text: age}}
+	row := []terminal.Cell{{Text: m.Pod}, {Text: m.Revision, Colour: memberColours[m.Revision]}, {Text: m.Ready, Colour: memberColours[m.Ready]}, {Text: m.shownRole(), Colour: memberColours[m.shownRole()]}, {Text: lag}, {Text: age}}
 	for _, text := range []string{m.Version, m.ID, m.Node, m.RevisionName, m.Detail} {
 		row = append(row, terminal.Cell{Text: cmp.Or(text, "-"), Colour: terminal.Faint})
 	}

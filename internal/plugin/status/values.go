@@ -78,11 +78,13 @@ type Status struct {
 
 	NotChecked []string `json:"notChecked,omitempty"` // by the rehearsals of this rollout
 
-	now           time.Time
-	age           time.Duration
-	mistakes      []check.Finding     // only in the list
-	missesFinding bool                // the function has reported a cause that this command does not see
-	Flags         plugin.ClusterFlags `json:"-"`
+	now            time.Time
+	age            time.Duration
+	mistakes       []check.Finding     // only in the list
+	missesFinding  bool                // the function has reported a cause that this command does not see
+	awaitsEtcdroll bool                // it has written nothing about the present template
+	notRunning     bool                // Cause says that etcdroll does not run
+	Flags          plugin.ClusterFlags `json:"-"`
 }
 
 // failedGate is a gate that prevents the next step.
@@ -149,10 +151,6 @@ func (s Status) Command(verb string) string {
 	return s.Flags.PluginCommand(verb, s.Namespace, s.Name)
 }
 
-func (s Status) installationAdvice() string {
-	return "If this takes minutes, check the installation of etcdroll: " + s.Flags.DoctorCommand(s.Namespace)
-}
-
 // IsRolling reports whether a rollout of this StatefulSet has begun and has not ended.
 func IsRolling(observed roll.Observed) bool {
 	r := observed.Record
@@ -212,15 +210,18 @@ func (s *Status) addReason(observed roll.Observed) {
 		} else if e := observed.Record.Eviction; e != nil {
 			s.Message = observed.Set.PodName(e.Index) + " is being evicted, for example because its node is drained"
 		} else {
-			s.Message, s.Remedy = "the StatefulSet has changed, and etcdroll has not reacted yet", s.installationAdvice()
+			s.Message, s.awaitsEtcdroll = "the StatefulSet has changed, and etcdroll has not reacted yet", true
 		}
 	case phaseNew:
-		s.Message, s.Remedy = "etcdroll waits until all members are healthy and the cool-down is over", s.installationAdvice()
+		s.Message, s.awaitsEtcdroll = "etcdroll waits until all members are healthy and the cool-down is over", true
 	default:
 		s.Reason, s.Message = observed.Status.Reason, s.Flags.AddTo(observed.Status.Message)
 		if observed.Blocked() || s.HaltID != "" && !s.AutoResumes || s.Reason == roll.ReasonNotApproved {
 			s.Remedy = s.Flags.AddTo(observed.Advice(s.Reason).String())
 		}
+	}
+	if s.awaitsEtcdroll {
+		s.Remedy = "If this takes minutes, check the installation of etcdroll: " + s.Flags.DoctorCommand(s.Namespace)
 	}
 	if observed.Paused && s.Reason != roll.ReasonPaused {
 		s.Notes = append(s.Notes, "the StatefulSet is paused, so etcdroll restarts no further member. To continue, run: "+s.Command("resume"))

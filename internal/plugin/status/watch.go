@@ -17,8 +17,8 @@ import (
 const (
 	redrawEvery = time.Second
 	// Some changes of a pod do not change its StatefulSet, such as the reason why a
-	// container waits.
-	readUnreadyPodsEvery = 5 * time.Second
+	// container waits. Neither does a change of the installation.
+	rereadEvery = 5 * time.Second
 )
 
 // watchOne shows the StatefulSet again after each change of it, its pods or its members, and at
@@ -28,11 +28,12 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 	if err != nil {
 		return err
 	}
+	live.checkInstallation(ctx)
 	watch := plugin.WatchSets(ctx, c, plugin.OnlyNamed(o.name))
 	newAddresses, answers := make(chan struct{}, 1), make(chan membersAnswer)
 	go keepAsking(ctx, c, o.name, newAddresses, answers)
 	redraw := time.Tick(redrawEvery)
-	unready := time.Tick(readUnreadyPodsEvery)
+	reread := time.Tick(rereadEvery)
 	printer := o.changePrinter()
 	key := ""
 	for {
@@ -47,7 +48,8 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 		case <-ctx.Done():
 			return nil
 		case <-redraw: // the durations have changed
-		case <-unready:
+		case <-reread:
+			live.checkInstallation(ctx)
 			readPods = slices.ContainsFunc(current.Members, func(m memberStatus) bool { return m.Ready != "yes" })
 		case live.Answer = <-answers:
 		case <-watch.Changed:
@@ -158,9 +160,9 @@ func (p *changePrinter) printChanges(set Status) {
 		}
 	}
 	name := set.Namespace + "/" + set.Name
-	addIfNew(name, fmt.Sprint(set.Health.State, set.Phase, set.Reason, set.Updated, set.Lock, set.Partition, set.HaltID, set.Converged, set.IsDegraded()), set.Line())
+	addIfNew(name, fmt.Sprint(set.Health.State, set.Phase, set.Reason, set.Updated, set.Lock, set.Partition, set.HaltID, set.Converged, set.IsDegraded(), set.notRunning), set.Line())
 	for _, m := range set.Members {
-		line := fmt.Sprintf("%s %s: template %s, ready %s, %s", name, m.Pod, m.Revision, m.Ready, m.Role)
+		line := fmt.Sprintf("%s %s: template %s, ready %s, %s", name, m.Pod, m.Revision, m.Ready, m.shownRole())
 		addIfNew(name+" "+m.Pod, line, line)
 	}
 	if p.Structured() {
