@@ -201,3 +201,33 @@ func TestPlanNamesTheFaultOfAConfigMapInTheFiles(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, text)
 	}
 }
+
+// Faulty StatefulSets are reported together. A ConfigMap fails when it is asked for, so the first one decides.
+func TestTheExitCodeOfAPlanWithMalformedAndAmbiguousObjects(t *testing.T) {
+	const malformedSet = `{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "etcd-b"}, "spec": {"replicas": "three"}}`
+	ambiguousSet := asManifest() + asManifest(withArguments("--log-level=debug"))
+	usesBoth := asManifest(withEtcd(func(c *corev1.Container) {
+		for _, name := range []string{"a", "b"} {
+			c.EnvFrom = append(c.EnvFrom, corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}}})
+		}
+	}))
+	withData := func(name, data string) string {
+		return `{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "` + name + `"}, "data": ` + data + "}\n---\n"
+	}
+	const malformed, ambiguous = `{"X": 1}`, `{"X": "1", "X": "2"}`
+	for name, test := range map[string]struct {
+		files          string
+		code, problems int
+	}{
+		"an ambiguous StatefulSet":      {ambiguousSet, plugin.ExitStop, 1},
+		"and a malformed one":           {ambiguousSet + malformedSet, plugin.ExitError, 2},
+		"the malformed ConfigMap first": {usesBoth + withData("a", malformed) + withData("b", ambiguous), plugin.ExitError, 1},
+		"the ambiguous ConfigMap first": {usesBoth + withData("a", ambiguous) + withData("b", malformed), plugin.ExitStop, 1},
+	} {
+		cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
+		cluster.in.WriteString(test.files)
+		if code, text := cluster.run(t, "plan", "-f", "-"); code != test.code || strings.Count(text, "-f: ") != test.problems {
+			t.Errorf("%s: exit code %d: %s", name, code, text)
+		}
+	}
+}
