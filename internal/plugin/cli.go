@@ -115,6 +115,11 @@ func OneName(command *cobra.Command, args []string) error {
 	return fmt.Errorf("%s needs the name of one StatefulSet, but got %d arguments: use %s", command.CommandPath(), len(args), command.UseLine())
 }
 
+// NameFirst is OneName for commands that take pods after the name.
+func NameFirst(command *cobra.Command, args []string) error {
+	return OneName(command, args[:min(1, len(args))])
+}
+
 // OptionalName is OneName for commands that only read. An empty name is still an error, because a variable may be unset.
 func OptionalName(command *cobra.Command, args []string) error {
 	if len(args) == 0 {

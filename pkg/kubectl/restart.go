@@ -33,7 +33,7 @@ You need RBAC permission to create pods/eviction.
 
 Exit codes: 0 restarted, 1 error.`,
 		Example: "  kubectl etcdroll restart etcd etcd-2 -n prod",
-		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		Args:    plugin.NameFirst, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			return restart(command.Context(), c, args[0], args[1:])
 		},

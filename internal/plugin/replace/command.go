@@ -46,7 +46,7 @@ interrupted, run it again.
 
 Exit codes: 0 replaced, or a dry run has passed; 1 error; 2 refused, and the error says why.`,
 		Example:           "  kubectl etcdroll replace-member etcd etcd-1 -n prod",
-		Args:              cobra.MatchAll(cobra.ExactArgs(2), func(command *cobra.Command, args []string) error { return plugin.OneName(command, args[:1]) }),
+		Args:              cobra.MatchAll(cobra.ExactArgs(2), plugin.NameFirst),
 		ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE:              func(command *cobra.Command, args []string) error { return o.run(command.Context(), args[0], args[1]) },
 	}

@@ -1,0 +1,20 @@
+package kubectl
+
+import (
+	"testing"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+)
+
+// An unset variable must not choose the only StatefulSet of the namespace.
+func TestNoCommandChangesAStatefulSetForAnEmptyName(t *testing.T) {
+	for _, args := range [][]string{
+		{"adopt", ""}, {"approve", ""}, {"disarm", ""}, {"pause", ""}, {"replace-member", "", "etcd-1"},
+		{"restart", ""}, {"restart", "", "etcd-1"}, {"resume", ""},
+	} {
+		c := clusterWithEtcdroll(newStatefulSet(markConverged))
+		if code, text := c.run(t, args...); code != plugin.ExitError || len(c.client.Actions()) > 0 {
+			t.Errorf("%q: exit code %d after %d requests: %s", args, code, len(c.client.Actions()), text)
+		}
+	}
+}
