@@ -93,9 +93,12 @@ func (l *checkedLock) Get(ctx context.Context) (*resourcelock.LeaderElectionReco
 // Create creates the lease with an owner, so that Kubernetes deletes both together. The elector alone would set no owner.
 func (l *checkedLock) Create(ctx context.Context, record resourcelock.LeaderElectionRecord) error {
 	lease := &coordinationv1.Lease{ObjectMeta: l.LeaseMeta, Spec: resourcelock.LeaderElectionRecordToLeaseSpec(&record)}
-	_, err := l.Client.Leases(lease.Namespace).Create(ctx, lease, metav1.CreateOptions{})
-	if err == nil {
-		_, _, err = l.LeaseLock.Get(ctx) // the elector can only update a lease that it has read
+	if _, err := l.Client.Leases(lease.Namespace).Create(ctx, lease, metav1.CreateOptions{}); err != nil {
+		return l.afterWrite(err)
+	}
+	read, _, err := l.LeaseLock.Get(ctx) // the elector can only update a lease that it has read
+	if err == nil && read.HolderIdentity != record.HolderIdentity {
+		err = ErrLeaseLost // the next renewal would overwrite the other holder
 	}
 	return l.afterWrite(err)
 }

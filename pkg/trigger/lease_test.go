@@ -6,7 +6,12 @@ import (
 	"testing"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes/typed/coordination/v1/fake"
+	clienttesting "k8s.io/client-go/testing"
+	"k8s.io/client-go/tools/leaderelection/resourcelock"
 )
 
 // newLease returns the lease for one replica. Its times are short.
@@ -62,15 +67,16 @@ func TestOneReplicaLeadsAndTheOtherTakesOver(t *testing.T) {
 // Case CG-09 in test/cases.
 func TestLeadEndsWhenTheLeaseIsLost(t *testing.T) {
 	api := newAPIServer(t)
-	workEnded := make(chan struct{})
+	workBegan, workEnded := make(chan struct{}), make(chan struct{})
 	ended := make(chan error, 1)
 	go func() {
 		ended <- newLease(t, api, "one").Lead(t.Context(), func(ctx context.Context) {
+			close(workBegan)
 			<-ctx.Done()
 			close(workEnded)
 		})
 	}()
-	eventually(t, "a replica holds the lease", api.hasLease)
+	<-workBegan
 	api.mu.Lock()
 	taken := api.lease.DeepCopy()
 	taken.Spec.HolderIdentity, taken.Spec.RenewTime = new("two"), new(metav1.NowMicro())
@@ -81,4 +87,15 @@ func TestLeadEndsWhenTheLeaseIsLost(t *testing.T) {
 		t.Errorf("Lead returned %v", err)
 	}
 	<-workEnded
+}
+
+func TestALeaseThatIsTakenRightAfterItsCreationIsNotHeld(t *testing.T) {
+	api := &fake.FakeCoordinationV1{Fake: &clienttesting.Fake{}}
+	api.AddReactor("get", "leases", func(clienttesting.Action) (bool, runtime.Object, error) {
+		return true, &coordinationv1.Lease{Spec: coordinationv1.LeaseSpec{HolderIdentity: new("two")}}, nil
+	})
+	lock := &checkedLock{LeaseLock: resourcelock.LeaseLock{Client: api}}
+	if err := lock.Create(t.Context(), resourcelock.LeaderElectionRecord{HolderIdentity: "one"}); !errors.Is(err, ErrLeaseLost) || lock.held {
+		t.Errorf("error %v, held %v", err, lock.held)
+	}
 }
