@@ -23,6 +23,14 @@ func exitStatusOf(condition bool) exitStatus {
 // not is the opposite of an exit status. If the status is uncertain, its opposite is too.
 func not(a exitStatus) exitStatus { return -a }
 
+// negated is the opposite of the last condition, and also of what the author meant.
+func (sim *simulation) negated(a exitStatus) exitStatus {
+	if a == uncertain {
+		sim.intendedResult = not(sim.intendedResult)
+	}
+	return not(a)
+}
+
 // or succeeds if one of two conditions is true.
 func or(a, b exitStatus) exitStatus { return max(a, b) }
 
@@ -41,7 +49,7 @@ func (sim *simulation) doubleBracket(s *shell, x syntax.TestExpr) exitStatus {
 		return sim.unary(s, "-n", sim.word(s, x))
 	case *syntax.UnaryTest:
 		if x.Op == syntax.TsNot {
-			return not(sim.doubleBracket(s, x.X))
+			return sim.negated(sim.doubleBracket(s, x.X))
 		}
 		if w, ok := x.X.(*syntax.Word); ok {
 			return sim.unary(s, x.Op.String(), sim.word(s, w))
@@ -89,7 +97,7 @@ func (sim *simulation) singleBracket(s *shell, words []string) exitStatus {
 	case len(words) == 3 && words[0] != "!":
 		return sim.compare(words[0], words[1], words[2])
 	case words[0] == "!":
-		return not(sim.singleBracket(s, words[1:]))
+		return sim.negated(sim.singleBracket(s, words[1:]))
 	case len(words) == 2:
 		return sim.unary(s, words[0], words[1])
 	}
@@ -167,9 +175,7 @@ func (sim *simulation) compare(a, operator, b string) exitStatus {
 		}
 		return exitStatusOf(x == y)
 	case "-ne":
-		equal := sim.compare(a, "-eq", b)
-		sim.intendedResult = not(sim.intendedResult)
-		return not(equal)
+		return sim.negated(sim.compare(a, "-eq", b))
 	}
 	orders := map[string]bool{"-gt": x > y, "-ge": x >= y, "-lt": x < y, "-le": x <= y}
 	if holds, known := orders[operator]; known && numbers {

@@ -110,6 +110,8 @@ sh /run.sh`, "--name=etcd-1"},
 func TestTheEtcdCommandForTheNormalCaseCounts(t *testing.T) {
 	for name, c := range map[string]struct{ script, want string }{
 		"a variable decides":         {`if [ "$TLS" = "true" ]; then exec etcd --name=tls; else exec etcd --name=plain; fi`, "--name=tls"},
+		"! before [ with -eq":        {`if ! [ $TLS -eq true ]; then exec etcd --name=plain; else exec etcd --name=tls; fi`, "--name=tls"},
+		"! in [ before -eq":          {`if [ ! $TLS -eq true ]; then exec etcd --name=plain; else exec etcd --name=tls; fi`, "--name=tls"},
 		"texts compared as numbers":  {`if [ $TLS -eq "true" ]; then exec etcd --name=tls; else exec etcd --name=plain; fi`, "--name=tls"}, // most shells report an error for -eq, but the author meant =
 		"a variable that is not set": {`if [[ -n "$PROXY" ]]; then exec etcd --name=proxy; fi; exec etcd --name=x`, "--name=x"},
 		"a case for additional pods": {`if [ "${HOSTNAME##*-}" -ge ${SIZE} ]; then exec etcd --name=joins; fi; exec etcd --name=x`, "--name=x"},

@@ -305,7 +305,7 @@ func (sim *simulation) statement(s *shell, statement *syntax.Stmt) exitStatus {
 		s.output, s.keepsOutput = outputBefore, keptBefore
 	}
 	if statement.Negated {
-		return not(result)
+		return sim.negated(result)
 	}
 	return result
 }
