@@ -2,7 +2,6 @@ package rehearsal
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	scheduling "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"k8s.io/utils/ptr"
@@ -134,15 +134,14 @@ func (b *builder) selectOthers(s *metav1.LabelSelector, matchKeys, mismatchKeys 
 		return
 	}
 	name := b.member.Pod.Meta.Name
-	labels := map[string]string{
+	own := labels.Merge(b.Set.Spec.Template.Labels, labels.Set{
 		appsv1.StatefulSetPodNameLabel:        name,
 		appsv1.PodIndexLabel:                  name[strings.LastIndexByte(name, '-')+1:],
 		appsv1.ControllerRevisionHashLabelKey: b.Set.Status.UpdateRevision,
-	}
-	maps.Copy(labels, b.Set.Spec.Template.Labels)
+	})
 	add := func(operator metav1.LabelSelectorOperator, keys ...string) {
 		for _, key := range keys {
-			if value, has := labels[key]; has {
+			if value, has := own[key]; has {
 				s.MatchExpressions = append(s.MatchExpressions,
 					metav1.LabelSelectorRequirement{Key: key, Operator: operator, Values: []string{value}})
 			}
