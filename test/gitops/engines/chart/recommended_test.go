@@ -56,8 +56,9 @@ func TestTheHookPolicyBindsOnlyTheNamespacesOfTheRelease(t *testing.T) {
 
 func TestTheNotesSayWhatIsOff(t *testing.T) {
 	for values, want := range map[string]string{
-		`{jobs: true, evictions: true}`:    "These protections are off: repairPods, lockPolicy, functionChanges.",
-		`{recommended: true, jobs: false}`: "Despite recommended=true, these values are false: jobs.",
+		`{jobs: true, evictions: true}`:         "These protections are off: repairPods, lockPolicy, functionChanges.",
+		`{recommended: true, deletePods: true}`: "no policy limits which pods",
+		`{recommended: true, jobs: false}`:      "Despite recommended=true, these values are false: jobs.",
 	} {
 		if _, notes, err := render(load(t, chartDir), values); err != nil || !strings.Contains(notes, want) {
 			t.Errorf("%s: %v\n%s", values, err, notes)
