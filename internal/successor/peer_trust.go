@@ -73,7 +73,7 @@ func (h handshake) verify(judge, owner peerTLS, shown file, usage x509.ExtKeyUsa
 	refuse := func(code guard.Code, why string) {
 		h.conflict(code, "", "%s would refuse the peer certificate of %s, because %s", judge.pod, owner.pod, why)
 	}
-	chain := shown.certificates()
+	chain := h.certificatesIn(shown)
 	switch {
 	case owner.auto && (judge.exact || judge.ca.source != ""):
 		refuse(guard.CodePeerNotTrusted, "--peer-auto-tls signs it itself")
@@ -125,17 +125,14 @@ func (h handshake) whyInvalid(leaf *x509.Certificate, usage x509.ExtKeyUsage, ho
 }
 
 func (h handshake) whyUntrusted(judge, owner peerTLS, chain []*x509.Certificate) string {
-	trusted, asLoaded := judge.ca.certificates(), ""
+	trusted, asLoaded := h.certificatesIn(judge.ca), ""
 	if judge.startedWithCAs != "" && judge.startedWithCAs != fingerprints(trusted) {
-		trusted = slices.DeleteFunc(append(trusted, owner.ca.certificates()...), func(ca *x509.Certificate) bool {
+		trusted = slices.DeleteFunc(slices.Concat(trusted, h.certificatesIn(owner.ca)), func(ca *x509.Certificate) bool {
 			return !strings.Contains(judge.startedWithCAs, fingerprint(ca))
 		})
 		asLoaded = ", as etcd has loaded it at its start,"
 	}
-	options := x509.VerifyOptions{
-		Roots: pool(trusted), Intermediates: pool(chain[1:]), CurrentTime: h.Now.Add(time.Second), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
-	}
-	_, err := chain[0].Verify(options)
+	err := h.verifyChain(chain, trusted)
 	isAllowedHost := func(host string) bool { return chain[0].VerifyHostname(host) == nil }
 	var invalid x509.CertificateInvalidError
 	switch {
@@ -151,12 +148,4 @@ func (h handshake) whyUntrusted(judge, owner peerTLS, chain []*x509.Certificate)
 		return "it has no name of --peer-cert-allowed-hostname"
 	}
 	return ""
-}
-
-func pool(certificates []*x509.Certificate) *x509.CertPool {
-	p := x509.NewCertPool()
-	for _, c := range certificates {
-		p.AddCert(c)
-	}
-	return p
 }

@@ -5,6 +5,8 @@ package successor
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"crypto/x509"
 	"fmt"
 	"slices"
 
@@ -44,17 +46,13 @@ type Cluster struct {
 	// a manifest is judged before it is applied.
 	Present, Future Objects
 
-	members map[int]podspec.Member // the running ones that have been read
+	members  map[int]podspec.Member // the running ones that have been read
+	parsed   map[[sha256.Size]byte][]*x509.Certificate
+	verified map[string]error
 }
 
 func (c *Cluster) running(index int) podspec.Member {
-	if _, isRead := c.members[index]; !isRead {
-		if c.members == nil {
-			c.members = map[int]podspec.Member{}
-		}
-		c.members[index] = podspec.MemberOf(c.Running[index], index, c.Present.ConfigMaps)
-	}
-	return c.members[index]
+	return once(&c.members, index, func() podspec.Member { return podspec.MemberOf(c.Running[index], index, c.Present.ConfigMaps) })
 }
 
 // Compare judges the pod that Kubernetes would create at this index from the template of next, which has this revision.

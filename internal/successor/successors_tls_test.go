@@ -77,6 +77,11 @@ func TestTheNewPodAndTheOthersMustAcceptEachOther(t *testing.T) {
 	onlyThePair := mounted("/tls", corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{
 		SecretName: "old", Items: []corev1.KeyToPath{{Key: "tls.crt", Path: "tls.crt"}, {Key: "tls.key", Path: "tls.key"}},
 	}})
+	before := peerCA{new(*a.cert), a.key} // a is its renewal, with the same key
+	expired(before.cert)
+	before.cert.Raw, _ = x509.CreateCertificate(rand.Reader, before.cert, before.cert, &a.key.PublicKey, a.key)
+	outdated := good.DeepCopy()
+	outdated.Data["ca.crt"] = a.secret(nil, before).Data["ca.crt"]
 	const invalid, untrusted = "PeerCertificateInvalid", "PeerNotTrusted"
 	for name, test := range map[string]struct {
 		old, next *corev1.Secret
@@ -100,6 +105,7 @@ func TestTheNewPodAndTheOthersMustAcceptEachOther(t *testing.T) {
 		"the volume leaves out the CA": {old: good, after: onlyThePair, want: invalid},
 		"the others distrust it":       {old: good, next: b.secret(nil, a, b), want: untrusted},
 		"it distrusts the others":      {old: a.secret(nil, a, b), next: b.secret(nil, b), want: untrusted},
+		"an expired copy of the CA":    {old: good, next: outdated, want: untrusted},
 		"another allowed name":         {old: good, after: flags("--peer-cert-allowed-cn=x"), want: untrusted},
 		"another allowed host":         {old: good, after: flags("--peer-cert-allowed-hostname=x"), want: untrusted},
 		"a certificate of its own":     {old: good, after: flags("--peer-cert-file=", "--peer-key-file=", "--peer-auto-tls"), want: untrusted},
