@@ -51,6 +51,9 @@ func (s *connectionState) dialer(e etcd.Endpoint) func(context.Context, string) 
 	}
 }
 
+// bufferSize fits the largest usual message, the list of members. gRPC's default is 32 KiB.
+const bufferSize = 2 << 10
+
 // dialOptions returns the gRPC options for a connection whose failures are recorded.
 func (s *connectionState) dialOptions(e etcd.Endpoint) []grpc.DialOption {
 	creds := insecure.NewCredentials()
@@ -63,6 +66,8 @@ func (s *connectionState) dialOptions(e etcd.Endpoint) []grpc.DialOption {
 		grpc.WithAuthority(authorityOf(e)),
 		grpc.WithDisableServiceConfig(), // a service config could make gRPC repeat a call, and so move the leader twice
 		grpc.WithDisableRetry(),
+		grpc.WithReadBufferSize(bufferSize),
+		grpc.WithWriteBufferSize(bufferSize),
 	}
 }
 

@@ -39,7 +39,7 @@ const (
 
 	// gcPercent is the value of GOGC. A low value saves memory and costs CPU time. The
 	// function needs little CPU time.
-	gcPercent = 50
+	gcPercent = 30
 
 	// The exit codes.
 	exitFailed        = 1
