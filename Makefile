@@ -223,15 +223,15 @@ IMAGES := trigger roll-fn kubectl-etcdroll
 REGISTRY ?= $(shell sed -n 's,.*newName: \(.*\)/roll-fn,\1,p' config/images/kustomization.yaml)
 PLATFORMS ?= linux/amd64 linux/arm64
 DIST ?= $(CURDIR)/dist
-# The function mostly waits for answers, and most of its memory is its own file, which this makes a tenth smaller.
-NO_INLINING := all=-l
+# The function mostly waits for answers, and most of its memory is its own file. No inlining and less padding save a tenth.
+SMALL := -gcflags=all=-l -ldflags '$(LDFLAGS) -funcalign=16'
 
 .PHONY: image
 image: ## Images as OCI layouts in dist/, with lists of their modules. Needs no registry and no base image
 	@mkdir -p $(DIST)
-	for name in $(IMAGES); do args=() gcflags=; [[ $$name != roll-fn ]] || gcflags=$(NO_INLINING); for platform in $(PLATFORMS); do \
+	for name in $(IMAGES); do args=() flags=(-ldflags '$(LDFLAGS)'); [[ $$name != roll-fn ]] || flags=($(SMALL)); for platform in $(PLATFORMS); do \
 	    file=$(DIST)/$$name-$${platform/\//-}; \
-	    CGO_ENABLED=0 GOOS=$${platform%/*} GOARCH=$${platform#*/} go build -trimpath -buildvcs=false -tags $(TAGS) -gcflags="$$gcflags" -ldflags '$(LDFLAGS)' -o $$file $$(ls -d ./{cmd,test}/$$name 2>/dev/null); \
+	    CGO_ENABLED=0 GOOS=$${platform%/*} GOARCH=$${platform#*/} go build -trimpath -buildvcs=false -tags $(TAGS) "$${flags[@]}" -o $$file $$(ls -d ./{cmd,test}/$$name 2>/dev/null); \
 	    args+=("$$platform=$$file"); done; \
 	  go run -C tools/release . sbom $$name $(VERSION) $$file > $(DIST)/$$name.cdx.json; \
 	  go run -C tools/release . image --registry $(REGISTRY) --name $$name --version $(VERSION) --commit $(COMMIT) \
