@@ -121,3 +121,14 @@ func TestRulesAboutPodsCountOnlyTheOtherMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestALabelThatKubernetesSetsWinsOverTheTemplate(t *testing.T) {
+	f := factsOf(t, oneMemberPerNode)
+	f.Set.Spec.Template.Labels[appsv1.StatefulSetPodNameLabel] = "copied-0"
+	f.Set.Spec.Template.Spec.NodeSelector = map[string]string{"pool": "green"}
+	spec, _ := JobSpec(f)
+	selector := spec.Template.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].LabelSelector
+	if got := metav1.FormatLabelSelector(selector); got != "app in (etcd),"+appsv1.StatefulSetPodNameLabel+" notin (etcd-1)" {
+		t.Error(got)
+	}
+}
