@@ -62,7 +62,7 @@ func install(t *testing.T, c chart) *testbed {
 		must(t, err)
 	}
 	s.setAccess(v)
-	s.observer, err = observer.StartWith(context.Background(), shared.Client, c.Name, "etcd", s.members)
+	s.observer, err = observer.StartCheapWith(context.Background(), shared.Client, c.Name, "etcd", s.members)
 	must(t, err)
 	t.Cleanup(s.observer.Stop)
 	s.waitUntil("the members have not started", observer.View.AllUp)

@@ -50,7 +50,12 @@ func StartWith(ctx context.Context, client kubernetes.Interface, namespace, name
 // StartCheap is Start for measurements, which must not slow down the members. Its reports count every election, but
 // their other findings about members can miss a short moment.
 func StartCheap(ctx context.Context, client kubernetes.Interface, namespace, name string) (*Observer, error) {
-	return start(ctx, client, namespace, name, access.Access{}, pollSeldom)
+	return StartCheapWith(ctx, client, namespace, name, access.Access{})
+}
+
+// StartCheapWith is StartCheap for members with TLS or a password.
+func StartCheapWith(ctx context.Context, client kubernetes.Interface, namespace, name string, members access.Access) (*Observer, error) {
+	return start(ctx, client, namespace, name, members, pollSeldom)
 }
 
 func start(ctx context.Context, client kubernetes.Interface, namespace, name string, members access.Access, pollEvery time.Duration) (*Observer, error) {
