@@ -55,8 +55,8 @@ func TestTheTableInventsNoFigure(t *testing.T) {
 	all[2].Machine, all[3].Machine = "new", "new"
 	all[2].PeerDown, all[3].PeerDown = new(90.0), new(9.0)
 	checkContains(t, table(all), "| - | 80 | - | - |\n", "| 100.0 | 170 | - | - |\n", "| 12.0 | 180 | - | - |\n", "down 0.12 times as long",
-		"No run is saved for: "+string(lateNode), "Machine: old.", "9.0 s against 90.0 s, or 0.10 times",
-		`In runs of "the pull takes 30 s", each client wrote up to 0 keys per second. Machine: new.`)
+		"No run is saved for: "+string(lateNode), "| healthy cluster | 0 | old |", "9.0 s against 90.0 s, or 0.10 times",
+		"| the pull takes 30 s | 0 | new |")
 }
 
 func TestAContinuedBenchmarkRepeatsBothRunsOfASlowDay(t *testing.T) {

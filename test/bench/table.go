@@ -14,8 +14,8 @@ var columns = []struct {
 	name, format string
 	value        func(run) float64
 }{
-	{"longest pause in writes, seconds", "%.1f", pause},
-	{"failed writes", "%.0f", func(r run) float64 { return float64(r.FailedWrites) }},
+	{"longest pause in concurrent writes, seconds", "%.1f", pause},
+	{"failed concurrent writes", "%.0f", func(r run) float64 { return float64(r.FailedWrites) }},
 	{"unplanned elections", "%.0f", func(r run) float64 { return float64(r.Elections) }},
 	{"lost watch events", "%.0f", func(r run) float64 { return float64(r.LostWatchEvents) }},
 	{"lost leases", "%.0f", func(r run) float64 { return float64(r.LostLeases) }},
@@ -32,7 +32,7 @@ func table(all runs) string {
 	for _, c := range columns {
 		b.WriteString(" " + c.name + " |")
 	}
-	b.WriteString(" seconds with a member down | duration, seconds | slowest write, seconds | with the recipe |\n" + strings.Repeat("|---", 7+len(columns)) + "|\n")
+	b.WriteString(" seconds with a member down | duration, seconds | slowest serial write, seconds | with the recipe |\n" + strings.Repeat("|---", 7+len(columns)) + "|\n")
 	for _, row := range rows {
 		of := all.of(row)
 		fmt.Fprintf(&b, "| %s | %d |", row, len(of))
@@ -73,29 +73,22 @@ func table(all runs) string {
 	return b.String() + conditions(all)
 }
 
-// conditions names the load and the machine. A benchmark can be continued on another machine: then it also names
-// the scenarios that differ from the first run.
+// conditions names the load and the machine of each scenario, because a benchmark can be continued on another machine.
 func conditions(all runs) string {
-	of := func(r run) string {
-		return fmt.Sprintf("client wrote up to %d keys per second. Machine: %s.\n", r.WritesPerSecond, r.Machine)
-	}
-	var others []string
-	where := map[string][]string{}
+	var order []string
+	days := map[string][]string{}
 	for _, s := range scenarios {
 		for _, r := range all.of(s.rows()...) {
-			text, name := of(r), `"`+string(s.day)+`"`
-			if text == of(all[0]) || slices.Contains(where[text], name) {
-				continue
+			cells := fmt.Sprintf("%d | %s", r.WritesPerSecond, r.Machine)
+			if days[cells] == nil {
+				order = append(order, cells)
 			}
-			if where[text] == nil {
-				others = append(others, text)
-			}
-			where[text] = append(where[text], name)
+			days[cells] = append(days[cells], string(s.day))
 		}
 	}
-	text := "\nEach " + of(all[0])
-	for _, other := range others {
-		text += fmt.Sprintf("\nIn runs of %s, each %s", strings.Join(where[other], ", "), other)
+	text := "\n| runs | most writes per second and client | machine |\n|---|---|---|\n"
+	for _, cells := range order {
+		text += fmt.Sprintf("| %s | %s |\n", strings.Join(slices.Compact(days[cells]), "; "), cells)
 	}
 	return text
 }
