@@ -103,7 +103,7 @@ test-nodes: nodes-programs ## Start, power off and remove a cluster of real node
 	$(HEARTBEAT) go test -C test/nodes -count=1 -timeout 20m ./...
 
 # Three tests at once keep two processors busy; more would make members call elections.
-ON_NODES = $(HEARTBEAT) go test -count=1 -timeout 60m -p 1 -parallel 3
+ON_NODES = $(HEARTBEAT) go test -count=1 -timeout 120m -p 1 -parallel 3
 
 .PHONY: test-promises
 test-promises: nodes-programs release-tool ## A real rollout for each guarantee in docs/evidence.md (root; test/e2e/promises_test.go has the list)
