@@ -96,8 +96,23 @@ func (v *view) beingReplaced(step Step) Decision {
 	return v.waitForPod(step, soon)
 }
 
-// late says that the step has taken so long that its new pod should be Ready by now.
-func (v *view) late(step Step) bool { return v.since(step.Started) >= v.o.Limits.ReadyTimeout }
+// late says that the step has taken so long that its new pod should be Ready by now. Once the old pod is gone, a
+// template that came during the step gets the whole time again, or it would halt for the delay of its predecessor.
+func (v *view) late(step Step) bool {
+	elapsed := v.since(step.Started)
+	if step.replaces() && step.Target != v.target() && !step.isOldPod(v.o.Pod(step.Index)) {
+		elapsed = min(elapsed, v.since(v.rec.Started))
+	}
+	return elapsed >= v.o.Limits.ReadyTimeout
+}
+
+// waitUntilLate writes the record of a new rollout first, because late counts from its beginning.
+func (v *view) waitUntilLate(r Reason, index int, after time.Duration, message string) Decision {
+	if v.rec.Target != v.o.Record.Target {
+		return v.waitVisibly(r, index, after, message)
+	}
+	return v.wait(r, index, after, message)
+}
 
 // waitForPod waits for a missing or terminating pod, and halts after the deadline.
 func (v *view) waitForPod(step Step, checkAgainAfter time.Duration) Decision {
@@ -110,7 +125,7 @@ func (v *view) waitForPod(step Step, checkAgainAfter time.Duration) Decision {
 	case !pod.Exists && v.heldBackByAlarm(step.Index):
 		return v.lock(ReasonRelocked, step.Index, name+" is not created while etcd is out of space, so the StatefulSet is locked")
 	case !v.late(step):
-		return v.wait(ReasonPodMissing, step.Index, checkAgainAfter, name+" is being replaced")
+		return v.waitUntilLate(ReasonPodMissing, step.Index, checkAgainAfter, name+" is being replaced")
 	case pod.Exists:
 		d := v.halt(ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q after %s (finalizers that hold it: %s)",
 			name, pod.Node, v.o.Limits.ReadyTimeout, cmp.Or(pod.HeldBy, "none")))

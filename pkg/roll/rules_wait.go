@@ -135,7 +135,7 @@ func replacedPod(v *view) (Decision, bool) {
 func (v *view) notReady(step Step, pod guard.Pod) Decision {
 	name := v.o.Set.PodName(step.Index)
 	if !v.late(step) {
-		return v.wait(ReasonNotReady, step.Index, inASecond, name+" is starting: "+cmp.Or(pod.Detail, "not Ready yet"))
+		return v.waitUntilLate(ReasonNotReady, step.Index, inASecond, name+" is starting: "+cmp.Or(pod.Detail, "not Ready yet"))
 	}
 	reason := ReasonNotReady
 	switch pod.Trouble {
