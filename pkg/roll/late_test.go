@@ -21,3 +21,33 @@ func TestATemplateThatComesDuringAStepGetsTheWholeReadyTimeout(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyALimitedNumberOfTemplatesPutOffTheDeadline(t *testing.T) {
+	o := with(afterStep(outdated(3)), missing(2), func(o *Observed) { o.WhyNotCreated = "a quota" })
+	templates := []string{o.Set.UpdateRevision, "etcd-c"} // every second one is that of the step again
+	for n := 1; n < o.Limits.RevisionsPerHour; n++ {
+		o = with(o, later(o.Limits.ReadyTimeout*3/4), newTemplate(templates[n%2]))
+		d := Next(o)
+		if d.Outcome != Waiting || d.Write == nil {
+			t.Fatalf("change %d: %s", n, d)
+		}
+		o.Record, o.Status = d.Write.Record, d.Write.Status
+	}
+	if d := Next(with(o, newTemplate("etcd-d"))); d.Outcome != Halted || !d.Write.SetPartition {
+		t.Errorf("one change more must halt and lock: %s", d)
+	}
+}
+
+func TestANewTemplateGivesThePodOfAnEarlierOneNoMoreTime(t *testing.T) {
+	started := afterStep(outdated(3))
+	for name, o := range map[string]Observed{
+		"the old pod, which does not stop":  with(started, terminating(2)),
+		"the new pod, which does not start": with(started, updated(2), down(2)),
+	} {
+		o = with(o, later(o.Limits.ReadyTimeout/2), newTemplate("etcd-c"))
+		step := *o.Record.Step
+		if got := o.Record.updated(o).ReadyDeadline(step, o.Snapshot).Sub(step.Started); got != o.Limits.ReadyTimeout {
+			t.Errorf("%s gets %s", name, got)
+		}
+	}
+}

@@ -193,7 +193,7 @@ func (r *Record) endReplacement(o Observed) {
 		return
 	case step.isOldPod(pod):
 	case o.Set.Outdated(pod): // the StatefulSet was locked too early, or the template changed
-		mayStillStart := !pod.Ready && o.state(step.Index) == podWaiting && elapsed < o.Limits.ReadyTimeout
+		mayStillStart := !pod.Ready && o.state(step.Index) == podWaiting && o.Now.Before(r.ReadyDeadline(*step, o.Snapshot))
 		if mayStillStart {
 			return
 		}

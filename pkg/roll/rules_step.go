@@ -10,10 +10,14 @@ import (
 // changingTemplate halts when the template changes faster than it can be rolled out. Probably two tools overwrite
 // each other's template, and each change would cost another restart of a member.
 func changingTemplate(v *view) (Decision, bool) {
-	if n := len(v.rec.RecentRevisions); n > v.o.Limits.RevisionsPerHour {
-		return v.halt(ReasonRevisionFlapping, noPod, fmt.Sprintf("there were %d templates within an hour, and none was rolled out completely", n)), true
+	if v.rec.keepsChanging(v.o.Limits) {
+		return v.halt(ReasonRevisionFlapping, noPod, fmt.Sprintf("there were %d templates within an hour, and none was rolled out completely", len(v.rec.RecentRevisions))), true
 	}
 	return Decision{}, false
+}
+
+func (r Record) keepsChanging(l guard.Limits) bool {
+	return len(r.RecentRevisions) > l.RevisionsPerHour
 }
 
 // membersNotAsked asks for the state of all members. The next rules take a member down, so

@@ -42,7 +42,7 @@ func newStepStatus(observed roll.Observed) *stepStatus {
 	case roll.StepAwaitMissingPod:
 		step.Pod = "" // this step does not record the index of a pod
 		step.State = "waiting for a missing pod, because another tool has lowered the partition"
-		until = s.Started.Add(observed.Limits.ReadyTimeout)
+		until = observed.Record.ReadyDeadline(*s, observed.Snapshot)
 	default:
 		step.State, until = replacement(observed, *s)
 		if pod := observed.Pod(s.Index); !pod.Missing() && pod.UID != s.PodUID {
@@ -57,7 +57,7 @@ func newStepStatus(observed roll.Observed) *stepStatus {
 // may last.
 func replacement(observed roll.Observed, s roll.Step) (state string, until time.Time) {
 	pod, name := observed.Pod(s.Index), observed.Set.PodName(s.Index)
-	deadline := s.Started.Add(observed.Limits.ReadyTimeout)
+	deadline := observed.Record.ReadyDeadline(s, observed.Snapshot)
 	isOldPod := pod.UID == s.PodUID
 	switch {
 	case len(observed.Pods) == 0: // the command has not read the pods
