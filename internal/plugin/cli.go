@@ -109,10 +109,13 @@ func (c *CLI) PrintLines(lines []string) { c.Printf("%s", strings.Join(lines, "\
 
 // OneName requires exactly one argument, the name of a StatefulSet.
 func OneName(command *cobra.Command, args []string) error {
-	if len(args) == 1 && args[0] != "" {
-		return nil
+	switch {
+	case len(args) != 1:
+		return fmt.Errorf("%s needs the name of one StatefulSet, but got %d arguments: use %s", command.CommandPath(), len(args), command.UseLine())
+	case args[0] == "":
+		return fmt.Errorf("%s needs the name of one StatefulSet, but the name is empty: use %s", command.CommandPath(), command.UseLine())
 	}
-	return fmt.Errorf("%s needs the name of one StatefulSet, but got %d arguments: use %s", command.CommandPath(), len(args), command.UseLine())
+	return nil
 }
 
 // NameFirst is OneName for commands that take pods after the name.
