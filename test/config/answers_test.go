@@ -29,7 +29,7 @@ func TestDoctorAndAResumeSayWhatIsTrue(t *testing.T) {
 
 func checkDoctorTriesTheWebhook(u *user) {
 	u.Helper()
-	const versions = "kubectl -n etcd get statefulset/etcd pod/etcd-0 poddisruptionbudget/etcd -o jsonpath='{..resourceVersion}'"
+	const versions = "kubectl -n etcd get statefulset/etcd pod/etcd-0 poddisruptionbudget/etcd -o jsonpath='{.items[*].metadata.resourceVersion}'"
 	before := u.types(versions)
 	u.types("kubectl -n etcd create rolebinding owner --clusterrole=admin --user=owner")
 	eventually(u.T, "the owner of the namespace does not get an ok", func() bool {
