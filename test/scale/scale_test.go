@@ -8,6 +8,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -61,7 +62,8 @@ func TestTwoHundredSets(t *testing.T) {
 	s.trigger.RestartOnExit()
 	t.Cleanup(s.trigger.Stop)
 
-	s.waitUntil(30*time.Second, "too few rollouts have started", func() bool { return s.function.MaxRolling() == maxRolling })
+	s.waitUntil(30*time.Second, "too few rollouts have started", func() bool { return s.function.MaxRolling() >= maxRolling })
+	s.waitUntil(time.Minute, "the trigger keeps sending events about rollouts that stand still", s.waitingSetsAreQuiet)
 	s.must(s.function.Err())
 	s.checkEventsAfterOutage()
 
@@ -110,6 +112,17 @@ func (s *testbed) waitUntil(timeout time.Duration, failure string, condition fun
 	}
 }
 
+// waitingSetsAreQuiet says that the events of the last 5 seconds were only about running or blocked rollouts.
+func (s *testbed) waitingSetsAreQuiet() bool {
+	busy := s.function.Rolling()
+	for i := range setCount {
+		if firstCondition(i) == fleet.Blocked {
+			busy[fleet.Name(i)] = true
+		}
+	}
+	return !slices.ContainsFunc(s.function.Events(), func(e fakefunction.Event) bool { return !busy[e.Set] && time.Since(e.At) < 5*time.Second })
+}
+
 // checkEventsAfterOutage kills the API server, which restarts after a second, and counts the events of
 // each StatefulSet.
 func (s *testbed) checkEventsAfterOutage() {
@@ -130,6 +143,9 @@ func (s *testbed) checkEventsAfterOutage() {
 		allowed := 2
 		if rolling[name] {
 			allowed += int(time.Since(began) / fakefunction.PollInterval)
+		}
+		if firstCondition(i) == fleet.Blocked { // it is checked again after 1, 2, 4, 8 and 8 seconds
+			allowed += 5
 		}
 		if events[name] > allowed {
 			s.Errorf("%s: %d events during and after the outage, at most %d are allowed", name, events[name], allowed)

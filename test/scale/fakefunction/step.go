@@ -49,12 +49,16 @@ func (s *Function) step(ctx context.Context, request events.Request) (answer, er
 	switch {
 	case request.Kind == events.KindContinue && request.Seq != record.Seq: // another event has made this step already
 		return nothingToDo, nil
-	case set.Annotations[events.AnnotationHaltedRevision] != "", events.IsPaused(set.Annotations):
-		return nothingToDo, nil
+	case set.Annotations[events.AnnotationHaltedRevision] != "":
+		return s.standStill(ctx, set, record, request, roll.PhaseHalted, roll.ReasonNotReady)
+	case events.IsPaused(set.Annotations):
+		return s.standStill(ctx, set, record, request, roll.PhasePaused, roll.ReasonPaused)
 	case set.Annotations[events.AnnotationPhase] == string(roll.PhaseBlocked):
 		return tryAgain, nil
 	case set.Generation != set.Status.ObservedGeneration:
 		return poll(request, record, shortPollInterval), nil
+	case request.Hold.WaitsFor != "":
+		return s.standStill(ctx, set, record, request, roll.PhasePending, roll.ReasonWaitingForTurn)
 	}
 	pods, err := s.fleet.PodRevisions(ctx, set.Name)
 	if err != nil {
@@ -65,6 +69,20 @@ func (s *Function) step(ctx context.Context, request events.Request) (answer, er
 		return tryAgain, nil
 	}
 	return a, err
+}
+
+// standStill notes why the rollout waits, once. The trigger sends events until the StatefulSet shows its hold.
+func (s *Function) standStill(ctx context.Context, set *appsv1.StatefulSet, record roll.Record, request events.Request, phase roll.Phase, reason roll.Reason) (answer, error) {
+	next := fleet.NewRecord(set, record.Seq+1)
+	next.Hold = roll.Hold(request.Hold)
+	if next.Hold == record.Hold && set.Annotations[events.AnnotationReason] == string(reason) {
+		return nothingToDo, nil
+	}
+	_, err := s.write(ctx, set, next, fleet.Replicas, string(phase), map[string]any{events.AnnotationReason: reason})
+	if apierrors.IsConflict(err) {
+		return tryAgain, nil
+	}
+	return nothingToDo, err
 }
 
 // poll makes no step. Only a continue event is followed by another one, so that their number does

@@ -151,7 +151,8 @@ func (f *Fleet) annotate(ctx context.Context, set *appsv1.StatefulSet, condition
 	case Blocked:
 		annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
 	}
-	return f.patch(ctx, set.Name, map[string]any{"metadata": map[string]any{"annotations": annotations}}, events.FieldManager)
+	owners, _ := finalOwners(set)
+	return f.patch(ctx, set.Name, map[string]any{"metadata": map[string]any{"annotations": annotations, "managedFields": owners}}, events.FieldManager)
 }
 
 // NewRecord returns the record that the function writes during a rollout to the update revision.

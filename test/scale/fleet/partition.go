@@ -1,16 +1,12 @@
 package fleet
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"fmt"
-	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/ownership"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -23,34 +19,22 @@ func (f *Fleet) SetPartition(ctx context.Context, set *appsv1.StatefulSet, parti
 	}, events.FieldManager)
 }
 
-// OwnsPartition says whether etcdroll is a field manager of the partition.
-func OwnsPartition(set *appsv1.StatefulSet) bool { return managedPartition(set) >= 0 }
+// OwnsPartition says whether DisownPartition would change the field managers.
+func OwnsPartition(set *appsv1.StatefulSet) bool {
+	_, changed := finalOwners(set)
+	return changed
+}
 
-// managedPartition returns the index of the entry in managedFields, or -1.
-func managedPartition(set *appsv1.StatefulSet) int {
-	return slices.IndexFunc(set.ManagedFields, func(e metav1.ManagedFieldsEntry) bool {
-		return e.Manager == events.FieldManager && e.FieldsV1 != nil && bytes.Contains(e.FieldsV1.GetRawBytes(), []byte(`"f:partition":{}`))
-	})
+// finalOwners returns the managedFields that the function leaves after a rollout.
+func finalOwners(set *appsv1.StatefulSet) (_ []metav1.ManagedFieldsEntry, changed bool) {
+	return ownership.Anchored(set, events.FieldManager, ownership.Partition)
 }
 
 // DisownPartition ends that etcdroll is a field manager of the partition, as the function does
 // after a rollout.
 func (f *Fleet) DisownPartition(ctx context.Context, set *appsv1.StatefulSet) error {
-	entry := managedPartition(set)
-	fields := map[string]any{}
-	if err := json.Unmarshal(set.ManagedFields[entry].FieldsV1.GetRawBytes(), &fields); err != nil {
-		return fmt.Errorf("read managedFields: %w", err)
-	}
-	delete(fields, "f:spec") // etcdroll owns nothing else in the spec
-	body, err := json.Marshal([]map[string]any{
-		{"op": "replace", "path": "/metadata/resourceVersion", "value": set.ResourceVersion},
-		{"op": "replace", "path": fmt.Sprintf("/metadata/managedFields/%d/fieldsV1", entry), "value": fields},
-	})
-	if err != nil {
-		return err
-	}
-	if _, err := f.client.AppsV1().StatefulSets(f.Namespace).Patch(ctx, set.Name, types.JSONPatchType, body, metav1.PatchOptions{FieldManager: events.FieldManager}); err != nil {
-		return fmt.Errorf("disown the partition: %w", err)
-	}
-	return nil
+	owners, _ := finalOwners(set)
+	return f.patch(ctx, set.Name, map[string]any{
+		"metadata": map[string]any{"resourceVersion": set.ResourceVersion, "managedFields": owners},
+	}, events.FieldManager)
 }
