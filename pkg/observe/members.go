@@ -30,17 +30,25 @@ import (
 // PodDisruptionBudgets. For an eviction, it also reads which nodes are being drained, so that the
 // leadership does not move to a pod that is evicted next.
 func (o *Observer) readMembersAndBudgets(ctx context.Context, s *Observation) error {
+	// askMembers reads the whole observation, so the others store their results only after it.
+	budget, dns := s.Budget, s.DNS
+	var drained []int
 	var budgetErr error
 	var others sync.WaitGroup
-	others.Go(func() { s.Budget, budgetErr = o.budget(ctx, s) })
+	others.Go(func() { budget, budgetErr = o.budget(ctx, s) })
 	if o.Resolve != nil {
-		others.Go(func() { s.DNS = o.Resolve(ctx, s.PodObjects) })
+		others.Go(func() { dns = o.Resolve(ctx, s.PodObjects) })
 	}
 	if s.Intent.Kind == roll.Evict {
-		others.Go(func() { o.readNodes(ctx, s) })
+		pods := slices.Clone(s.Pods)
+		others.Go(func() { drained = o.onDrainedNodes(ctx, pods) })
 	}
 	membersErr := o.askMembers(ctx, s)
 	others.Wait()
+	s.Budget, s.DNS = budget, dns
+	for _, i := range drained {
+		s.Pods[i].NodeDrained = true
+	}
 	return safetext.JoinErrors(budgetErr, membersErr)
 }
 
@@ -48,17 +56,20 @@ func (o *Observer) readMembersAndBudgets(ctx context.Context, s *Observation) er
 // drain a node. Unlike kubectl drain, they do not cordon the node.
 var drainTaints = []string{"karpenter.sh/disrupted", "ToBeDeletedByClusterAutoscaler"}
 
-// readNodes finds out which nodes are being drained, or will be next. If etcdroll cannot read a node,
+// onDrainedNodes lists the pods whose nodes are being drained, or will be next. If etcdroll cannot read a node,
 // for example because it has no right to, the node counts as not drained. At worst, the leadership
 // then moves once more than necessary.
-func (o *Observer) readNodes(ctx context.Context, s *Observation) {
-	for i, pod := range s.Pods {
-		if pod.Node != "" {
-			node, err := o.API.Node(ctx, pod.Node)
-			s.Pods[i].NodeDrained = err == nil && (node.Spec.Unschedulable ||
-				slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return slices.Contains(drainTaints, t.Key) }))
+func (o *Observer) onDrainedNodes(ctx context.Context, pods []guard.Pod) (indexes []int) {
+	drains := func(t corev1.Taint) bool { return slices.Contains(drainTaints, t.Key) }
+	for i, pod := range pods {
+		if pod.Node == "" {
+			continue
+		}
+		if node, err := o.API.Node(ctx, pod.Node); err == nil && (node.Spec.Unschedulable || slices.ContainsFunc(node.Spec.Taints, drains)) {
+			indexes = append(indexes, i)
 		}
 	}
+	return indexes
 }
 
 // askMembers reads the credentials and asks all members for their state. If the settings or the credentials of a pod
