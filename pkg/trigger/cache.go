@@ -160,7 +160,7 @@ func podHandler(changed func(key string, byRollFn bool), standsStill func(key st
 		if deleted, isDeleted := object.(cache.DeletedFinalStateUnknown); isDeleted { // the informer has missed the deletion itself
 			object = deleted.Obj
 		}
-		pod, isPod := object.(*metav1.PartialObjectMetadata)
+		pod, isPod := object.(*cachedPod)
 		if !isPod {
 			return
 		}
@@ -176,11 +176,11 @@ func podHandler(changed func(key string, byRollFn bool), standsStill func(key st
 		},
 		DeleteFunc: report,
 		UpdateFunc: func(before, after any) {
-			old, current := before.(*metav1.PartialObjectMetadata), after.(*metav1.PartialObjectMetadata)
+			old, current := before.(*cachedPod), after.(*cachedPod)
 			owner := metav1.GetControllerOfNoCopy(current)
 			watched := owner != nil && old.ResourceVersion != current.ResourceVersion && standsStill(current.Namespace+"/"+owner.Name)
 			if watched || old.UID != current.UID || old.DeletionTimestamp.IsZero() != current.DeletionTimestamp.IsZero() ||
-				old.Labels[events.PodRevisionLabel] != current.Labels[events.PodRevisionLabel] {
+				old.revision != current.revision {
 				report(after)
 			}
 		},
@@ -221,6 +221,12 @@ func slimSet(object any) (any, error) {
 	return set, nil
 }
 
+// cachedPod has the pod's revision in place of its labels. A map, even with one entry, would be a third of its size.
+type cachedPod struct {
+	metav1.PartialObjectMetadata
+	revision string
+}
+
 // slimPod returns the metadata of a pod without the parts that the trigger does not need. Of a pod without a StatefulSet, it
 // keeps only the name.
 func slimPod(object any) (any, error) {
@@ -228,10 +234,11 @@ func slimPod(object any) (any, error) {
 	if !isPod {
 		return object, nil
 	}
-	slim := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: pod.Name, Namespace: pod.Namespace, ResourceVersion: pod.ResourceVersion}}
+	slim := &cachedPod{}
+	slim.Name, slim.Namespace, slim.ResourceVersion = pod.Name, pod.Namespace, pod.ResourceVersion
 	if owner := metav1.GetControllerOf(pod); owner != nil && owner.Kind == "StatefulSet" {
 		slim.UID, slim.DeletionTimestamp, slim.OwnerReferences = pod.UID, pod.DeletionTimestamp, []metav1.OwnerReference{*owner}
-		slim.Labels = keepKeys(pod.Labels, func(name string) bool { return name == events.PodRevisionLabel })
+		slim.revision = pod.Labels[events.PodRevisionLabel]
 	}
 	return slim, nil
 }
@@ -255,11 +262,13 @@ func (c *Cache) Observe(key string, now time.Time) (*appsv1.StatefulSet, roll.Ob
 		return nil, roll.Observed{}, false
 	}
 	return set, observe.Read(set, func(name string) *corev1.Pod {
-		pod, exists := find(c.pods, set.Namespace+"/"+name).(*metav1.PartialObjectMetadata)
+		cached, exists := find(c.pods, set.Namespace+"/"+name).(*cachedPod)
 		if !exists {
 			return nil
 		}
-		return &corev1.Pod{ObjectMeta: pod.ObjectMeta}
+		pod := &corev1.Pod{ObjectMeta: cached.ObjectMeta}
+		pod.Labels = map[string]string{events.PodRevisionLabel: cached.revision}
+		return pod
 	}, now), true
 }
 
