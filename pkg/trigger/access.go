@@ -84,3 +84,22 @@ func explainListError(err error, resource, namespace string) error {
 	}
 	return fmt.Errorf("list %s in %s: %w", resource, where, err)
 }
+
+// awaitLostPermission returns when a permission was removed, and names it. It returns nil when ctx ends.
+func (c *Cache) awaitLostPermission(ctx context.Context, scope Scope) error {
+	for {
+		select {
+		case <-c.permissionErrors:
+		case <-ctx.Done():
+			return nil
+		}
+		select {
+		case <-time.After(refusalGrace):
+		case <-ctx.Done():
+			return nil
+		}
+		if err := Preflight(ctx, c.metadata, scope, preflightTimeout); permissionError(err) != nil {
+			return err
+		}
+	}
+}

@@ -3,6 +3,7 @@ package trigger
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cloudevents/sdk-go/v2/event"
@@ -70,6 +71,7 @@ func TestMetricsShowWhatEachStatefulSetIsDoing(t *testing.T) {
 		})
 		sim.changeByUser("prod/strange", func(set *appsv1.StatefulSet) { setPhaseAndRecord(set, "not a phase\n", `{}`) })
 		time.Sleep(90 * time.Second)
+		synctest.Wait()
 		for _, c := range []struct {
 			name   string
 			labels []string

@@ -91,15 +91,11 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 	sets := len(t.states)
 	t.mu.Unlock()
 	log.Info("watching", "version", options.Version, "sets", sets, "sink", sender.URL(), "namespaces", options.Scope.Namespaces)
-	go func() { // end the process if a permission was removed
-		for range store.permissionErrors {
-			time.Sleep(refusalGrace)
-			if err := Preflight(ctx, clients.metadata, options.Scope, preflightTimeout); permissionError(err) != nil {
-				cancel(err)
-			}
-		}
-	}()
+	var checking sync.WaitGroup
+	checking.Go(func() { cancel(store.awaitLostPermission(ctx, options.Scope)) })
 	err = t.sendEvents(ctx, options, clients)
+	cancel(nil)
+	checking.Wait()
 	return cmp.Or(err, nilIfStopped(ctx, context.Cause(ctx))) // ctx ends with a signal, or because a permission was removed
 }
 

@@ -84,9 +84,11 @@ func discardLog() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard,
 func startProcess(t *testing.T, options Options) (stop func(), ended <-chan error) {
 	t.Helper()
 	ctx, stop := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
 	t.Cleanup(stop)
 	result := make(chan error, 1)
-	go func() { result <- Run(ctx, options, discardLog()) }()
+	running.Go(func() { result <- Run(ctx, options, discardLog()) })
 	return stop, result
 }
 
