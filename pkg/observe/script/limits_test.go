@@ -3,6 +3,7 @@ package script
 import (
 	"fmt"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -107,6 +108,12 @@ func allocatedBy(do func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
+// underRaceDetector says that sync.Pool drops items at random. Most allocations are then new buffers of package regexp.
+func underRaceDetector() bool {
+	build, known := debug.ReadBuildInfo()
+	return known && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+}
+
 // shapes make scripts of n lines. Each is within the limits up to largestShape lines.
 var shapes = map[string]func(n int) string{
 	"flat":        func(n int) string { return numbered("export V#=1; a #; b $V#", n) },
@@ -126,7 +133,7 @@ func TestTheWorkGrowsLinearly(t *testing.T) {
 		if why := whyUnread(large); why != "" {
 			t.Errorf("%s: %s", name, why)
 		}
-		if large.Work.Total() > 10*small.Work.Total() || largeBytes > 12*smallBytes {
+		if large.Work.Total() > 10*small.Work.Total() || largeBytes > 12*smallBytes && !underRaceDetector() {
 			t.Errorf("%s: 8 times the lines take %+v and %d bytes instead of %+v and %d", name, large.Work, largeBytes, small.Work, smallBytes)
 		}
 	}
