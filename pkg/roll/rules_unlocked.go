@@ -96,20 +96,6 @@ func (v *view) beingReplaced(step Step) Decision {
 	return v.waitForPod(step, soon)
 }
 
-// ReadyDeadline is when the pod of the step must be Ready. A template that came during the step gets the whole time
-// again, or it would halt for the delay of its predecessor. A pod of an earlier template gains nothing from that,
-// and neither does a template that keeps changing.
-func (r Record) ReadyDeadline(step Step, s guard.Snapshot) time.Time {
-	pod := s.Pod(step.Index)
-	earlierPod := step.isOldPod(pod) || !pod.Missing() && s.Set.Outdated(pod)
-	if step.replaces() && r.Started.After(step.Started) && !earlierPod && !r.keepsChanging(s.Limits) {
-		return r.Started.Add(s.Limits.ReadyTimeout)
-	}
-	return step.Started.Add(s.Limits.ReadyTimeout)
-}
-
-func (v *view) late(step Step) bool { return !v.o.Now.Before(v.rec.ReadyDeadline(step, v.o.Snapshot)) }
-
 // waitUntilLate writes the record of a new rollout first, because ReadyDeadline counts from its beginning.
 func (v *view) waitUntilLate(r Reason, index int, after time.Duration, message string) Decision {
 	if v.rec.Target != v.o.Record.Target {

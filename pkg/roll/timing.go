@@ -38,3 +38,17 @@ func (v *view) waitingTime(remaining time.Duration) time.Duration {
 	remaining = (remaining + time.Second - 1).Truncate(time.Second)
 	return max(remaining-v.o.SinceFullSecond+margin, margin)
 }
+
+// ReadyDeadline is when the pod of the step must be Ready. A template that came during the step gets the whole time
+// again, or it would halt for the delay of its predecessor. A pod of an earlier template gains nothing from that,
+// and neither does a template that keeps changing.
+func (r Record) ReadyDeadline(step Step, s guard.Snapshot) time.Time {
+	pod := s.Pod(step.Index)
+	earlierPod := step.isOldPod(pod) || !pod.Missing() && s.Set.Outdated(pod)
+	if step.replaces() && r.Started.After(step.Started) && !earlierPod && !r.keepsChanging(s.Limits) {
+		return r.Started.Add(s.Limits.ReadyTimeout)
+	}
+	return step.Started.Add(s.Limits.ReadyTimeout)
+}
+
+func (v *view) late(step Step) bool { return !v.o.Now.Before(v.rec.ReadyDeadline(step, v.o.Snapshot)) }
