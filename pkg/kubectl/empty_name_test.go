@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -13,7 +14,8 @@ func TestNoCommandChangesAStatefulSetForAnEmptyName(t *testing.T) {
 		{"restart", ""}, {"restart", "", "etcd-1"}, {"resume", ""},
 	} {
 		c := clusterWithEtcdroll(newStatefulSet(markConverged))
-		if code, text := c.run(t, args...); code != plugin.ExitError || len(c.client.Actions()) > 0 {
+		code, text := c.run(t, args...)
+		if code != plugin.ExitError || len(c.client.Actions()) > 0 || !strings.Contains(text, "the name is empty") {
 			t.Errorf("%q: exit code %d after %d requests: %s", args, code, len(c.client.Actions()), text)
 		}
 	}
