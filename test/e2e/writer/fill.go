@@ -2,9 +2,13 @@ package writer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 )
@@ -23,7 +27,7 @@ func Fill(ctx context.Context, endpoints []string, megabytes, valueSize int) err
 	for range 64 {
 		workers.Go(func() {
 			for key := range keys {
-				if _, err := client.Put(ctx, fmt.Sprintf("/data/%08d", key), value); err != nil {
+				if err := putAgainIfDropped(ctx, client, fmt.Sprintf("/data/%08d", key), value); err != nil {
 					cancel(fmt.Errorf("fill the cluster: %w", err))
 				}
 			}
@@ -35,4 +39,14 @@ func Fill(ctx context.Context, endpoints []string, megabytes, valueSize int) err
 	close(keys)
 	workers.Wait()
 	return context.Cause(ctx)
+}
+
+// putAgainIfDropped repeats a write once if it times out. Until the leader has connected to a member that has just
+// started, that member forwards writes through a queue of 64 messages, and drops those that do not fit.
+func putAgainIfDropped(ctx context.Context, kv clientv3.KV, key, value string) error {
+	_, err := kv.Put(ctx, key, value)
+	if errors.Is(err, rpctypes.ErrTimeout) || errors.Is(err, rpctypes.ErrTimeoutDueToConnectionLost) {
+		_, err = kv.Put(ctx, key, value)
+	}
+	return err
 }
