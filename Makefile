@@ -1,6 +1,6 @@
 # Everything a person or CI runs. `make help` lists the targets.
-SHELL := bash
-.SHELLFLAGS := -eu -o pipefail -c
+# What users run must work with the make 3.81 and bash 3.2 of macOS. That make ignores .SHELLFLAGS.
+SHELL := /usr/bin/env bash -eu -o pipefail
 .DEFAULT_GOAL := help
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
@@ -34,7 +34,7 @@ build: ## Build every command into bin/
 	for c in $(COMMANDS); do CGO_ENABLED=0 go build -trimpath -tags $(TAGS) -ldflags '$(LDFLAGS)' -o $(BIN)/$$c ./cmd/$$c; done
 
 # These are the user's text. make must not evaluate a $ in them.
-$(foreach name,REGISTRY NAMESPACE SET VALUES BINDIR,$(if $(value $(name)),$(eval override export $(name) := $$(value $(name)))))
+$(foreach name,REGISTRY NAMESPACE SET VALUES BINDIR,$(if $(value $(name)),$(eval override $(name) := $$(value $(name)))$(eval export $(name))))
 
 .PHONY: install
 install: export VERSION := $(VERSION)
@@ -223,19 +223,18 @@ IMAGES := trigger roll-fn kubectl-etcdroll
 REGISTRY ?= $(shell sed -n 's,.*newName: \(.*\)/roll-fn,\1,p' config/images/kustomization.yaml)
 PLATFORMS ?= linux/amd64 linux/arm64
 DIST ?= $(CURDIR)/dist
-# The function mostly waits for answers, and most of its memory is its own file. No inlining and less padding save a tenth.
-SMALL := -gcflags=all=-l -ldflags '$(LDFLAGS) -funcalign=16'
 
 .PHONY: image
 image: ## Images as OCI layouts in dist/, with lists of their modules. Needs no registry and no base image
 	@mkdir -p $(DIST)
-	for name in $(IMAGES); do args=() flags=(-ldflags '$(LDFLAGS)'); [[ $$name != roll-fn ]] || flags=($(SMALL)); for platform in $(PLATFORMS); do \
+	for name in $(IMAGES); do args=(); source=./cmd/$$name; [[ -d $$source ]] || source=./test/$$name; for platform in $(PLATFORMS); do \
 	    file=$(DIST)/$$name-$${platform/\//-}; \
-	    CGO_ENABLED=0 GOOS=$${platform%/*} GOARCH=$${platform#*/} go build -trimpath -buildvcs=false -tags $(TAGS) "$${flags[@]}" -o $$file $$(ls -d ./{cmd,test}/$$name 2>/dev/null); \
+	    CGO_ENABLED=0 GOOS=$${platform%/*} GOARCH=$${platform#*/} go build -trimpath -buildvcs=false -tags $(TAGS) -ldflags '$(LDFLAGS)' -o $$file $$source; \
 	    args+=("$$platform=$$file"); done; \
 	  go run -C tools/release . sbom $$name $(VERSION) $$file > $(DIST)/$$name.cdx.json; \
 	  go run -C tools/release . image --registry $(REGISTRY) --name $$name --version $(VERSION) --commit $(COMMIT) \
-	    --created "$$(git log -1 --format=%ct 2>/dev/null || echo 0)" --out $(DIST)/$$name.oci "$${args[@]}"; done | tee $(DIST)/images.txt
+	    --created "$$(git log -1 --format=%ct 2>/dev/null || echo 0)" --out $(DIST)/$$name.oci "$${args[@]}"; done > $(DIST)/images.txt
+	@cat $(DIST)/images.txt
 
 .PHONY: image-push
 image-push: image ## Build the images and push them to your registry, also with the tag latest, and print their digests (REGISTRY=registry.example/etcdroll)
