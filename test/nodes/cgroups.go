@@ -69,7 +69,7 @@ func (n node) enterCgroups() error {
 	defer func() { _ = created.Close() }()
 	for _, h := range list {
 		if h.controllers == "" {
-			if err := enableControllers(cgroupRoot); err != nil {
+			if err := n.borrowControllers(); err != nil {
 				return err
 			}
 		}
@@ -120,7 +120,8 @@ func mountCgroups() error {
 		if err := runAll(cmd("mount", "-t", "cgroup2", "cgroup2", cgroupRoot)); err != nil {
 			return err
 		}
-		return enableControllers(cgroupRoot)
+		_, err := enableControllers(cgroupRoot)
+		return err
 	}
 	if err := runAll(cmd("mount", "-t", "tmpfs", "tmpfs", cgroupRoot)); err != nil {
 		return err
@@ -157,39 +158,6 @@ func (h hierarchy) mount() error {
 	return nil
 }
 
-// enableControllers lets the children of a version 2 cgroup use the controllers that
-// kubelet and runc need. The kernel refuses this with EBUSY while dir has processes itself,
-// so they move to a child.
-func enableControllers(dir string) error {
-	controllers, err := os.ReadFile(filepath.Join(dir, "cgroup.controllers"))
-	if err != nil {
-		return err
-	}
-	for _, c := range strings.Fields(string(controllers)) {
-		if !slices.Contains([]string{"cpu", "cpuset", "hugetlb", "io", "memory", "pids"}, c) {
-			continue
-		}
-		if err := enableController(dir, c); err != nil {
-			return fmt.Errorf("enable cgroup controller %s: %w", c, err)
-		}
-	}
-	return nil
-}
-
-// enableController tries for a while, because new processes can start in dir in the meantime.
-func enableController(dir, controller string) error {
-	enable := func() error {
-		return os.WriteFile(filepath.Join(dir, "cgroup.subtree_control"), []byte("+"+controller), 0o644)
-	}
-	err := enable()
-	for end := time.Now().Add(10 * time.Second); errors.Is(err, unix.EBUSY) && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-		if err = moveProcesses(dir, filepath.Join(dir, "processes")); err == nil {
-			err = enable()
-		}
-	}
-	return err
-}
-
 // moveProcesses moves all processes from one cgroup to another.
 func moveProcesses(from, to string) error {
 	if err := os.MkdirAll(to, 0o755); err != nil {
@@ -223,7 +191,7 @@ func (s settings) removeCgroups() error {
 			return err
 		}
 	}
-	return nil
+	return s.returnControllers()
 }
 
 // removeCgroup removes a cgroup after its processes were killed. It tries again for a

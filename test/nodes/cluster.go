@@ -22,7 +22,10 @@ func runControlPlane() error {
 	if err := s.isolate(); err != nil {
 		return err
 	}
-	programs := &supervisor{bin: s.Bin(), logs: s.path("logs")}
+	programs := &supervisor{bin: s.Bin(), logs: s.path("logs"), mustRun: func(program string) bool {
+		// The others end again and again until the API server answers.
+		return s.isStarting() && (program == "etcd" || program == "kube-apiserver")
+	}}
 	for _, c := range s.controlPlane() {
 		if err := programs.start(c[0], c[1:]...); err != nil {
 			return err
@@ -34,8 +37,10 @@ func runControlPlane() error {
 	}
 	for i := range s.Nodes {
 		// This command returns when the node runs. The supervisor must not restart nodes, because power-off stops them on purpose.
-		if err := exec.Command(self, "node-on", strconv.Itoa(i+1)).Run(); err != nil {
-			return fmt.Errorf("node %d: %w", i+1, err)
+		if err := runAll(cmd(self, "node-on", strconv.Itoa(i+1))); err != nil {
+			// If the node has ended before it was connected, only its log has the cause.
+			log, _ := os.ReadFile(s.path("logs", node{s, i + 1}.Name()+".log"))
+			return fmt.Errorf("node %d: %s%w", i+1, log, err)
 		}
 	}
 	go func() {

@@ -14,6 +14,8 @@ import (
 	"runtime"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 const containerdSocket = "/run/containerd/containerd.sock"
@@ -97,8 +99,9 @@ func (n node) importImages() error {
 		if _, err := os.Stat(containerdSocket); err == nil {
 			break
 		}
-		if time.Now().After(end) {
-			return fmt.Errorf("containerd does not answer: see %s/containerd.log", n.Dir())
+		ended, _ := unix.Wait4(-1, nil, unix.WNOHANG, nil) // containerd is the only child so far
+		if ended > 0 || time.Now().After(end) {
+			return fmt.Errorf("containerd does not answer. %s", endOfLog(n.Dir()+"/containerd.log"))
 		}
 	}
 	images, err := filepath.Glob(n.path("images", "*.tar"))

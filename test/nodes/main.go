@@ -44,7 +44,8 @@ func main() {
 	// The kernel kills the cluster when the thread that started it ends (Pdeathsig). So Go must not end this thread early.
 	runtime.LockOSThread()
 	err := run(os.Args[1:])
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() > 0 {
+	// The user's command has printed its own error. A wrapped one is from a command of ours, and must be shown.
+	if exit, bare := err.(*exec.ExitError); bare && exit.ExitCode() > 0 {
 		os.Exit(exit.ExitCode())
 	}
 	if err != nil {
@@ -305,11 +306,12 @@ func (s settings) runCluster(ctx context.Context, command []string) error {
 	defer func() {
 		_ = c.Process.Kill()
 		<-ended
+		clean := s.clean
 		if !started && ctx.Err() == nil {
 			fmt.Fprintln(os.Stderr, "nodes: the logs are kept until the next start, in "+s.path("logs"))
-			return
+			clean = s.removeCgroups
 		}
-		if err := s.clean(); err != nil {
+		if err := clean(); err != nil {
 			fmt.Fprintln(os.Stderr, "nodes:", err)
 		}
 	}()
@@ -336,7 +338,7 @@ func (s settings) runCluster(ctx context.Context, command []string) error {
 
 // waitUntilReady waits until pods can be created. If the cluster ends before that, its log says why.
 func (s settings) waitUntilReady(ctx context.Context, ended <-chan struct{}, log string) error {
-	for !exists(s.path("ready")) {
+	for s.isStarting() {
 		select {
 		case <-ended:
 			text, _ := os.ReadFile(log)

@@ -96,7 +96,7 @@ func (n node) runInside() error {
 	if err := os.Setenv("PATH", n.Bin()+":"+os.Getenv("PATH")); err != nil { // containerd starts its shim and runc from there
 		return err
 	}
-	programs := &supervisor{bin: n.Bin(), logs: n.Dir()}
+	programs := &supervisor{bin: n.Bin(), logs: n.Dir(), mustRun: func(string) bool { return n.isStarting() }}
 	if err := programs.start("containerd", "-c", n.Dir()+"/"+config); err != nil {
 		return err
 	}
@@ -146,6 +146,12 @@ func (n node) isolate() error {
 		cmd("mkdir", "/var/lib/kubelet"),
 		cmd("cp", n.path("resolv.conf"), n.Dir()+"/resolv.conf"),
 	); err != nil {
+		return err
+	}
+	if err := shieldSysctls(); err != nil {
+		return err
+	}
+	if err := n.connectServicesWithinNode(); err != nil {
 		return err
 	}
 	return mountCgroups()

@@ -15,6 +15,7 @@ import (
 // them when they end. It also collects all orphaned processes.
 type supervisor struct {
 	bin, logs string
+	mustRun   func(program string) bool // whether to give up if this program keeps ending
 
 	mu       sync.Mutex
 	programs map[int][]string // the command of each running program, by process ID
@@ -31,7 +32,7 @@ func (s *supervisor) run(line []string) error {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(s.bin, path)
 	}
-	log, err := os.OpenFile(filepath.Join(s.logs, filepath.Base(path)+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	log, err := os.OpenFile(s.logOf(path), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
 	}
@@ -49,8 +50,13 @@ func (s *supervisor) run(line []string) error {
 	return p.Release()
 }
 
-// forever collects ended processes and restarts programs.
+func (s *supervisor) logOf(program string) string {
+	return filepath.Join(s.logs, filepath.Base(program)+".log")
+}
+
+// forever collects ended processes and restarts programs, until one that must run has ended three times.
 func (s *supervisor) forever() error {
+	ends := map[string]int{}
 	for {
 		pid, err := unix.Wait4(-1, nil, 0, nil)
 		if err == unix.EINTR {
@@ -64,6 +70,10 @@ func (s *supervisor) forever() error {
 		delete(s.programs, pid)
 		s.mu.Unlock()
 		if line != nil { // an orphan is not restarted
+			program := line[0]
+			if ends[program]++; ends[program] >= 3 && s.mustRun(program) {
+				return fmt.Errorf("%s keeps ending. %s", program, endOfLog(s.logOf(program)))
+			}
 			time.AfterFunc(time.Second, func() {
 				if err := s.run(line); err != nil {
 					fmt.Fprintln(os.Stderr, err)

@@ -17,7 +17,7 @@ import (
 
 const storageClass = "standard"
 
-// provideStorage waits until pods can be created. Then it creates the file "ready", for which `nodes up` waits.
+// provideStorage waits until pods can be created.
 // After that, it creates volumes for PersistentVolumeClaims until the cluster ends.
 func (s settings) provideStorage(ctx context.Context) error {
 	config, err := clientcmd.BuildConfigFromFlags("", s.path("kubeconfig"))
@@ -28,14 +28,7 @@ func (s settings) provideStorage(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	began := time.Now()
-	for !s.isReady(ctx, client) {
-		if time.Since(began) > startTimeout {
-			return fmt.Errorf("no pod could be created within %s", startTimeout)
-		}
-		time.Sleep(200 * time.Millisecond)
-	}
-	if err := os.WriteFile(s.path("ready"), nil, 0o644); err != nil {
+	if err := s.awaitStart(ctx, client); err != nil {
 		return err
 	}
 	for {
@@ -46,30 +39,14 @@ func (s settings) provideStorage(ctx context.Context) error {
 	}
 }
 
-// isReady says whether pods can be created on every node. It also creates the default StorageClass, as soon as the
-// API server answers.
-func (s settings) isReady(ctx context.Context, client kubernetes.Interface) bool {
+func createStorageClass(ctx context.Context, client kubernetes.Interface) error {
 	isDefault := map[string]string{"storageclass.kubernetes.io/is-default-class": "true"}
 	_, err := client.StorageV1().StorageClasses().Create(ctx, &storagev1.StorageClass{
 		ObjectMeta: metav1.ObjectMeta{Name: storageClass, Annotations: isDefault}, Provisioner: "etcdroll.dev/directory"}, metav1.CreateOptions{})
-	if err != nil && !apierrors.IsAlreadyExists(err) {
-		return false
+	if apierrors.IsAlreadyExists(err) {
+		return nil
 	}
-	if _, err := client.CoreV1().ServiceAccounts("default").Get(ctx, "default", metav1.GetOptions{}); err != nil {
-		return false
-	}
-	nodes, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
-	if err != nil || len(nodes.Items) < s.Nodes {
-		return false
-	}
-	for _, n := range nodes.Items {
-		for _, c := range n.Status.Conditions {
-			if c.Type == corev1.NodeReady && c.Status != corev1.ConditionTrue {
-				return false
-			}
-		}
-	}
-	return true
+	return err
 }
 
 // createVolumes creates a directory and a volume for each claim until the watch ends. All
