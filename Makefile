@@ -38,6 +38,7 @@ $(foreach name,REGISTRY NAMESPACE SET VALUES BINDIR,$(if $(value $(name)),$(eval
 
 .PHONY: install
 install: export VERSION := $(VERSION)
+install: export COMMIT := $(COMMIT)
 install: ## Build etcdroll and its plugin, and install them (REGISTRY=registry.example/etcdroll, except for kind, k3d and minikube; NAMESPACE, SET, VALUES, BINDIR)
 	@deploy/install.sh
 

@@ -59,11 +59,12 @@ choose_bindir() {
   echo "$HOME/.local/bin"
 }
 
-# code_id changes with all code in the images. As part of their tag, it makes Kubernetes replace the pods also after a
-# change that is not committed.
+# code_id changes with all that goes into the images. As part of their tag, it makes Kubernetes replace the pods also
+# after a change that is not committed, and no tag ever gets other content, which a registry may forbid.
 code_id() {
-  local sum
-  sum=$(GOOS=linux GOARCH=${first_platform#*/} test/heartbeat.sh go list -deps -export -f '{{.BuildID}}' ./cmd/trigger ./cmd/roll-fn | cksum) || return
+  local builds sum
+  builds=$(GOOS=linux GOARCH=${first_platform#*/} test/heartbeat.sh go list -deps -export -f '{{.BuildID}}' ./cmd/...) || return
+  sum=$(cat - Makefile tools/release/{go.mod,*.go} <<<"$builds $COMMIT $platforms" | cksum) || return
   printf '%08x' "${sum%% *}"
 }
 
@@ -84,7 +85,8 @@ load_images() {
 
 push_images() {
   build image >/dev/null
-  build -o image image-push || fail "the push to $registry failed. Check its name, and log in: docker login ${registry%%/*}"
+  build -o image image-push || fail "the push to $registry failed. Check its name, and log in: docker login ${registry%%/*}." \
+    "Some registries, such as ECR, need these repositories beforehand:" "$registry"/{trigger,roll-fn,kubectl-etcdroll}
 }
 
 install_chart() {
@@ -117,7 +119,7 @@ user_values=(${values:+"--values=$values"} ${SET:+"--set=$SET"} "--set-string=im
 helm template etcdroll deploy/charts/etcdroll --namespace "$namespace" "${user_values[@]}" >/dev/null ||
   fail 'the chart refuses SET or VALUES. deploy/charts/etcdroll/README.md lists its values.'
 bindir=${bindir:-$(choose_bindir)}
-mkdir -p -- "$bindir" && [[ -w $bindir ]] || fail "cannot write the plugin to $bindir. Set BINDIR to another directory."
+{ mkdir -p -- "$bindir" && [[ -w $bindir ]]; } || fail "cannot write the plugin to $bindir. Set BINDIR to another directory."
 bindir=$(cd -- "$bindir" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -1,6 +1,11 @@
 # shellcheck shell=bash
 # Functions for clusters on this machine, whose nodes take images without a registry.
-# deploy/install.sh and test/demo/run.sh read this file.
+# The scripts that read this file run in the top directory of the checkout.
+
+docker_answers() { docker version --format '{{.Server.Version}}' >/dev/null 2>&1; }
+
+# kind runs the user's kind, or else the one with which make kind-up has made its cluster.
+kind() { "$(type -P kind || echo test/kind/bin/kind)" "$@"; }
 
 # loader_of CONTEXT prints the program that loads images into the cluster of a kubectl context, or nothing.
 loader_of() {
@@ -12,10 +17,15 @@ loader_of() {
   esac
 }
 
+# archive_image DIR/NAME.oci FILE packs an image of make image for containerd and for Docker.
+archive_image() {
+  COPYFILE_DISABLE=1 tar -C "$1" -cf "$2" oci-layout index.json manifest.json blobs # without the variable, macOS adds files
+}
+
 # load_image CONTEXT DIR/NAME.oci gives an image of make image to every node.
 load_image() {
   local context=$1 archive=${2%.oci}.tar
-  COPYFILE_DISABLE=1 tar -C "$2" -cf "$archive" . # without the variable, macOS adds files
+  archive_image "$2" "$archive" || return
   case $context in
   kind-*) kind load image-archive --name "${context#kind-}" "$archive" ;;
   k3d-*) k3d image import --cluster "${context#k3d-}" "$archive" ;;

@@ -63,7 +63,11 @@ func build(registry, name, version, commit string, created time.Time, out string
 		}
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{Platform: p}})
 	}
-	if err := writeLayout(out, registry+"/"+name+":"+version, mutate.IndexAddendum{Add: index}); err != nil {
+	fullName := registry + "/" + name + ":" + version
+	if err := writeLayout(out, fullName, mutate.IndexAddendum{Add: index}); err != nil {
+		return v1.Hash{}, err
+	}
+	if err := writeDockerManifest(out, fullName, index); err != nil {
 		return v1.Hash{}, err
 	}
 	return index.Digest()

@@ -27,7 +27,7 @@ func newWorkstation(t *testing.T, context string) *workstation {
 	w.standIn("kubectl", `case "$*" in config*) echo "$CONTEXT" ;; *imagePullPolicy}) echo "$POLICY" ;; esac`)
 	w.standIn("helm", `[ "$2" != --help ] || echo --reset-then-reuse-values`)
 	for _, loader := range []string{"kind", "k3d", "minikube"} {
-		w.standIn(loader, `for archive; do :; done; tar -xOf "$archive" ./index.json >>"${0%/*}/log"`)
+		w.standIn(loader, `for archive; do :; done; tar -xOf "$archive" index.json >>"${0%/*}/log"`)
 	}
 	return w
 }
@@ -61,6 +61,18 @@ func (w *workstation) install(variables ...string) (out, tag string) {
 		w.Fatalf("%v\n%s", err, out)
 	}
 	return out, match[1]
+}
+
+// addCodeTo changes a command without a commit.
+func (w *workstation) addCodeTo(command string) {
+	added, err := filepath.Abs("../../cmd/" + command + "/added.go")
+	must(w.T, err)
+	source, overlay := filepath.Join(w.dir, "added.go"), filepath.Join(w.dir, "overlay.json")
+	text, err := json.Marshal(map[string]any{"Replace": map[string]string{added: source}})
+	must(w.T, err)
+	must(w.T, os.WriteFile(overlay, text, 0o644))
+	must(w.T, os.WriteFile(source, []byte("package main\n\nfunc init() { println() }\n"), 0o644))
+	w.env = append(w.env, "GOFLAGS=-buildvcs=false -overlay="+overlay)
 }
 
 func (w *workstation) wants(out string, texts ...string) {
@@ -113,14 +125,7 @@ func TestASecondInstallReplacesThePodsAfterAnUncommittedChange(t *testing.T) {
 	out, again := w.install("VERSION=v1")
 	w.wants(out, "|patch|deployment|etcdroll-trigger|", "|patch|deployment|etcdroll-roll-fn|")
 
-	added, err := filepath.Abs("../../cmd/roll-fn/added.go")
-	must(t, err)
-	source, overlay := filepath.Join(w.dir, "added.go"), filepath.Join(w.dir, "overlay.json")
-	text, err := json.Marshal(map[string]any{"Replace": map[string]string{added: source}})
-	must(t, err)
-	must(t, os.WriteFile(overlay, text, 0o644))
-	must(t, os.WriteFile(source, []byte("package main\n\nfunc init() { println() }\n"), 0o644))
-	w.env = append(w.env, "GOFLAGS=-buildvcs=false -overlay="+overlay)
+	w.addCodeTo("roll-fn")
 	if _, changed := w.install("VERSION=v1"); again != first || changed == first {
 		t.Errorf("the tag is %s, then %s for the same code, and %s for other code", first, again, changed)
 	}
@@ -154,8 +159,8 @@ func TestInstallRefusesBeforeItBuilds(t *testing.T) {
 }
 
 func TestInstallNamesAMissingProgram(t *testing.T) {
-	for _, missing := range []string{"kubectl", "helm", "kind"} {
-		w := newWorkstation(t, "kind-dev")
+	for _, missing := range []string{"kubectl", "helm", "k3d"} {
+		w := newWorkstation(t, "k3d-dev")
 		for _, name := range []string{"bash", "dirname", "go"} {
 			path, err := exec.LookPath(name)
 			must(t, err)

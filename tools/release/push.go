@@ -6,6 +6,8 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
+	"os"
+	"slices"
 
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
@@ -37,10 +39,13 @@ func push(ctx context.Context, args []string) error {
 	}
 	updateLatest := moveLatest
 	if *replace { // the chart in a clone of the repository asks for latest, whatever the version of the clone is
-		updateLatest = setLatest
+		updateLatest = tryLatest
 	}
 	for _, a := range all {
 		if err := remote.Push(a.tag, a.content, options...); err != nil {
+			if lacksRepository(err) {
+				return fmt.Errorf("push %s: create the repository %s first: %w", a.tag, a.tag.RepositoryStr(), err)
+			}
 			return fmt.Errorf("push %s: %w", a.tag, err)
 		}
 		if err := updateLatest(a, options); err != nil {
@@ -86,6 +91,30 @@ func moveLatest(a artifact, options []remote.Option) error {
 		}
 	}
 	return setLatest(a, options)
+}
+
+// tryLatest only warns if latest exists and the registry refuses to move it. Registries with immutable tags share no
+// code for that. But this one has just taken the same image under another tag, so a refusal can only concern the tag.
+func tryLatest(a artifact, options []remote.Option) error {
+	err := setLatest(a, options)
+	var answer *transport.Error
+	if !errors.As(err, &answer) || answer.Temporary() || answer.StatusCode >= http.StatusInternalServerError {
+		return err
+	}
+	latest := a.tag.Tag("latest")
+	if _, missing := remote.Head(latest, options...); missing != nil {
+		return err
+	}
+	fmt.Fprintf(os.Stderr, "%s stays at an earlier image, so use the tag %s, as make install does. The registry says: %v\n",
+		latest, a.tag.TagStr(), err)
+	return nil
+}
+
+// lacksRepository recognises a registry that creates no repository at a push, such as ECR.
+func lacksRepository(err error) bool {
+	var answer *transport.Error
+	return errors.As(err, &answer) &&
+		slices.ContainsFunc(answer.Errors, func(d transport.Diagnostic) bool { return d.Code == transport.NameUnknownErrorCode })
 }
 
 func setLatest(a artifact, options []remote.Option) error {
