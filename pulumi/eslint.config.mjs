@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { URL } from "node:url";
+import { fileURLToPath, URL } from "node:url";
 import js from "@eslint/js";
 import { defineConfig, globalIgnores } from "eslint/config";
 import typescript from "typescript-eslint";
@@ -13,7 +13,7 @@ const oldFiles = readFileSync(new URL("../test/lint/old-files.txt", import.meta.
 export default defineConfig(globalIgnores(["dist", "build", ...oldFiles]), js.configs.recommended, {
   files: ["**/*.ts"],
   extends: [typescript.configs.recommendedTypeChecked],
-  languageOptions: { parserOptions: { project: ["tsconfig.test.json", "tsconfig.example.json"], tsconfigRootDir: import.meta.dirname } },
+  languageOptions: { parserOptions: { project: ["tsconfig.test.json", "tsconfig.example.json"], tsconfigRootDir: fileURLToPath(new URL(".", import.meta.url)) } },
   rules: {
     "@typescript-eslint/no-explicit-any": "error",
     "@typescript-eslint/no-floating-promises": [

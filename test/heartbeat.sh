@@ -8,12 +8,19 @@ set -u
 beat() {
   local line=$* every=${HEARTBEAT_SECONDS:-30} last=$SECONDS
   ((${#line} <= 80)) || line="${line:0:77}..."
-  while read -rt 1; (($? > 128)) && kill -0 $$ 2>/dev/null; do
+  while pipe_stays_open && kill -0 $$ 2>/dev/null; do
     if ((SECONDS - last >= every)); then
       last=$SECONDS
       echo "still running after $SECONDS s: $line" >&2
     fi
   done
+}
+
+# In bash 3.2, read returns 1 both after its timeout and at the end of the pipe. Only the time tells them apart.
+pipe_stays_open() {
+  local began=$SECONDS
+  read -rt 1
+  (($? > 128 || SECONDS > began))
 }
 
 if [[ -z ${ETCDROLL_HEARTBEAT:-} ]]; then # one heartbeat is enough

@@ -2,6 +2,7 @@
 # Checks that this machine can run the nodes of test/nodes. As root, it installs the Debian packages that are missing.
 #   setup.sh TARGET [ADVICE]   everything, for make TARGET. ADVICE says what works without root
 #   setup.sh                   only the programs
+#   setup.sh --packages        prints the Debian packages of these programs
 set -euo pipefail
 target=${1:-} advice=${2:-}
 PATH=$PATH:${SBIN:-/usr/sbin:/sbin} # test/nodes looks there too
@@ -13,6 +14,18 @@ is_root() { [[ $(id -u) == 0 ]]; }
 # Each program that the nodes or the tests run, with its package.
 needed=(runc:runc nft:nftables ip:iproute2 sysctl:procps mount:mount nsenter:util-linux unshare:util-linux script:bsdutils tar:tar git:git)
 
+# with.sh takes npm and ShellCheck from conda-forge if it can, and promtool.sh takes promtool from apt.
+has_conda() { has micromamba || has mamba || has conda; }
+
+case $target in
+--packages) echo "${needed[@]#*:}" && exit ;;
+test-vm) needed+=(qemu-system-x86_64:qemu-system-x86 mmdebstrap:mmdebstrap mke2fs:e2fsprogs useradd:passwd) ;;
+test)
+  has_conda || needed+=(npm:npm shellcheck:shellcheck)
+  has apt-get || needed+=(promtool:promtool)
+  ;;
+esac
+
 missing_packages() {
   for pair in "${needed[@]}"; do has "${pair%:*}" || echo "${pair#*:}"; done | uniq | paste -sd' '
 }
@@ -21,8 +34,8 @@ install_packages() {
   local packages
   packages=$(missing_packages)
   [[ -n $packages ]] || return 0
-  has apt-get || fail "The Kubernetes nodes need packages that Debian calls: $packages. Install them, and try again."
-  is_root || fail "The Kubernetes nodes need more packages. Install them, and try again: sudo apt-get install $packages"
+  has apt-get || fail "This machine lacks packages that Debian calls: $packages. Install them, and try again."
+  is_root || fail "This machine lacks some packages. Install them, and try again: sudo apt-get install $packages"
   echo "Installing the missing Debian packages: $packages" >&2
   local apt=("${BASH_SOURCE%/*}/heartbeat.sh" apt-get -qq -o Acquire::Retries=1 -o Acquire::http::Timeout=15 -o DPkg::Lock::Timeout=120)
   "${apt[@]}" update >/dev/null || true # one broken source must not hide the others

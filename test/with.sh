@@ -6,12 +6,13 @@ tool=$1 && shift
 
 fail() { echo "$*" >&2 && exit 1; }
 has() { command -v "$1" >/dev/null; }
+node_is_new_enough() { node -e 'process.exit(parseInt(process.versions.node) >= 18 ? 0 : 1)'; } # as in Debian 12
 
-# A linter has a fixed version, because each version has other findings. Any npm will do.
+# A linter has a fixed version, because each version has other findings.
 case $tool in
   golangci-lint) package=golangci-lint version=2.12.2 ;;
   shellcheck) package=shellcheck version=0.11.0 ;;
-  npm) package=nodejs version=24 && has npm && exec "$@" ;;
+  npm) package=nodejs version=24 && has npm && node_is_new_enough && exec "$@" ;;
   *) fail "with.sh does not know the tool $tool" ;;
 esac
 prefix=${ETCDROLL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/etcdroll}/$package-$version
@@ -39,6 +40,6 @@ if [[ -e $prefix/complete ]] || { { from_conda_forge || from_source; } && touch 
 elif [[ $tool == shellcheck ]] && has shellcheck; then
   echo "Using $(command -v shellcheck). Its findings may differ from those of version $version, which needs micromamba" >&2
 else
-  fail "$tool is missing. Install $package $version, or install micromamba, with which this script gets it from conda-forge."
+  fail "$tool is missing or too old. Install $package $version, or install micromamba, with which this script gets it from conda-forge."
 fi
 exec "$@"

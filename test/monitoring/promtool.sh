@@ -10,7 +10,9 @@ if [ ! -x "$cache/usr/bin/promtool" ]; then
   command -v apt-get >/dev/null || { echo 'promtool is not in PATH, and this system has no apt-get to download it: install Prometheus' >&2; exit 1; }
   mkdir -p "$cache"
   cd "$cache"
-  apt-get download prometheus >&2 || { apt-get update >&2; apt-get download prometheus >&2; }
-  dpkg-deb -x prometheus_*.deb .
+  # In newer releases of Debian and Ubuntu, promtool has a package of its own.
+  download() { apt-get download promtool 2>/dev/null || apt-get download prometheus; }
+  download >&2 || { apt-get update >&2; download >&2; }
+  for package in ./*.deb; do dpkg-deb -x "$package" .; done
 fi
 echo "$cache/usr/bin/promtool"

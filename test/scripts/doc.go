@@ -1,2 +1,2 @@
-// Package scripts tests setup.sh and heartbeat.sh in the folder test.
+// Package scripts tests the Makefile, and the scripts in the folder test.
 package scripts

@@ -2,9 +2,7 @@ package scripts
 
 import (
 	"maps"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -25,15 +23,7 @@ func setup(t *testing.T, changes map[string]string, args ...string) (string, err
 		}
 		programs[name] = "exec " + path + ` "$@"`
 	}
-	dir := t.TempDir()
-	for name, script := range programs {
-		if script == "" {
-			continue
-		}
-		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script+"\n"), 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
+	dir := standIns(t, programs)
 	c := exec.CommandContext(t.Context(), "bash", append([]string{"../setup.sh"}, args...)...)
 	c.Env = []string{"PATH=" + dir, "SBIN=" + dir}
 	out, err := c.CombinedOutput()
@@ -51,6 +41,19 @@ func TestRootGetsOnlyTheMissingPackages(t *testing.T) {
 	}
 	if out, err := setup(t, map[string]string{"id": "echo 1000", "unshare": "false"}); err != nil {
 		t.Errorf("the programs alone need no root: %v\n%s", err, out)
+	}
+}
+
+func TestMakeTestGetsItsToolsOrNamesThemAllAtOnce(t *testing.T) {
+	if out, err := setup(t, nil, "test"); err != nil || !strings.Contains(out, "--no-remove npm shellcheck\n") {
+		t.Errorf("on Debian without conda: %v\n%s", err, out)
+	}
+	if out, err := setup(t, map[string]string{"micromamba": "true"}, "test"); err != nil || out != "" {
+		t.Errorf("with conda, nothing is installed on the machine: %v\n%s", err, out)
+	}
+	out, err := setup(t, map[string]string{"apt-get": "", "runc": ""}, "test")
+	if err == nil || !strings.Contains(out, "runc npm shellcheck promtool") {
+		t.Errorf("on another Linux: %v\n%s", err, out)
 	}
 }
 
