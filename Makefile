@@ -43,7 +43,7 @@ install: ## Build etcdroll and its plugin, and install them (REGISTRY=registry.e
 	@deploy/install.sh
 
 .PHONY: demo
-demo: ## An upgrade of etcd and a harmful template under load, with etcdroll and without (root, or KUBECONFIG=FILE for your own cluster)
+demo: ## An upgrade of etcd and a harmful template under load, with etcdroll and without (Docker, or root, or KUBECONFIG=FILE for your own cluster)
 	test/demo/run.sh
 
 # Which rollouts make test makes: one for each guarantee in docs/evidence.md, or all with ROLLOUTS=test-e2e.
@@ -58,7 +58,7 @@ needs-root:
 
 # What make test leaves out belongs in .github/workflows/scheduled.yaml too.
 .PHONY: test-all
-test-all: lint test-unit test-mutations test-race test-sim test-nodes test-e2e test-oldest test-upgrade test-charts test-etcd test-scale test-gitops test-alerts test-knative test-pulumi ## All tests (hours, root)
+test-all: lint test-unit test-mutations test-race test-sim test-nodes test-vm test-e2e test-oldest test-upgrade test-charts test-etcd test-scale test-gitops test-alerts test-knative test-pulumi ## All tests (hours, root)
 
 .PHONY: test-unit
 test-unit: ## Unit and property tests, and a short simulation
@@ -102,6 +102,12 @@ release-tool: # a test runs make install on the nodes, which have no internet ac
 .PHONY: test-nodes
 test-nodes: nodes-programs ## Start, power off and remove a cluster of real nodes (root)
 	$(HEARTBEAT) go test -C test/nodes -count=1 -timeout 20m ./...
+
+.PHONY: test-vm
+test-vm: ## The nodes and a rollout on a fresh Debian with systemd and cgroup v2, in QEMU (root)
+	@test/setup.sh test-vm
+	$(MAKE) nodes-programs
+	$(HEARTBEAT) test/vm/run.sh
 
 # Three tests at once keep two processors busy; more would make members call elections.
 ON_NODES = $(HEARTBEAT) go test -count=1 -timeout 120m -p 1 -parallel 3
