@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# make demo: runs the demo on the cluster of $KUBECONFIG. Without KUBECONFIG, it starts a cluster first.
+# make demo: runs the demo on the cluster of $KUBECONFIG. Without KUBECONFIG, it starts a cluster first:
+# our own nodes for root on Linux, and otherwise kind.
 # The README shows the picture of one run, docs/pictures/pauses.svg.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -14,10 +15,18 @@ build_images() {
   [[ -z ${SUDO_UID:-} ]] || chown -R "$SUDO_UID" dist
 }
 
+may_start_nodes() { [[ $(uname -s) == Linux && $(id -u) == 0 ]]; }
+
+if [[ -z ${KUBECONFIG:-} ]] && ! may_start_nodes && docker_answers; then
+  command -v go >/dev/null || fail 'Go is not in PATH. Install it from https://go.dev/dl.'
+  [[ -z ${DNS_CACHE:-} ]] || fail 'DNS_CACHE works only for root on Linux. Leave it out, and the demo uses the DNS of kind.'
+  exec test/kind/kind.sh with test/demo/run.sh
+fi
+
 if [[ -z ${KUBECONFIG:-} ]]; then
   dns_cache=${DNS_CACHE:-5}
   [[ $dns_cache =~ ^[1-9][0-9]{0,3}$ ]] && ((dns_cache <= 3600)) || fail "DNS_CACHE=$dns_cache: give a number of seconds from 1 to 3600."
-  test/setup.sh demo 'To use your own kind, k3d or minikube instead: KUBECONFIG=~/.kube/config make demo'
+  test/setup.sh demo 'With Docker, it needs neither Linux nor root, but "docker version" fails for you. To use your own kind, k3d or minikube: KUBECONFIG=~/.kube/config make demo'
   program=$(mktemp -d)
   trap 'rm -r "$program"' EXIT
   # The builds run one after the other: they share client-go, which parallel builds would each compile.
@@ -69,7 +78,7 @@ spec:
       initContainers: [{name: from, image: "quay.io/coreos/etcd:v$from", command: [etcd, --version]}]
       containers: [{name: to, image: "quay.io/coreos/etcd:v$to", command: [etcd, --data-dir=/tmp/etcd]}]
 END
-test/heartbeat.sh kubectl -n $namespace rollout status daemonset/images --timeout=5m >/dev/null
+test/heartbeat.sh kubectl -n $namespace rollout status daemonset/images --timeout=15m >/dev/null
 kubectl -n $namespace delete daemonset/images --wait=false >/dev/null
 
 kubectl apply -k test/demo >/dev/null

@@ -87,6 +87,9 @@ func TestFiveMembers(t *testing.T) {
 
 // To move a cluster to new nodes, its owner changes only the node selector.
 func TestPodsMoveToAnotherNodePool(t *testing.T) {
+	if green, err := shared.Kubectl(t.Context(), nil, "get", "nodes", "--selector=pool=green", "-o=name"); err == nil && len(green) == 0 && !shared.OnNodes() {
+		t.Skip("this cluster has no second pool")
+	}
 	t.Parallel()
 	o := quickOptions()
 	o.Pool = "blue"

@@ -20,6 +20,9 @@ import (
 // The function dies after every second call, which is mostly the creation or the deletion of a Job.
 // Cases SS-42 and SS-44 in test/cases.
 func TestAFailedHookHaltsAndAKilledFunctionRepeatsNoJob(t *testing.T) {
+	if shared.AuditLog == "" {
+		t.Skip("the audit log of this cluster cannot be read")
+	}
 	t.Parallel()
 	o := quickOptions()
 	o.Config["rehearse"], o.Config["hooks"] = true, map[string]any{"before": "etcd-snapshot", "afterEach": "etcd-check"}

@@ -1,108 +1,117 @@
 #!/usr/bin/env bash
 # Tests on a kind cluster: kind.sh up [newest|oldest], kind.sh e2e [go test flags],
-# kind.sh knative, kind.sh down. It needs Docker and Go. README.md explains the
+# kind.sh knative, kind.sh down, kind.sh with COMMAND. It needs Docker and Go. README.md explains the
 # commands, and go.mod has the version of kind.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
-node=etcdroll-control-plane
-work=$root/.kind
 serving=knative-v1.21.2
 kourier=knative-v1.21.0
+cd "$root"
+# shellcheck source=/dev/null
+source deploy/local-cluster.sh
 
-kind() { go tool -C "$here" kind "$@"; }
-kubectl() { docker exec -i "$node" kubectl --kubeconfig=/etc/kubernetes/admin.conf "$@"; }
-
-docker version --format '{{.Server.Version}}' >/dev/null 2>&1 || {
-  echo 'kind.sh: Docker does not answer. Without Docker, use make demo and make test' >&2
+docker_answers || {
+  echo 'kind.sh: Docker does not answer. Without Docker, use make demo and make test as root' >&2
   exit 2
 }
 
-load_images() {
-  make -C "$root" image VERSION=kind
-  for name in trigger roll-fn; do
-    tar -C "$root/dist/$name.oci" -cf - . | docker exec -i "$node" ctr --namespace=k8s.io images import -
-  done
+export PATH=$here/bin:$PATH KIND_CLUSTER_NAME=etcdroll
+
+in_node() { docker exec --interactive "$KIND_CLUSTER_NAME-control-plane" "$@"; }
+
+create() {
+  [[ $1 == newest || $1 == oldest ]] || { echo "KUBERNETES=$1: set it to newest or oldest" >&2 && exit 2; }
+  kind create cluster --name "$KIND_CLUSTER_NAME" --config "$here/$1.yaml"
+  copy_manifests
+  kubectl wait nodes --all --for=condition=Ready --timeout=10m # the flag --wait of kind would only warn
+}
+
+# copy_manifests gives bin/kubectl its files.
+copy_manifests() {
+  COPYFILE_DISABLE=1 tar -cf - config test/demo test/kind |
+    in_node sh -c 'rm -rf /etcdroll && mkdir /etcdroll && tar -C /etcdroll --no-same-owner --warning=no-unknown-keyword -xf -'
+  kind get kubeconfig --name "$KIND_CLUSTER_NAME" --internal | in_node sh -c 'cat >/etcdroll/kubeconfig'
 }
 
 up() {
-  kind create cluster --config "$here/${1:-newest}.yaml" --wait 3m
-  load_images
+  test/heartbeat.sh make -s image VERSION=kind IMAGES='trigger roll-fn' REGISTRY=ghcr.io/etcdroll PLATFORMS="linux/$(go env GOHOSTARCH)"
+  create "${1:-newest}"
+  for name in trigger roll-fn; do load_image "kind-$KIND_CLUSTER_NAME" "dist/$name.oci"; done
 }
 
-# kubectl_here copies kubectl from the node, because this machine may have none.
-kubectl_here() {
-  mkdir -p "$work"
-  docker cp "$node:/usr/bin/kubectl" "$work/kubectl" >/dev/null
+# with runs a command on a cluster of its own, which never gets into the user's kubeconfig.
+with() {
+  work=$(mktemp -d)
+  export KIND_CLUSTER_NAME=etcdroll-$$ KUBECONFIG=$work/kubeconfig
+  trap 'down || true; rm -rf "$work"' EXIT
+  trap 'exit 130' INT TERM HUP # only after the command has ended, which may still use the cluster
+  create "${KUBERNETES:-newest}"
+  "$@"
 }
-
-render() { "$work/kubectl" kustomize "$1" | kubectl apply -f -; }
 
 # roll_once makes the first rollout of the sample, with the loaded images.
 roll_once() {
-  render "$root/config/sample"
-  render "$1"
-  kubectl -n etcd set image statefulset/etcd etcd=quay.io/coreos/etcd:v3.7.3
-  local end=$((SECONDS + 600)) want have
-  while ((SECONDS < end)); do
-    read -r want have < <(kubectl -n etcd get statefulset etcd -o \
-      'jsonpath={.status.updateRevision} {.metadata.annotations.etcdroll\.dev/converged-revision}') || true
-    images=$(kubectl -n etcd get pods -l app=etcd -o 'jsonpath={.items[*].spec.containers[0].image}')
-    [[ -n $want && $want == "${have:-}" && $images == *v3.7.3*v3.7.3*v3.7.3* ]] && return 0
-    sleep 2
-  done
-  kubectl -n etcd describe statefulset etcd >&2
-  kubectl -n etcd logs -l app.kubernetes.io/part-of=etcdroll --tail=50 --prefix >&2
-  echo 'kind.sh: the first rollout has not finished within ten minutes' >&2
-  return 1
+  if [[ -n $(kubectl get namespace etcd --ignore-not-found -o name) ]]; then
+    echo "kind.sh: this test needs the namespace etcd for itself. To delete it with its data: kubectl --context kind-$KIND_CLUSTER_NAME delete namespace etcd" >&2
+    exit 1
+  fi
+  test/heartbeat.sh test/first-rollout.sh "$1"
+  kubectl delete namespace etcd --timeout=10m
 }
 
-forget() { kubectl delete namespace etcd --ignore-not-found --wait --timeout=3m; }
-
 # suite runs the end-to-end tests in a container. It uses the network of the
-# node, in which the names of pods work.
+# node, in which the names of pods work. It runs as the user, with the user's
+# version of Go and its caches, and cannot write to the checkout.
 suite() {
+  local node=$KIND_CLUSTER_NAME-control-plane work=$root/.kind user version
+  user=$(id -u):$(id -g)
+  [[ $(docker info --format '{{.SecurityOptions}}') != *rootless* ]] || user=0:0 # there, root is the user
+  version=$(go env GOVERSION | sed -E 's/^go([0-9.]+).*/\1/')
+  go mod download
+  go -C test/docs/etcdtools mod download
+  mkdir -p "$work/tmp"
+  docker cp "$node:/usr/bin/kubectl" "$work/kubectl" >/dev/null
   echo "nameserver $(kubectl -n kube-system get service kube-dns -o 'jsonpath={.spec.clusterIP}')" >"$work/resolv.conf"
-  kind get kubeconfig --name etcdroll --internal |
+  kind get kubeconfig --name "$KIND_CLUSTER_NAME" --internal |
     sed -E 's#server: .*#server: https://127.0.0.1:6443#' >"$work/kubeconfig"
-  docker run --rm --network="container:$node" -w /src -v "$root:/src" \
+  test/heartbeat.sh docker run --rm --init --user "$user" --network="container:$node" -w /src -v "$root:/src:ro" \
     -v "$work/kubectl:/usr/local/bin/kubectl:ro" -v "$work/kubeconfig:/kubeconfig:ro" \
-    -v "$work/resolv.conf:/etc/resolv.conf:ro" \
-    -v etcdroll-go:/go -v etcdroll-cache:/root/.cache -e ETCDROLL_E2E_KUBECONFIG=/kubeconfig \
-    golang:1.26 go test -timeout 60m -p 1 -parallel 1 "$@" ./test/e2e/
+    -v "$work/resolv.conf:/etc/resolv.conf:ro" -v "$work/tmp:/tmp" -e HOME=/tmp \
+    -v "$(go env GOMODCACHE):/modules" -e GOMODCACHE=/modules -v "$(go env GOCACHE):/cache" -e GOCACHE=/cache \
+    -e CGO_ENABLED=0 -e "GOFLAGS=${GOFLAGS:-} -buildvcs=false" \
+    -e ETCDROLL_E2E_KUBECONFIG=/kubeconfig -e ETCDROLL_DNS_CACHE=30 \
+    "golang:$version" go test ./test/e2e/ -count=1 -timeout 5h -parallel 3 "$@"
 }
 
 e2e() {
-  kubectl_here
-  roll_once "$here/overlay"
-  forget
+  copy_manifests
+  roll_once test/kind/overlay
   suite "$@"
 }
 
 # knative installs Knative Serving, and makes a rollout with it. make test-knative
 # tests Knative Eventing, without Docker.
 knative() {
-  kubectl_here
+  copy_manifests
   local from=https://github.com/knative/serving/releases/download/$serving
   kubectl apply -f "$from/serving-crds.yaml"
   kubectl apply -f "$from/serving-core.yaml"
   kubectl apply -f "https://github.com/knative-extensions/net-kourier/releases/download/$kourier/kourier.yaml"
+  kubectl -n knative-serving wait deployment/webhook --for=condition=Available --timeout=10m # it reviews the next two changes
   kubectl -n knative-serving patch configmap config-network --type=merge -p '{"data":{"ingress-class":"kourier.ingress.networking.knative.dev"}}'
-  kubectl -n knative-serving patch configmap config-deployment --type=merge -p '{"data":{"registries-skipping-tag-resolving":"index.docker.io,docker.io"}}'
-  kubectl -n knative-serving wait deployment --all --for=condition=Available --timeout=5m
-  roll_once "$here/overlay-knative"
-  forget
+  kubectl -n knative-serving patch configmap config-deployment --type=merge -p '{"data":{"registries-skipping-tag-resolving":"ghcr.io"}}'
+  kubectl -n knative-serving wait deployment --all --for=condition=Available --timeout=10m
+  roll_once test/kind/overlay-knative
 }
 
-down() {
-  kind delete cluster --name etcdroll
-  rm -rf "$work"
-}
+down() { kind delete cluster --name "$KIND_CLUSTER_NAME"; }
 
 case ${1:-} in
-up | e2e | knative | down) "$@" ;;
+up | e2e | knative | with) "$@" ;;
+down) down && rm -rf .kind ;;
 *)
-  sed -n '2,4s/^# //p' "$0" >&2
+  sed -n '2,4s/^# //p' "$here/kind.sh" >&2
   exit 2
   ;;
 esac

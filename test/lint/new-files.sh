@@ -35,7 +35,7 @@ lint_module() {
 }
 
 failed=0
-scripts=$(new_files -name '*.sh' -o -path './.ci/*')
+scripts=$(new_files -name '*.sh' -o -path './.ci/*' -o -path './test/kind/bin/*')
 echo "shellcheck: $(wc -l <<<"$scripts") scripts"
 xargs test/with.sh shellcheck shellcheck <<<"$scripts" || failed=1
 
