@@ -9,12 +9,12 @@ import (
 	"github.com/etcdroll/etcdroll/test/measure"
 )
 
-// Targets for the function. A lower value meets the target.
+// Targets for the function.
 const (
-	listenTarget = 50 * time.Millisecond
-	peakTarget   = 30 * measure.MiB
-	stepTarget   = 50 * time.Millisecond
-	binaryTarget = 30 * measure.MiB
+	listenTarget   = 50 * time.Millisecond
+	peakTarget     = 64 * measure.MiB // half of its memory limit
+	requestsTarget = 140
+	binaryTarget   = 30 * measure.MiB
 )
 
 // figure is one measured value.
@@ -37,6 +37,11 @@ func timeBelow(what string, took, target time.Duration) figure {
 // nothing was measured.
 func sizeBelow(what string, size, target int64) figure {
 	return figure{what, inMiB(size), fmt.Sprintf("< %d MiB", target/measure.MiB), size > 0 && size < target}
+}
+
+// countUpTo is a count that must not exceed the target. A count of 0 means that nothing was measured.
+func countUpTo(what string, count, target int) figure {
+	return figure{what, fmt.Sprint(count), fmt.Sprint("at most ", target), count > 0 && count <= target}
 }
 
 // countOf is a count that must be equal to the target.

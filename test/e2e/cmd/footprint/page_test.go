@@ -33,18 +33,18 @@ func TestEachFigureIsSavedAndSomeAreInTheDocument(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	want := []figure{newFigure("commit", "abc"), timeBelow(medianStep, 12*time.Millisecond, stepTarget), sizeBelow(peakOfThree, 31*measure.MiB, peakTarget)}
+	want := []figure{newFigure("commit", "abc"), countUpTo(rolloutRequests, 140, requestsTarget), sizeBelow(peakOfThree, 65*measure.MiB, peakTarget)}
 	if err := publish(docs, want); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := readFigures(docs); err != nil || !slices.Equal(got, want) {
 		t.Errorf("%+v, %v", got, err)
 	}
-	rows := "|---|---|\n| " + peakOfThree + " | 31.0 MiB | < 30 MiB: missed |\n| " + medianStep + " | 12.0 ms | < 50 ms: met |\n\n"
+	rows := "|---|---|\n| " + peakOfThree + " | 65.0 MiB | < 64 MiB: missed |\n| " + rolloutRequests + " | 140 | at most 140: met |\n\n"
 	if text, err := os.ReadFile(document); err != nil || !strings.Contains(string(text), rows) {
 		t.Errorf("%s, %v", text, err)
 	}
-	if err := missedTargets(want); err == nil || err.Error() != peakOfThree+": 31.0 MiB, and the target is < 30 MiB" {
+	if err := missedTargets(want); err == nil || err.Error() != peakOfThree+": 65.0 MiB, and the target is < 64 MiB" {
 		t.Error(err)
 	}
 }
@@ -60,6 +60,8 @@ func TestAFigureWithoutAMeasurementMissesItsTarget(t *testing.T) {
 		"smaller":           {sizeBelow("", 30*measure.MiB-1, 30*measure.MiB), true},
 		"as large":          {sizeBelow("", 30*measure.MiB, 30*measure.MiB), false},
 		"size not measured": {sizeBelow("", 0, 30*measure.MiB), false},
+		"too many":          {countUpTo("", 141, 140), false},
+		"not counted":       {countUpTo("", 0, 140), false},
 		"equal":             {countOf("", 2, 2), true},
 		"not equal":         {countOf("", 3, 2), false},
 		"result missing":    {figure{target: "1"}, false},

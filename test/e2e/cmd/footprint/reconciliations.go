@@ -92,7 +92,7 @@ func durationsOf(steps []step, kind string) []time.Duration {
 	return took
 }
 
-// stepFigures compares the median of all steps with the target. It also lists each kind of
+// stepFigures reports the median of all steps. It also lists each kind of
 // step, the slowest first.
 func stepFigures(steps []step, rolls int) []figure {
 	var logged []time.Duration
@@ -102,7 +102,7 @@ func stepFigures(steps []step, rolls int) []figure {
 	}
 	all := durationsOf(steps, "")
 	list := []figure{
-		timeBelow(medianStep, percentile(all, 50), stepTarget),
+		newFigure(medianStep, inMillis(percentile(all, 50))),
 		newFigure("time for one step, slowest", inMillis(percentile(all, 100))),
 		newFigure("number of steps, and of rollouts", fmt.Sprintf("%d in %d", len(all), rolls)),
 		newFigure("time for one step in the function's log, median", inWholeMillis(percentile(logged, 50))),

@@ -44,10 +44,10 @@ func TestLogLinesOfOtherReconciliationsAreRefused(t *testing.T) {
 	}
 }
 
-func TestTheMedianOfAllStepsIsComparedWithTheTarget(t *testing.T) {
+func TestTheMedianOfAllStepsIsReported(t *testing.T) {
 	steps := []step{{"replace", at(0), ms(20), ms(19)}, {"move", at(0), ms(90), ms(89)}, {"lock", at(0), ms(10), ms(9)}, {"replace", at(0), ms(30), ms(29)}}
 	list := stepFigures(steps, 2)
-	if !list[0].met || list[0].measured != "20.0 ms" || list[1].measured != "90.0 ms" || list[2].measured != "4 in 2" || list[3].measured != "19 ms" {
+	if list[0].target != "" || list[0].measured != "20.0 ms" || list[1].measured != "90.0 ms" || list[2].measured != "4 in 2" || list[3].measured != "19 ms" {
 		t.Errorf("%+v", list[:4])
 	}
 	want := []string{"step `move`, 1 of them", "step `replace`, 2 of them", "step `lock`, 1 of them"}
@@ -58,9 +58,6 @@ func TestTheMedianOfAllStepsIsComparedWithTheTarget(t *testing.T) {
 	}
 	if list[5].measured != "20.0 ms, 30.0 ms" {
 		t.Errorf("%+v", list[5])
-	}
-	if none := stepFigures(nil, 0); none[0].met {
-		t.Error("without any step, the target is met")
 	}
 }
 

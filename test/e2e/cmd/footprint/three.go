@@ -50,7 +50,7 @@ func measureThreeMembers(ctx context.Context, c *cluster.Cluster, programs produ
 	}
 	trigger, err := b.measureTrigger(ctx)
 	return slices.Concat(
-		[]figure{sizeBelow(peakOfThree, peak, peakTarget), newFigure(rolloutRequests, fmt.Sprint(len(entries)/rolls))},
+		[]figure{sizeBelow(peakOfThree, peak, peakTarget), countUpTo(rolloutRequests, len(entries)/rolls, requestsTarget)},
 		cold, stepFigures(steps, rolls), replacementPhases(steps, entries), trigger, warm, requestFigures(entries),
 	), err
 }
