@@ -3,9 +3,19 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call: # before a release
 permissions:
   contents: read
 jobs:
+  unit: # without root, as a contributor runs them
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+    - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      with: {fetch-depth: 0}
+    - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      with: {go-version-file: go.mod}
+    - run: make test-unit
   test:
     runs-on: ubuntu-latest
     timeout-minutes: 90

@@ -6,7 +6,12 @@ on:
 concurrency: release
 permissions: {}
 jobs:
+  test: # of the tagged commit, which need not be on main
+    uses: ./.github/workflows/ci.yaml
+    permissions:
+      contents: read
   release:
+    needs: test
     runs-on: ubuntu-latest
     permissions:
       contents: write # the release on GitHub

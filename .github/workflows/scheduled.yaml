@@ -24,6 +24,7 @@ jobs:
         - test-scale
         - test-sim # and test-differential
         - test-upgrade
+        - test-vm
     runs-on: ubuntu-latest
     timeout-minutes: 180
     env:
@@ -38,3 +39,12 @@ jobs:
         path: ~/.cache/etcdroll # the programs of the nodes
         key: etcdroll-${{ runner.os }}-${{ matrix.target }}-${{ hashFiles('test/nodes/binaries/**', 'test/pulumi/build/**') }}
     - run: sudo env "PATH=$PATH" "HOME=$HOME" KUBERNETES=newest make "$TARGET" # most start Kubernetes nodes
+  kind: # without root, and with the official images
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+    - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+    - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      with: {go-version-file: go.mod}
+    - run: make demo
+    - run: make kind-up kind-e2e E2E_FLAGS=-promises
