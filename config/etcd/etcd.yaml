@@ -54,7 +54,7 @@ spec:
         args:
         - --name=$(POD_NAME)
         - --data-dir=/var/lib/etcd/data
-        - --listen-client-urls=http://$(POD_IP):2379
+        - --listen-client-urls=http://$(POD_IP):2379,http://127.0.0.1:2379 # a port-forward, as of the plugin, needs the second
         - --advertise-client-urls=http://$(POD_NAME).etcd.$(POD_NAMESPACE).svc:2379
         - --listen-peer-urls=http://$(POD_IP):2380
         - --initial-advertise-peer-urls=http://$(POD_NAME).etcd.$(POD_NAMESPACE).svc:2380

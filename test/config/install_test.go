@@ -209,7 +209,8 @@ func (s *session) waitNoProblem() {
 // adopt lets etcdroll manage the running etcd.
 func (s *session) adopt() {
 	s.begin = s.watch.Mark()
-	s.reads(s.types(s.adopts[0]), "etcd/etcd", "partition: 0 -> 3")
+	const fromOutside = " --via=port-forward" // unlike this test, a user's machine has no route to the pods
+	s.reads(s.types(strings.TrimSpace(s.adopts[0])+fromOutside), "etcd/etcd", "partition: 0 -> 3")
 	if set := s.live(); !events.IsManaged(set.Labels) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 3 {
 		s.Errorf("after adopt: labels %v, update strategy %v", set.Labels, set.Spec.UpdateStrategy.RollingUpdate)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"strings"
 	"sync/atomic"
 
 	"github.com/go-logr/logr"
@@ -90,11 +91,17 @@ type forwardedConn struct {
 	log  *lastErrorLogger // knows why the port-forward has failed
 }
 
+// A port-forward ends at localhost in the pod, so it misses a healthy member that listens only on the pod's address.
+var errNotOnLocalhost = errors.New("the pod refuses the port-forward; if etcd runs, add 127.0.0.1 to its --listen-client-urls")
+
 // Read replaces an error with the reason why the port-forward failed, if that is known.
 func (c *forwardedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if reason := c.log.lastError.Load(); err != nil && reason != nil {
 		err = fmt.Errorf("port-forward to %s: %w", c.pod, *reason)
+		if strings.Contains(err.Error(), "connection refused") { // the container runtime sends only a text
+			err = &net.OpError{Op: "dial", Err: errNotOnLocalhost}
+		}
 	}
 	return n, err
 }

@@ -1,6 +1,7 @@
 package reach
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net"
@@ -48,6 +49,8 @@ func startMember(t *testing.T, id uint64) string {
 type forwardingServer struct {
 	t    *testing.T
 	pods map[string]string // the address of each pod
+
+	refusal string // what the container runtime says if it cannot connect
 
 	mu         sync.Mutex
 	forwarded  []string    // pod:port
@@ -97,7 +100,7 @@ func (f *forwardingServer) serve(pod string, streams <-chan httpstream.Stream, e
 	f.mu.Unlock()
 	conn, err := net.Dial("tcp", f.pods[pod])
 	if err != nil {
-		_, _ = io.WriteString(errorStream, "error forwarding port: nobody listens in pod "+pod)
+		_, _ = io.WriteString(errorStream, cmp.Or(f.refusal, "error forwarding port: nobody listens in pod "+pod))
 		_, _ = errorStream.Close(), data.Close()
 		<-ended
 		return

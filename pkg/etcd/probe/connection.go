@@ -43,6 +43,9 @@ func (s *connectionState) dialer(e etcd.Endpoint) func(context.Context, string) 
 	return func(ctx context.Context, address string) (conn net.Conn, err error) {
 		if e.Dial != nil { // kubectl connects through a tunnel that ends in the pod
 			conn, err = e.Dial(ctx)
+			if err == nil && e.TLS == nil { // with TLS, the handshake records the failure
+				conn = recordingConn{conn, s}
+			}
 		} else {
 			conn, err = new(net.Dialer).DialContext(ctx, "tcp", address)
 		}
@@ -104,7 +107,7 @@ type recordingConn struct {
 // alert, because gRPC reports only a closed connection.
 func (c recordingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if isAlert(err) {
+	if isAlert(err) || isDialError(err) { // a tunnel learns only now that its far end could not connect
 		c.state.record(err)
 	}
 	return n, err
