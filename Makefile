@@ -18,7 +18,7 @@ export GOFLAGS := $(SHARED_FLAGS) $(filter-out $(SHARED_FLAGS),$(shell go env GO
 # For commands that can be silent for minutes.
 HEARTBEAT := test/heartbeat.sh
 # For commands that need npm. It is installed if it is missing.
-WITH_NPM := $(CURDIR)/test/with.sh npm
+WITH_NPM := "$(CURDIR)/test/with.sh" npm
 
 # Packages and modules are discovered: test-unit runs each one that needs no cluster, and test-e2e the others.
 # These are left out, because they have a target of their own.
@@ -30,8 +30,8 @@ help: ## Show this list
 
 .PHONY: build
 build: ## Build every command into bin/
-	@mkdir -p $(BIN)
-	for c in $(COMMANDS); do CGO_ENABLED=0 go build -trimpath -tags $(TAGS) -ldflags '$(LDFLAGS)' -o $(BIN)/$$c ./cmd/$$c; done
+	@mkdir -p "$(BIN)"
+	for c in $(COMMANDS); do CGO_ENABLED=0 go build -trimpath -tags $(TAGS) -ldflags '$(LDFLAGS)' -o "$(BIN)"/$$c ./cmd/$$c; done
 
 # These are the user's text. make must not evaluate a $ in them.
 $(foreach name,REGISTRY NAMESPACE SET VALUES BINDIR,$(if $(value $(name)),$(eval override $(name) := $$(value $(name)))$(eval export $(name))))
@@ -233,21 +233,21 @@ DIST ?= $(CURDIR)/dist
 
 .PHONY: image
 image: ## Images as OCI layouts in dist/, with lists of their modules. Needs no registry and no base image
-	@mkdir -p $(DIST)
+	@mkdir -p "$(DIST)"
 	for name in $(IMAGES); do args=(); source=./cmd/$$name; [[ -d $$source ]] || source=./test/$$name; for platform in $(PLATFORMS); do \
-	    file=$(DIST)/$$name-$${platform/\//-}; \
-	    CGO_ENABLED=0 GOOS=$${platform%/*} GOARCH=$${platform#*/} go build -trimpath -buildvcs=false -tags $(TAGS) -ldflags '$(LDFLAGS)' -o $$file $$source; \
+	    file="$(DIST)"/$$name-$${platform/\//-}; \
+	    CGO_ENABLED=0 GOOS=$${platform%/*} GOARCH=$${platform#*/} go build -trimpath -buildvcs=false -tags $(TAGS) -ldflags '$(LDFLAGS)' -o "$$file" $$source; \
 	    args+=("$$platform=$$file"); done; \
-	  go run -C tools/release . sbom $$name $(VERSION) $$file > $(DIST)/$$name.cdx.json; \
+	  go run -C tools/release . sbom $$name $(VERSION) "$$file" > "$(DIST)"/$$name.cdx.json; \
 	  go run -C tools/release . image --registry $(REGISTRY) --name $$name --version $(VERSION) --commit $(COMMIT) \
-	    --created "$$(git log -1 --format=%ct 2>/dev/null || echo 0)" --out $(DIST)/$$name.oci "$${args[@]}"; done > $(DIST)/images.txt
-	@cat $(DIST)/images.txt
+	    --created "$$(git log -1 --format=%ct 2>/dev/null || echo 0)" --out "$(DIST)"/$$name.oci "$${args[@]}"; done > "$(DIST)"/images.txt
+	@cat "$(DIST)"/images.txt
 
 .PHONY: image-push
 image-push: image ## Build the images and push them to your registry, also with the tag latest, and print their digests (REGISTRY=registry.example/etcdroll)
-	go run -C tools/release . push --replace $(IMAGES:%=$(DIST)/%.oci)
+	go run -C tools/release . push --replace $(IMAGES:%="$(DIST)"/%.oci)
 	@echo 'The value image.digests of the chart for these images:'
-	@echo "{$$(sed -nE 's,.*/(trigger|roll-fn):[^/]*@(.*),"\1":"\2",p' $(DIST)/images.txt | paste -sd, -)}"
+	@echo "{$$(sed -nE 's,.*/(trigger|roll-fn):[^/]*@(.*),"\1":"\2",p' "$(DIST)"/images.txt | paste -sd, -)}"
 
 .PHONY: release
 release: ## Build and publish a release, except the signatures (VERSION=v1.2.3 REGISTRY=registry.example/etcdroll)

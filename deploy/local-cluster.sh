@@ -4,7 +4,7 @@
 
 docker_answers() { docker version --format '{{.Server.Version}}' >/dev/null 2>&1; }
 
-# kind runs the user's kind, or else the one with which make kind-up has made its cluster.
+# kind runs the user's kind if there is one, and else that of test/kind.
 kind() { "$(type -P kind || echo test/kind/bin/kind)" "$@"; }
 
 # loader_of CONTEXT prints the program that loads images into the cluster of a kubectl context, or nothing.
@@ -27,6 +27,7 @@ load_image() {
   local context=$1 archive=${2%.oci}.tar
   archive_image "$2" "$archive" || return
   case $context in
+  kind-etcdroll) test/kind/bin/kind load image-archive --name etcdroll "$archive" ;; # the user's may be too old for make kind-up
   kind-*) kind load image-archive --name "${context#kind-}" "$archive" ;;
   k3d-*) k3d image import --cluster "${context#k3d-}" "$archive" ;;
   minikube) minikube --profile minikube image load "$archive" ;;

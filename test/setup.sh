@@ -8,7 +8,7 @@ target=${1:-} advice=${2:-}
 PATH=$PATH:${SBIN:-/usr/sbin:/sbin} # test/nodes looks there too
 
 fail() { echo "$*" >&2 && exit 1; }
-has() { command -v "$1" >/dev/null; }
+has() { command -v "$1" >/dev/null || [[ $1 == /* && -e $1 ]]; }
 is_root() { [[ $(id -u) == 0 ]]; }
 
 # Each program that the nodes or the tests run, with its package.
@@ -19,7 +19,10 @@ has_conda() { has micromamba || has mamba || has conda; }
 
 case $target in
 --packages) echo "${needed[@]#*:}" && exit ;;
-test-vm) needed+=(qemu-system-x86_64:qemu-system-x86 mmdebstrap:mmdebstrap mke2fs:e2fsprogs useradd:passwd) ;;
+test-vm)
+  needed+=(qemu-system-x86_64:qemu-system-x86 mmdebstrap:mmdebstrap mke2fs:e2fsprogs useradd:passwd)
+  needed+=(/usr/share/keyrings/debian-archive-keyring.gpg:debian-archive-keyring) # Ubuntu lacks it
+  ;;
 test)
   has_conda || needed+=(npm:npm shellcheck:shellcheck)
   has apt-get || needed+=(promtool:promtool)

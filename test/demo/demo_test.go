@@ -1,10 +1,7 @@
 package main
 
 import (
-	"os"
-	"os/exec"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -67,17 +64,5 @@ func TestThePictureHasARowForEachUpgrade(t *testing.T) {
 	}
 	if got := strings.Count(picture, `class="pause"`); got != 2 {
 		t.Errorf("%d pauses, want 2", got)
-	}
-}
-
-func TestWithoutRootAndClusterTheDemoSaysWhatItNeeds(t *testing.T) {
-	c := exec.Command("./run.sh")
-	c.Env = append(os.Environ(), "KUBECONFIG=")
-	if os.Geteuid() == 0 {
-		c.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
-	}
-	out, err := c.CombinedOutput()
-	if err == nil || strings.Count(string(out), "\n") != 1 || !strings.Contains(string(out), `sudo env "PATH=$PATH" make demo`) || !strings.Contains(string(out), "KUBECONFIG=") {
-		t.Errorf("%v: %s", err, out)
 	}
 }

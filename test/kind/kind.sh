@@ -44,7 +44,8 @@ up() {
 with() {
   work=$(mktemp -d)
   export KIND_CLUSTER_NAME=etcdroll-$$ KUBECONFIG=$work/kubeconfig
-  trap 'down || true; rm -rf "$work"' EXIT
+  # Into a file, because after Ctrl-C the reader of a pipe is gone, and kind would die at its first line.
+  trap 'down >"$work/log" 2>&1 || true; cat "$work/log" || true; rm -rf "$work"' EXIT
   trap 'exit 130' INT TERM HUP # only after the command has ended, which may still use the cluster
   create "${KUBERNETES:-newest}"
   "$@"

@@ -21,9 +21,11 @@ func TestADemoWithoutRootRemovesItsOwnClusterAlsoAfterAFailure(t *testing.T) {
 	}
 }
 
-func TestADemoWithoutRootAndDockerNamesBothWays(t *testing.T) {
+func TestADemoWithoutRootAndDockerNamesEachWay(t *testing.T) {
 	out, err := makeWith(t, map[string]string{"id": "echo 1000", "uname": "echo Linux", "docker": "false", "go": "true"}, "demo")
-	if err == nil || !strings.Contains(out, "sudo env") || !strings.Contains(out, "With Docker") {
-		t.Errorf("%v\n%s", err, out)
+	for _, way := range []string{`sudo env "PATH=$PATH" make demo`, "With Docker", "KUBECONFIG="} {
+		if err == nil || !strings.Contains(out, way) {
+			t.Errorf("want a failure that names %s: %v\n%s", way, err, out)
+		}
 	}
 }

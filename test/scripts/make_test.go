@@ -41,3 +41,13 @@ func TestOneFailedBuildFailsItsTarget(t *testing.T) {
 		}
 	}
 }
+
+func TestImagesAreBuiltInAFolderWithASpace(t *testing.T) {
+	dist := filepath.Join(t.TempDir(), "my checkout")
+	out, err := makeWith(t, map[string]string{"go": `[ "$1" = env ] || printf '[%s]' "$@"`}, "image-push", "DIST="+dist)
+	for _, file := range []string{"trigger-linux-amd64", "trigger.oci"} {
+		if err != nil || !strings.Contains(out, "["+filepath.Join(dist, file)+"]") {
+			t.Errorf("%s is not one argument: %v\n%s", file, err, out)
+		}
+	}
+}

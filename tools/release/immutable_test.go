@@ -56,7 +56,9 @@ func TestInstallUpgradesWithImmutableTagsAndTheReadmesRepositories(t *testing.T)
 	w, host := newWorkstation(t, "production"), startStrictRegistry(t, http.StatusBadRequest, repositories...)
 	variables := []string{"REGISTRY=" + host + "/etcdroll", "VERSION=v1"}
 	_, first := w.install(variables...)
-	w.install(variables...)
+	if out, _ := w.install(variables...); strings.Contains(out, "earlier image") {
+		t.Errorf("latest is this very image:\n%s", out)
+	}
 
 	w.addCodeTo("kubectl-etcdroll") // no pod of the chart runs it, but its image has the same tag
 	out, second := w.install(variables...)

@@ -118,5 +118,5 @@ func lacksRepository(err error) bool {
 }
 
 func setLatest(a artifact, options []remote.Option) error {
-	return remote.Tag(a.tag.Tag("latest"), a.content, options...)
+	return remote.Push(a.tag.Tag("latest"), a.content, options...) // unlike Tag, it writes nothing if the tag is right
 }
