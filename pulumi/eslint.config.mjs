@@ -1,8 +1,12 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath, URL } from "node:url";
+import util from "node:util";
 import js from "@eslint/js";
 import { defineConfig, globalIgnores } from "eslint/config";
 import typescript from "typescript-eslint";
+
+// ESLint needs this to print a finding, and the Node of Debian 12 and Ubuntu 24.04 lacks it.
+util.styleText ??= (_style, text) => text;
 
 // test/lint/new-files.sh explains this list.
 const oldFiles = readFileSync(new URL("../test/lint/old-files.txt", import.meta.url), "utf8")

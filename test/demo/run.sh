@@ -11,16 +11,15 @@ fail() { echo "$*" >&2 && exit 1; }
 images='trigger roll-fn demo'
 build_images() {
   echo 'building the images of etcdroll and of the demo'
-  test/heartbeat.sh make -s image PLATFORMS="linux/$(go env GOARCH)" VERSION=demo IMAGES="$images" >/dev/null
+  test/heartbeat.sh make -s image PLATFORMS="linux/$(go env GOARCH)" VERSION=demo REGISTRY=ghcr.io/etcdroll IMAGES="$images" >/dev/null
   [[ -z ${SUDO_UID:-} ]] || chown -R "$SUDO_UID" dist
 }
 
 may_start_nodes() { [[ $(uname -s) == Linux && $(id -u) == 0 ]]; }
 
 if [[ -z ${KUBECONFIG:-} ]] && ! may_start_nodes && docker_answers; then
-  command -v go >/dev/null || fail 'Go is not in PATH. Install it from https://go.dev/dl.'
   [[ -z ${DNS_CACHE:-} ]] || fail 'DNS_CACHE works only for root on Linux. Leave it out, and the demo uses the DNS of kind.'
-  exec test/kind/kind.sh with test/demo/run.sh
+  exec test/kind/kind.sh demo
 fi
 
 if [[ -z ${KUBECONFIG:-} ]]; then
@@ -41,7 +40,7 @@ if [[ -z ${KUBECONFIG:-} ]]; then
 fi
 
 command -v kubectl >/dev/null || fail 'kubectl is not in PATH. Install it, or unset KUBECONFIG so that the demo starts its own cluster.'
-context=$(kubectl config current-context)
+context=$(kubectl config current-context) || fail "KUBECONFIG=$KUBECONFIG names no cluster. Unset it, and the demo starts its own."
 loader=$(loader_of "$context")
 [[ -n $loader ]] ||
   fail "make demo can load its images into kind, k3d and minikube, but not into $context. To choose another cluster: kubectl config use-context NAME"

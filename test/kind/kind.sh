@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tests on a kind cluster: kind.sh up [newest|oldest], kind.sh e2e [go test flags],
-# kind.sh knative, kind.sh down, kind.sh with COMMAND. It needs Docker and Go. README.md explains the
+# kind.sh knative, kind.sh down, kind.sh demo. It needs Docker and Go. README.md explains the
 # commands, and go.mod has the version of kind.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -11,17 +11,17 @@ cd "$root"
 # shellcheck source=/dev/null
 source deploy/local-cluster.sh
 
-docker_answers || {
-  echo 'kind.sh: Docker does not answer. Without Docker, use make demo and make test as root' >&2
-  exit 2
-}
+refuse() { echo "kind.sh: $*" >&2 && exit 2; }
+check_version() { [[ $1 == newest || $1 == oldest ]] || refuse "KUBERNETES=$1: set it to newest or oldest"; }
+
+docker_answers || refuse 'Docker does not answer. Without Docker, use make demo and make test as root'
+command -v go >/dev/null || refuse 'Go is not in PATH. Install it from https://go.dev/dl.'
 
 export PATH=$here/bin:$PATH KIND_CLUSTER_NAME=etcdroll
 
 in_node() { docker exec --interactive "$KIND_CLUSTER_NAME-control-plane" "$@"; }
 
 create() {
-  [[ $1 == newest || $1 == oldest ]] || { echo "KUBERNETES=$1: set it to newest or oldest" >&2 && exit 2; }
   kind create cluster --name "$KIND_CLUSTER_NAME" --config "$here/$1.yaml"
   copy_manifests
   kubectl wait nodes --all --for=condition=Ready --timeout=10m # the flag --wait of kind would only warn
@@ -35,27 +35,28 @@ copy_manifests() {
 }
 
 up() {
+  check_version "${1:-newest}"
   test/heartbeat.sh make -s image VERSION=kind IMAGES='trigger roll-fn' REGISTRY=ghcr.io/etcdroll PLATFORMS="linux/$(go env GOHOSTARCH)"
   create "${1:-newest}"
   for name in trigger roll-fn; do load_image "kind-$KIND_CLUSTER_NAME" "dist/$name.oci"; done
 }
 
-# with runs a command on a cluster of its own, which never gets into the user's kubeconfig.
-with() {
+# demo runs the demo on a cluster of its own, which never gets into the user's kubeconfig.
+demo() {
+  check_version "${KUBERNETES:-newest}"
   work=$(mktemp -d)
   export KIND_CLUSTER_NAME=etcdroll-$$ KUBECONFIG=$work/kubeconfig
   # Into a file, because after Ctrl-C the reader of a pipe is gone, and kind would die at its first line.
   trap 'down >"$work/log" 2>&1 || true; cat "$work/log" || true; rm -rf "$work"' EXIT
-  trap 'exit 130' INT TERM HUP # only after the command has ended, which may still use the cluster
+  trap 'exit 130' INT TERM HUP # only after the demo has ended, which may still use the cluster
   create "${KUBERNETES:-newest}"
-  "$@"
+  test/demo/run.sh
 }
 
 # roll_once makes the first rollout of the sample, with the loaded images.
 roll_once() {
   if [[ -n $(kubectl get namespace etcd --ignore-not-found -o name) ]]; then
-    echo "kind.sh: this test needs the namespace etcd for itself. To delete it with its data: kubectl --context kind-$KIND_CLUSTER_NAME delete namespace etcd" >&2
-    exit 1
+    refuse "this test needs the namespace etcd for itself. To delete it with its data: kubectl --context kind-$KIND_CLUSTER_NAME delete namespace etcd"
   fi
   test/heartbeat.sh test/first-rollout.sh "$1"
   kubectl delete namespace etcd --timeout=10m
@@ -109,7 +110,7 @@ knative() {
 down() { kind delete cluster --name "$KIND_CLUSTER_NAME"; }
 
 case ${1:-} in
-up | e2e | knative | with) "$@" ;;
+up | e2e | knative | demo) "$@" ;;
 down) down && rm -rf .kind ;;
 *)
   sed -n '2,4s/^# //p' "$here/kind.sh" >&2
