@@ -356,7 +356,11 @@ func TestSinceFullSecondChangesOnlyTheWaitingTime(t *testing.T) {
 // The test tries every size, every leader and every partly finished rollout.
 // Invariant I9 in pkg/roll/doc.go.
 func TestTheLeaderMovesAsRarelyAsPossible(t *testing.T) {
-	for n := 1; n <= guard.MaxReplicas; n++ {
+	largest := guard.MaxReplicas
+	if testing.Short() {
+		largest = 5 // each further member triples the time
+	}
+	for n := 1; n <= largest; n++ {
 		for leader := range n {
 			for bits := range 1 << n { // each number has another combination of n bits
 				toReplace := make([]bool, n)
