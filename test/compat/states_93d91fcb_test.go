@@ -9,9 +9,6 @@ import (
 // The code of 93d91fcb comes to the same conclusions. Neither version gets the ConfigMap with the settings, and the pods
 // are made up from the status, so a window is open, and a cluster whose record names no members is still forming.
 func TestTheStatesOf93d91fcbAreReadWhole(t *testing.T) {
-	always := func(phase roll.Phase, step roll.StepKind, outcome roll.Outcome, reason roll.Reason) meaning {
-		return meaning{phase: phase, step: step, next: decision{outcome, reason}, late: decision{outcome, reason}}
-	}
 	converged, readsItsJob := atRest("Converged", "Converged", ""), always("Rolling", "", roll.Waiting, "")
 	checkStates(t, "93d91fcb", map[string]meaning{
 		"blocked-version-unknown":                 always("Blocked", "", roll.Blocked, "GatesFailed"),

@@ -34,6 +34,11 @@ func atRest(phase roll.Phase, reason roll.Reason, step roll.StepKind) meaning {
 	return meaning{phase: phase, halted: phase == "Halted", step: step, next: nothing, late: nothing}
 }
 
+// always is the meaning of a state whose decision does not depend on the time.
+func always(phase roll.Phase, step roll.StepKind, outcome roll.Outcome, reason roll.Reason) meaning {
+	return meaning{phase: phase, step: step, next: decision{outcome, reason}, late: decision{outcome, reason}}
+}
+
 // podIsStarting is the meaning of a state whose new pod is not Ready yet.
 var podIsStarting = meaning{
 	phase: "Rolling", step: "replace", next: decision{roll.Waiting, "NotReady"}, late: decision{roll.Halted, "NotReady"},

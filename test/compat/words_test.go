@@ -36,7 +36,8 @@ func TestAnnotationsAndLabelsKeepTheirNames(t *testing.T) {
 		events.AnnotationOverride, events.AnnotationWave, events.AnnotationPriority, events.AnnotationApproved,
 		events.AnnotationStatefulSet, events.AnnotationRollout, events.AnnotationHistory, events.AnnotationEvictionRefused,
 		events.AnnotationOnlyReviewed, events.AnnotationLastMemberApproved, events.LabelJob, events.LabelCronJob,
-		events.AnnotationRevision, events.AnnotationPod,
+		events.AnnotationRevision, events.AnnotationPod, events.AnnotationRefusedRevision, events.AnnotationRefusedDespite,
+		events.AnnotationReplacing,
 	}, maps.Keys(observe.StatusAnnotations(roll.Status{})))
 	checkNames(t, "annotationsAndLabels", "etcdroll.dev/invented", isAmong(names...))
 }

@@ -11,7 +11,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-const released = root + "test/compat/testdata/93d91fcb/"
+const (
+	released     = root + "test/compat/testdata/93d91fcb/"
+	lastReleased = root + "test/compat/testdata/83a7a94b/"
+)
 
 // needs lists what the installer of a manifest must be allowed: to create each kind of object, and whatever it grants.
 func needs(t *testing.T, manifest string) (list []string) {
@@ -42,8 +45,14 @@ func TestTheSameValuesNeedNoMorePermissionsThanTheReleasedChart(t *testing.T) {
 	for _, c := range cases {
 		all = append(all, c.values)
 	}
+	checkNeedsNoMore(t, released, all)
+	checkNeedsNoMore(t, lastReleased, append(all, `recommended: true`, `functionChanges: true`))
+}
+
+func checkNeedsNoMore(t *testing.T, release string, all []string) {
+	t.Helper()
 	for _, values := range all {
-		before, _, err := render(load(t, released+"chart.tgz"), values)
+		before, _, err := render(load(t, release+"chart.tgz"), values)
 		must(t, err)
 		now, _, err := render(load(t, chartDir), values)
 		must(t, err)
@@ -56,7 +65,7 @@ func TestTheSameValuesNeedNoMorePermissionsThanTheReleasedChart(t *testing.T) {
 
 // TestEveryComponentWorksWithEveryBaseOrFailsToBuild builds each pair that the table does not list as failing.
 func TestEachReleasedKustomizationStillBuilds(t *testing.T) {
-	text, err := os.ReadFile(released + "kustomizations.txt")
+	text, err := os.ReadFile(lastReleased + "kustomizations.txt") // it has all lines of the earlier release
 	must(t, err)
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); words[0] != "#" {
