@@ -16,6 +16,8 @@ type Successor struct {
 	Probation time.Duration
 
 	HigherQuota int64 // of the new pod, in bytes; 0 unless it is higher than the member's
+
+	HigherMinor Answer // the new image has a higher minor version of etcd than the pod's, as far as their names tell
 }
 
 // Conflict is one way in which a new pod disagrees with the stored state, or may do so.

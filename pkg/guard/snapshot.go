@@ -116,6 +116,7 @@ type Pod struct {
 
 	ReadyChanged time.Time // last transition of condition Ready
 	Started      time.Time // when the running etcd container started
+	CouldStart   time.Time // of an unready pod: when it got its node, the node came back, or a container ended
 	Created      time.Time
 	Node         string
 	NodeDrained  bool // a tool drains the node now, or will soon; read only for evictions
@@ -186,6 +187,7 @@ type Template struct {
 	Version     string   // parsed from the image tag; "" when it does not parse
 	Rehearsed   Version  // without its patch; zero unless a rehearsal has found it, because the tag names none
 	QuotaBytes  int64    // 0 when not set
+	Placement   string   // digest of the fields that say on which nodes the pod can run
 	Editable    bool     // a fault may lie in a ConfigMap, where it can be corrected without a new revision
 }
 

@@ -83,6 +83,7 @@ func (o *Observer) judgeJob(ctx context.Context, api JobReader, s *Observation, 
 	state, words := rehearsal.Judge(job, pods, warnings)
 	status.State, status.Words, status.Version = rehearsalStates[state], words, rehearsal.Version(job, pods)
 	status.Final = rehearsal.IsFinal(words, s.Template.Editable)
+	status.OtherCause = rehearsal.HasOtherCause(state, words)
 	return nil
 }
 

@@ -242,6 +242,7 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 		return err
 	}
 	s.Template, s.configMaps = podspec.Template(s.Object, maps), maps
+	s.Template.Placement = podspec.Placement(&s.Object.Spec.Template.Spec)
 	if s.Record.UID == s.Set.UID && s.Record.Target == s.Set.UpdateRevision && s.Record.Jobs.Version != "" {
 		s.Template.Rehearsed = guard.ParseVersion(s.Record.Jobs.Version + ".0")
 	}

@@ -53,6 +53,7 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 	}
 	if !p.Ready {
 		p.Trouble, p.Detail = trouble(pod)
+		p.CouldStart = couldStart(pod)
 		// For a silent node, Kubernetes changes only the condition Ready.
 		containers := condition(pod, corev1.ContainersReady)
 		p.NodeSilent = containers != nil && containers.Status == corev1.ConditionTrue && len(pod.Spec.ReadinessGates) == 0

@@ -114,11 +114,8 @@ func TestATemplateOnWhichTheMemberIsUnhealthyIsTakenBack(t *testing.T) {
 	if !o.Halted() || o.Set.CurrentRevision != oldRev {
 		t.Errorf("halted (%s), currentRevision %s, promotion %v", o.Status.Reason, o.Set.CurrentRevision, o.Record.Promotion)
 	}
-	o = with(o, newTemplate(oldRev))
-	for range 2 {
-		o = show(t, "after the revert", o)
-	}
-	if o.Set.CurrentRevision != oldRev || !strings.HasSuffix(o.Status.Message, "run: kubectl -n db delete pod etcd-0") {
+	o, replaced := watched(with(o, newTemplate(oldRev)), 10*time.Second)
+	if o.Set.CurrentRevision != oldRev || !replaced {
 		t.Errorf("after the revert: currentRevision %s; message: %s", o.Set.CurrentRevision, o.Status.Message)
 	}
 }

@@ -11,23 +11,23 @@
 //
 // # Classify (pod_state.go)
 //
-// A member serves if it answers linearizable reads. Trouble is a crash loop, or no node, image or Secret. Each pod is:
+// A member serves if it answers linearizable reads. From named facts (pod_facts.go), each pod gets a state and a reason:
 //
 //   - ready: Ready, and its member serves.
-//   - serving: its member serves, and it is unready with trouble, under NOSPACE, or for HealthTimeout. It counts as up.
-//   - silent: its member does not serve, but the pod is Ready, or a sidecar or NOSPACE keeps it unready. A person gets a command.
-//   - broken: its member does not serve, and etcd is in a crash loop, or the owner has reverted its template, or it has
-//     been unready for HealthTimeout and is older than ReadyTimeout, or it has been missing for ReadyTimeout.
-//     A pod without a node stays stalled while the template changes the minor version of etcd.
-//   - stalled: not broken yet, but with trouble, unready for HealthTimeout, or missing for ReplaceWindow.
+//   - serving: its member serves, and it is unready for a lasting cause, such as a sidecar. It counts as up.
+//   - silent: its member does not serve, but only etcdroll sees a fault. A person gets a command if the quorum can spare it.
+//   - broken: its member does not serve, and another template could cure that. Time counts from the pod's chance to
+//     start, and while etcd may run, one missing answer is no evidence (record_pods.go).
+//   - stalled: down, but not broken: it may still start, or only waits for a node.
 //   - waiting: anything else, such as starting, terminating, or on a silent node. The gates block meanwhile.
 //
 // # Permit (table.go)
 //
-// Of the outdated pods, the lowest broken one is next, with the cause repair. All others have the cause routine, or space
-// under NOSPACE: a stalled pod if the table lets it go at once, else the highest; unready pods before Ready ones; and if
-// etcdroll deletes them, the leader last. A wait for a person shows as Halted or Paused; other waits of the table as Pending,
-// or as Blocked while a pod is not Ready. Then the gates must pass (else Blocked), then the Jobs, and a leader hands over.
+// The replacement of a broken pod is a repair, which skips most waits. But it uses no template with a flaw, and keeps to
+// windows and holds if it may raise the minor version (template_risks.go). All other pods have the cause routine, or space
+// under NOSPACE. Pods that are down go first, if the table lets them. A wait for a person shows as Halted or Paused; other
+// waits as Pending, or as Blocked while a pod is not ready. Then the gates must pass (else Blocked), then the Jobs, and a
+// leader hands over.
 //
 // # Act (way.go)
 //
@@ -35,9 +35,11 @@
 // Otherwise Kubernetes would not act, so etcdroll makes the new revision the current one, and then deletes the pod. Under
 // OnDelete it only deletes. Without a permission or a quorum, it blocks and prints the command (way_out.go).
 //
-// The current revision goes back to one that works as soon as the new pod exists (rules_revision.go). The new one
-// returns when it is proven: a step has finished, its hook included. It is withheld again after a halt about the
-// template and while the last member waits, unless no member is left on an older revision.
+// If the new pod does not appear, etcdroll locks early, so that a revert is possible (rules_not_created.go).
+//
+// A second table (revision_table.go) takes the current revision back to one that works as soon as the new pod exists. The
+// new one returns when it is proven: a step has finished, its hook included. It is withheld again while it has a flaw,
+// after a halt about it and while the last member waits, unless no member is left on an older revision.
 //
 // # Invariants, and why they hold
 //
@@ -58,7 +60,8 @@
 //   - I5, once all faults are gone, the rollout converges or stops with a reason. Each step replaces an outdated pod, uses
 //     up an attempt, waits with a deadline, or reports what it waits for.
 //   - I6, missing or worse data can block a step, but never allow one. Package guard names the exceptions. A rehearsal
-//     passes with a note for what it cannot try.
+//     passes with a note for what it cannot try. A member that stays silent can be repaired, and one whose probe fails
+//     too can be evicted, if the others are a quorum without it.
 //   - I7, the same state always gives the same decision. The order of lists and maps does not matter.
 //   - I8, only markConverged writes that the rollout has converged: locked, healthy, and after the last hook.
 //   - I9, etcdroll moves the leader only away from the next pod, and to one on the new revision if there is one.

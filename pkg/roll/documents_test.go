@@ -19,7 +19,7 @@ const beginOfTable, endOfTable = "<!-- table: written by `make generate`, do not
 
 // The tables in docs/gates.md, docs/reasons.md and docs/concepts.md must match the lists in the code.
 func TestDocumentsAreGeneratedFromTheLists(t *testing.T) {
-	for name, table := range map[string]string{"gates.md": gatesTable(), "reasons.md": reasonsTables(), "concepts.md": waitsTable()} {
+	for name, table := range map[string]string{"gates.md": gatesTable(), "reasons.md": reasonsTables(), "concepts.md": waitsTable() + revisionsTable()} {
 		path := filepath.Join("..", "..", "docs", name)
 		old, err := os.ReadFile(path)
 		if err != nil {
@@ -45,9 +45,10 @@ func TestDocumentsAreGeneratedFromTheLists(t *testing.T) {
 func waitsTable() string {
 	causes := [...]string{
 		routine: "routine: the member serves, or its pod may still start", space: "space: etcd has the alarm NOSPACE",
-		repair: "repair: the pod is broken", eviction: "eviction: Kubernetes would give it the new template",
+		upgradingRepair: "repair that may raise the minor version",
+		repair:          "repair: the pod is broken", eviction: "eviction: Kubernetes would give it the new template",
 	}
-	text := "| cause | halt | pause | approval | wave | limit | last member | window | Jobs |\n|---|---|---|---|---|---|---|---|---|\n"
+	text := "| cause | halt | pause | approval | flaw | wave | limit | last member | window | Jobs |\n|---|---|---|---|---|---|---|---|---|---|\n"
 	for c, row := range table {
 		text += "| " + causes[c] + " |"
 		for w := forHalt; w <= forJobs; w++ {
@@ -56,6 +57,8 @@ func waitsTable() string {
 				text += " waits |"
 			case w == forHalt && slices.Contains(row, forFailure):
 				text += " if the template has failed |"
+			case w == forFlaw && slices.Contains(row, forJobs):
+				text += " gates and Jobs stop it |"
 			default:
 				text += " |"
 			}
@@ -63,6 +66,19 @@ func waitsTable() string {
 		text += "\n"
 	}
 	return text
+}
+
+// revisionsTable has the rows of revisionTable.
+func revisionsTable() string {
+	choices := [...]string{keepCurrent: "stays", useTarget: "becomes the new one", useWorking: "becomes that one"}
+	text := "\n## Which template a deleted pod gets\n\n" +
+		"A deleted pod gets the **current** template, `status.currentRevision`. In an ordinary rollout, that is the old one until the end.\n" +
+		"Around a repair, a revert or a failure, etcdroll chooses it by the first row that applies:\n\n" +
+		"| situation | the current template |\n|---|---|\n"
+	for _, row := range revisionTable {
+		text += fmt.Sprintf("| %s | %s |\n", row.when, choices[row.choice])
+	}
+	return text + "| otherwise | stays |\n"
 }
 
 // gatesTable has a row for each gate.

@@ -28,12 +28,12 @@ func TestOnlyALimitedNumberOfTemplatesPutOffTheDeadline(t *testing.T) {
 	for n := 1; n < o.Limits.RevisionsPerHour; n++ {
 		o = with(o, later(o.Limits.ReadyTimeout*3/4), newTemplate(templates[n%2]))
 		d := Next(o)
-		if d.Outcome != Waiting || d.Write == nil {
+		if d.Outcome == Halted || d.Write == nil {
 			t.Fatalf("change %d: %s", n, d)
 		}
-		o.Record, o.Status = d.Write.Record, d.Write.Status
+		o = with(o, written(d))
 	}
-	if d := Next(with(o, newTemplate("etcd-d"))); d.Outcome != Halted || !d.Write.SetPartition {
+	if d := Next(with(o, newTemplate("etcd-d"))); d.Outcome != Halted || with(o, written(d)).Set.Unlocked() {
 		t.Errorf("one change more must halt and lock: %s", d)
 	}
 }

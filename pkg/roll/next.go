@@ -2,6 +2,7 @@ package roll
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -96,7 +97,7 @@ func (v *view) finish(d Decision) Decision {
 	d.Write.ClearLastMemberApproval = v.o.LastMemberApproved != "" && v.o.LastMemberApproved != v.target() && v.o.Set.StatusCurrent()
 	r := &d.Write.Record
 	if d.Write.Status.Phase != PhaseBlocked {
-		r.BlockedBy, r.Findings, r.Command, r.Refused = nil, nil, "", ""
+		r.BlockedBy, r.Findings, r.Command, r.Refused, r.AlsoWaits = nil, nil, "", "", ""
 	}
 	if !d.Write.Status.WaitsForSchedule() {
 		r.WaitsUntil = time.Time{}
@@ -133,6 +134,8 @@ func (v *view) annotationOutdated() bool {
 	newElection := v.rec.UnplannedElections > stored.UnplannedElections || v.rec.UnplannedElections > 0 && v.rec.Target != stored.Target
 	watchesAgain := !stored.UnwatchedSince.IsZero() && v.rec.UnwatchedSince.IsZero()
 	recordChanged := v.rec.Hold != stored.Hold || !v.rec.MissingSince.Equal(stored.MissingSince) || stored.Promotion != nil && v.rec.Promotion == nil
+	evidenceChanged := v.rec.Jobs.Refused != stored.Jobs.Refused || !maps.EqualFunc(v.rec.SilentSince, stored.SilentSince, time.Time.Equal)
+	recordChanged = recordChanged || evidenceChanged
 	return inProgress && (newElection || watchesAgain) || recordChanged && v.o.RecordUnfinished() && v.o.Set.StatusCurrent() ||
 		v.o.Status.Unauthenticated != v.o.Unauthenticated || len(v.rec.UnguardedSince(stored)) > 0
 }
@@ -172,7 +175,7 @@ func unsupportedStatefulSet(v *view) (Decision, bool) {
 		return v.lock(ReasonStatefulSetUnsupported, noPod, f.Measured), true
 	case v.o.Halted():
 		return v.done(v.o.Status.Reason, "halted as "+v.o.Status.HaltID), true
-	case v.next.cause != repair && !v.o.cannotScaleDown() || !v.o.Set.StatusCurrent():
+	case !v.mayNeedRepair() && !v.o.cannotScaleDown() || !v.o.Set.StatusCurrent():
 		return v.block(ReasonStatefulSetUnsupported, noPod, guard.Verdict{f}, f.Measured), true
 	case !v.o.Probed:
 		return v.readFirst(Members), true

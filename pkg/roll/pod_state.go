@@ -1,159 +1,153 @@
 package roll
 
-import (
-	"cmp"
-	"slices"
-	"time"
+// This file is the classifier. It says what one pod and its member do, from the facts in pod_facts.go. What may then
+// happen to the pod is up to table.go.
+//
+// A member "serves" if it answers a linearizable read. A pod is "Ready" if Kubernetes says so. Either can be true
+// without the other. Only an outdated pod is ever replaced, whatever its state.
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
-)
-
-// podState is the one name for what a pod and its member do. doc.go describes each state.
+// podState is the one name for what a pod and its member do.
 type podState uint8
 
 const (
-	podWaiting podState = iota
-	podReady
-	podServing
-	podSilent
-	podStalled
-	podBroken
+	podWaiting podState = iota // not up, and it is too early to say more, or a new pod would not help
+	podReady                   // Ready, and not known to fail
+	podServing                 // unready for a lasting cause, but its member serves
+	podSilent                  // its member does not serve, but may still vote; only a person deletes such a pod
+	podStalled                 // down, but may come up by itself; it waits for all that a healthy pod waits for
+	podBroken                  // down, and another template could cure it; its replacement is a repair
 )
 
-// down says that the pod will not come up soon, and that its member counts for no quorum.
+// down says that the pod will not come up soon, and that the gates must find a quorum without its member.
 func (s podState) down() bool { return s == podStalled || s == podBroken }
 
-// state names the state of the pod at index i. Until the members were asked, the pod alone decides.
-func (o Observed) state(i int) podState {
-	pod, serving := o.Pod(i), serves(o.Member(i))
+// diagnosis is a state with its reason. The reason follows the name of the pod in messages.
+type diagnosis struct {
+	state  podState
+	reason string
+}
+
+func (o *Observed) state(i int) podState { return o.factsOf(i).classify().state }
+
+// describePod says why the pod at index i is in its state.
+func (o *Observed) describePod(i int) string {
+	return o.Set.PodName(i) + " " + o.factsOf(i).classify().reason
+}
+
+func (f podFacts) classify() diagnosis {
 	switch {
-	case !pod.Exists:
-		return o.stateOfMissing(i)
-	case pod.Terminating || !pod.Owned || pod.NodeSilent: // a deletion would change nothing
-		return podWaiting
-	case pod.Ready && (serving || !o.Probed):
-		return podReady
-	case pod.Ready:
-		return podSilent
+	case !f.exists:
+		return f.classifyMissing()
+	case f.deletionChangesNothing:
+		return diagnosis{podWaiting, "is terminating, has another owner, or is on a node that does not report"}
+	case f.ready && !f.membersAsked:
+		// No pod is taken down on this assumption, because the gates need the answers of the members.
+		return diagnosis{podReady, "is Ready"}
+	case f.serves:
+		return f.classifyServing()
+	case f.etcdMayRun:
+		return f.classifyNotServing()
 	}
-	reverted := o.OutdatedAt(i) && o.Set.UpdateRevision == o.base()
-	unreadyForLong := o.Now.Sub(pod.ReadyChanged) >= o.Limits.HealthTimeout
-	lasts := unreadyForLong || reverted || pod.Trouble != guard.NoTrouble
-	alarmed := o.OutOfSpace() && runsUnready(pod) && (serving || pod.Trouble == guard.NoTrouble)
+	return f.classifyNotRunning()
+}
+
+// classifyMissing is for a pod that does not exist.
+func (f podFacts) classifyMissing() diagnosis {
 	switch {
-	case serving && (lasts || alarmed):
-		return podServing
-	case serving, !lasts, o.Member(i).Reached && !o.hasQuorum():
-		return podWaiting
-	case pod.SidecarFails || alarmed: // something else keeps the pod unready, so one lost answer would be the only evidence
-		return podSilent
-	case pod.Trouble == guard.Unschedulable && !reverted && o.changesMinorVersion(): // this brings no node, and cannot be undone
-		return podStalled
-	case reverted || pod.Trouble == guard.CrashLoop || unreadyForLong && o.Now.Sub(pod.Created) >= o.Limits.ReadyTimeout:
-		return podBroken
+	case f.heldBack:
+		return diagnosis{podWaiting, "is not created before the pods below it are Ready"}
+	case f.missingForReadyTimeout:
+		// Admission may refuse the old template, for example because its ServiceAccount is gone.
+		return diagnosis{podBroken, "has not been created within the ready timeout"}
+	case f.missingForReplaceWindow:
+		return diagnosis{podStalled, "is not created"}
 	}
-	return podStalled
+	return diagnosis{podWaiting, "is about to be created"}
 }
 
-func (o Observed) changesMinorVersion() bool {
-	next := guard.ParseVersion(o.Template.Version)
-	return next.Known() && o.Record.OldVersion != "" && o.Record.OldVersion != next.MajorMinor()
-}
-
-// stateOfMissing gives Kubernetes time to create the pod.
-func (o Observed) stateOfMissing(i int) podState {
-	since := o.Record.MissingSince
-	switch missingFor := o.Now.Sub(since); {
-	case since.IsZero() || o.heldBack(i) || missingFor < o.Limits.ReplaceWindow:
-		return podWaiting
-	case missingFor < o.Limits.ReadyTimeout:
-		return podStalled
-	}
-	return podBroken
-}
-
-// noteMissingPod records since when Kubernetes fails to create a pod from the old template, because a pod that does not
-// exist has no time of its own.
-func (r *Record) noteMissingPod(o Observed) {
-	missing := o.podsWhere(func(i int) bool { return !o.Pod(i).Exists && !o.heldBack(i) && !r.replacing(i) })
+// classifyServing is for a pod whose member serves. Such a pod is never down.
+func (f podFacts) classifyServing() diagnosis {
 	switch {
-	case o.OnlyMetadata: // which does not show whether a pod is held back
-	case len(missing) > 0 && !o.RecreatesWithNewTemplate() && !o.Set.Unlocked() && !o.NeedsPerson():
-		r.MissingSince = cmp.Or(r.MissingSince, o.Now)
-	default:
-		r.MissingSince = time.Time{}
+	case f.ready:
+		return diagnosis{podReady, "is Ready"}
+	case f.outOfSpace:
+		return diagnosis{podServing, "serves, but the alarm NOSPACE fails its readiness probe"}
+	case f.reportsTrouble, f.unreadyForHealthTimeout:
+		return diagnosis{podServing, "serves, but a sidecar or its probe keeps it unready"}
+	case f.reverted:
+		// The owner has given this template up, so waiting for its probe gains nothing.
+		return diagnosis{podServing, "serves, but is unready on a template that was reverted"}
 	}
+	return diagnosis{podWaiting, "serves, and may become Ready at its next probe"}
 }
 
-// serves says that the member answers linearizable reads, which proves that it is part of a quorum.
-func serves(m guard.Member) bool { return m.Reached && m.Read == guard.Yes }
-
-// isNoVoter needs a sign besides a failed read, which may be one lost answer. A sidecar or NOSPACE explains an unready pod.
-func (o Observed) isNoVoter(i int) bool {
-	m, pod := o.Member(i), o.Pod(i)
-	unready := !pod.Ready && !pod.SidecarFails && (!o.OutOfSpace() || !runsUnready(pod))
-	return m.Learner || !serves(m) && (m.Reached && m.Leader == 0 || unready && (!m.Reached || m.Leader != m.ID))
-}
-
-func (o Observed) readyButUnreachable(i int) bool { return o.Pod(i).Ready && !o.Member(i).Reached }
-
-func (o Observed) hasQuorum() bool { return slices.ContainsFunc(o.Members, serves) }
-
-// runsUnready says that etcd runs in a pod that is not Ready, so that only its member can tell the state.
-func runsUnready(p guard.Pod) bool {
-	return p.Exists && p.Owned && !p.Terminating && !p.Ready && !p.NodeSilent && !p.Started.IsZero()
-}
-
-// isDown says that the pod is down whatever its member would answer.
-func isDown(p guard.Pod) bool { return !p.Usable() && !runsUnready(p) }
-
-// servingPods lists the unready pods that count as up: those that the new template may cure, and all under the alarm
-// NOSPACE, which fails etcd's /health. An eviction cures neither, so it gets no such help.
-func (o Observed) servingPods() []int {
-	return o.podsWhere(func(i int) bool {
-		return o.Intent.Kind != Evict && o.state(i) == podServing && (o.OutdatedAt(i) || o.OutOfSpace())
-	})
-}
-
-// lowestUnusable is noPod if all pods are usable.
-func (o Observed) lowestUnusable() int {
-	return slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return !p.Usable() })
-}
-
-// heldBack says that Kubernetes would not create the pod at index i now. Under OrderedReady it waits for all lower pods.
-func (o Observed) heldBack(i int) bool {
-	lowest := o.lowestUnusable()
-	return o.Set.Management != guard.Parallel && lowest != noPod && lowest < i
-}
-
-// cannotScaleDown says that Kubernetes keeps the pods above the replicas, because a lower one is not Ready.
-func (o Observed) cannotScaleDown() bool {
-	return o.Set.StatusReplicas > o.Set.Replicas && o.heldBack(o.Set.Replicas)
-}
-
-// behindARepair says that Kubernetes will not create this missing pod before a lower one is repaired. No step waits for it.
-func (o Observed) behindARepair(i int) bool {
-	lowest := o.lowestUnusable()
-	return !o.Pod(i).Exists && o.heldBack(i) && o.OutdatedAt(lowest) && o.state(lowest) == podBroken
-}
-
-// lacksTarget says that the pod does not run the new revision, and would not get it by itself.
-func (o Observed) lacksTarget(i int) bool {
-	return o.OutdatedAt(i) || !o.Pod(i).Exists && !o.RecreatesWithNewTemplate()
-}
-
-// awaitingRepair lists the pods that are down besides this one, and that the new template may cure.
-func (o Observed) awaitingRepair(besides int) []int {
-	return o.podsWhere(func(i int) bool {
-		return i != besides && (o.OutdatedAt(i) && o.state(i).down() || !o.Pod(i).Exists && !o.Member(i).Reached)
-	})
-}
-
-// planFor is the plan to replace a pod. If it is down, this costs no voter, so other pods that are down do not stand in
-// the way.
-func (o Observed) planFor(index int) guard.Plan {
-	if index == noPod || !o.state(index).down() {
-		return guard.Plan{Pod: index}
+// classifyNotServing is for a pod in which etcd may run, although its member has not served. The fault may lie with the
+// other members, or in the network of etcdroll, so each verdict needs more than one missing answer.
+func (f podFacts) classifyNotServing() diagnosis {
+	switch {
+	case f.waitsForPeers && !f.ready:
+		return diagnosis{podWaiting, "answers, and waits for a quorum"}
+	case f.namedAsLeader:
+		return diagnosis{podSilent, "does not serve etcdroll, but leads members that do"}
+	case f.onlyEtcdrollSeesAFault:
+		return f.classifySilent()
+	case f.reverted && f.silenceConfirmed:
+		return diagnosis{podBroken, "does not serve, and its template was reverted"}
+	case f.saysItHasNoLeader, f.silentForHealthTimeout:
+		return f.classifyByTime()
 	}
-	return guard.Plan{Pod: index, PodBroken: true}.Despite(o.awaitingRepair(index)...)
+	// The probe may be wrong, and the answers lost.
+	return diagnosis{podWaiting, "is unready, and has only just failed to serve"}
+}
+
+// classifySilent is for a member that does not serve, while Kubernetes shows no fault of etcd. To count as broken, it
+// needs a second sign, such as an owner who has given its template up.
+func (f podFacts) classifySilent() diagnosis {
+	switch {
+	case !f.someMemberServes:
+		return diagnosis{podSilent, "does not serve, and neither does any other member"}
+	case !f.silenceConfirmed:
+		return diagnosis{podSilent, "has only just failed to serve"}
+	case f.reverted:
+		return diagnosis{podBroken, "does not serve, and its template was reverted"}
+	case f.givenUp && f.silentForHealthTimeout:
+		// This is weaker evidence than a revert, so the member gets the time that a new pod has in its step.
+		return diagnosis{podBroken, "does not serve, and its template was given up"}
+	case !f.ready && f.saysItHasNoLeader && f.silentForHealthTimeout:
+		// A sidecar or NOSPACE would keep the pod unready anyway, but here the member itself says that it is cut off.
+		return f.classifyByTime()
+	}
+	return diagnosis{podSilent, "does not serve, and nothing shows that its template is the cause"}
+}
+
+// classifyNotRunning is for a pod of which Kubernetes says that etcd does not run in it.
+func (f podFacts) classifyNotRunning() diagnosis {
+	switch {
+	case f.reverted:
+		// The owner has given this template up, so waiting for a node or a timeout gains nothing.
+		return diagnosis{podBroken, "does not run, and its template was reverted"}
+	case f.keepsCrashing:
+		return diagnosis{podBroken, "keeps crashing"}
+	case f.hasNoNode && !f.placementChanges:
+		// However long this lasts: a pod of the new template would wait for the same node.
+		return diagnosis{podStalled, "only waits for a node"}
+	case f.hasNoNode && f.triedForReadyTimeout:
+		return diagnosis{podBroken, "finds no node, and the new template changes where it can run"}
+	case f.reportsTrouble && !f.triedForReadyTimeout:
+		return diagnosis{podStalled, "lacks a node, an image or a Secret, which may still come"}
+	}
+	return f.classifyByTime()
+}
+
+// classifyByTime is for an unready pod that does not serve, when only time can tell a slow start from a lasting fault.
+func (f podFacts) classifyByTime() diagnosis {
+	switch {
+	case !f.triedForHealthTimeout:
+		return diagnosis{podWaiting, "is starting"}
+	case !f.unreadyForHealthTimeout:
+		return diagnosis{podWaiting, "was Ready a moment ago"}
+	case !f.triedForReadyTimeout:
+		return diagnosis{podStalled, "starts slowly"}
+	}
+	return diagnosis{podBroken, "has had the ready timeout to start, and does not serve"}
 }

@@ -51,6 +51,7 @@ var faults = []func(*rapid.T, *Observed, int){
 	func(t *rapid.T, o *Observed, i int) {
 		down(i)(o)
 		o.Pods[i].ReadyChanged = noon.Add(-time.Duration(rapid.IntRange(0, 200).Draw(t, "downFor")) * time.Second)
+		silentFor(i, noon.Sub(o.Pods[i].ReadyChanged))(o)
 	},
 	func(t *rapid.T, o *Observed, i int) {
 		o.Pods[i].ReadyChanged = noon.Add(-time.Duration(rapid.IntRange(0, 70).Draw(t, "upFor")) * time.Second)

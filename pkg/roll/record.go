@@ -44,6 +44,10 @@ type Step struct {
 	Started          time.Time `json:"started"`
 	PartitionChanged bool      `json:"locked,omitempty"` // the partition has changed since the write, so Kubernetes may no longer replace the pod
 
+	// If the new pod is slow to appear; see view.awaitCreation.
+	GoneAt   time.Time `json:"goneAt,omitzero"`   // when etcdroll saw that neither pod exists
+	LockedAt time.Time `json:"lockedAt,omitzero"` // when it locked, although Kubernetes was free to create the pod
+
 	// For StepMove: the old leader, the new leader, and the index of the new leader.
 	From    guard.ID `json:"from,omitempty"`
 	To      guard.ID `json:"to,omitempty"`
@@ -208,6 +212,13 @@ type Record struct {
 	OldVersion   string    `json:"oldVersion,omitempty"`  // minor version of etcd in the current revision, while that is outdated
 	Asleep       bool      `json:"asleep,omitempty"`      // etcdroll has seen the StatefulSet without replicas and pods
 	Woke         bool      `json:"woke,omitempty"`        // this rollout has begun with the return from there
+
+	// These maps are only replaced as a whole.
+	SilentSince map[string]time.Time `json:"silentSince,omitempty"` // by the UID of a pod whose member has not served since
+	Placements  map[string]string    `json:"placements,omitempty"`  // guard.Template.Placement, by revision
+
+	AlsoWaits  Reason `json:"alsoWaits,omitempty"`  // the wait that the message of a block names beside the gates
+	BeforeBase string `json:"beforeBase,omitempty"` // the revision that the last finished rollout has replaced
 
 	OldEntries map[string][]guard.ID `json:"oldEntries,omitempty"` // members whose log a later etcd may crash on, by the kind of entry
 

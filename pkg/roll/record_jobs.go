@@ -38,6 +38,7 @@ const (
 type Jobs struct {
 	Current    *Job       `json:"current,omitempty"`    // the only Job that may exist
 	Rehearsal  *Rehearsal `json:"rehearsal,omitempty"`  // the latest result
+	Refused    bool       `json:"refused,omitempty"`    // a rehearsal has failed because of the template, and none has passed since
 	Rehearsals int        `json:"rehearsals,omitempty"` // that have passed
 	NotChecked []string   `json:"notChecked,omitempty"` // by the rehearsals
 	Version    string     `json:"version,omitempty"`    // the minor one that they have found in an image whose tag names none
@@ -54,6 +55,35 @@ func (j Jobs) Begun() bool { return j.Current != nil || j.Rehearsals > 0 || !j.B
 // failedForGood is false while a retry runs, because a person may have pushed another image.
 func (j Jobs) failedForGood() bool {
 	return j.Rehearsal != nil && j.Rehearsal.Final && (j.Current == nil || j.Current.Over)
+}
+
+// rehearsalRefused also understands the record of an earlier version, which has only Final.
+func (j Jobs) rehearsalRefused() bool { return j.Refused || j.Rehearsal != nil && j.Rehearsal.Final }
+
+func (j Jobs) afterEachFailed(target string) bool {
+	return j.Current.isOpen(JobAfterEach, target) && j.Current.Failure != ""
+}
+
+// isOpen says that there is a Job of this kind for this revision, and that its result still counts.
+func (j *Job) isOpen(kind JobKind, target string) bool {
+	if j == nil || j.Over {
+		return false
+	}
+	return j.Kind == kind && j.Target == target
+}
+
+// noteRefusal keeps what a rehearsal says about the template. The Job itself is deleted with the pod that it is for, and
+// one that is stuck on an image never gets a result.
+func (r *Record) noteRefusal(o Observed) {
+	if o.Job == nil || !r.Jobs.Current.isOpen(JobRehearsal, r.Target) {
+		return
+	}
+	switch fails := o.Job.State == JobStuck || o.Job.State == JobFailed; {
+	case o.Job.State == JobPassed:
+		r.Jobs.Refused = false
+	case fails && !o.Job.OtherCause:
+		r.Jobs.Refused = true
+	}
 }
 
 // Job is a Job from the announcement of its creation until it is seen to be gone.
@@ -101,14 +131,15 @@ const (
 
 // JobStatus is what was read about Jobs.Current.
 type JobStatus struct {
-	At       time.Time // Now before it was read
-	State    JobState
-	UID      string    // empty unless the Job was found
-	Words    string    // of Kubernetes or etcd, on one line
-	Version  string    // for Jobs.Version
-	Final    bool      // for Rehearsal.Final
-	Denied   bool      // etcdroll lacks a permission to read it
-	Finished time.Time // zero if unknown
+	At         time.Time // Now before it was read
+	State      JobState
+	UID        string    // empty unless the Job was found
+	Words      string    // of Kubernetes or etcd, on one line
+	Version    string    // for Jobs.Version
+	Final      bool      // for Rehearsal.Final
+	OtherCause bool      // of a rehearsal that does not pass: it is not the template, but for example a quota or a node
+	Denied     bool      // etcdroll lacks a permission to read it
+	Finished   time.Time // zero if unknown
 }
 
 // JobDraft says whether the Job with this name can be created.
@@ -195,7 +226,7 @@ func (j *Jobs) addNotChecked(texts ...string) {
 // summary leaves out what only the rules need.
 func (j Jobs) summary() Jobs {
 	j.Current, j.Rehearsal, j.Owed, j.Reported = nil, nil, nil, time.Time{}
-	j.BeforeRuns, j.BeforeFor = 0, time.Time{}
+	j.BeforeRuns, j.BeforeFor, j.Refused = 0, time.Time{}, false
 	return j
 }
 

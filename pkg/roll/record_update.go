@@ -23,7 +23,9 @@ func (r Record) updated(o Observed) Record {
 	}
 	r.noteUnguardedRestarts(o)
 	r.endEviction(o)
-	r.noteMissingPod(o)
+	r.noteMissingPod(&o)
+	r.noteSilences(&o)
+	r.notePlacements(&o)
 	if r.Done {
 		return r // elections between two rollouts are not counted
 	}
@@ -44,6 +46,7 @@ func (r Record) updated(o Observed) Record {
 		r.Jobs.addNotChecked(o.Draft.NotChecked...)
 	}
 	r.noteOwedHooks(o)
+	r.noteRefusal(o)
 	return r
 }
 
@@ -70,6 +73,7 @@ func (r Record) newRollout(o Observed) Record {
 	next := Record{UID: o.Set.UID, Seq: r.Seq, FirstSeq: r.Seq, Target: target, Started: o.Now, EverConverged: r.EverConverged, History: r.History, Eviction: r.Eviction}.clone()
 	next.BrokenLink, next.Starts, next.OldEntries = r.BrokenLink, r.Starts, r.OldEntries
 	next.Base, next.OldVersion, next.Asleep = o.base(), r.OldVersion, r.Asleep
+	next.SilentSince, next.Placements, next.BeforeBase = r.SilentSince, r.Placements, r.BeforeBase
 	if next.Base == "" && o.Set.CurrentRevision != target {
 		next.Base = o.Set.CurrentRevision
 	}
@@ -192,6 +196,8 @@ func (r *Record) endReplacement(o Observed) {
 	case pod.Missing(), step.isOldPod(pod) && step.Kind == StepDelete && elapsed < o.Limits.CallWindow: // the delete may be under way
 		return
 	case step.isOldPod(pod):
+	case step.onlyOldTemplateAdmitted(o) && !o.NeedsPerson(): // replacedPod halts
+		return
 	case o.Set.Outdated(pod): // the StatefulSet was locked too early, or the template changed
 		mayStillStart := !pod.Ready && o.state(step.Index) == podWaiting && o.Now.Before(r.ReadyDeadline(*step, o.Snapshot))
 		if mayStillStart {

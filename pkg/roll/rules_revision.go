@@ -1,9 +1,6 @@
 package roll
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -56,9 +53,7 @@ func (v *view) setCurrentRevision(revision string, index int, message string) De
 // each change of a pod instead.
 func wrongRevision(v *view) (Decision, bool) {
 	current := v.o.Set.CurrentRevision
-	abandoned := current != v.target() && current != cmp.Or(v.rec.Base, current)
-	inDoubt := v.rec.Promotion != nil || abandoned || current == v.target() && v.withheld() || v.allHaveLeft()
-	if v.o.Set.Strategy != guard.RollingUpdate || v.o.OnlyMetadata || !inDoubt {
+	if v.o.Set.Strategy != guard.RollingUpdate || v.o.OnlyMetadata || !v.revisionInDoubt() {
 		return Decision{}, false
 	}
 	if !v.o.Probed {
@@ -74,53 +69,6 @@ func wrongRevision(v *view) (Decision, bool) {
 	return Decision{}, false
 }
 
-// withheld says that a pod that others delete must not get the new template: it has failed, or the last member waits.
-func (v *view) withheld() bool {
-	return v.templateHalted() || v.applies(forLastMember, v.next.pod) && !v.o.allOnTarget()
-}
-
-// wantedRevision is the revision that a missing pod should get now. Without evidence, it is the current one.
-func (v *view) wantedRevision() string {
-	current, p, step := v.o.Set.CurrentRevision, v.rec.Promotion, v.rec.Step
-	promoted := p != nil && p.To == v.target()
-	failsOnCurrent := func(p guard.Pod) bool { return p.Revision == current && p.Trouble == guard.CrashLoop }
-	switch e := v.rec.Eviction; {
-	case (promoted || current == v.target()) && step.replaces() && (v.o.Pod(step.Index).Missing() || step.isOldPod(v.o.Pod(step.Index))):
-		return v.target()
-	case e != nil && (v.o.Pod(e.Index).Missing() || v.o.Pod(e.Index).UID == e.PodUID): // the eviction was judged by it
-		return current
-	case current == v.target() && !step.replaces() && v.awaitsDeletion():
-		return current
-	case (promoted && p.Writes > 0 || v.target() == v.rec.Base) && v.proven():
-		return v.target()
-	case current == v.rec.Base && current != v.target() && !v.allHaveLeft() && !slices.ContainsFunc(v.o.Pods, failsOnCurrent):
-		return current // its last pod may be on its way to another node, and an abandoned revision has proved less
-	}
-	candidates := []string{v.rec.Base, cmp.Or(p, &Promotion{}).From, current} // the best first
-	for _, pod := range v.o.Pods {
-		candidates = append(candidates, pod.Revision)
-	}
-	for _, revision := range candidates {
-		if revision != v.target() && v.worksOn(revision) {
-			return revision
-		}
-	}
-	// Kubernetes is about to do this by itself, but a higher cluster version of etcd makes each second count.
-	upgraded := slices.ContainsFunc(v.o.Members, func(m guard.Member) bool { return m.Reached && minorOf(m) != v.rec.OldVersion })
-	if v.allHaveLeft() && v.worksOn(v.target()) && upgraded {
-		return v.target()
-	}
-	return current
-}
-
-// awaitsDeletion says that etcdroll or a person is about to delete a pod that needs the new template, or has just done so.
-func (v *view) awaitsDeletion() bool {
-	missing := slices.IndexFunc(v.o.Pods, guard.Pod.Missing)
-	byPerson := v.o.Record.Command != "" || missing >= 0 && !v.o.heldBack(missing)
-	byEtcdroll := v.next.pod != noPod && (v.o.state(v.next.pod).down() || len(v.o.Serving) > 0) && v.waitOf(v.next) == noWait
-	return byEtcdroll || byPerson && !v.templateHalted()
-}
-
 func minorOf(m guard.Member) string { return guard.ParseVersion(m.Version).MajorMinor() }
 
 // noteOldVersion records which version of etcd the current revision has. Once all members run a higher one, it can no
@@ -131,29 +79,6 @@ func (r *Record) noteOldVersion(o Observed) {
 			r.OldVersion = minorOf(m)
 		}
 	}
-}
-
-// allHaveLeft says that etcd runs in every pod, and in none on the current revision.
-func (v *view) allHaveLeft() bool {
-	mayBeThere := func(p guard.Pod) bool { return p.Revision == v.o.Set.CurrentRevision || p.Started.IsZero() }
-	return len(v.o.Pods) > 0 && !slices.ContainsFunc(v.o.Pods, mayBeThere)
-}
-
-// worksOn says that a member serves on this revision. Without a quorum none can, so an answer is enough.
-func (v *view) worksOn(revision string) bool {
-	works := func(m guard.Member) bool { return serves(m) || m.Reached && !v.o.hasQuorum() }
-	return v.o.anyPod(func(i int) bool { return v.o.Pod(i).Exists && v.o.Pod(i).Revision == revision && works(v.o.Member(i)) })
-}
-
-// proven says that a step to the new revision has finished, its hook included, and that it is not withheld. After a revert,
-// the members that have run it all along are the proof.
-func (v *view) proven() bool {
-	cooldown := v.o.Limits.ReadyTime(v.o.Set.MinReady)
-	works := v.o.anyPod(func(i int) bool {
-		return v.hasNewPod(i) && serves(v.o.Member(i)) && v.o.Up(i) && guard.ReadyFor(v.o.Snapshot, i) >= cooldown
-	})
-	_, hookDue := v.dueAfterEach()
-	return works && !v.withheld() && (v.target() == v.rec.Base || !hookDue && !v.rec.Step.replaces())
 }
 
 // promotionIsOver says that it has been proved, or taken back for a template that is gone, or that Kubernetes or a person

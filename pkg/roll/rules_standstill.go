@@ -16,7 +16,7 @@ func onlyAHint(v *view) (Decision, bool) {
 
 // waitsForAPerson reports what even a repair waits for. Every cause does, so no member has to be asked.
 func waitsForAPerson(v *view) (Decision, bool) {
-	switch w := v.waitOf(task{noPod, repair}); {
+	switch w := v.firstWait(noPod, forHalt, forPause, forApproval); {
 	case w == forHalt:
 		return v.halted(), true
 	case w == noWait, v.rec.Promotion != nil && v.rec.Step.replaces(): // only the end of this step can prove the template
@@ -43,12 +43,17 @@ func waitsForItsTurn(v *view) (Decision, bool) {
 		return v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time"), true
 	case !waits:
 		return Decision{}, false
-	case v.o.lowestUnusable() != noPod: // Pending would raise no alert
+	case v.o.lowestUnusable() != noPod, len(v.rec.SilentSince) > 0: // Pending would raise no alert, and end the checks
 		strict := v.o.Snapshot
 		strict.Serving = nil
 		verdict := guard.Judge(strict, guard.HealthOnly).For(guard.ForHealth)
-		_, _, why, _ := v.describe(w, v.next.pod)
-		return v.blockWithWayOut(v.gateReason(verdict), verdict, explain(verdict)+"; "+why), true
+		_, reason, why, _ := v.describe(w, v.next.pod)
+		if v.next.cause == upgradingRepair && w != forFlaw {
+			why = "its repair waits, because it may raise the minor version of etcd: " + why
+		}
+		d := v.report(v.gateReason(verdict), v.next.pod, verdict, explain(verdict)+"; "+why)
+		d.Write.Record.AlsoWaits = reason
+		return v.withWayOut(d), true
 	case w == forLimit && v.o.Blocked() && (len(v.rec.BlockedBy) == 0 || !v.judge(v.o.planFor(v.next.pod)).Allows()):
 		// Blocked rollouts take turns to try again. If each showed that another one is trying, their phases would flap.
 		d := v.wait(v.o.Status.Reason, noPod, 2*time.Second, v.o.Status.Message)
@@ -69,6 +74,8 @@ func (v *view) describe(w wait, index int) (_ Phase, _ Reason, message string, u
 		return PhasePaused, ReasonPaused, "paused by the annotation etcdroll.dev/paused; to continue, run: " + v.pluginCommand("resume"), until
 	case forApproval:
 		return PhasePaused, ReasonNotApproved, "the annotation etcdroll.dev/approved does not name the revision in status.updateRevision", until
+	case forFlaw:
+		return PhaseBlocked, ReasonGatesFailed, name + " is not repaired until you correct or revert the template", until
 	case forWave:
 		return PhasePending, ReasonWaitingForWave, hold.WaitsFor + " has a lower wave, and has not finished its rollout", until
 	case forLimit:

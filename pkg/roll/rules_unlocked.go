@@ -93,7 +93,7 @@ func (v *view) beingReplaced(step Step) Decision {
 	if v.anotherPodAtRisk() || v.o.behindARepair(step.Index) {
 		return v.lock(ReasonRelocked, step.Index, "Kubernetes could replace another pod too, or waits for a broken one, so the StatefulSet is locked")
 	}
-	return v.waitForPod(step, soon)
+	return v.awaitCreation(step)
 }
 
 // waitUntilLate writes the record of a new rollout first, because ReadyDeadline counts from its beginning.
@@ -182,7 +182,9 @@ func (v *view) judgeAgain(step Step) guard.Verdict {
 	if v.rec.Eviction != nil {
 		return v.judgeEviction(step.Index).Without(guard.StatusCurrent)
 	}
-	return v.judge(guard.Plan{Pod: step.Index, PodBroken: step.Kind == StepRecover}).Without(guard.StatusCurrent)
+	// A broken pod that is Ready is replaced by Kubernetes, like a healthy one.
+	broken := step.Kind == StepRecover || v.o.Pod(step.Index).Ready && v.o.state(step.Index) == podBroken
+	return v.judge(guard.Plan{Pod: step.Index, PodBroken: broken}).Without(guard.StatusCurrent)
 }
 
 // lockUnreplaced locks the StatefulSet before Kubernetes has replaced the pod. The attempt

@@ -77,6 +77,9 @@ func (v *view) markConverged() Decision {
 	r.Step, r.RecentRevisions, r.UnconfirmedMove = nil, nil, nil
 	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
 	r.Promotion, r.Recovery, r.PassingHalt, r.Revisions, r.FoundUnlockedAt = nil, nil, false, nil, time.Time{}
+	if r.Base != r.Target {
+		r.BeforeBase = r.Base
+	}
 	r.Jobs, r.Base, r.OldVersion, r.Asleep, r.Woke = Jobs{}, "", "", false, false
 	d.Write.Status = Status{Phase: PhaseConverged, ConvergedRevision: v.target(), ConvergedRelease: v.o.Release}
 	d.Write.GiveUpPartitionOwnership = v.o.OwnsPartitionField // a tool that has waited for the end of the rollout applies next, and must get no conflict
@@ -110,6 +113,8 @@ func replacedPod(v *view) (Decision, bool) {
 		return v.waitForPod(*step, inASecond), true
 	case step.isOldPod(pod):
 		return v.wait(ReasonPodMissing, step.Index, soon, "the pod is being deleted"), true
+	case step.onlyOldTemplateAdmitted(v.o):
+		return v.haltNotCreated(step.Index, name+" was not created from the new template, and is back on the old one"), true
 	case !v.o.Probed && !isDown(pod):
 		return v.readFirst(Members), true
 	case v.o.Set.Outdated(pod):

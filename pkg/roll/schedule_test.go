@@ -24,7 +24,7 @@ func TestNoRestartBeginsOutsideOfAWindow(t *testing.T) {
 		"the first member":      outdated(3),
 		"a leader move":         with(outdated(3), ledBy(2)),
 		"a later member":        with(outdated(3), updated(2)),
-		"despite a failed gate": with(outdated(3), silent(0)),
+		"despite a failed gate": with(outdated(3), func(o *Observed) { o.Members[1].Last.Applied-- }),
 	} {
 		o := afterStep(with(start, windowClosed))
 		if o.Status.Phase != PhasePending || o.Status.Reason != ReasonWaitingForWindow || !strings.Contains(o.Status.Message, OpeningText(o.Schedule.Opens)) {

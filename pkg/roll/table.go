@@ -6,38 +6,48 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
+// This file is the first decision table: which pod gets the new template next, and what it waits for. The gates come on
+// top of it, for every cause.
+
 // cause is why a pod would get the new template.
 type cause uint8
 
 const (
-	routine  cause = iota
-	space          // etcd has the alarm NOSPACE, and accepts no writes
-	repair         // the pod is broken
-	eviction       // another program evicts the pod, and etcdroll cannot make it keep its template
+	routine         cause = iota // the pod is outdated, and not broken
+	space                        // the same, while etcd has the alarm NOSPACE and accepts no writes
+	repair                       // the pod is broken
+	upgradingRepair              // the pod is broken, and the new template may raise the minor version of etcd
+	eviction                     // another program evicts the pod, and etcdroll cannot make it keep its template
 )
 
 // wait is what a pod waits for before it gets the new template. It is the one value for every kind of waiting.
 type wait uint8
 
 const (
-	noWait wait = iota
-	forHalt
-	forPause
-	forApproval
-	forWave
-	forLimit
-	forLastMember
-	forWindow
-	forJobs
-	forFailure // a halt about the template
+	noWait        wait = iota
+	forHalt            // the rollout is halted, for whatever reason
+	forPause           // a person has paused it
+	forApproval        // a person must approve the template
+	forFlaw            // the template has shown that it does not work, with or without a halt
+	forWave            // a StatefulSet of a lower wave comes first
+	forLimit           // too many other StatefulSets are rolling
+	forLastMember      // the setting holdBeforeLastMember holds this pod
+	forWindow          // the setting windows allows no restart now
+	forJobs            // a rehearsal or a hook is due, or its Job exists
+	forFailure         // narrower than forHalt: the rollout has halted after a pod tried the template
 )
 
 // table says which cause waits for what. docs/concepts.md prints it.
+//
+// A repair skips the waits that protect a healthy member, because its member is down already. But an upgrade may be
+// impossible to undo, so it keeps to its time. Routine and space need no forFlaw: their Jobs and the gates meet the same
+// flaws, and a failed rehearsal must be repeated. An eviction waits for little, because it holds up the drain of a node.
 var table = [...][]wait{
-	routine:  {forHalt, forPause, forApproval, forWave, forLimit, forLastMember, forWindow, forJobs},
-	space:    {forHalt, forPause, forApproval, forJobs},
-	repair:   {forHalt, forPause, forApproval},
-	eviction: {forFailure, forLastMember},
+	routine:         {forHalt, forPause, forApproval, forWave, forLimit, forLastMember, forWindow, forJobs},
+	space:           {forHalt, forPause, forApproval, forJobs},
+	repair:          {forHalt, forPause, forApproval, forFlaw},
+	upgradingRepair: {forHalt, forPause, forApproval, forFlaw, forWave, forLimit, forLastMember, forWindow},
+	eviction:        {forFailure, forLastMember},
 }
 
 // task is a pod that is to get the new template.
@@ -47,9 +57,11 @@ type task struct {
 }
 
 // waitOf asks the table: it returns the first wait in the row of the task that applies now.
-func (v *view) waitOf(t task) wait {
-	for _, w := range table[t.cause] {
-		if v.applies(w, t.pod) {
+func (v *view) waitOf(t task) wait { return v.firstWait(t.pod, table[t.cause]...) }
+
+func (v *view) firstWait(index int, waits ...wait) wait {
+	for _, w := range waits {
+		if v.applies(w, index) {
 			return w
 		}
 	}
@@ -66,6 +78,8 @@ func (v *view) applies(w wait, index int) bool {
 		return v.o.Paused
 	case forApproval:
 		return v.o.NeedsApproval()
+	case forFlaw:
+		return v.flaw() != ""
 	case forWave:
 		return hold.WaitsFor != "" && hold.MaxRolling <= 0
 	case forLimit:
@@ -75,33 +89,58 @@ func (v *view) applies(w wait, index int) bool {
 		return held
 	case forWindow:
 		return !v.o.Schedule.Opens.IsZero()
-	default:
+	default: // forJobs
 		_, due := v.dueJob(index)
 		return due || v.rec.Jobs.Current != nil
 	}
 }
 
-// nextTask chooses the pod that gets the new template next. It depends only on the pods, so one that was created again on
-// the old revision is chosen again.
-func (v *view) nextTask() task {
-	t := task{cause: routine}
-	if v.o.OutOfSpace() {
-		t.cause = space
+// taskFor names the cause for which this pod would get the new template.
+func (v *view) taskFor(index int) task {
+	switch broken := index != noPod && v.o.state(index) == podBroken; {
+	case broken && v.mayRaiseVersion(index):
+		return task{index, upgradingRepair}
+	case broken:
+		return task{index, repair}
 	}
-	// Pods that are down come first, from the lowest, which may hold back the others. A stalled one may still start by
-	// itself, so it does not jump any queue.
-	for t.pod = range v.o.Set.PodCount() {
-		switch state := v.o.state(t.pod); {
-		case !v.o.lacksTarget(t.pod) || v.o.heldBack(t.pod) && !v.o.OutOfSpace():
-		case state == podBroken:
-			return task{t.pod, repair}
-		case state == podStalled && v.waitOf(t) == noWait:
-			return t
+	return v.withoutRepair(index)
+}
+
+func (v *view) withoutRepair(index int) task {
+	if v.o.OutOfSpace() {
+		return task{index, space}
+	}
+	return task{index, routine}
+}
+
+func (t task) repairs() bool { return t.cause == repair || t.cause == upgradingRepair }
+
+// nextTask chooses the pod that gets the new template next. It does not remember which pods have had their turn, so one
+// that was created again on the old revision is chosen again.
+func (v *view) nextTask() task {
+	var down []task // the lowest first, because it may hold back the others
+	for i := range v.o.Set.PodCount() {
+		wouldBeCreated := !v.o.heldBack(i) || v.o.OutOfSpace() // a person can end the alarm that holds it back
+		if v.o.lacksTarget(i) && wouldBeCreated && v.o.state(i).down() {
+			down = append(down, v.taskFor(i))
 		}
 	}
-	t.pod = v.o.highestOutdated()
+	// A pod that is down goes first if its row has nothing to wait for.
+	if n := slices.IndexFunc(down, func(t task) bool { return v.waitOf(t) == noWait }); n >= 0 {
+		return down[n]
+	}
+	// A repair that must wait is still next, so that the status says what it waits for.
+	if n := slices.IndexFunc(down, task.repairs); n >= 0 {
+		return down[n]
+	}
+	return v.withoutRepair(v.nextInOrder())
+}
+
+// nextInOrder is the next pod if none goes first; noPod if none is outdated.
+func (v *view) nextInOrder() int {
+	// The partition frees pods from the highest down. Kubernetes ignores it while a pod is unready, as those in Serving are.
 	if v.o.Set.Strategy != guard.OnDelete && len(v.o.Serving) == 0 {
-		return t
+		return v.o.highestOutdated()
 	}
 	// etcdroll deletes the pods itself, so it is free to choose. Unready pods come before Ready ones, which are all that
 	// the clients of a Service have left. The leader's pod comes last, so that the leadership moves only once.
@@ -111,8 +150,8 @@ func (v *view) nextTask() task {
 	}
 	for _, i := range slices.Backward(free) {
 		if i != v.o.LeaderIndex() || len(free) == 1 {
-			return task{i, t.cause}
+			return i
 		}
 	}
-	return t
+	return v.o.highestOutdated()
 }

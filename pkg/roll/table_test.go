@@ -48,8 +48,13 @@ func TestEachPodHasOneState(t *testing.T) {
 		"starting when it is reverted":  {changes{comesBack(1), begunFrom(newRev)}, podBroken},
 		"starting slowly":               {changes{comesBack(1), later(pastHealthTimeout)}, podStalled},
 		"no node":                       {changes{comesBack(1), noNodeYet(1)}, podStalled},
-		"no node for the ready timeout": {changes{comesBack(1), noNodeYet(1), later(pastReadyTimeout)}, podBroken},
+		"no node for the ready timeout": {changes{comesBack(1), noNodeYet(1), later(pastReadyTimeout)}, podStalled},
+		"no image for as long":          {changes{comesBack(1), pullFails, later(pastReadyTimeout)}, podBroken},
+		"unready, one answer is lost":   {changes{probeFails(1), silent(1)}, podWaiting},
+		"unready, and stays silent":     {changes{probeFails(1), silent(1), silentFor(1, time.Minute)}, podBroken},
+		"Ready, and stays silent":       {changes{silent(1), silentFor(1, time.Hour)}, podSilent},
 		"one pull has failed":           {changes{comesBack(1), pullFails}, podStalled},
+		"cut off, and a sidecar fails":  {changes{sidecarFails(1), cutOff, silentFor(1, time.Minute)}, podBroken},
 		"crash loop":                    {changes{crashing(1)}, podBroken},
 		"cut off":                       {changes{probeFails(1), cutOff}, podBroken},
 		"the survivor of a lost quorum": {changes{probeFails(1), cutOff, down(0), down(2)}, podWaiting},
@@ -59,7 +64,7 @@ func TestEachPodHasOneState(t *testing.T) {
 		"not created for long":          {missingFor(pastReadyTimeout), podBroken},
 		"held back by a lower pod":      {append(missingFor(pastReadyTimeout), down(0)), podWaiting},
 	} {
-		if got := with(outdated(3), c.changes...).state(1); got != c.want {
+		if got := new(with(outdated(3), c.changes...)).state(1); got != c.want {
 			t.Errorf("%s: state %d, want %d", name, got, c.want)
 		}
 	}
@@ -87,9 +92,11 @@ func TestEachCauseWaitsForWhatTheManualSays(t *testing.T) {
 		o     Observed
 		waits []wait
 	}{
-		routine:  {last(outdated(3)), []wait{forHalt, forFailure, forPause, forApproval, forWave, forLimit, forLastMember, forWindow, forJobs}},
-		space:    {last(raisingTheQuota()), []wait{forHalt, forFailure, forPause, forApproval, forJobs}},
-		repair:   {with(last(outdated(3)), crashing(0)), []wait{forHalt, forFailure, forPause, forApproval}},
+		routine: {last(outdated(3)), []wait{forHalt, forFailure, forPause, forApproval, forWave, forLimit, forLastMember, forWindow, forJobs}},
+		space:   {last(raisingTheQuota()), []wait{forHalt, forFailure, forPause, forApproval, forJobs}},
+		repair:  {with(last(outdated(3)), crashing(0)), []wait{forHalt, forFailure, forPause, forApproval}},
+		upgradingRepair: {with(last(outdated(3)), crashing(0), minorUpgrade),
+			[]wait{forHalt, forFailure, forPause, forApproval, forWave, forLimit, forLastMember, forWindow}},
 		eviction: {with(last(outdated(3)), evict(0)), []wait{forFailure, forLastMember}},
 	} {
 		for w, change := range waits {
@@ -255,18 +262,18 @@ func TestTheTemplateOfARepairDoesNotOutliveItsRollout(t *testing.T) {
 }
 
 func TestAQuickRevertWithoutThePermissionToDeleteDoesNotHalt(t *testing.T) {
-	o := afterStep(with(onePodReplaced(), down(2), newTemplate(oldRev), func(o *Observed) { o.MayDelete = guard.No }))
+	o, _ := watched(with(onePodReplaced(), down(2), newTemplate(oldRev), func(o *Observed) { o.MayDelete = guard.No }), 10*time.Second)
 	if d := Next(with(o, recovered(2), later(time.Minute))); !o.Blocked() || d.Step != StepReplace {
 		t.Errorf("status %+v, then %s", o.Status, d)
 	}
 }
 
 // Case SS-47 in test/cases.
-func TestAMissingNodeStartsNoMinorUpgradeOutsideOfTheWindow(t *testing.T) {
-	for version, repaired := range map[string]bool{"3.6.17": true, "3.7.3": false} {
+func TestAMissingNodeStartsNoUpgradeOutsideOfTheWindow(t *testing.T) {
+	for _, version := range []string{"3.6.17", "3.7.3"} {
 		o := afterStep(with(outdated(3), maySetRevision, windowClosed, func(o *Observed) { o.Template.Version = version }))
 		o = afterStep(afterStep(with(o, comesBack(1), noNodeYet(1), later(time.Hour))))
-		if (o.Set.CurrentRevision == newRev) != repaired || !repaired && !strings.HasSuffix(o.Status.Message, "delete pod etcd-1") {
+		if o.Set.CurrentRevision == newRev || !strings.HasSuffix(o.Status.Message, "delete pod etcd-1") {
 			t.Errorf("%s: current revision %s, status %+v", version, o.Set.CurrentRevision, o.Status)
 		}
 	}

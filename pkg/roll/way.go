@@ -13,43 +13,35 @@ import (
 // deletion, or a command for a person. It is the last rule, so the table and the gates allow it, and the member does
 // not lead.
 func replaceNextPod(v *view) (Decision, bool) {
-	const recreated = "; etcdroll deletes it, and Kubernetes creates it again"
 	index := v.next.pod
 	if d, tooOften := v.outOfAttempts(index); tooOften {
 		return d, true
 	}
 	name, down := v.o.Set.PodName(index), v.o.state(index).down()
-	verdict, rolling := v.judge(v.o.planFor(index)), v.o.Set.Strategy == guard.RollingUpdate
+	verdict := v.judge(v.o.planFor(index))
 	why, reason := name+" is next", ReasonDeleteNeeded
 	if down {
-		why, reason = name+" is broken", ReasonOtherPodBroken
+		why, reason = v.o.describePod(index), ReasonOtherPodBroken
 	}
-	// Kubernetes replaces no pod while one is not Ready. The partition then still says what a deleted pod gets, but it
-	// can do so only for the highest outdated one.
-	byPartition := rolling && index == v.o.highestOutdated() && len(v.o.Serving)+len(v.o.awaitingRepair(index)) == 0
-	repairing := v.rec.Promotion != nil || v.o.Set.CurrentRevision == v.target() && v.target() != cmp.Or(v.o.base(), v.target())
-	recovers, deletionHelps := byPartition && down && !repairing, v.deletionHelps(index)
+	const recreated = "; etcdroll deletes it, and Kubernetes creates it again"
+	// Kubernetes replaces no pod while one is not Ready. The partition then still says what a deleted pod gets.
+	byPartition, deletionHelps := v.partitionReaches(index), v.deletionHelps(index)
+	recovers := byPartition && down && !v.hasPromoted()
+	needsPromotion := !v.o.RecreatesWithNewTemplate() && !(recovers && deletionHelps)
 	switch {
 	case byPartition && !down:
 		return v.takeDown(StepReplace, ReasonReplacing, index, verdict, "Kubernetes may now replace "+name), true
+	case byPartition && v.o.Pod(index).Ready: // this needs no permission, and that for repairs excludes Ready pods
+		return v.takeDown(StepReplace, ReasonReplacing, index, verdict, why+"; Kubernetes may now replace it"), true
 	case v.o.MayDelete == guard.Unknown:
 		return v.readRights(index), true
-	case v.mayPromote() && !v.o.RecreatesWithNewTemplate() && !(recovers && deletionHelps):
+	case needsPromotion && v.mayPromote():
 		return v.promote(index), true
 	case !deletionHelps && !recovers:
-		d := v.report(reason, index, nil, why+", and etcdroll may not patch statefulsets/status")
+		d := v.report(reason, index, nil, why+"; etcdroll may not patch statefulsets/status")
 		return v.withCommand(d, "to give it the new template, run", v.repairCommand(index)), true
 	case !v.mayDelete():
-		d, command := v.report(ReasonDeleteNeeded, index, nil, why+" and etcdroll may not delete pods"), v.deleteCommand(index)
-		if !deletionHelps {
-			command = cmp.Or(v.repairCommand(index), command)
-		}
-		// A pod may still start after a revert, and a person may be in the middle of a command. Neither must end in a halt.
-		mayStart := v.o.Pod(index).Trouble == guard.NoTrouble && v.since(v.o.Pod(index).ReadyChanged) < v.o.Limits.HealthTimeout
-		if !mayStart && (recovers || down && !rolling && v.o.Record.Command == "") {
-			return v.halt(ReasonDeleteNeeded, index, d.Message+"; run: "+command), true
-		}
-		return v.withCommand(d, "run", command), true
+		return v.askForDeletion(index, why, recovers), true
 	case recovers:
 		return v.takeDown(StepRecover, ReasonRecovered, index, verdict, why+recreated), true
 	case down:
@@ -58,10 +50,43 @@ func replaceNextPod(v *view) (Decision, bool) {
 	return v.takeDown(StepDelete, ReasonReplacing, index, verdict, name+" is deleted"), true
 }
 
+// partitionReaches says that the partition can give the new template to this pod alone, and that all others are Ready.
+func (v *view) partitionReaches(index int) bool {
+	othersReady := len(v.o.Serving)+len(v.o.awaitingRepair(index)) == 0
+	return v.o.Set.Strategy == guard.RollingUpdate && index == v.o.highestOutdated() && othersReady
+}
+
+// hasPromoted says that etcdroll or a person has changed the current revision for this rollout.
+func (v *view) hasPromoted() bool {
+	base := v.o.base()
+	byHand := v.targetIsCurrent() && base != "" && base != v.target()
+	return v.rec.Promotion != nil || byHand
+}
+
+// askForDeletion prints the command for a pod that etcdroll may not delete. It halts if nothing else can help.
+func (v *view) askForDeletion(index int, why string, recovers bool) Decision {
+	d, command := v.report(ReasonDeleteNeeded, index, nil, why+"; etcdroll may not delete it"), v.deleteCommand(index)
+	if !v.deletionHelps(index) {
+		command = cmp.Or(v.repairCommand(index), command)
+	}
+	f := v.o.factsOf(index)
+	mayStillStart := !f.reportsTrouble && !f.unreadyForHealthTimeout
+	downUnderOnDelete := v.o.state(index).down() && v.o.Set.Strategy == guard.OnDelete
+	personMayBeAtWork := v.o.Record.Command != ""
+	switch {
+	case mayStillStart, f.etcdMayRun: // a halt would end the checks that keep the command safe
+	case recovers, downUnderOnDelete && !personMayBeAtWork:
+		return v.halt(ReasonDeleteNeeded, index, d.Message+"; run: "+command)
+	}
+	return v.withCommand(d, "run", command)
+}
+
 // deletionHelps says that Kubernetes would create the pod from the new template. One that is down on an abandoned
 // template is better off with the current one, too.
 func (v *view) deletionHelps(index int) bool {
-	return v.o.RecreatesWithNewTemplate() || v.o.state(index).down() && v.o.Pod(index).Exists && v.o.Pod(index).Revision != v.o.Set.CurrentRevision
+	pod := v.o.Pod(index)
+	abandoned := pod.Exists && pod.Revision != v.o.Set.CurrentRevision
+	return v.o.RecreatesWithNewTemplate() || abandoned && v.o.state(index).down()
 }
 
 // takeDown is the only function that takes a pod down. Its callers have checked that all gates pass for this pod,

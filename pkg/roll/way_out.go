@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,7 +10,13 @@ import (
 
 // blockWithWayOut reports gates that do not pass. If waiting may not help, the message ends with a command that does.
 func (v *view) blockWithWayOut(r Reason, verdict guard.Verdict, message string) Decision {
-	d, index, quorum := v.report(r, v.next.pod, verdict, message), v.podForAPerson(), v.o.hasQuorum()
+	return v.withWayOut(v.report(r, v.next.pod, verdict, message))
+}
+
+func (v *view) withWayOut(d Decision) Decision {
+	index := v.podForAPerson()
+	d.Message += v.whyNotCreatedYet()
+	d.Write.Status.Message = d.Message
 	switch {
 	case v.o.cannotScaleDown() && index == noPod && v.judge(guard.HealthOnly).Get(guard.QuorumRemains).Passed:
 		command := v.deleteCommand(v.o.Set.Replicas)
@@ -23,51 +30,137 @@ func (v *view) blockWithWayOut(r Reason, verdict guard.Verdict, message string) 
 	case index == noPod:
 		return v.withCommand(d, wakePurpose, v.wakeCommand())
 	}
+	return v.offerRepair(d, index)
+}
+
+// whyNotCreatedYet explains the one block for which no command is safe: a pod is missing behind an unready one whose
+// member serves. Otherwise it is "".
+func (v *view) whyNotCreatedYet() string {
+	unready := v.o.lowestUnusable()
+	missing := slices.IndexFunc(v.o.Pods, func(p guard.Pod) bool { return !p.Exists })
+	if !v.o.heldBack(missing) || v.o.state(unready) != podServing || v.o.OutOfSpace() {
+		return ""
+	}
+	return fmt.Sprintf("; Kubernetes creates %s only when %s is Ready, whose member serves and must keep running: "+
+		"repair its sidecar or what its probe checks, or delete the StatefulSet with --cascade=orphan and "+
+		"create it again, locked and with podManagementPolicy Parallel", v.o.Set.PodName(missing), v.o.Set.PodName(unready))
+}
+
+// offerRepair ends the report d with the command that replaces this pod, if that is safe.
+func (v *view) offerRepair(d Decision, index int) Decision {
+	quorum, stop := v.o.hasQuorum(), v.rec.openStop()
 	down := v.o.podsWhere(func(i int) bool { return !v.o.Member(i).Reached || quorum && !serves(v.o.Member(i)) })
-	plan := guard.Plan{Pod: index, PodBroken: true}.Despite(down...)
-	// The deletion of a pod whose member does not serve costs no voter. So once the other gates have had time to pass,
-	// or cannot pass for want of a quorum, only the template must be safe.
-	stop := v.rec.openStop()
-	verdict, urgent := v.judge(plan), !quorum || stop.Phase == PhaseBlocked && v.since(stop.From) >= v.o.Limits.HealthTimeout
+	verdict := v.judge(guard.Plan{Pod: index, PodBroken: true}.Despite(down...))
+	// The quorum does not need this member. So once the other gates have had time to pass, or cannot pass for want of a
+	// quorum, only the template must be safe.
+	urgent := !quorum || stop.Phase == PhaseBlocked && v.since(stop.From) >= v.o.Limits.HealthTimeout
 	if urgent {
 		verdict = verdict.Only(guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported)
 	}
-	name, certain := v.o.Set.PodName(index), index == v.next.pod && v.o.state(index).down()
+	isNextAndDown := index == v.next.pod && v.o.state(index).down()
+	getsOldTemplate := isNextAndDown && !v.o.RecreatesWithNewTemplate()
+	onlyLacksQuorum := !quorum && v.waitOf(v.next) == noWait && v.flaw() == ""
 	switch {
-	case certain && urgent && v.deletionHelps(index) && !v.o.RecreatesWithNewTemplate():
-		return v.withCommand(d, name+" is broken; to have Kubernetes create it from the current revision, run", v.deleteCommand(index))
+	case getsOldTemplate && urgent && v.deletionHelps(index):
+		return v.withCommand(d, v.o.describePod(index)+"; to have Kubernetes create it from the current revision, run", v.deleteCommand(index))
 	case !verdict.Allows():
 		return v.unlessReported(d)
-	case v.o.RecreatesWithNewTemplate() || !certain || quorum || v.waitOf(v.next) != noWait:
+	case !getsOldTemplate, !onlyLacksQuorum: // the promotion is left to the person too
 	case v.o.MayDelete == guard.Unknown:
 		return v.readRights(index)
 	case v.mayPromote():
 		return v.promote(index)
 	}
-	return v.withCommand(d, "if "+name+" needs the new template, run", v.repairCommand(index))
+	return v.withCommand(d, v.repairPurpose(index), v.repairCommand(index))
 }
 
-// podForAPerson is a pod that the new template may cure, and that etcdroll does not replace itself: it deletes none
-// while a gate fails, and none that is Ready without serving. If no member serves, the fault may be in the network of the
-// function, so silence alone is no evidence.
-func (v *view) podForAPerson() int {
-	quorum, found := v.o.hasQuorum(), noPod
-	if pod := v.o.Pod(v.next.pod); v.o.planFor(v.next.pod).PodBroken && (quorum || !pod.Exists || pod.Trouble != guard.NoTrouble) {
-		return v.next.pod
+// repairPurpose tells a person what speaks against the command. It has no semicolon, because kubectl etcdroll status
+// shows only what follows the last one.
+func (v *view) repairPurpose(index int) string {
+	pod := v.o.describePod(index)
+	if flaw := v.flaw(); flaw != "" {
+		return pod + ", and " + flaw + ". To insist on that template, run"
 	}
-	for i, pod := range slices.Backward(v.o.Pods) {
-		m, state := v.o.Member(i), v.o.state(i)
-		neverWorked := v.o.base() != "" && pod.Revision != v.o.base()
-		fails := m.Reached || (m.Problem == guard.Unreachable || m.Problem == guard.TimedOut) && (quorum || neverWorked)
+	if v.mayRaiseVersion(index) {
+		return pod + ", and the new template may raise the minor version of etcd for good. To insist on it now, run"
+	}
+	return pod + ". If it needs the new template, run"
+}
+
+// mayNeedRepair says that a pod is broken, or that only its member can tell.
+func (v *view) mayNeedRepair() bool {
+	return v.next.repairs() || v.o.anyPod(func(i int) bool { return v.o.OutdatedAt(i) && runsUnready(v.o.Pod(i)) })
+}
+
+// podForAPerson is a pod that the new template may cure, that the quorum does not need, and that etcdroll does not replace
+// itself, because a gate fails, the table makes it wait, or it is not known to be broken.
+func (v *view) podForAPerson() int {
+	next, quorum := v.next.pod, v.o.hasQuorum()
+	if v.o.planFor(next).PodBroken {
+		kubernetesAgrees := !v.o.Pod(next).Exists || v.o.Pod(next).Trouble != guard.NoTrouble
+		switch {
+		case quorum && v.quorumCanSpare(next), !quorum && kubernetesAgrees:
+			return next
+		}
+	}
+	found := noPod
+	for i := range slices.Backward(v.o.Pods) {
+		mayBeStarting := v.o.state(i) == podWaiting && !v.o.Member(i).Reached
 		switch {
 		case v.o.heldBack(i):
-		case !quorum && state == podWaiting && !m.Reached: // it may bring the quorum back
+		case !quorum && mayBeStarting: // it may bring the quorum back
 			return noPod
-		case v.o.lacksTarget(i) && (fails && (state == podSilent || !quorum) || state.down() && v.since(pod.Created) >= v.o.Limits.ReadyTimeout && (quorum || pod.Started.IsZero())):
+		case !v.o.lacksTarget(i):
+		case quorum && v.failsBesideAQuorum(i), !quorum && v.failsWithoutAQuorum(i):
 			found = i
 		}
 	}
 	return found
+}
+
+func (v *view) failsBesideAQuorum(i int) bool {
+	m := v.o.Member(i)
+	silent := v.o.state(i) == podSilent && v.o.silenceConfirmed(i) && (m.Reached || givesNoAnswer(m))
+	return (silent || v.downForLong(i)) && v.quorumCanSpare(i)
+}
+
+// failsWithoutAQuorum needs more than silence, because the fault may be in the network of the function.
+func (v *view) failsWithoutAQuorum(i int) bool {
+	m := v.o.Member(i)
+	knowsALeader := func(m guard.Member) bool { return m.Leader != 0 }
+	switch {
+	case v.downForLong(i) && v.o.Pod(i).Started.IsZero():
+		return true
+	case slices.ContainsFunc(v.o.Members, knowsALeader): // so there may be a quorum after all
+		return false
+	}
+	return m.Reached || givesNoAnswer(m) && v.o.factsOf(i).givenUp
+}
+
+// givesNoAnswer is false for a member that refuses the credentials of etcdroll.
+func givesNoAnswer(m guard.Member) bool {
+	return m.Problem == guard.Unreachable || m.Problem == guard.TimedOut
+}
+
+func (v *view) downForLong(i int) bool {
+	return v.o.state(i).down() && v.since(chanceToStart(v.o.Pod(i))) >= v.o.Limits.ReadyTimeout
+}
+
+// quorumCanSpare says that the member has no vote, or that it does not lead and the others that serve are a majority. A
+// member that does not answer may be the one whose vote lets the others serve.
+func (v *view) quorumCanSpare(index int) bool {
+	if v.o.surelyHasNoVote(index) {
+		return true
+	}
+	votes, listed := 0, 0
+	for i, m := range v.o.Members {
+		staysAndServes := i != index && serves(m) && !v.o.Pod(i).Missing()
+		if staysAndServes && !m.Learner {
+			// The member list counts, and not the replicas, whose members may never have been added.
+			votes, listed = votes+1, max(listed, cmp.Or(len(m.Peers), v.o.Set.Replicas))
+		}
+	}
+	return votes > listed/2 && !v.o.namedAsLeader(index)
 }
 
 func (o Observed) membersWereExchanged() bool {

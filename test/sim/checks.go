@@ -157,6 +157,9 @@ func (w *world) checkLock(f *rollFn, before *set) {
 	if time.Duration(f.observedAt-u.at)*tickLength >= w.limits.ReadyTimeout-tolerance {
 		return // the timeout is over
 	}
+	if !f.pods[u.partition].exists && time.Duration(f.observedAt-u.at)*tickLength >= 15*time.Second-tolerance {
+		return // Kubernetes does not create the pod, and the lock policy must let a revert pass
+	}
 	for i := 0; i < u.partition && w.management == guard.OrderedReady && !f.pods[u.partition].exists; i++ {
 		if p := &f.pods[i]; p.exists && !p.ready && p.revision != before.updateRevision {
 			return // Kubernetes creates no pod before this one is repaired

@@ -75,7 +75,8 @@ func (w *world) observe(f *rollFn) {
 		o.Pods[i].NodeDrained = f.intent.Kind == roll.Evict && w.draining(i)
 	}
 	o.Budget = guard.Budget{Read: guard.Yes}
-	o.Template = guard.Template{Data: guard.Persistent, Grace: 30 * time.Second}
+	o.Template = guard.Template{Data: guard.Persistent, Grace: 30 * time.Second, Version: "3.6.16"}
+	o.Template.Placement = revisionName(s.template) // each template may cure a pod that fits no node
 	if f.upToDate {
 		w.condition.changeObjects(o)
 	}

@@ -77,7 +77,8 @@ spec:
   - expression: variables.created || variables.locked || object.spec.template == oldObject.spec.template
     message: >-
       the template may change only while the StatefulSet is locked (partition >= replicas): try again in a few seconds.
-      If your request replaces the StatefulSet, or adds or removes the label etcdroll.dev/managed, also set
+      In a rollout, etcdroll locks it at most 30 seconds after the old pod is gone.
+      If you cannot wait, or your request replaces the StatefulSet, or adds or removes the label etcdroll.dev/managed, also set
       spec.updateStrategy.rollingUpdate.partition to the number of replicas
     reason: Forbidden
 ---

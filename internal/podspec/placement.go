@@ -1,0 +1,45 @@
+package podspec
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Placement is a digest of the fields that decide on which nodes a pod can run. Records keep it, so a template must keep
+// its digest in later versions of etcdroll.
+func Placement(spec *corev1.PodSpec) string {
+	fields := []any{
+		spec.NodeName, spec.NodeSelector, spec.Affinity, spec.Tolerations, spec.TopologySpreadConstraints,
+		spec.SchedulerName, spec.SchedulingGates, spec.PriorityClassName, spec.RuntimeClassName,
+		spec.HostNetwork, spec.Resources, spec.ResourceClaims,
+	}
+	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
+		requests := corev1.ResourceList{}
+		maps.Copy(requests, c.Resources.Limits) // a limit is also the request, unless there is one
+		maps.Copy(requests, c.Resources.Requests)
+		if len(requests) > 0 {
+			fields = append(fields, requests)
+		}
+		for _, port := range c.Ports {
+			if port.HostPort != 0 || spec.HostNetwork {
+				fields = append(fields, port)
+			}
+		}
+	}
+	for _, v := range spec.Volumes {
+		if v.PersistentVolumeClaim != nil || v.Ephemeral != nil {
+			fields = append(fields, v.VolumeSource)
+		}
+	}
+	text, err := json.Marshal(fields)
+	if err != nil { // the spec has come from JSON
+		return ""
+	}
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:6])
+}

@@ -1,0 +1,159 @@
+package roll
+
+import (
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// podFacts is all that the classifier knows about one pod. By default, ReplaceWindow is 10 seconds, HealthTimeout a
+// minute, and ReadyTimeout five minutes.
+type podFacts struct {
+	// Of a pod that does not exist. Its time counts only while Kubernetes should create it from an old template.
+	heldBack                bool // under OrderedReady, by a lower pod that is not Ready
+	missingForReplaceWindow bool
+	missingForReadyTimeout  bool
+
+	// What Kubernetes says.
+	exists                  bool
+	deletionChangesNothing  bool
+	ready                   bool
+	reportsTrouble          bool // in any container: a crash loop, or no node, image or Secret
+	keepsCrashing           bool
+	hasNoNode               bool
+	etcdMayRun              bool
+	unreadyForHealthTimeout bool
+	triedForHealthTimeout   bool // since its chance to start
+	triedForReadyTimeout    bool // since its chance to start
+
+	// What the members say.
+	membersAsked           bool
+	someMemberServes       bool // so etcd has a quorum, and the network of etcdroll works
+	outOfSpace             bool
+	serves                 bool
+	waitsForPeers          bool // it answers, but no member serves
+	saysItHasNoLeader      bool
+	namedAsLeader          bool // by a member that serves
+	silenceConfirmed       bool // it has served at no check for ten seconds, so at least two have failed
+	silentForHealthTimeout bool // the same, for HealthTimeout
+	onlyEtcdrollSeesAFault bool // the pod is Ready, or unready for another cause, or its member keeps up with the leader
+
+	// What the owner has done with the template. All are false unless the pod is outdated.
+	reverted         bool // has gone back to the template of the last finished rollout
+	givenUp          bool // has replaced the pod's template before its rollout finished, or has undone that rollout since
+	placementChanges bool // the new template is known to differ from the pod's in what the scheduler reads
+}
+
+func (o *Observed) factsOf(i int) podFacts {
+	pod, member := o.Pod(i), o.Member(i)
+	if !pod.Exists {
+		return podFacts{
+			heldBack:                o.heldBack(i),
+			missingForReplaceWindow: o.hasLasted(o.Record.MissingSince, o.Limits.ReplaceWindow),
+			missingForReadyTimeout:  o.hasLasted(o.Record.MissingSince, o.Limits.ReadyTimeout),
+		}
+	}
+	f := podFacts{exists: true, ready: pod.Ready, membersAsked: o.Probed, serves: serves(member)}
+	f.deletionChangesNothing = pod.Terminating || !pod.Owned || pod.NodeSilent
+	if f.ready && (f.serves || !f.membersAsked) {
+		return f // the usual case needs no more
+	}
+
+	f.reportsTrouble = pod.Trouble != guard.NoTrouble
+	f.keepsCrashing = pod.Trouble == guard.CrashLoop
+	f.hasNoNode = pod.Trouble == guard.Unschedulable
+	f.etcdMayRun = member.Reached || etcdMayRunIn(pod)
+	f.unreadyForHealthTimeout = !pod.Ready && o.Now.Sub(pod.ReadyChanged) >= o.Limits.HealthTimeout
+	tried := o.Now.Sub(chanceToStart(pod))
+	f.triedForHealthTimeout = tried >= o.Limits.HealthTimeout
+	f.triedForReadyTimeout = tried >= o.Limits.ReadyTimeout
+
+	f.someMemberServes = o.hasQuorum()
+	f.outOfSpace = o.OutOfSpace()
+	f.waitsForPeers = member.Reached && !f.someMemberServes
+	f.saysItHasNoLeader = member.Reached && member.Leader == 0
+	f.namedAsLeader = o.namedAsLeader(i)
+	f.silenceConfirmed = o.silenceConfirmed(i)
+	f.silentForHealthTimeout = f.silenceConfirmed && o.hasLasted(o.Record.SilentSince[pod.UID], o.Limits.HealthTimeout)
+	unreadyAnyway := pod.SidecarFails || f.outOfSpace
+	keepsUp := member.Leader != 0 && guard.Lag(o.Snapshot, member) == 0
+	f.onlyEtcdrollSeesAFault = pod.Ready || unreadyAnyway || keepsUp
+
+	if o.Set.Outdated(pod) {
+		target, base := o.Set.UpdateRevision, o.base()
+		neverFinished := base != "" && pod.Revision != base
+		f.reverted = target == base
+		f.givenUp = neverFinished || target == o.Record.BeforeBase
+		placement, known := o.Record.Placements[pod.Revision]
+		f.placementChanges = known && placement != o.Template.Placement
+	}
+	return f
+}
+
+// hasLasted is false for the zero time, which says that nothing has begun.
+func (o *Observed) hasLasted(since time.Time, d time.Duration) bool {
+	return !since.IsZero() && o.Now.Sub(since) >= d
+}
+
+// chanceToStart is when etcd began to run, or else when the pod's node could last begin to start it. So a wait for a
+// node, or the reboot of one, uses up none of the pod's time. For a pod that still has no node, it is its creation.
+func chanceToStart(p guard.Pod) time.Time {
+	moments := []time.Time{p.Created, p.Started}
+	if p.Started.IsZero() {
+		moments = []time.Time{p.Created, p.CouldStart, p.ReadyChanged}
+	}
+	return slices.MaxFunc(moments, time.Time.Compare)
+}
+
+// etcdMayRunIn is false if Kubernetes says that etcd has not started, or cannot. The trouble of a sidecar is not etcd's.
+func etcdMayRunIn(p guard.Pod) bool {
+	runs := !p.Started.IsZero() && p.Trouble == guard.NoTrouble
+	return runs || p.Ready || p.SidecarFails
+}
+
+// serves says that the member answers linearizable reads, which proves that it is part of a quorum.
+func serves(m guard.Member) bool { return m.Reached && m.Read == guard.Yes }
+
+func (o *Observed) hasQuorum() bool { return slices.ContainsFunc(o.Members, serves) }
+
+// namedAsLeader takes the ID of a member that does not answer from the record.
+func (o *Observed) namedAsLeader(i int) bool {
+	id := o.Member(i).ID
+	if id == 0 {
+		id = o.Record.Members[i]
+	}
+	return id != 0 && slices.ContainsFunc(o.Members, func(m guard.Member) bool { return serves(m) && m.Leader == id })
+}
+
+// surelyHasNoVote rests on what Kubernetes or the member says, and never on a missing answer.
+func (o *Observed) surelyHasNoVote(i int) bool {
+	if m := o.Member(i); m.Reached {
+		return m.Leader == 0 && !serves(m)
+	}
+	return !etcdMayRunIn(o.Pod(i))
+}
+
+// isNoVoter is for evictions, which cannot wait for a second check. Beside a failed read, it takes the pod's failing
+// probe as evidence.
+func (o *Observed) isNoVoter(i int) bool {
+	switch f := o.factsOf(i); {
+	case o.Member(i).Learner, o.surelyHasNoVote(i):
+		return true
+	case f.serves, f.namedAsLeader:
+		return false
+	default:
+		return !f.onlyEtcdrollSeesAFault
+	}
+}
+
+func (o *Observed) readyButUnreachable(i int) bool { return o.Pod(i).Ready && !o.Member(i).Reached }
+
+// runsUnready says that etcd runs in a pod that is not Ready, so that only its member can tell the state.
+func runsUnready(p guard.Pod) bool {
+	inPlace := !p.Missing() && p.Owned && !p.NodeSilent
+	return inPlace && !p.Ready && !p.Started.IsZero()
+}
+
+// isDown says that the pod is down whatever its member would answer.
+func isDown(p guard.Pod) bool { return !p.Usable() && !runsUnready(p) }

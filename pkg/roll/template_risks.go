@@ -1,0 +1,82 @@
+package roll
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// This file names the two ways in which the new template could leave a broken pod worse off. Both tables ask for them.
+
+// flaw says how the new template has shown that it does not work; "" if it has not. A failure for another cause, such as
+// a quota or a late node, is no flaw.
+func (v *view) flaw() string {
+	switch {
+	case v.rehearses() && v.rec.Jobs.rehearsalRefused():
+		return "the new template has failed its rehearsal"
+	case v.rec.Jobs.afterEachFailed(v.target()):
+		return "the new template has failed hooks.afterEach"
+	case v.target() == v.rec.Base:
+		return "" // all members have run it, so a pod that fails on it now has a fault of its own
+	}
+	for i := range v.o.Set.PodCount() {
+		if v.hasNewPod(i) && (v.o.state(i) == podBroken || v.o.silenceConfirmed(i)) {
+			return v.o.Set.PodName(i) + " does not work on the new template"
+		}
+	}
+	return ""
+}
+
+// mayRaiseVersion says that the new template may take the member at index i to a minor version of etcd that the cluster
+// has not reached. Once the last member runs that, etcd raises its cluster version, and no revert is possible.
+func (v *view) mayRaiseVersion(i int) bool {
+	target, cluster, higherImage := v.o.TargetVersion(), v.o.clusterVersion(), v.o.getsHigherImage(i)
+	switch {
+	case v.target() == v.rec.Base, higherImage == guard.No:
+		return false
+	case !target.Known():
+		return true
+	case cluster.Known():
+		return hasHigherMinor(target, cluster)
+	case higherImage == guard.Yes:
+		return true
+	}
+	// Neither the images nor the cluster version tell. So every version that was seen must be as high as the new one.
+	seen := []guard.Version{parseMinor(v.rec.OldVersion)}
+	for _, m := range v.o.Members {
+		seen = append(seen, guard.ParseVersion(m.Version))
+	}
+	seen = slices.DeleteFunc(seen, func(version guard.Version) bool { return !version.Known() })
+	isLower := func(version guard.Version) bool { return hasHigherMinor(target, version) }
+	return len(seen) == 0 || slices.ContainsFunc(seen, isLower)
+}
+
+// getsHigherImage compares the new image with that of pod i. A missing pod would get the current revision, so a pod of
+// that revision stands in for it.
+func (o *Observed) getsHigherImage(i int) guard.Answer {
+	if !o.Pod(i).Exists {
+		i = slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return p.Revision == o.Set.CurrentRevision })
+	}
+	if i < 0 || i >= len(o.Successors) {
+		return guard.Unknown
+	}
+	return o.Successors[i].HigherMinor
+}
+
+// clusterVersion is read from the format of the data, which each member changes after the cluster version. It is unknown
+// before etcd 3.6. The versions of the members that answer do not tell it: the one that is down may be the last old one.
+func (o *Observed) clusterVersion() (highest guard.Version) {
+	for _, m := range o.Members {
+		if serves(m) && hasHigherMinor(parseMinor(m.StorageFormat), highest) {
+			highest = parseMinor(m.StorageFormat)
+		}
+	}
+	return highest
+}
+
+func parseMinor(majorMinor string) guard.Version { return guard.ParseVersion(majorMinor + ".0") }
+
+func hasHigherMinor(a, b guard.Version) bool {
+	a.Patch = 0
+	return !b.AtLeast(a)
+}
