@@ -8,6 +8,7 @@ type action struct {
 	possible func(w *world) bool  // in the world with etcdroll
 	do       func(w, ours *world) // ours is the world with etcdroll before the action, so that both get the same fault
 	applies  bool                 // it changes the template
+	passes   bool                 // it is a fault that ends by itself
 }
 
 func always(*world) bool    { return true }
@@ -15,7 +16,7 @@ func awake(w *world) bool   { return w.replicas > 0 }
 func asleep(w *world) bool  { return w.replicas == 0 }
 func hasRoom(w *world) bool { return w.newest < maxTemplates }
 
-var actions = listActions()
+var actions = append(listActions(), passingFaults()...)
 
 func listActions() (list []action) {
 	add := func(name string, possible func(*world) bool, do func(w *world)) {
@@ -28,12 +29,20 @@ func listActions() (list []action) {
 		add(name, func(w *world) bool { return hasRoom(w) && possible(w) }, func(w *world) { w.applyNew(change) })
 	}
 
-	// Each new template cures the faults oom and sidecar.
+	// Each new template cures the faults oom, probe and sidecar.
 	apply("apply-good", always, func(*template) {})
 	apply("apply-minor", func(w *world) bool { return w.templates[w.update].minor == 0 }, func(t *template) { t.minor++ })
 	apply("apply-crashing", always, func(t *template) { t.flaw = crashes })
 	apply("apply-unpullable", always, func(t *template) { t.flaw = unpullable })
 	apply("apply-never-joins", always, func(t *template) { t.flaw = neverJoins })
+	apply("apply-digest", func(w *world) bool { return w.templates[w.update].minor == 0 },
+		func(t *template) { t.minor, t.byDigest = 1, true })
+	apply("apply-placement", always, func(t *template) { t.placement++ })
+	apply("apply-not-admitted", always, func(t *template) { t.flaw = notAdmitted })
+	for _, d := range durations[1:] {
+		apply("apply-crashing-after-"+d.name, always, func(t *template) { t.flaw, t.worksFor = crashesLate, d.lasts })
+	}
+	fault("heal", hasRoom, (*world).heal)
 	apply("apply-fails-hook", func(w *world) bool { return w.has(hookAfter) }, func(t *template) { t.flaw = failsHook })
 	apply("apply-quota", func(w *world) bool { return w.fullQuota != nobody }, func(t *template) { t.quota++ })
 	add("revert", func(w *world) bool { return w.previous != 0 }, func(w *world) { w.apply(w.previous) })
@@ -48,9 +57,11 @@ func listActions() (list []action) {
 		drains := func(w *world) bool { return alive(w) && w.drain.next == 0 }
 		add("delete"+n, alive, func(w *world) { w.stop(i, byOthers) })
 		add("drain"+n, drains, func(w *world) { w.startDrain(i, 0) })
-		add("drain-20s"+n, drains, func(w *world) { w.startDrain(i, 20) })
-		add("drain-10m"+n, drains, func(w *world) { w.startDrain(i, 10*minute) })
-		add("hiccup"+n, runs, func(w *world) { w.slots[i].starts = max(w.slots[i].starts, pick(w.runs(i), w.now+20, 0)) })
+		fault("node-gone"+n, runs, func(w, ours *world) {
+			w.slots[i].fitsFrom = ours.templateOf(i).placement + 1
+			w.stop(i, byOthers)
+		})
+		fault("probe"+n, runs, func(w, ours *world) { w.slots[i].badProbe = ours.slots[i].revision })
 		add("cut-off"+n, runs, func(w *world) { w.slots[i].cutOff = w.alive(i) })
 		fault("oom"+n, runs, func(w, ours *world) { w.slots[i].tooSmall = ours.slots[i].revision })
 		fault("sidecar"+n, runs, func(w, ours *world) { w.breakSidecar(i, ours, false) })
@@ -121,7 +132,7 @@ func (w *world) scale(replicas int) {
 			w.fates[i].revision = 0
 		}
 	}
-	w.replicas, w.scaledAt, w.wokeWith = replicas, w.now, w.update
+	w.replicas, w.scaledAt, w.wokeWith, w.newestAtWake = replicas, w.now, w.update, w.newest
 	w.specChanged()
 }
 

@@ -5,9 +5,9 @@
 //
 // # The properties
 //
-//   - P1: if the twin ends healthy on the last template, so does etcdroll, and it reports Converged. For this, all waits
-//     end, and a person runs the commands that etcdroll prints.
-//   - P2: etcdroll never stops a member that the quorum needs at that moment.
+//   - P1: if the twin ends healthy on the last template, or all faults are healed, etcdroll ends healthy and reports
+//     Converged. For this, all waits end, and a person runs the commands that etcdroll prints.
+//   - P2: etcdroll never stops a member that the quorum needs at that moment, and prints no command that does.
 //   - P3: no pod is created from a revision that has failed or is below the cluster version, while another member runs
 //     one that works and etcdroll has had time to act. This is not promised under OnDelete, without the permission to
 //     patch the status, or after a resume.
@@ -19,14 +19,20 @@
 //   - P6: pods that wake from 0 replicas get the last template. If the manifest has a partition, a way out is printed.
 //   - P7: a change that still waits turns no allowed eviction into a refused one, unless the pod could not come back, or
 //     would get a template that the table withholds. drains_test.go tries it at the end of random stories.
+//   - P8: no repair uses a template whose flaw has failed a rehearsal, or takes a member above the cluster version past a
+//     window or a hold.
+//   - P9: a revert replaces a pod of the abandoned template that does not serve, if all others are healthy and etcdroll
+//     has the means. A step locks within 30 seconds after its pod is gone, so that the lock policy accepts a revert.
 //
-// oracle.go and ending.go judge them by the truth of the world. [Exceptions] lists where they cannot hold.
+// oracle.go, oracle_repairs.go and ending.go judge them by the truth of the world: they ask why a pod is down, and know no
+// timeout of etcdroll. [Exceptions] lists where they cannot hold.
 //
 // # Which stories are told
 //
-// actions.go lists what can happen, and config.go the installations. The enumeration tells every pair of actions, and
-// every three of the core actions. Walks are long random stories. A story of the enumeration ends early when it reaches
-// a state that another has been in (key.go), so its counts of failures and lost quorums are lower bounds.
+// actions.go and passing.go list what can happen, and config.go the installations. The enumeration tells every pair of
+// the main actions, every three of the core actions, and every action, with each duration, after each kind of template.
+// Such a story ends early when it reaches a state that another has been in (key.go), so its counts of failures are lower
+// bounds. Walks are long random stories of all actions. Most of them end with their faults healed.
 //
 // # How to run it
 //
@@ -34,7 +40,7 @@
 //	go test ./test/sim/story -v -timeout 30m     the enumeration, and 20,000 walks
 //
 // STORY_CONFIG='rolling parallel all-rights:' limits the enumeration to the configurations that contain this text.
-// STORY_ALL=1 takes every three of all actions, which needs minutes for each configuration. STORY_WALKS is the number of
+// STORY_ALL=1 takes every three main actions, which needs minutes for each configuration. STORY_WALKS is the number of
 // walks. Each kind of failure is printed with its shortest story. To read a story with all decisions, run:
 //
 //	STORY='rolling parallel window: apply-minor settle drain-20s-2' go test ./test/sim/story -run TestReplay -v

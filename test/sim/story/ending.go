@@ -15,12 +15,13 @@ func (s *story) end(goOn func() bool) {
 	w := &s.ours
 	w.judgeWayOut()
 	w.watchForADay()
+	w.judgeRevert()
 	s.twin.runUntil(w.now)
 	if s.twin.alarm && s.twin.templates[s.twin.update].quota > s.twin.fullQuota {
 		s.twin.disarmIfUpdated()
 	}
-	if w.replicas > 0 && s.twin.healthy() {
-		w.transcript.say(w, "> the twin is healthy; all waits and passing faults end")
+	if s.demanded = w.replicas > 0 && (s.twin.healthy() || w.healed); s.demanded {
+		w.transcript.say(w, "> the twin is healthy, or the faults are healed; all waits and passing faults end")
 		w.finishWithHelp(goOn)
 	} else {
 		w.transcript.say(w, "> P1 demands nothing, because the twin ends as %s", s.twin.describe())

@@ -3,6 +3,7 @@ package story
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -11,6 +12,17 @@ import (
 // under OrderedReady, or pod 1, which leads.
 var coreActions = named(`apply-good apply-minor apply-crashing apply-never-joins apply-fails-hook apply-quota revert
 	delete-1 drain-20s-1 oom-0 sidecars nospace-unready pause resume jobs-fail scale-0 wake-new restore`)
+
+// pairActions leaves out the variants of an action that only differ in a duration, or in a detail of the template.
+// afterEachTemplate and the walks have them.
+var pairActions = slices.DeleteFunc(slices.Clone(actions), func(a action) bool {
+	return a.passes && !pairedFault.MatchString(a.name) || variantName.MatchString(a.name)
+})
+
+var (
+	variantName = regexp.MustCompile(`^(apply-(digest|placement|not-admitted|crashing-after)|node-gone|probe|heal)`)
+	pairedFault = regexp.MustCompile(`^(drain-20s|drain-10m|hiccup-20s)-`)
+)
 
 var permissions = named("approve other-finishes await-window")
 
@@ -114,4 +126,24 @@ func (e *enumeration) keep(s story) {
 		s.ours.violations = nil // the shorter story reports them
 		e.next = append(e.next, s)
 	}
+}
+
+// afterEachTemplate lets each kind of template come as far as it can, and then tries each action.
+func afterEachTemplate(c config) *report {
+	e := enumeration{plan: plan{length: 2}, report: newReport(), told: map[uint64]int{}}
+	for _, apply := range actions {
+		s := newStory(c)
+		if !apply.applies || apply.name == heal.name || !apply.possible(&s.ours) {
+			continue
+		}
+		s.do(&apply)
+		s.settle(nil)
+		for i := range actions {
+			if a := &actions[i]; a.possible(&s.ours) {
+				e.tell(s, a)
+			}
+		}
+	}
+	e.report.states = len(e.told)
+	return e.report
 }

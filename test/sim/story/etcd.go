@@ -3,8 +3,17 @@ package story
 // cannotRun says that etcd will never run in this pod.
 func (w *world) cannotRun(i int) bool {
 	t, p := w.templateOf(i), &w.slots[i]
-	return t.flaw == crashes || t.flaw == unpullable || t.minor < w.clusterMinor || p.revision <= p.tooSmall
+	flawed := t.flaw == crashes || t.flaw == unpullable || w.now >= w.crashesAt(i)
+	return flawed || t.minor < w.clusterMinor || p.revision <= p.tooSmall
 }
+
+// crashesAt is when a late flaw shows in this pod.
+func (w *world) crashesAt(i int) seconds {
+	t := &w.templates[w.slots[i].revision]
+	return pick(t.flaw == crashesLate, w.slots[i].starts+t.worksFor, never)
+}
+
+func (w *world) lacksPeers(i int) bool { return w.slots[i].cutOff || w.during(w.slots[i].partitioned) }
 
 // runs says that etcd runs in this pod. A new member can be added only while there is a quorum.
 func (w *world) runs(i int) bool {
@@ -13,7 +22,7 @@ func (w *world) runs(i int) bool {
 
 // votes says that the member runs and reaches its peers.
 func (w *world) votes(i int) bool {
-	return w.runs(i) && !w.slots[i].cutOff && w.templateOf(i).flaw != neverJoins
+	return w.runs(i) && !w.lacksPeers(i) && w.templateOf(i).flaw != neverJoins
 }
 
 func (w *world) serves(i int) bool { return w.quorum && w.votes(i) }
@@ -48,7 +57,9 @@ func (w *world) raft() {
 	}
 	had := w.quorum
 	w.quorum = w.hasQuorumWithout(nobody)
-	w.lostQuorum = w.lostQuorum || had && !w.quorum && w.replicas > 0
+	if had && !w.quorum && w.replicas > 0 {
+		w.noteLostQuorum()
+	}
 	if !w.quorum {
 		w.leader = nobody
 		return

@@ -1,5 +1,7 @@
 package story
 
+import "strings"
+
 // Exception is a situation in which etcdroll does not hold a property.
 type Exception struct {
 	Name, Property, Reason string
@@ -59,8 +61,42 @@ var Exceptions = []Exception{
 		},
 	},
 	{
+		"a passing fault looks like a lasting one", respectsWaits,
+		"Nothing shows that it will end: etcd runs for five minutes without serving, or no pod can be created for as long, " +
+			"or a pod has no node for as long and the change concerns its placement. Or a member has no peers or gives no " +
+			"answer, while its pod has been unready for a minute or its template was given up. P8 still holds.",
+		func(w *world, i int) bool {
+			return pick(w.fates[i].by >= byUnlock, w.fates[i].ambiguous, w.update == w.mistakenWith)
+		},
+	},
+	{
+		"the command is meant to stop all members", keepsQuorum,
+		"It is the way out of P6, and its message says that it stops them.",
+		func(w *world, i int) bool {
+			return i == nobody && strings.Contains(w.status.Message, "stop all members")
+		},
+	},
+	{
 		"the owner adds replicas", noFailedRevision,
 		"The new pods are above the partition, and Kubernetes creates them before etcdroll hears of the change.",
 		func(w *world, i int) bool { return w.fates[i].revision == 0 && i >= w.partition && w.now == w.scaledAt },
 	},
+}
+
+// looksLasting is the exception for passing faults. Its times keep it narrow; no property depends on them.
+func (w *world) looksLasting(i int) bool {
+	p := &w.slots[i]
+	unreadyForLong := !p.ready && w.now-p.readyChanged >= minute
+	givenUp := p.revision != w.finished || w.update < w.finished
+	switch {
+	case !p.exists:
+		return w.during(w.noPods) && w.now-w.noPods.from >= 5*minute
+	case w.now < p.scheduled:
+		return w.movesPod(i) && w.now-p.created >= 5*minute
+	case w.now < p.starts:
+		return p.restarted > 0 && w.now-p.restarted >= pick(givenUp && w.sidecarFails(i), minute, 5*minute)
+	case w.during(p.partitioned):
+		return unreadyForLong
+	}
+	return w.during(p.mute) && w.now-p.mute.from >= minute && (unreadyForLong || givenUp)
 }

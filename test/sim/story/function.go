@@ -30,6 +30,9 @@ func (w *world) function(intent roll.Intent) roll.Decision {
 	if d.Write != nil || d.Effect.Kind != roll.NoEffect {
 		w.kubernetes()
 	}
+	if intent.Kind != roll.Evict && d.Outcome != roll.Stepped { // another event follows a step at once
+		w.judgePrintedCommand()
+	}
 	return d
 }
 
@@ -52,6 +55,7 @@ func (w *world) write(write *roll.Write) {
 	}
 	if write.CurrentRevision != "" && w.maySetRevision() {
 		w.setCurrent(revisionNamed(write.CurrentRevision))
+		w.judgePromotion()
 	}
 	w.ownsPartition = w.ownsPartition && !write.GiveUpPartitionOwnership
 	w.resume = pick(write.ClearResume, "", w.resume)
@@ -92,6 +96,8 @@ type job struct {
 	index, revision int
 	ends            seconds
 	fails           bool
+	flawed          bool // a rehearsal that fails because of the template
+	stuck           bool // and that Kubernetes retries without end
 }
 
 func (w *world) createJob(j *roll.Job) {
@@ -103,7 +109,9 @@ func (w *world) createJob(j *roll.Job) {
 	w.job = job{kind: j.Kind, name: j.Name, index: j.Index, revision: revision, ends: w.now + 10, fails: w.jobsFail}
 	switch j.Kind {
 	case roll.JobRehearsal:
-		w.job.fails = w.job.fails || f == crashes || f == unpullable
+		w.job.flawed = f == crashes || f == unpullable || f == notAdmitted
+		w.job.stuck = w.job.flawed && f != crashes
+		w.job.fails = w.job.fails || w.job.flawed
 	case roll.JobAfterEach:
 		w.job.fails = w.job.fails || f == failsHook
 	case roll.JobBefore:
@@ -133,7 +141,9 @@ func (w *world) observeJob() *roll.JobStatus {
 	case w.now < j.ends:
 		s.UID, s.State = j.name, roll.JobRunning
 	case j.fails:
-		s.UID, s.State, s.Finished, s.Words = j.name, roll.JobFailed, j.ends.time(), "exit code 1"
+		s.UID, s.State, s.Finished, s.Words = j.name, pick(j.stuck, roll.JobStuck, roll.JobFailed), j.ends.time(), "it fails"
+		s.OtherCause = !j.flawed
+		w.noteRehearsalRead(current)
 	default:
 		s.UID, s.State, s.Finished = j.name, roll.JobPassed, j.ends.time()
 	}

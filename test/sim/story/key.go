@@ -57,7 +57,7 @@ func (h *hasher) text(texts ...string) {
 }
 
 // ages are the limits between which etcdroll tells no difference, by default.
-var ages = []seconds{-minute, 0, 30, minute, readyTimeout}
+var ages = []seconds{-minute, 0, 30, minute, 5 * minute}
 
 func (h *hasher) moments(moments ...seconds) {
 	for _, at := range moments {
@@ -66,10 +66,18 @@ func (h *hasher) moments(moments ...seconds) {
 	}
 }
 
+// remaining tells apart the durations of passing faults.
+func (h *hasher) remaining(ends ...seconds) {
+	for _, end := range ends {
+		bucket, _ := slices.BinarySearch([]seconds{0, 10, minute, 5 * minute}, end-h.w.now)
+		h.add(bucket)
+	}
+}
+
 func (h *hasher) world(w *world) {
 	h.w = w
 	for _, t := range w.templates[:w.newest+1] {
-		h.add(int(t.flaw), t.minor, t.quota)
+		h.add(int(t.flaw), t.minor, t.quota, t.placement, int(t.worksFor), pick(t.byDigest, 1, 0))
 	}
 	h.add(w.update, w.previous, w.current, w.replicas, w.partition, w.cluster, w.clusterMinor, w.fullQuota)
 	h.flags(w.alarm, w.alarmUnready, w.drain.next > 0)
@@ -77,13 +85,14 @@ func (h *hasher) world(w *world) {
 	for i := range w.slots {
 		p := &w.slots[i]
 		h.flags(p.exists, p.ready, p.cutOff, p.hasRun, p.gone > 0, p.member, p.sidecarCrashes)
-		h.add(p.revision, p.minor, p.tooSmall, p.badSidecar)
+		h.add(p.revision, p.minor, p.tooSmall, p.badSidecar, p.badProbe, p.fitsFrom, int(p.loses))
+		h.remaining(p.starts, p.nodeAway.until, p.partitioned.until, p.mute.until, p.sidecarAway.until, w.noPods.until)
 		h.moments(max(p.starts, p.readyChanged), pick(p.noNodeUntil > w.now, p.noNodeUntil, 0))
 	}
 }
 
 func (h *hasher) etcdroll(w *world) {
-	h.add(w.leader, w.approved, w.lastApproved, w.finished, w.backedUp, w.repairedWith)
+	h.add(w.leader, w.approved, w.lastApproved, w.finished, w.backedUp, w.repairedWith, w.mistakenWith)
 	h.flags(w.paused, w.resume != "", w.now < w.opens, w.otherFirst, w.jobsFail, w.jobsSlow, w.job.fails,
 		w.now < w.job.ends, w.due == never, w.currentByEtcdroll, w.ownsPartition, w.manifestOwns,
 		w.record.Done || int(w.record.Term) == w.term)
@@ -94,7 +103,7 @@ func (h *hasher) etcdroll(w *world) {
 		h.flags(f.waking, f.wokeStale, f.by >= byUnlock, f.innocent != "", f.barrier != "")
 	}
 	for _, r := range w.records[:w.newest+1] {
-		h.flags(r.tried, r.failedAt > 0, r.resumed)
+		h.flags(r.tried, r.failedAt > 0, r.resumed, r.refused)
 	}
 	if r := &w.record; r.Done && r.Eviction == nil && r.Promotion == nil {
 		h.text(r.Target)
@@ -108,7 +117,7 @@ func (h *hasher) etcdroll(w *world) {
 // field keeps states apart.
 var ignored = func() map[reflect.Type][]bool {
 	names := strings.Fields(`Seq FirstSeq Generation FirstTerm Term LeaderMoves UnplannedElections WorstLag History Stops
-		Name HaltMessage Reported Rehearsals Ready Finished`)
+		Name HaltMessage Reported Placements Rehearsals Ready Finished`)
 	byType := map[reflect.Type][]bool{}
 	var visit func(t reflect.Type)
 	visit = func(t reflect.Type) {

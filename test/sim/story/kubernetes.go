@@ -28,6 +28,7 @@ func (w *world) kubernetes() {
 		}
 	}
 	w.watchTemplates()
+	w.judgeLock()
 	w.transcript.state(w)
 }
 
@@ -42,6 +43,10 @@ func (w *world) kubelet(i int) {
 	case w.alive(i) && (w.now == p.starts || w.now == p.scheduled):
 		p.hasRun = p.hasRun || w.now == p.starts
 		w.podStatusChanged()
+	case w.alive(i) && (w.now == p.nodeAway.until || w.now == w.crashesAt(i)):
+		w.podStatusChanged()
+	case w.now == p.mute.until, w.now == p.partitioned.until:
+		w.unwatchedChange()
 	}
 }
 
@@ -49,11 +54,16 @@ func (w *world) alive(i int) bool { return w.slots[i].exists && w.slots[i].gone 
 
 func (w *world) templateOf(i int) template { return w.templates[w.slots[i].revision] }
 
-func (w *world) sidecarFails(i int) bool { return w.slots[i].revision <= w.slots[i].badSidecar }
+func (w *world) sidecarFails(i int) bool {
+	return w.slots[i].revision <= w.slots[i].badSidecar || w.during(w.slots[i].sidecarAway)
+}
+
+func (w *world) probeFails(i int) bool { return w.slots[i].revision <= w.slots[i].badProbe }
 
 // passesProbes needs a quorum only under Parallel. Under OrderedReady such a probe would never let the second pod start.
 func (w *world) passesProbes(i int) bool {
-	if !w.runs(i) || w.sidecarFails(i) || w.slots[i].cutOff {
+	unreadyAnyway := w.sidecarFails(i) || w.probeFails(i)
+	if !w.runs(i) || unreadyAnyway || w.lacksPeers(i) {
 		return false
 	}
 	return w.templateOf(i).flaw == neverJoins || (w.quorum || !w.parallel) && (!w.alarm || !w.alarmUnready)
@@ -92,6 +102,8 @@ func (w *world) controller() (acted bool) {
 	plan := statefulset.Decide(&in)
 	for i := range w.replicas {
 		switch {
+		case plan.Creates[i] != statefulset.Unset && !w.admits(plan.Creates[i]):
+			return acted // the sync ends with the error
 		case plan.Creates[i] != statefulset.Unset:
 			w.create(i, plan.Creates[i])
 			acted = true
@@ -108,6 +120,10 @@ func (w *world) controller() (acted bool) {
 		w.changed()
 	}
 	return acted
+}
+
+func (w *world) admits(revision int) bool {
+	return !w.during(w.noPods) && w.templates[revision].flaw != notAdmitted
 }
 
 // scaleDown deletes the pods above the replicas. Under OrderedReady it takes one at a time, and only while all pods that
@@ -138,6 +154,9 @@ func (w *world) create(i, revision int) {
 	w.judgeCreation(i, revision)
 	w.uids++
 	scheduled := max(w.now, w.slots[i].noNodeUntil)
+	if w.templates[revision].placement < w.slots[i].fitsFrom {
+		scheduled = never
+	}
 	w.slots[i].pod = pod{
 		uid: w.uids, revision: revision, exists: true,
 		created: w.now, readyChanged: w.now, scheduled: scheduled, starts: scheduled + startTakes,
@@ -148,7 +167,8 @@ func (w *world) create(i, revision int) {
 func (w *world) stop(i int, by cause) {
 	if w.alive(i) {
 		w.judgeStop(i, by)
-		w.slots[i].gone = w.now + stopTakes
+		w.slots[i].gone = max(w.now, w.slots[i].nodeAway.until) + stopTakes
+		w.fates[i].goneAt = w.slots[i].gone
 		w.changed()
 	}
 }

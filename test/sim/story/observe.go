@@ -62,9 +62,13 @@ func (w *world) observe(intent roll.Intent) roll.Observed {
 		if p, seen := &w.slots[i], &o.Pods[i]; p.exists {
 			seen.Ready, seen.Trouble = p.ready, w.trouble(i)
 			seen.Created, seen.ReadyChanged = p.created.time(), p.readyChanged.time()
-			if w.runs(i) {
-				seen.Started, seen.FirstRun = p.starts.time(), p.starts == p.scheduled+startTakes
+			if restarted := p.restarted > 0 && w.now >= p.restarted; restarted && !w.cannotRun(i) {
+				seen.Started = p.restarted.time()
+			} else if w.runs(i) {
+				seen.Started, seen.FirstRun = p.starts.time(), true
 			}
+			seen.NodeSilent = w.during(p.nodeAway)
+			seen.CouldStart = pick(w.now < p.scheduled, p.created, max(p.scheduled, p.restarted)).time()
 			seen.SidecarFails = w.sidecarFails(i) && p.hasRun && !w.cannotRun(i)
 			seen.NodeDrained = intent.Kind == roll.Evict && seen.UID == intent.PodUID
 		}
@@ -83,7 +87,8 @@ func (w *world) observe(intent roll.Intent) roll.Observed {
 func (w *world) observeTemplate(revision int) guard.Template {
 	t := w.templates[revision]
 	return guard.Template{
-		Data: guard.Persistent, Grace: 30 * time.Second, Version: versions[t.minor], QuotaBytes: quotaBytes(t.quota),
+		Data: guard.Persistent, Grace: 30 * time.Second, Version: pick(t.byDigest, "", versions[t.minor]), QuotaBytes: quotaBytes(t.quota),
+		Placement: strconv.Itoa(t.placement),
 	}
 }
 
@@ -129,7 +134,9 @@ func (w *world) askMembers(o *roll.Observed) {
 	}
 	for i := range o.Members {
 		m, t := &o.Members[i], w.templateOf(i)
-		if !w.runs(i) || t.flaw == neverJoins {
+		lost := pick(w.during(w.slots[i].mute), losesAll, w.slots[i].loses)
+		w.slots[i].loses = losesNothing
+		if !w.runs(i) || t.flaw == neverJoins || lost == losesAll {
 			m.Problem = pick(w.runs(i), guard.TimedOut, guard.Unreachable)
 			continue
 		}
@@ -143,7 +150,8 @@ func (w *world) askMembers(o *roll.Observed) {
 			m.DBSize = quotaBytes(w.fullQuota)
 		}
 		if w.serves(i) {
-			m.Leader, m.Read, o.Commit, o.AlarmsRead = w.memberID(w.leader), guard.Yes, index, guard.Yes
+			m.Leader, m.Read, o.AlarmsRead = w.memberID(w.leader), pick(lost == losesRead, guard.No, guard.Yes), guard.Yes
+			m.StorageFormat, o.Commit = versions[w.clusterMinor][:len("3.6")], pick(i == w.leader, index, o.Commit)
 		}
 	}
 	if w.alarm && o.AlarmsRead == guard.Yes {
@@ -165,9 +173,19 @@ func (w *world) compareSuccessors(o *roll.Observed) {
 	o.Successors = make([]guard.Successor, w.replicas)
 	for i, p := range o.Pods {
 		o.Successors[i] = successor(i, w.update)
+		o.Successors[i].HigherMinor = w.compareImages(i)
 		evicted := p.UID == o.Intent.PodUID || o.Record.Eviction != nil && p.UID == o.Record.Eviction.PodUID
 		if p.Exists && evicted && runsCurrent && !o.RecreatesWithNewTemplate() {
 			o.Returning = &roll.Returning{Index: i, Template: w.observeTemplate(w.current), Successor: successor(i, w.current)}
 		}
 	}
+}
+
+// compareImages tells what the names of the pod's image and of the new one say about a higher minor version.
+func (w *world) compareImages(i int) guard.Answer {
+	old, next := w.templateOf(i), w.templates[w.update]
+	if !w.slots[i].exists || old.byDigest != next.byDigest {
+		return guard.Unknown
+	}
+	return pick(next.minor > old.minor, guard.Yes, guard.No)
 }

@@ -17,6 +17,8 @@ const (
 	boundedWork      = "P4"
 	respectsWaits    = "P5"
 	wakesUpToDate    = "P6"
+	harmlessRepair   = "P8"
+	revertHelps      = "P9"
 )
 
 // timeToAct is how long etcdroll may take to react to something that it can see.
@@ -46,25 +48,33 @@ type oracle struct {
 	backedUp          int     // the revision for which hooks.before has passed
 	currentByEtcdroll bool    // it has written the current revision, or has printed the command for that
 	repairedWith      int     // the revision that became current for a pod that was really broken, or that it cures
+	mistakenWith      int     // the same, for a pod whose passing fault looked like a lasting one
 	upgradedAt        seconds // when the cluster version rose
 	emptySince        seconds // since when there is no pod at 0 replicas; 0 otherwise
 	wokeWith          int     // the template at the last wake from 0 replicas
+	newestAtWake      int
 	scaledAt          seconds
 
+	healed     bool // all lasting faults have ended, and the last template works
 	lostQuorum bool
+	lostBeside string // what etcdroll had to do with the first loss
+	judged     printed
 	work       work
 	violations []string // each begins with its property, and is the same for stories that fail in the same way
 }
 
 // fate is what the next pod at one index is judged by.
 type fate struct {
-	revision  int // of the pod before it; 0 if scaling adds it
-	by        cause
-	innocent  string // why that pod needed no repair; "" if it did
-	barrier   string // what had to be waited for when it stopped
-	waking    bool   // the StatefulSet comes back from 0 replicas
-	wokeStale bool   // the present pod woke with an old template
-	rehearsed int    // the revision whose rehearsal has passed
+	revision    int // of the pod before it; 0 if scaling adds it
+	by          cause
+	innocent    string // why that pod needed no repair; "" if it did
+	ambiguous   bool   // it had a passing fault that nobody can tell from a lasting one
+	goneAt      seconds
+	startedByUs bool   // etcdroll has replaced the pod before the present one
+	barrier     string // what had to be waited for when it stopped
+	waking      bool   // the StatefulSet comes back from 0 replicas
+	wokeStale   bool   // the present pod woke with an old template
+	rehearsed   int    // the revision whose rehearsal has passed
 }
 
 // trackRecord is what is known about a revision.
@@ -72,6 +82,7 @@ type trackRecord struct {
 	tried    bool    // a pod has shown its flaw
 	failedAt seconds // 0 unless it counts as failed
 	resumed  bool
+	refused  bool // etcdroll has read that its flaw fails a rehearsal
 }
 
 type work struct{ writes, jobs, backups, restarts, phases int }
@@ -86,19 +97,28 @@ func (w *world) violate(property string, index int, how string) {
 	}
 }
 
-// innocence says why the pod needs no repair; "" if it is really broken.
+// innocence says why the pod needs no repair; "" if a new pod could cure it. It asks why the pod is down, and never for
+// how long.
 func (w *world) innocence(i int) string {
 	switch p := &w.slots[i]; {
 	case w.cannotRun(i), p.cutOff, w.templateOf(i).flaw == neverJoins, w.runs(i) && !w.quorum:
 		return ""
-	case w.update == w.finished && !w.serves(i): // a revert does not wait for a pod of the abandoned template to start
+	case w.update == w.finished && (!w.serves(i) || w.during(p.mute)): // a revert does not ask why a member does not serve
 		return ""
-	case w.runs(i):
-		return pick(p.ready, "a healthy member", "a member in an unready pod")
-	case p.hasRun || w.now-p.created < readyTimeout:
+	case p.scheduled == never && w.movesPod(i):
+		return ""
+	case w.now < p.scheduled:
+		return "a pod that waits for a node"
+	case !w.runs(i):
 		return "a pod that waits for its start"
+	case w.during(p.partitioned):
+		return "a member in a passing partition"
 	}
-	return ""
+	return pick(w.slots[i].ready, "a healthy member", "a member in an unready pod")
+}
+
+func (w *world) movesPod(i int) bool {
+	return w.templateOf(i).placement != w.templates[w.update].placement
 }
 
 // barrier says what the pod must wait for before it gets the new template; "" if nothing.
@@ -108,16 +128,26 @@ func (w *world) barrier(i int) string {
 		return "a pause"
 	case w.has(approval) && w.approved != w.update:
 		return "the approval"
-	case w.otherFirst && !w.alarm:
-		return "another StatefulSet"
-	case w.now < w.opens && !w.alarm:
-		return "the window"
-	case w.heldAsLast(i) && !w.alarm:
-		return "the last member's hold"
+	case w.windowOrHold(i) != "":
+		return w.windowOrHold(i)
 	case w.has(rehearsal) && w.fates[i].rehearsed != w.update:
 		return "the rehearsal"
 	case w.has(hookBefore) && w.backedUp != w.update:
 		return "hooks.before"
+	}
+	return ""
+}
+
+func (w *world) windowOrHold(i int) string {
+	switch {
+	case w.alarm:
+		return ""
+	case w.otherFirst:
+		return "another StatefulSet"
+	case w.now < w.opens:
+		return "the window"
+	case w.heldAsLast(i):
+		return "the last member's hold"
 	}
 	return ""
 }
@@ -144,7 +174,12 @@ func (w *world) judgeStop(i int, by cause) {
 	if by >= byEviction && w.serves(i) && !w.hasQuorumWithout(i) {
 		w.violate(keepsQuorum, i, by.String()+" costs the quorum")
 	}
+	getsUpdate := w.onDelete || w.current == w.update || i >= w.partition
+	if by >= byUnlock && getsUpdate {
+		w.judgeRepair(i, w.slots[i].revision)
+	}
 	f := &w.fates[i]
+	f.ambiguous = w.looksLasting(i)
 	f.revision, f.by, f.innocent, f.barrier = w.slots[i].revision, by, w.innocence(i), w.barrier(i)
 	f.revision, f.wokeStale = pick(by == byScaling, 0, f.revision), false
 	w.work.restarts += pick(by >= byUnlock, 1, 0)
@@ -155,17 +190,19 @@ func (w *world) judgeCreation(i, revision int) {
 		return
 	}
 	f := w.fates[i]
-	stale := f.waking && revision != w.wokeWith && revision != w.update
+	fromBeforeTheWake := revision != w.wokeWith && revision <= w.newestAtWake
+	stale := f.waking && fromBeforeTheWake && revision != w.update
 	if stale && !w.has(pinned) {
 		w.violate(wakesUpToDate, i, "a pod wakes with an old template")
 	}
 	if why := w.knownToFail(revision); why != "" && w.maySetRevision() && w.knowsWorkingRevision(i) {
 		w.violate(noFailedRevision, i, "a pod is created from "+why)
 	}
-	if revision == w.update && f.revision != 0 && f.revision != revision && f.innocent != "" && !w.onDelete {
+	updates := revision == w.update && f.revision != 0 && f.revision != revision
+	if updates && f.innocent != "" && (!w.onDelete || f.by == byDelete) {
 		w.judgeUpdate(i)
 	}
-	w.fates[i] = fate{wokeStale: stale}
+	w.fates[i] = fate{wokeStale: stale, startedByUs: f.by >= byUnlock}
 }
 
 // judgeUpdate is about a pod that needed no repair, and gets the new template.
@@ -189,8 +226,8 @@ func (w *world) knownToFail(revision int) string {
 	case r.failedAt == 0 || r.resumed || w.now-r.failedAt < timeToAct:
 		return ""
 	}
-	return pick(revision == w.update, "a halted", "an abandoned") + " revision that " +
-		[...]string{"", "crashes", "cannot be pulled", "never joins", "fails its hook"}[w.templates[revision].flaw]
+	return pick(revision == w.update, "a failed", "an abandoned") + " revision that " +
+		[...]string{"", "crashes", "cannot be pulled", "never joins", "fails its hook", "crashes late", "is not admitted"}[w.templates[revision].flaw]
 }
 
 func (w *world) flawed(revision int) bool {
@@ -214,8 +251,12 @@ func (w *world) watchTemplates() {
 	for i := range w.slots {
 		p := &w.slots[i]
 		empty = empty && p.uid == 0
-		if w.alive(i) && w.now == p.starts && w.flawed(p.revision) && w.templateOf(i).flaw != failsHook {
-			w.records[p.revision].tried = true
+		switch r, flaw := &w.records[p.revision], w.templateOf(i).flaw; {
+		case !w.alive(i), flaw == flawless, flaw == failsHook:
+		case flaw != crashesLate:
+			r.tried = r.tried || w.now == p.starts
+		case w.now == w.crashesAt(i) && r.failedAt == 0: // its step may be over, so that no halt follows
+			r.tried, r.failedAt = true, w.now
 		}
 	}
 	if j := w.job; j.kind == roll.JobAfterEach && w.now >= j.ends && w.templates[j.revision].flaw == failsHook {
@@ -243,8 +284,13 @@ func (w *world) judgeWrite(write *roll.Write) {
 func (w *world) setCurrent(revision int) {
 	w.current, w.currentByEtcdroll = revision, true
 	for i := range w.replicas {
-		if p := &w.slots[i]; p.uid != 0 && p.revision != revision && p.gone == 0 && (w.innocence(i) == "" || w.sidecarFails(i)) || w.alarm {
+		lacksIt := w.alive(i) && w.slots[i].revision != revision
+		needsIt := w.innocence(i) == "" || w.sidecarFails(i) || w.probeFails(i)
+		if lacksIt && needsIt || w.alarm {
 			w.repairedWith = revision
+		}
+		if w.looksLasting(i) {
+			w.mistakenWith = revision
 		}
 	}
 }

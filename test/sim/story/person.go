@@ -27,19 +27,31 @@ func (w *world) approve() {
 }
 
 // commands are those that change something. The argument is the group of the pattern, if it has one.
-var commands = []struct {
+var commands []command
+
+type command struct {
 	pattern *regexp.Regexp
 	run     func(w *world, argument int)
-}{
-	{regexp.MustCompile(`^kubectl .*patch .*"currentRevision":"r(\d+)"`), (*world).setCurrent},
-	{regexp.MustCompile(`^kubectl .*patch .*"partition":(\d+)`), func(w *world, n int) { w.partition = n; w.generation++ }},
-	{regexp.MustCompile(`^kubectl .*delete pod etcd-([0-4]) .*--ignore-not-found$`), (*world).deleteFrom},
-	{regexp.MustCompile(`^kubectl .*delete pod etcd-([0-4])\s*$`), func(w *world, i int) { w.stop(i, byOthers) }},
-	{regexp.MustCompile(`^kubectl .*scale .*--replicas=([0-5])`), (*world).scaleByCommand},
-	{regexp.MustCompile(`^kubectl .*annotate .*etcdroll.dev/rollout-`), func(w *world, _ int) { w.removeRecord() }},
-	{regexp.MustCompile(`^kubectl etcdroll disarm`), func(w *world, _ int) { w.alarm = w.alarm && !w.quorum }},
-	{regexp.MustCompile(`^kubectl etcdroll resume`), func(w *world, _ int) { w.resumeRollout() }},
-	{regexp.MustCompile(`^kubectl etcdroll approve`), func(w *world, _ int) { w.approve() }},
+}
+
+// The oracle runs commands, and a command lets time pass, so an initializer would refer to itself.
+func init() {
+	commands = []command{
+		{regexp.MustCompile(`^kubectl .*patch .*"currentRevision":"r(\d+)"`), (*world).insist},
+		{regexp.MustCompile(`^kubectl .*patch .*"partition":(\d+)`), func(w *world, n int) { w.partition = n; w.generation++ }},
+		{regexp.MustCompile(`^kubectl .*delete pod etcd-([0-4]) .*--ignore-not-found$`), (*world).deleteFrom},
+		{regexp.MustCompile(`^kubectl .*delete pod etcd-([0-4])\s*$`), func(w *world, i int) { w.stop(i, byOthers) }},
+		{regexp.MustCompile(`^kubectl .*scale .*--replicas=([0-5])`), (*world).scaleByCommand},
+		{regexp.MustCompile(`^kubectl .*annotate .*etcdroll.dev/rollout-`), func(w *world, _ int) { w.removeRecord() }},
+		{regexp.MustCompile(`^kubectl etcdroll disarm`), func(w *world, _ int) { w.alarm = w.alarm && !w.quorum }},
+		{regexp.MustCompile(`^kubectl etcdroll resume`), func(w *world, _ int) { w.resumeRollout() }},
+		{regexp.MustCompile(`^kubectl etcdroll approve`), func(w *world, _ int) { w.approve() }},
+	}
+}
+
+func (w *world) insist(revision int) {
+	w.setCurrent(revision)
+	w.repairedWith = revision
 }
 
 func (w *world) deleteFrom(first int) {

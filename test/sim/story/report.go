@@ -13,7 +13,9 @@ import (
 // report sums up many stories.
 type report struct {
 	stories, states      int
-	lostQuorum, twinLost int // stories in which each side has lost the quorum
+	lostQuorum, twinLost int                // stories in which each side has lost the quorum
+	demanded             int                // stories to whose end P1 has applied
+	onlyOurs             map[string]failure // the losses of the quorum that the twin did not have, by their circumstances
 	failures             map[string]failure
 }
 
@@ -24,24 +26,30 @@ type failure struct {
 	length   int
 }
 
-func newReport() *report { return &report{failures: map[string]failure{}} }
+func newReport() *report {
+	return &report{failures: map[string]failure{}, onlyOurs: map[string]failure{}}
+}
 
 func (r *report) add(line string, s *story) {
 	r.stories++
 	r.lostQuorum += pick(s.ours.lostQuorum, 1, 0)
 	r.twinLost += pick(s.twin.lostQuorum, 1, 0)
+	r.demanded += pick(s.demanded, 1, 0)
+	if s.ours.lostQuorum && !s.twin.lostQuorum {
+		addFailure(r.onlyOurs, s.ours.lostBeside, failure{1, line, s.length})
+	}
 	for _, kind := range s.ours.violations {
-		r.addFailure(kind, failure{1, line, s.length})
+		addFailure(r.failures, kind, failure{1, line, s.length})
 	}
 }
 
-func (r *report) addFailure(kind string, f failure) {
-	old, known := r.failures[kind]
+func addFailure(failures map[string]failure, kind string, f failure) {
+	old, known := failures[kind]
 	if known && cmp.Or(old.length-f.length, len(old.shortest)-len(f.shortest), cmp.Compare(old.shortest, f.shortest)) < 0 {
 		f.shortest, f.length = old.shortest, old.length
 	}
 	f.count += old.count
-	r.failures[kind] = f
+	failures[kind] = f
 }
 
 // inParallel makes n reports on all cores, and returns their sum.
@@ -57,8 +65,12 @@ func inParallel(n int, part func(i int) *report) *report {
 				sum.stories, sum.states = sum.stories+r.stories, sum.states+r.states
 				sum.lostQuorum, sum.twinLost = sum.lostQuorum+r.lostQuorum, sum.twinLost+r.twinLost
 				for kind, f := range r.failures {
-					sum.addFailure(kind, f)
+					addFailure(sum.failures, kind, f)
 				}
+				for kind, f := range r.onlyOurs {
+					addFailure(sum.onlyOurs, kind, f)
+				}
+				sum.demanded += r.demanded
 				mu.Unlock()
 			}
 		})
@@ -73,10 +85,23 @@ func inParallel(n int, part func(i int) *report) *report {
 
 func (r *report) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d stories%s; the quorum was lost in %d with etcdroll, and in %d without; %d kinds of failure\n",
-		r.stories, pick(r.states > 0, fmt.Sprintf(", %d states", r.states), ""), r.lostQuorum, r.twinLost, len(r.failures))
-	for _, kind := range slices.Sorted(maps.Keys(r.failures)) {
-		fmt.Fprintf(&b, "%6d x %s\n           STORY='%s'\n", r.failures[kind].count, kind, r.failures[kind].shortest)
+	list := func(failures map[string]failure) {
+		for _, kind := range slices.Sorted(maps.Keys(failures)) {
+			fmt.Fprintf(&b, "%6d x %s\n           STORY='%s'\n", failures[kind].count, kind, failures[kind].shortest)
+		}
 	}
+	if r.states > 0 { // most of these stories end early, so further counts would say little
+		fmt.Fprintf(&b, "%d stories, %d states\n", r.stories, r.states)
+	} else {
+		onlyOurs := 0
+		for _, f := range r.onlyOurs {
+			onlyOurs += f.count
+		}
+		fmt.Fprintf(&b, "%d stories; P1 applied to %d; the quorum was lost in %d with etcdroll, in %d without, and in %d only with it\n",
+			r.stories, r.demanded, r.lostQuorum, r.twinLost, onlyOurs)
+		list(r.onlyOurs)
+	}
+	fmt.Fprintf(&b, "%d kinds of failure\n", len(r.failures))
+	list(r.failures)
 	return b.String()
 }

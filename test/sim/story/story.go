@@ -12,6 +12,7 @@ type story struct {
 	ours, twin world
 	words      string // the actions and waits so far, each after a space
 	length     int    // the number of actions
+	demanded   bool   // P1 has applied to its end
 }
 
 func newStory(c config) story {
@@ -25,7 +26,7 @@ func (s *story) String() string { return s.ours.config.String() + ":" + s.words 
 
 func (s *story) do(a *action) {
 	// The admission policy refuses a new template during the seconds in which a step has unlocked the StatefulSet.
-	for tries := 0; a.applies && !s.ours.onDelete && s.ours.partition < s.ours.replicas && tries < 5; tries++ {
+	for tries := 0; a.applies && !s.ours.onDelete && s.ours.partition < s.ours.replicas && tries < 30; tries++ {
 		s.ours.runUntil(s.ours.now + 1)
 	}
 	s.twin.runUntil(s.ours.now)

@@ -39,12 +39,23 @@ func enumerateAll(t *testing.T, p plan) {
 }
 
 func TestEveryPairOfActionsHoldsTheProperties(t *testing.T) {
-	enumerateAll(t, plan{actions, 2, pick(testing.Short(), 0.02, 1)})
+	enumerateAll(t, plan{pairActions, 2, pick(testing.Short(), 0.02, 1)})
 }
 
 func TestEveryThreeActionsHoldTheProperties(t *testing.T) {
-	choices := pick(os.Getenv("STORY_ALL") != "", actions, coreActions)
+	choices := pick(os.Getenv("STORY_ALL") != "", pairActions, coreActions)
 	enumerateAll(t, plan{choices, 3, pick(testing.Short(), 0.08, 1)})
+}
+
+func TestEveryActionAfterEachTemplateHoldsTheProperties(t *testing.T) {
+	list := []config{{parallel: true, rights: repairRights, features: window | webhook}}
+	if !testing.Short() {
+		for n, f := range []feature{0, window, holdApproval, wave, rehearsal, hookBefore | hookAfter} {
+			list = append(list, config{parallel: n%2 == 0, rights: repairRights, features: f | webhook})
+			list = append(list, config{parallel: n%2 == 1, onDelete: true, features: f | webhook})
+		}
+	}
+	judge(t, inParallel(len(list), func(i int) *report { return afterEachTemplate(list[i]) }))
 }
 
 func TestLongRandomStoriesHoldTheProperties(t *testing.T) {

@@ -90,7 +90,7 @@ func (w *world) describePod(i int) string {
 		return "starting"
 	case !w.runs(i):
 		return pick(w.trouble(i) == guard.ImageTrouble, "no-image", "crashing")
-	case p.cutOff:
+	case w.lacksPeers(i):
 		return "cut-off"
 	case !w.votes(i):
 		return pick(p.ready, "ready-not-joined", "not-joined")

@@ -5,11 +5,17 @@ import (
 	"strings"
 )
 
+var heal = named("heal")[0]
+
 // walk tells one long random story, with any mix of features.
 func walk(seed uint64, r *report) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	s := newStory(randomConfig(random))
 	s.wander(random, 4+random.IntN(7))
+	s.settle(nil)
+	if !s.twin.healthy() && hasRoom(&s.ours) && random.IntN(4) > 0 { // the others show P4 and P9 with their faults
+		s.do(&heal)
+	}
 	line := s.String()
 	s.settle(nil)
 	s.end(nil)
@@ -29,11 +35,9 @@ func randomConfig(random *rand.Rand) config {
 func (s *story) wander(random *rand.Rand, length int) {
 	for s.length < length {
 		a := &actions[random.IntN(len(actions))]
-		// Most actions are faults of one pod. With all of them, few twins would survive, and P1 would demand nothing.
-		aboutAPod := a.name[len(a.name)-1] <= '9' && !strings.HasPrefix(a.name, "scale")
 		if s.length == length-1 && hasRoom(&s.ours) && random.IntN(2) == 0 {
 			a = &actions[0]
-		} else if !a.possible(&s.ours) || aboutAPod && random.IntN(3) > 0 {
+		} else if !a.possible(&s.ours) || a.name == heal.name || random.IntN(a.rarity()) > 0 {
 			continue
 		}
 		s.do(a)
@@ -46,4 +50,15 @@ func (s *story) wander(random *rand.Rand, length int) {
 			s.settle(nil)
 		}
 	}
+}
+
+// rarity keeps the faults of one pod, which exist for each index and duration, from crowding out all other actions.
+func (a *action) rarity() int {
+	switch {
+	case a.passes:
+		return 8
+	case a.name[len(a.name)-1] <= '9' && !strings.HasPrefix(a.name, "scale"), strings.Contains(a.name, "-after-"):
+		return 3
+	}
+	return 1
 }

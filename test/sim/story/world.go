@@ -17,8 +17,8 @@ const (
 	day            = 24 * hour
 	never  seconds = math.MaxInt32
 
-	readyTimeout = 5 * minute // as the manual says
-	longWait     = 3 * day    // of a closed window and of the last member; longer than the day that P4 watches
+	settlesAfter = 5*minute + 30 // without a change; this only paces the stories, and judges nothing
+	longWait     = 3 * day       // of a closed window and of the last member; longer than the day that P4 watches
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -40,8 +40,10 @@ const (
 	flawless flaw = iota
 	crashes
 	unpullable
-	neverJoins // the pod is Ready, but its member does not answer
-	failsHook  // the member serves, but hooks.afterEach fails
+	neverJoins  // the pod is Ready, but its member does not answer
+	failsHook   // the member serves, but hooks.afterEach fails
+	crashesLate // after template.worksFor
+	notAdmitted // Kubernetes creates no pod from it
 )
 
 // objection is why etcdroll does not roll a template out.
@@ -58,7 +60,10 @@ const (
 type template struct {
 	flaw         flaw
 	objection    objection
-	minor, quota int // steps above those of the first template
+	minor, quota int  // steps above those of the first template
+	placement    int  // counts the changes of where its pods can run
+	byDigest     bool // the name of its image does not tell the version
+	worksFor     seconds
 }
 
 // pod is a pod of the StatefulSet. The zero value is a missing one.
@@ -66,6 +71,7 @@ type pod struct {
 	uid, revision                 int
 	created, scheduled, starts    seconds
 	gone                          seconds // when its termination ends; 0 unless it terminates
+	restarted                     seconds // when etcd was last started again in this pod, or its node came back
 	readyChanged                  seconds
 	exists, ready, cutOff, hasRun bool
 }
@@ -79,6 +85,9 @@ type slot struct {
 	tooSmall       int     // etcd runs out of memory on this revision and all earlier ones
 	badSidecar     int     // the sidecar is unready on this revision and all earlier ones
 	sidecarCrashes bool
+	badProbe       int // the readiness probe fails on this revision and all earlier ones, whatever etcd does
+	fitsFrom       int // no node takes a new pod with an earlier placement
+	passing
 }
 
 // world is one StatefulSet with its etcd cluster. An assignment copies it: nothing that it points to ever changes,
@@ -100,6 +109,8 @@ type world struct {
 	quorum                bool
 	alarm, alarmUnready   bool // NOSPACE, and whether the readiness probe fails under it
 	fullQuota             int  // the quota that the database has filled; nobody if it is small
+
+	noPods span // admission refuses every pod
 
 	opens              seconds // the window is open from then on
 	otherFirst         bool    // another StatefulSet comes first
@@ -160,10 +171,12 @@ func (w *world) nextTimer() seconds {
 		case p.gone > 0:
 			consider(p.gone, p.gone+recreateTakes)
 		case p.uid != 0:
-			consider(p.scheduled, p.starts, p.readyChanged+w.minReady())
+			consider(p.scheduled, p.starts, p.readyChanged+w.minReady(), w.crashesAt(i))
 		}
+		p := &w.slots[i].passing
+		consider(p.nodeAway.until, p.partitioned.until, p.mute.until, p.sidecarAway.until)
 	}
-	consider(w.job.ends, w.drain.next)
+	consider(w.job.ends, w.drain.next, w.noPods.until)
 	return next
 }
 
@@ -202,7 +215,7 @@ func (w *world) settle(goOn func() bool) (settled bool) {
 		if w.nextTimer() != never {
 			return giveUp
 		}
-		return min(giveUp, max(w.now, w.lastChange+readyTimeout+30))
+		return min(giveUp, max(w.now, w.lastChange+settlesAfter))
 	}
 	for w.step(end()) {
 		if goOn != nil && w.lastChange == w.now && w.due > w.now && !goOn() {

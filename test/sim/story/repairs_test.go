@@ -1,0 +1,33 @@
+package story
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestStoriesAboutRepairsEndRight(t *testing.T) {
+	for line, right := range map[string]func(w *world) bool{
+		"rolling parallel all-rights hold-approval webhook: apply-minor settle drain-10m-0": func(w *world) bool {
+			return w.clusterMinor == 0 || w.lastApproved != 0
+		},
+		"rolling parallel repair-rights rehearsal webhook: apply-crashing settle drain-10m-0": func(w *world) bool {
+			return w.serves(0)
+		},
+		// Only a new etcd-0 would let Kubernetes create etcd-1, and etcd-0 is one of the last two voters.
+		"rolling ordered all-rights window: apply-good settle sidecar-0 delete-1": func(w *world) bool {
+			return !w.lostQuorum && w.printedCommand() == "" && strings.Contains(w.status.Message, "--cascade=orphan")
+		},
+		"rolling parallel all-rights: apply-not-admitted": func(w *world) bool {
+			const threePodsAndOneRestart = 4
+			return w.serves(2) && w.status.HaltID != "" && w.uids == threePodsAndOneRestart
+		},
+	} {
+		s, err := replay(line, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !right(&s.ours) || len(s.ours.violations) > 0 {
+			t.Errorf("%s\nends as %s; violations: %q", line, s.ours.describe(), s.ours.violations)
+		}
+	}
+}
