@@ -128,7 +128,7 @@ func anyStep(t *rapid.T, o *Observed, n int) {
 func TestRandomObservationsLeadToEveryKindOfStep(t *testing.T) {
 	seen := map[StepKind]int{}
 	gen := rapid.Custom(anyObservation)
-	for seed := range 8000 {
+	for seed := range 12_000 {
 		seen[Next(gen.Example(seed)).Step]++
 	}
 	for _, kind := range []StepKind{StepReplace, StepRecover, StepDelete, StepMove, StepLock, StepNote, StepEvict, StepSetCurrentRevision} {

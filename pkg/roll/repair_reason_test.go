@@ -297,3 +297,14 @@ func TestAStepLocksSoonIfItsPodIsNotCreated(t *testing.T) {
 		t.Errorf("if no pod was admitted for a while: %s", o.Status.Message)
 	}
 }
+
+func TestNoRehearsalBeginsForAPodWithoutANode(t *testing.T) {
+	start := with(outdated(3), rehearse, maySetRevision)
+	refused := afterStep(with(jobSeen(start), jobIs(JobStuck, "no image")), jobIs(JobAbsent, ""))
+	for name, o := range map[string]Observed{"untried": start, "refused": refused} {
+		o, replaced := watched(with(o, comesBack(2), noNodeYet(2), jobIs(JobAbsent, "")), 10*time.Minute)
+		if replaced || o.Record.Jobs.Current != nil || !strings.Contains(o.Record.Command, promoteCommand) {
+			t.Errorf("%s: replaced %t, Job %+v; %s", name, replaced, o.Record.Jobs.Current, o.Status.Message)
+		}
+	}
+}

@@ -38,7 +38,7 @@ func recordedWait(v *view) (Decision, bool) {
 // waitsForItsTurn reports what the table makes the next pod wait for, and when this is over. Jobs come after the gates.
 func waitsForItsTurn(v *view) (Decision, bool) {
 	w := v.waitOf(v.next)
-	switch waits := w != noWait && w != forJobs; {
+	switch waits := w != noWait && (w != forJobs || v.jobsWaitForThePod()); {
 	case !waits && v.o.Status.Phase == PhasePending: // or the trigger would stay silent
 		return v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time"), true
 	case !waits:
@@ -63,6 +63,12 @@ func waitsForItsTurn(v *view) (Decision, bool) {
 	return v.standStill(w, v.next.pod), true
 }
 
+// jobsWaitForThePod says that the next pod is down, and that no Job could help it: a rehearsal needs the pod's node, and
+// its report of a flaw would hide that a member is down.
+func (v *view) jobsWaitForThePod() bool {
+	return v.o.state(v.next.pod).down() && (v.o.factsOf(v.next.pod).hasNoNode || v.flaw() != "")
+}
+
 // describe says how the status shows a wait. Pending is a phase of its own, because tools count Rolling as a running
 // rollout, and take Blocked for a fault and Paused for the act of a person.
 func (v *view) describe(w wait, index int) (_ Phase, _ Reason, message string, until time.Time) {
@@ -76,6 +82,8 @@ func (v *view) describe(w wait, index int) (_ Phase, _ Reason, message string, u
 		return PhasePaused, ReasonNotApproved, "the annotation etcdroll.dev/approved does not name the revision in status.updateRevision", until
 	case forFlaw:
 		return PhaseBlocked, ReasonGatesFailed, name + " is not repaired until you correct or revert the template", until
+	case forJobs:
+		return PhaseBlocked, ReasonNotReady, "rehearsals and hooks wait until " + name + " is up", until
 	case forWave:
 		return PhasePending, ReasonWaitingForWave, hold.WaitsFor + " has a lower wave, and has not finished its rollout", until
 	case forLimit:

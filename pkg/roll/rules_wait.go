@@ -77,7 +77,7 @@ func (v *view) markConverged() Decision {
 	r.Step, r.RecentRevisions, r.UnconfirmedMove = nil, nil, nil
 	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
 	r.Promotion, r.Recovery, r.PassingHalt, r.Revisions, r.FoundUnlockedAt = nil, nil, false, nil, time.Time{}
-	if r.Base != r.Target {
+	if r.Base != "" && r.Base != r.Target {
 		r.BeforeBase = r.Base
 	}
 	r.Jobs, r.Base, r.OldVersion, r.Asleep, r.Woke = Jobs{}, "", "", false, false
