@@ -297,6 +297,7 @@ func TestTheRevertOfAHarmfulChangeIsNotBlocked(t *testing.T) {
 		broken := c.Pods["etcd-2"]
 		flags("--data-dir=/var/lib/etcd/other")(&broken.Spec)
 		broken.Labels[events.PodRevisionLabel], broken.Status.Conditions[0].Status = observetest.NewRevision, corev1.ConditionFalse
+		broken.Status.ContainerStatuses[0].State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
 		*c.Members[2] = observetest.Unreachable()
 		c.expect()
 	}

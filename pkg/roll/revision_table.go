@@ -84,12 +84,14 @@ func (v *view) promotionOfTarget() *Promotion {
 // stepNeedsTarget also undoes a late write of the StatefulSet controller, which would bring the old pod back.
 func (v *view) stepNeedsTarget() bool {
 	step := v.rec.Step
-	usesCurrentRevision := v.targetIsCurrent() || v.promotionOfTarget() != nil // and not only the partition
-	if !step.replaces() || !usesCurrentRevision {
+	if !step.replaces() {
 		return false
 	}
+	// A template that has come during the step has passed neither the table nor the gates.
+	wasPromoted := v.promotionOfTarget() != nil && step.Target == v.target()
 	pod := v.o.Pod(step.Index)
-	return pod.Missing() || step.isOldPod(pod)
+	awaitsNewPod := pod.Missing() || step.isOldPod(pod)
+	return awaitsNewPod && (v.targetIsCurrent() || wasPromoted)
 }
 
 // evictionUnderWay keeps the revision that the gates have judged for the evicted pod.

@@ -132,7 +132,7 @@ func (w *world) scale(replicas int) {
 			w.fates[i].revision = 0
 		}
 	}
-	w.replicas, w.scaledAt, w.wokeWith, w.newestAtWake = replicas, w.now, w.update, w.newest
+	w.replicas, w.scaledAt, w.wokeWith = replicas, w.now, w.update
 	w.specChanged()
 }
 

@@ -70,6 +70,19 @@ var Exceptions = []Exception{
 		},
 	},
 	{
+		"the StatefulSet has taken its turn", respectsWaits,
+		"Repairs or NOSPACE have brought a template to all pods ahead of another StatefulSet, and the next template comes " +
+			"before that rollout has ended. The trigger holds no StatefulSet that is under way.",
+		func(w *world, i int) bool { return w.hadItsTurn && w.fates[i].barrier == "another StatefulSet" },
+	},
+	{
+		"the template changes during a wake that is stuck", wakesUpToDate,
+		"The pods that run are outdated then, so etcdroll must lock, and a pod that is still missing gets the current revision.",
+		func(w *world, i int) bool {
+			return w.fates[i].waking && w.update != w.wokeWith && w.now-w.scaledAt > minute
+		},
+	},
+	{
 		"the command is meant to stop all members", keepsQuorum,
 		"It is the way out of P6, and its message says that it stops them.",
 		func(w *world, i int) bool {

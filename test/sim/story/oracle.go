@@ -52,10 +52,10 @@ type oracle struct {
 	upgradedAt        seconds // when the cluster version rose
 	emptySince        seconds // since when there is no pod at 0 replicas; 0 otherwise
 	wokeWith          int     // the template at the last wake from 0 replicas
-	newestAtWake      int
 	scaledAt          seconds
 
 	healed     bool // all lasting faults have ended, and the last template works
+	hadItsTurn bool // all pods have got a template, and its rollout has not converged since
 	lostQuorum bool
 	lostBeside string // what etcdroll had to do with the first loss
 	judged     printed
@@ -190,8 +190,7 @@ func (w *world) judgeCreation(i, revision int) {
 		return
 	}
 	f := w.fates[i]
-	fromBeforeTheWake := revision != w.wokeWith && revision <= w.newestAtWake
-	stale := f.waking && fromBeforeTheWake && revision != w.update
+	stale := f.waking && revision != w.wokeWith && revision != w.update
 	if stale && !w.has(pinned) {
 		w.violate(wakesUpToDate, i, "a pod wakes with an old template")
 	}
@@ -255,8 +254,8 @@ func (w *world) watchTemplates() {
 		case !w.alive(i), flaw == flawless, flaw == failsHook:
 		case flaw != crashesLate:
 			r.tried = r.tried || w.now == p.starts
-		case w.now == w.crashesAt(i) && r.failedAt == 0: // its step may be over, so that no halt follows
-			r.tried, r.failedAt = true, w.now
+		case w.now == w.crashesAt(i) && r.failedAt == 0 && i < w.replicas:
+			r.tried, r.failedAt = true, pick(w.status.Phase == roll.PhaseRolling, 0, w.now) // only a step ends in a halt
 		}
 	}
 	if j := w.job; j.kind == roll.JobAfterEach && w.now >= j.ends && w.templates[j.revision].flaw == failsHook {
@@ -276,7 +275,10 @@ func (w *world) watchTemplates() {
 func (w *world) judgeWrite(write *roll.Write) {
 	w.work.writes++
 	w.work.phases += pick(write.Status.Phase != w.status.Phase, 1, 0)
+	outdated := func(p slot) bool { return p.exists && p.revision != w.update }
+	w.hadItsTurn = w.hadItsTurn || len(write.Record.Pods) > 0 && !slices.ContainsFunc(w.slots[:], outdated)
 	if write.Status.Phase == roll.PhaseConverged {
+		w.hadItsTurn = false
 		w.finished = revisionNamed(write.Status.ConvergedRevision)
 	}
 }

@@ -17,6 +17,10 @@ func TestStoriesAboutRepairsEndRight(t *testing.T) {
 		"rolling ordered all-rights window: apply-good settle sidecar-0 delete-1": func(w *world) bool {
 			return !w.lostQuorum && w.printedCommand() == "" && strings.Contains(w.status.Message, "--cascade=orphan")
 		},
+		// The member that is cut off must be repaired before the next fault, although a sidecar fails too.
+		"rolling parallel all-rights rehearsal: cut-off-2 sidecars-crash settle apply-good +341s oom-0": func(w *world) bool {
+			return !w.lostQuorum
+		},
 		"rolling parallel all-rights: apply-not-admitted": func(w *world) bool {
 			const threePodsAndOneRestart = 4
 			return w.serves(2) && w.status.HaltID != "" && w.uids == threePodsAndOneRestart

@@ -69,6 +69,9 @@ func (w *world) runTrigger() {
 	default:
 		w.due = never
 	}
+	if w.status.Phase == roll.PhaseBlocked && w.now < w.opens { // the real one polls often enough to find the opening
+		w.due = min(w.due, w.opens)
+	}
 	if until := secondsAt(w.record.WaitsUntil); o.Scheduled() && until > w.now {
 		w.due = min(w.due, until)
 	}
