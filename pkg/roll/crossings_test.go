@@ -193,7 +193,7 @@ func TestAMemberWithoutALeaderMayLeaveOrBeRepaired(t *testing.T) {
 	if d := Next(with(converged(3), cutOff, evict(2))); d.Step != StepEvict {
 		t.Errorf("eviction: %s", d)
 	}
-	if d := Next(with(outdated(3), cutOff, maySetRevision)); d.Outcome == Blocked {
+	if d := Next(with(outdated(3), cutOff, silentFor(2, time.Minute), maySetRevision)); d.Outcome == Blocked {
 		t.Errorf("repair: %s; advice: %s", d, d.Advice(with(outdated(3), cutOff)))
 	}
 }

@@ -20,7 +20,7 @@ type podFacts struct {
 	deletionChangesNothing  bool
 	ready                   bool
 	reportsTrouble          bool // in any container: a crash loop, or no node, image or Secret
-	keepsCrashing           bool
+	keepsCrashing           bool // a container has failed again soon after a restart; asked only if it keeps etcd from running
 	hasNoNode               bool
 	etcdMayRun              bool
 	unreadyForHealthTimeout bool
@@ -37,7 +37,7 @@ type podFacts struct {
 	namedAsLeader          bool // by a member that serves
 	silenceConfirmed       bool // it has served at no check for ten seconds, so at least two have failed
 	silentForHealthTimeout bool // the same, for HealthTimeout
-	onlyEtcdrollSeesAFault bool // the pod is Ready, or unready for another cause, or its member keeps up with the leader
+	onlyEtcdrollSeesAFault bool // the pod is Ready, or a sidecar or NOSPACE would keep it unready anyway
 
 	// What the owner has done with the template. All are false unless the pod is outdated.
 	reverted         bool // has gone back to the template of the last finished rollout
@@ -76,15 +76,15 @@ func (o *Observed) factsOf(i int) podFacts {
 	f.namedAsLeader = o.namedAsLeader(i)
 	f.silenceConfirmed = o.silenceConfirmed(i)
 	f.silentForHealthTimeout = f.silenceConfirmed && o.hasLasted(o.Record.SilentSince[pod.UID], o.Limits.HealthTimeout)
-	unreadyAnyway := pod.SidecarFails || f.outOfSpace
-	keepsUp := member.Leader != 0 && guard.Lag(o.Snapshot, member) == 0
-	f.onlyEtcdrollSeesAFault = pod.Ready || unreadyAnyway || keepsUp
+	f.onlyEtcdrollSeesAFault = pod.Ready || pod.SidecarFails || f.outOfSpace
 
 	if o.Set.Outdated(pod) {
 		target, base := o.Set.UpdateRevision, o.base()
 		neverFinished := base != "" && pod.Revision != base
 		f.reverted = target == base
-		f.givenUp = neverFinished || target == o.Record.BeforeBase
+		undone := target == o.Record.BeforeBase // the template that the last finished rollout had replaced is back
+		f.givenUp = neverFinished || undone
+		// It is unknown for a template that was replaced before this version of etcdroll wrote a record.
 		placement, known := o.Record.Placements[pod.Revision]
 		f.placementChanges = known && placement != o.Template.Placement
 	}
@@ -137,10 +137,12 @@ func (o *Observed) surelyHasNoVote(i int) bool {
 // isNoVoter is for evictions, which cannot wait for a second check. Beside a failed read, it takes the pod's failing
 // probe as evidence.
 func (o *Observed) isNoVoter(i int) bool {
+	m := o.Member(i)
+	keepsUp := m.Leader != 0 && guard.Lag(o.Snapshot, m) == 0
 	switch f := o.factsOf(i); {
-	case o.Member(i).Learner, o.surelyHasNoVote(i):
+	case m.Learner, o.surelyHasNoVote(i):
 		return true
-	case f.serves, f.namedAsLeader:
+	case f.serves, f.namedAsLeader, keepsUp:
 		return false
 	default:
 		return !f.onlyEtcdrollSeesAFault

@@ -14,7 +14,7 @@ const (
 	podReady                   // Ready, and not known to fail
 	podServing                 // unready for a lasting cause, but its member serves
 	podSilent                  // its member does not serve, but may still vote; only a person deletes such a pod
-	podStalled                 // down, but may come up by itself; it waits for all that a healthy pod waits for
+	podStalled                 // down, but may come up by itself; it is replaced only when a healthy pod could be
 	podBroken                  // down, and another template could cure it; its replacement is a repair
 )
 
@@ -88,16 +88,17 @@ func (f podFacts) classifyNotServing() diagnosis {
 	case f.waitsForPeers && !f.ready:
 		return diagnosis{podWaiting, "answers, and waits for a quorum"}
 	case f.namedAsLeader:
-		return diagnosis{podSilent, "does not serve etcdroll, but leads members that do"}
+		// Even after a revert: etcdroll causes no unplanned election, so only a person may stop it.
+		return diagnosis{podSilent, "does not serve, but leads the others, so its deletion causes an election"}
 	case f.onlyEtcdrollSeesAFault:
 		return f.classifySilent()
 	case f.reverted && f.silenceConfirmed:
 		return diagnosis{podBroken, "does not serve, and its template was reverted"}
-	case f.saysItHasNoLeader, f.silentForHealthTimeout:
+	case f.silentForHealthTimeout:
 		return f.classifyByTime()
 	}
-	// The probe may be wrong, and the answers lost.
-	return diagnosis{podWaiting, "is unready, and has only just failed to serve"}
+	// The probe may be wrong, and the answers lost or the partition short.
+	return diagnosis{podWaiting, "is unready, and has not failed to serve for long"}
 }
 
 // classifySilent is for a member that does not serve, while Kubernetes shows no fault of etcd. To count as broken, it
@@ -147,7 +148,8 @@ func (f podFacts) classifyByTime() diagnosis {
 	case !f.unreadyForHealthTimeout:
 		return diagnosis{podWaiting, "was Ready a moment ago"}
 	case !f.triedForReadyTimeout:
+		// It may get the new template now, but skips no window, hold or Job for that.
 		return diagnosis{podStalled, "starts slowly"}
 	}
-	return diagnosis{podBroken, "has had the ready timeout to start, and does not serve"}
+	return diagnosis{podBroken, "does not serve, and its time to start is over"}
 }

@@ -57,8 +57,11 @@ func (j Jobs) failedForGood() bool {
 	return j.Rehearsal != nil && j.Rehearsal.Final && (j.Current == nil || j.Current.Over)
 }
 
-// rehearsalRefused also understands the record of an earlier version, which has only Final.
-func (j Jobs) rehearsalRefused() bool { return j.Refused || j.Rehearsal != nil && j.Rehearsal.Final }
+// rehearsalRefused also counts a failure that an earlier version has recorded without its cause.
+func (j Jobs) rehearsalRefused() bool {
+	failed := j.Rehearsal != nil && j.Rehearsal.Failure != ""
+	return j.Refused || failed && !j.Rehearsal.OtherCause
+}
 
 func (j Jobs) afterEachFailed(target string) bool {
 	return j.Current.isOpen(JobAfterEach, target) && j.Current.Failure != ""
@@ -110,6 +113,8 @@ type Rehearsal struct {
 	Failure string    `json:"failure,omitempty"` // empty if it has passed
 	Retries int       `json:"retries,omitempty"` // that have failed too
 	Final   bool      `json:"final,omitempty"`   // as in guard.Finding
+
+	OtherCause bool `json:"otherCause,omitempty"` // as in JobStatus
 }
 
 // lasts is how long the result counts. Each failure doubles it, so that a bad template does not cost a Job every five

@@ -43,7 +43,8 @@ func (r *Record) noteSilences(o *Observed) {
 	for i, pod := range o.Pods {
 		switch f := o.factsOf(i); {
 		case f.serves, !f.etcdMayRun, f.deletionChangesNothing:
-		case f.ready && !f.someMemberServes: // etcdroll itself may be cut off
+		case !f.someMemberServes && (f.ready || o.Set.Replicas > 2):
+			// etcdroll itself may be cut off. Only with one or two members does one unready pod explain that none serves.
 		case r.Step.replaces() && !o.OutdatedAt(i): // the step watches the new pods, and has its own deadlines
 		default:
 			r.SilentSince = copied(r.SilentSince)

@@ -155,6 +155,7 @@ func outsideTheWindow(changes ...func(*Observed)) Observed {
 	return afterStep(with(with(outdated(3), parallel, maySetRevision, windowClosed), changes...))
 }
 
+// Case SS-47 in test/cases.
 func TestTimeCountsFromThePodsChanceToStart(t *testing.T) {
 	o, early := watched(with(outsideTheWindow(), comesBack(1), noNodeYet(1)), time.Hour)
 	o = with(o, func(o *Observed) { o.Pods[1].Trouble, o.Pods[1].CouldStart = guard.NoTrouble, o.Now })
@@ -164,6 +165,7 @@ func TestTimeCountsFromThePodsChanceToStart(t *testing.T) {
 	}
 }
 
+// Case SS-47 in test/cases.
 func TestAPodWithoutANodeIsRepairedOnlyIfItsPlacementChanges(t *testing.T) {
 	for _, c := range []struct {
 		old, next string
@@ -178,6 +180,7 @@ func TestAPodWithoutANodeIsRepairedOnlyIfItsPlacementChanges(t *testing.T) {
 	}
 }
 
+// Case SS-47 in test/cases.
 func TestLostAnswersBetweenGoodOnesNeverAddUp(t *testing.T) {
 	o := with(outsideTheWindow(), probeFails(1))
 	for range 40 {
@@ -192,6 +195,7 @@ func TestLostAnswersBetweenGoodOnesNeverAddUp(t *testing.T) {
 	}
 }
 
+// Case SS-47 in test/cases.
 func TestOnlyARehearsalThatTheTemplateHasFailedStopsARepair(t *testing.T) {
 	for _, state := range []JobState{JobStuck, JobFailed} {
 		for _, otherCause := range []bool{false, true} {
@@ -216,6 +220,7 @@ func TestARehearsalThatPassesEndsTheFlaw(t *testing.T) {
 	}
 }
 
+// Case SS-47 in test/cases.
 func TestARepairKeepsToTheWindowIfItMayRaiseTheVersion(t *testing.T) {
 	for name, c := range map[string]struct {
 		tag, others, cluster string
@@ -245,6 +250,7 @@ func TestARepairKeepsToTheWindowIfItMayRaiseTheVersion(t *testing.T) {
 	}
 }
 
+// Case SS-47 in test/cases.
 func TestARevertReplacesAReadyPodThatServesNobody(t *testing.T) {
 	for name, fault := range map[string]func(*Observed){
 		"no answer": timesOut(2),
@@ -274,6 +280,7 @@ func TestUndoingAFinishedRolloutReplacesAReadyPodThatServesNobody(t *testing.T) 
 	}
 }
 
+// Case SS-47 in test/cases.
 func TestNoCommandIsPrintedForASilentVoterThatTheQuorumNeeds(t *testing.T) {
 	o := with(outdated(3), down(2), timesOut(1), func(o *Observed) { o.Pods[2].NodeSilent = true })
 	if o, _ = watched(o, time.Hour); o.Record.Command != "" {
@@ -281,6 +288,7 @@ func TestNoCommandIsPrintedForASilentVoterThatTheQuorumNeeds(t *testing.T) {
 	}
 }
 
+// Case SS-47 in test/cases.
 func TestAStepLocksSoonIfItsPodIsNotCreated(t *testing.T) {
 	stopping, _ := watched(afterStep(outdated(3), terminating(2)), time.Minute)
 	if afterStep(with(stopping, missing(2))).Set.Partition != 2 {
@@ -306,5 +314,48 @@ func TestNoRehearsalBeginsForAPodWithoutANode(t *testing.T) {
 		if replaced || o.Record.Jobs.Current != nil || !strings.Contains(o.Record.Command, promoteCommand) {
 			t.Errorf("%s: replaced %t, Job %+v; %s", name, replaced, o.Record.Jobs.Current, o.Status.Message)
 		}
+	}
+}
+
+func TestAnOutageOfEtcdrollIsNoSilenceOfAMember(t *testing.T) {
+	o, _ := watched(with(outsideTheWindow(), probeFails(1), timesOut(0), timesOut(1), timesOut(2)), 10*time.Minute)
+	o = with(o, func(o *Observed) { o.Members[0], o.Members[2] = member(0, 3), member(2, 3) })
+	if o, replaced := watched(o, 5*time.Second); replaced {
+		t.Error(o.Status.Message)
+	}
+}
+
+func TestOnlyAPersonDeletesALeaderThatServesNobody(t *testing.T) {
+	o, replaced := watched(with(onePodReplaced(), ledBy(2), timesOut(2), newTemplate(oldRev)), 3*time.Minute)
+	if replaced || o.Record.Command != "kubectl -n db delete pod etcd-2" {
+		t.Errorf("replaced %t; %s", replaced, o.Status.Message)
+	}
+}
+
+func TestInsistingOnAnUpgradeCountsOnlyForOnePod(t *testing.T) {
+	waiting, _ := watched(with(outsideTheWindow(minorUpgrade), crashing(1)), time.Minute)
+	patched, _ := watched(with(waiting, newRevisionIsCurrent), 30*time.Second)
+	if patched.Set.CurrentRevision != newRev {
+		t.Fatal("the patch is undone before the person can delete the pod")
+	}
+	for name, o := range map[string]Observed{"is not deleted": patched, "is back": with(patched, updated(1), starts(1, "3.7.3"))} {
+		if o, _ = watched(o, 2*time.Minute); o.Set.CurrentRevision != oldRev {
+			t.Errorf("the pod %s, and the others would get 3.7 outside of the window", name)
+		}
+	}
+}
+
+func TestAFailedRehearsalOfAnEarlierVersionCountsAsAFlaw(t *testing.T) {
+	o := with(outsideTheWindow(rehearse), crashing(1))
+	o.Record.Jobs.Rehearsal = &Rehearsal{PodUID: "pod-2", At: o.Now, Failure: "etcd does not start"}
+	if o, replaced := watched(o, time.Minute); replaced {
+		t.Error(o.Status.Message)
+	}
+}
+
+func TestTheEvictionOfAHeldMemberThatIsStartingUpgradesNothing(t *testing.T) {
+	o := heldOn36(t, func(o *Observed) { o.Set.Strategy, o.Set.Partition = guard.OnDelete, 0 })
+	if d := Next(with(o, comesBack(0), evict(0))); d.Reason != ReasonLastMemberHeld {
+		t.Errorf("got %s", d)
 	}
 }

@@ -2,6 +2,7 @@ package roll
 
 import (
 	"slices"
+	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -116,10 +117,13 @@ func (v *view) etcdrollDeletesNext() bool {
 	return needsDeletion && v.waitOf(v.next) == noWait
 }
 
-// personMayBeDeleting lets the printed command work, which promotes and then deletes. A person may insist on a template
-// with a flaw in this way, but must end a halt first.
+// insistWithin is how long a withheld target stays current for a person who has not deleted the pod yet.
+const insistWithin = time.Minute
+
+// personMayBeDeleting lets the printed command work, which promotes and then deletes. A person may insist on a withheld
+// template in this way, but must end a halt first.
 func (v *view) personMayBeDeleting() bool {
-	commandIsPrinted := v.o.Record.Command != ""
+	commandIsPrinted := v.o.Record.Command != "" && !v.o.hasLasted(v.rec.InsistedAt, insistWithin)
 	missing := slices.IndexFunc(v.o.Pods, guard.Pod.Missing)
 	justDeleted := missing >= 0 && !v.o.heldBack(missing)
 	return (commandIsPrinted || justDeleted) && !v.templateHalted()
@@ -160,8 +164,11 @@ func (v *view) withheld() bool {
 		return false // no member is left to protect
 	case v.applies(forLastMember, v.next.pod):
 		return true
+	case len(v.o.Outdated()) == 0:
+		return false
 	}
-	return len(v.o.Outdated()) > 0 && v.flaw() != ""
+	upgradeWaits := v.firstWait(v.next.pod, forWave, forLimit, forWindow) != noWait && v.mayRaiseVersion(v.next.pod)
+	return upgradeWaits || v.flaw() != ""
 }
 
 // baseStillUsable needs no member that serves on the base. Its last pod may be on its way to another node, and the

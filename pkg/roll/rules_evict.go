@@ -73,8 +73,9 @@ func (v *view) answerEviction() Decision {
 // prepareEviction allows an eviction whose gates pass. If the pod would lose its template, or its member leads, etcdroll
 // changes that first, and the tool must ask again.
 func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
-	// A member that is down must be able to leave its node, whichever template it gets. One lost answer does not show that.
-	isOut := v.o.surelyHasNoVote(index) || v.o.state(index).down()
+	// A member that is down must be able to leave its node, whichever template it gets. One lost answer does not show that,
+	// and a start or a short partition is no reason for an upgrade.
+	isOut := v.o.state(index).down() || v.o.surelyHasNoVote(index) && !v.mayRaiseVersion(index)
 	getsTarget := v.o.RecreatesWithNewTemplate() && v.o.OutdatedAt(index) && !isOut
 	canKeep := getsTarget && v.o.Set.Strategy == guard.RollingUpdate && v.o.Pod(index).Revision == v.rec.Base
 	var d Decision

@@ -139,7 +139,7 @@ func (v *view) jobFailed(job Job, words string) Decision {
 		return v.noteJob(&job, message)
 	}
 	d := v.endJob(job, message)
-	result := &Rehearsal{PodUID: job.PodUID, At: v.o.Now, Failure: words, Final: v.o.Job.Final}
+	result := &Rehearsal{PodUID: job.PodUID, At: v.o.Now, Failure: words, Final: v.o.Job.Final, OtherCause: !v.rec.Jobs.Refused}
 	if v.retries(job) {
 		result.Retries = v.lastRehearsal(job).Retries + 1
 	}

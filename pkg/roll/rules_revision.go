@@ -1,6 +1,8 @@
 package roll
 
 import (
+	"time"
+
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -88,4 +90,15 @@ func (v *view) promotionIsOver(p Promotion) bool {
 		return p.To == v.target() && v.proven()
 	}
 	return v.o.Set.CurrentRevision != p.From || p.To != v.target()
+}
+
+// insistedAt is since when a withheld target has been current beside a printed command; zero if it is not.
+func (v *view) insistedAt() time.Time {
+	switch {
+	case !v.targetIsCurrent() || v.o.Record.Command == "":
+		return time.Time{}
+	case v.rec.InsistedAt.IsZero() && v.o.Probed && v.withheld():
+		return v.o.Now
+	}
+	return v.rec.InsistedAt
 }

@@ -39,9 +39,15 @@ const (
 
 // table says which cause waits for what. docs/concepts.md prints it.
 //
-// A repair skips the waits that protect a healthy member, because its member is down already. But an upgrade may be
-// impossible to undo, so it keeps to its time. Routine and space need no forFlaw: their Jobs and the gates meet the same
-// flaws, and a failed rehearsal must be repeated. An eviction waits for little, because it holds up the drain of a node.
+//   - A repair skips the waits that protect a healthy member, because its member is down already.
+//   - An upgrade may be impossible to undo, so such a repair keeps to its time. It still skips the Jobs, which expect
+//     a healthy cluster.
+//   - Under NOSPACE all writes fail, and the gates admit only a template that makes room. That goes out at once, even
+//     with a higher version.
+//   - Routine and space need no forFlaw: their Jobs and the gates meet the same flaws, and a failed rehearsal must be
+//     repeated.
+//   - An eviction waits for little, because it holds up the drain of a node. That of a pod that is down does not ask
+//     the table at all.
 var table = [...][]wait{
 	routine:         {forHalt, forPause, forApproval, forWave, forLimit, forLastMember, forWindow, forJobs},
 	space:           {forHalt, forPause, forApproval, forJobs},

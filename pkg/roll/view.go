@@ -23,6 +23,7 @@ func newView(o Observed) *view {
 	v := &view{o: o, rec: o.Record.updated(o)}
 	v.o.Baseline = v.rec.baseline()
 	v.next = v.nextTask()
+	v.rec.InsistedAt = v.insistedAt()
 	if p := v.rec.Promotion; p != nil && v.promotionIsOver(*p) {
 		v.rec.Promotion = nil
 	}

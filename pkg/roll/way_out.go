@@ -105,10 +105,9 @@ func (v *view) podForAPerson() int {
 	}
 	found := noPod
 	for i := range slices.Backward(v.o.Pods) {
-		mayBeStarting := v.o.state(i) == podWaiting && !v.o.Member(i).Reached
 		switch {
 		case v.o.heldBack(i):
-		case !quorum && mayBeStarting: // it may bring the quorum back
+		case !quorum && v.mayBeStarting(i): // it may bring the quorum back
 			return noPod
 		case !v.o.lacksTarget(i):
 		case quorum && v.failsBesideAQuorum(i), !quorum && v.failsWithoutAQuorum(i):
@@ -116,6 +115,12 @@ func (v *view) podForAPerson() int {
 		}
 	}
 	return found
+}
+
+func (v *view) mayBeStarting(i int) bool {
+	f := v.o.factsOf(i)
+	hangs := f.triedForHealthTimeout && f.unreadyForHealthTimeout && !f.deletionChangesNothing
+	return v.o.state(i) == podWaiting && !v.o.Member(i).Reached && !hangs
 }
 
 func (v *view) failsBesideAQuorum(i int) bool {
@@ -146,7 +151,7 @@ func (v *view) downForLong(i int) bool {
 	return v.o.state(i).down() && v.since(chanceToStart(v.o.Pod(i))) >= v.o.Limits.ReadyTimeout
 }
 
-// quorumCanSpare says that the member has no vote, or that it does not lead and the others that serve are a majority. A
+// quorumCanSpare says that the member has no vote, or that the others that serve are a majority. A
 // member that does not answer may be the one whose vote lets the others serve.
 func (v *view) quorumCanSpare(index int) bool {
 	if v.o.surelyHasNoVote(index) {
@@ -160,7 +165,8 @@ func (v *view) quorumCanSpare(index int) bool {
 			votes, listed = votes+1, max(listed, cmp.Or(len(m.Peers), v.o.Set.Replicas))
 		}
 	}
-	return votes > listed/2 && !v.o.namedAsLeader(index)
+	f := v.o.factsOf(index)
+	return votes > listed/2 && (!f.namedAsLeader || f.silentForHealthTimeout) // a leader costs an election too
 }
 
 func (o Observed) membersWereExchanged() bool {
