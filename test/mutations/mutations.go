@@ -230,7 +230,7 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/roll.view.isLastMember", First: "return false"},
 		TestPackage: rollPackage, Test: "TestTheLastMemberWaitsForItsApproval"},
 	{Case: "SS-47", Rule: "A pod that only waits for a node is not repaired past a window or a hold.",
-		Edit:        Edit{Func: "pkg/roll.Observed.state", First: "if o.Pod(i).Trouble != guard.NoTrouble { return podBroken }"},
+		Edit:        Edit{Func: "pkg/roll.Observed.state", First: "if o.factsOf(i).reportsTrouble { return podBroken }"},
 		TestPackage: rollPackage, Test: "TestTimeCountsFromThePodsChanceToStart"},
 	{Case: "SS-47", Rule: "A wait for a node, or its reboot, uses up none of a pod's time to start.",
 		Edit:        Edit{Func: "pkg/roll.chanceToStart", First: `return p.Created`},
