@@ -182,6 +182,17 @@ func (pod Start) fileFromInitContainer(c *corev1.Container, name string) string 
 	return ""
 }
 
+// ProbeCommands lists the commands that a probe runs, also from a mounted script.
+func (pod Start) ProbeCommands(c *corev1.Container, probe *corev1.Probe) (commands []string) {
+	if probe == nil || probe.Exec == nil {
+		return nil
+	}
+	for _, call := range pod.calls(c, probe.Exec.Command) {
+		commands = append(commands, strings.Join(call.Words, " "))
+	}
+	return commands
+}
+
 // ProbeCertificates finds a client certificate that etcdroll can use: the one that the
 // container's own probes pass to etcdctl. It returns the paths by the names of the flags: cert,
 // key and cacert. It leaves out files that are not mounted from Secrets.

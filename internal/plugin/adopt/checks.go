@@ -82,6 +82,10 @@ func (f adoptFacts) askAdministrator() string {
 // checkInstallation reports that etcdroll is not installed for the namespace, does not run, or lacks a right.
 func checkInstallation(facts adoptFacts) (list []check.Finding) {
 	switch in := facts.installation; {
+	case in == nil && facts.observed.Set.Strategy == guard.OnDelete:
+		return []check.Finding{{Severity: check.Note, Code: "RightNeeded",
+			What:   "etcdroll needs the permission to delete pods, because the update strategy is OnDelete",
+			Remedy: "install it with the chart value deletePods"}}
 	case in == nil: // manifests do not show the installation
 		return nil
 	case in.Found == guard.Yes:

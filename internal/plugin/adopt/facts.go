@@ -14,6 +14,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -43,6 +44,7 @@ type adoptFacts struct {
 // usedObjects are the Secrets and ConfigMaps that etcdroll needs for the StatefulSet.
 type usedObjects struct {
 	secrets               []string              // etcdroll needs the right to read them
+	configMaps            podspec.ConfigMaps    // those that were found
 	missing               []string              // such as "Secret tls"
 	denied                []string              // Secrets that the user has no right to read
 	foreignSecretProblems []*roll.ConfigProblem // one for each Secret without the mark that it belongs to this StatefulSet
@@ -56,7 +58,7 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 		return adoptFacts{}, err
 	}
 	target := events.Target{Namespace: set.Namespace, Name: set.Name}
-	api := &adoptedAPI{API: c.API, change: change, set: set}
+	api := &adoptedAPI{API: c.API, change: change, set: set, usedObjects: usedObjects{configMaps: podspec.ConfigMaps{}}}
 	observer := c.Observer(api)
 	observer.Optional = c.API // the function needs no permission for these
 	observed, _, err := observer.Measure(ctx, target)
@@ -128,6 +130,10 @@ func (a *adoptedAPI) ConfigMap(ctx context.Context, namespace, name string) (*co
 	m, err := a.API.ConfigMap(ctx, namespace, name)
 	if apierrors.IsNotFound(err) {
 		a.addMissing("ConfigMap " + name)
+	} else if err == nil {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.configMaps[name] = m.Data
 	}
 	return m, err
 }

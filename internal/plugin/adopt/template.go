@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -52,22 +53,37 @@ func checkProbes(facts adoptFacts) []check.Finding {
 	}
 	if etcd.ReadinessProbe == nil {
 		list = append(list, check.Finding{Severity: check.Warn, Code: "NoReadinessProbe", What: fmt.Sprintf("container %s has no readinessProbe, so its pod is Ready before etcd answers", etcd.Name),
-			Remedy: "add one that asks " + withoutQuorum})
+			Remedy: readinessAdvice(facts, withoutQuorum)})
 	}
 	if facts.observed.Set.Replicas < 2 { // a single member is its own quorum
 		return list
 	}
-	readyOnlyWithQuorum := needsQuorum(etcd.ReadinessProbe) || asksClientPort(etcd, etcd.ReadinessProbe, facts.observed.Settings.Port)
+	pod := podspec.OfTemplate(facts.set, 0, facts.configMaps)
+	failsWithoutQuorum := func(p *corev1.Probe) bool {
+		return needsQuorum(p) || slices.ContainsFunc(pod.ProbeCommands(etcd, p), quorumCommand.MatchString)
+	}
+	readyOnlyWithQuorum := failsWithoutQuorum(etcd.ReadinessProbe) || asksClientPort(etcd, etcd.ReadinessProbe, facts.observed.Settings.Port)
 	if readyOnlyWithQuorum && facts.observed.Set.Management == guard.OrderedReady {
 		list = append(list, check.Finding{Severity: check.Warn, Code: "ReadinessNeedsQuorum",
 			What:   fmt.Sprintf("if all pods stop, Kubernetes starts only the first one again, because the readinessProbe of container %s needs a quorum, and podManagementPolicy is OrderedReady", etcd.Name),
 			Remedy: "let it ask " + withoutQuorum})
 	}
-	if needsQuorum(etcd.LivenessProbe) {
+	if failsWithoutQuorum(etcd.LivenessProbe) {
 		list = append(list, check.Finding{Severity: check.Warn, Code: "LivenessNeedsQuorum", What: fmt.Sprintf("if etcd loses its quorum, Kubernetes restarts the healthy members too, because the livenessProbe of container %s needs a quorum", etcd.Name),
 			Remedy: "let it ask " + withoutQuorum})
 	}
 	return list
+}
+
+// readinessAdvice names what has worked only because each pod was Ready at once. adopt reads no Service, and cannot
+// tell what a script waits for.
+func readinessAdvice(facts adoptFacts, question string) string {
+	advice := "first make sure that the headless Service has publishNotReadyAddresses: true, or a pod that needs its DNS name to start never becomes Ready. " +
+		"Then add a probe that asks " + question
+	if set := facts.observed.Set; set.Management == guard.OrderedReady && set.Replicas > 1 {
+		advice += ". If a start script waits for the other pods, you also need podManagementPolicy: Parallel"
+	}
+	return advice
 }
 
 // preStopSleep is how long a pod should go on serving after its deletion. kube-proxy needs about a second to stop

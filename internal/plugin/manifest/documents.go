@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -140,7 +141,7 @@ func (d document) parse(aliased *int) (content any, twice []safetext.KeyTwice, e
 	if err := decoder.Decode(&tree); errors.Is(err, io.EOF) {
 		return nil, nil, nil
 	} else if err != nil {
-		return nil, nil, safetext.ExplainSyntax(text, d.linesBefore, err)
+		return nil, nil, cmp.Or(d.commentInJSON(), safetext.ExplainSyntax(text, d.linesBefore, err))
 	}
 	if err := decoder.Decode(new(yamlv3.Node)); !errors.Is(err, io.EOF) {
 		return nil, nil, errors.New("more text follows its end: correct the indentation, or add a line ---")
@@ -163,6 +164,18 @@ func (d document) parse(aliased *int) (content any, twice []safetext.KeyTwice, e
 		return nil, nil, errors.New("it has a number that is too large")
 	}
 	return content, twice, nil
+}
+
+// beforeComment matches JSON up to the first // or /* outside a string.
+var beforeComment = regexp.MustCompile(`^\s*(?:[{\[](?:[^"'/#]|"(?:[^"\\]|\\.)*")*?[\s,{\[])?/[/*]`)
+
+// commentInJSON explains why a document cannot be parsed, or returns nil.
+func (d document) commentInJSON() error {
+	before := beforeComment.FindString(d.text)
+	if before == "" {
+		return nil
+	}
+	return fmt.Errorf("line %d has a comment, which JSON does not allow: remove it", d.linesBefore+1+strings.Count(before, "\n"))
 }
 
 func checkSize(text string) error {
