@@ -59,7 +59,7 @@ func TestTheHealthAndTheFirstCommandFitTheState(t *testing.T) {
 			m[0], m[1], m[2] = guard.Member{Reached: true}, guard.Member{Reached: true}, guard.Member{}
 		}, "no quorum", "network"},
 		"no member is in reach":           {converged, up, func(m []guard.Member) { clear(m) }, "health unknown", ""},
-		"the first member has other data": {converged, up, func(m []guard.Member) { m[0].First.Revision, m[0].Last.Revision = 1, 1 }, "all members up", "replace-member etcd -n db etcd-0"},
+		"the first member has other data": {converged, up, func(m []guard.Member) { m[0].First.Revision, m[0].Last.Revision = 1, 1 }, "members differ", "Save each copy"},
 	} {
 		s := exampleStatefulSet{set: test.set, pods: test.pods, changeMembers: test.members}.status()
 		if s.Health.State != test.health || !strings.Contains(s.Advice, test.advice) || test.advice == "" && s.Advice != "" {

@@ -49,7 +49,7 @@ func TestReplaceMemberPlansOnlyWhatIsSafe(t *testing.T) {
 		"a healthy member":             {with(serves), 2},
 		"another member is down":       {with(func(c *testCluster) { c.members[0] = guard.Member{} }), 2},
 		"another member is behind":     {with(func(c *testCluster) { c.members[0].Last.Applied = 50 }), 2},
-		"another member is corrupt":    {with(func(c *testCluster) { c.alarms = corrupt(0) }), 2},
+		"an alarm without hashes":      {with(func(c *testCluster) { c.alarms = corrupt(0) }), 0},
 		"a member without a pod":       {with(func(c *testCluster) { c.members[2].Peers = peers(4) }), 2},
 		"another replacement":          {withLostMember(`{"pod":"etcd-0"}`), 2},
 		"a template for a new cluster": {withLostMember("", "--initial-cluster-state=new"), 2},

@@ -83,3 +83,24 @@ func TestAMemberThatHasLostItsDataIsReplaced(t *testing.T) {
 	p.follows(runbooks, "replace-member NAME POD", "POD", "etcd-0", "kubectl", "echo etcd-0 | kubectl")
 	p.waitSafeEnd()
 }
+
+func TestThePrintedOrderForTheFlagRestartsNoHealthyMember(t *testing.T) {
+	t.Parallel()
+	p := beforeDisaster(t)
+	const healthyPods = "kubectl get pod etcd-0 etcd-2 -o jsonpath='{.items[*].metadata.uid}'"
+	before := p.types(healthyPods)
+	p.losesData(1)
+	p.checkContains(p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1", "--yes"), canJoin, "pause etcd", "resume etcd")
+	p.plugin("pause", "etcd")
+	p.startRollout(withFlags(canJoin))
+	if out := p.plugin("replace-member", "etcd", "etcd-1", "--yes"); strings.Contains(out, "no hashes") {
+		t.Error("the members were not compared under writes")
+	}
+	p.types("kubectl rollout undo statefulset etcd")
+	p.plugin("resume", "etcd")
+	p.types("kubectl etcdroll wait --timeout=3m")
+	if after := p.types(healthyPods); after != before {
+		t.Errorf("the healthy pods were %s, and are %s", before, after)
+	}
+	p.waitWrites()
+}

@@ -55,11 +55,20 @@ func (c *connector) Members(limits guard.Limits) observe.EtcdAPI {
 
 // Probe reads the state of the members, through port-forwards where this is necessary.
 func (m memberClient) Probe(ctx context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) etcd.Reading {
+	return m.Prober.Probe(ctx, m.withDials(endpoints), who)
+}
+
+// Hashes reads the hashes of the members, through port-forwards where this is necessary.
+func (m memberClient) Hashes(ctx context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) map[guard.ID]etcd.Hash {
+	return m.Prober.Hashes(ctx, m.withDials(endpoints), who)
+}
+
+func (c *connector) withDials(endpoints []etcd.Endpoint) []etcd.Endpoint {
 	endpoints = slices.Clone(endpoints) // the caller's slice must not change
 	for i := range endpoints {
-		endpoints[i] = m.withDial(endpoints[i])
+		endpoints[i] = c.withDial(endpoints[i])
 	}
-	return m.Prober.Probe(ctx, endpoints, who)
+	return endpoints
 }
 
 // DisarmNoSpace disarms one NOSPACE alarm, through a port-forward if this is necessary.

@@ -17,8 +17,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -41,8 +42,8 @@ func Command(c *plugin.CLI) *cobra.Command {
 	command := &cobra.Command{
 		Use: "replace-member NAME POD", Short: "Replace a member that has lost or damaged its data",
 		Long: `Removes the member of POD from etcd, deletes the claim with its data, and lets a new member
-join. All other members must be healthy. The command shows its steps, and asks first. If it is
-interrupted, run it again.
+join. The members that stay must be a healthy quorum with the same data. The command shows its
+steps, and asks first. If it is interrupted, run it again.
 
 Exit codes: 0 replaced, or a dry run has passed; 1 error; 2 refused, and the error says why.`,
 		Example:           "  kubectl etcdroll replace-member etcd etcd-1 -n prod",
@@ -50,7 +51,7 @@ Exit codes: 0 replaced, or a dry run has passed; 1 error; 2 refused, and the err
 		ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE:              func(command *cobra.Command, args []string) error { return o.run(command.Context(), args[0], args[1]) },
 	}
-	command.Flags().BoolVar(&o.yes, "yes", false, "do not ask")
+	command.Flags().BoolVar(&o.yes, "yes", false, "do not ask, unless POD may have the better data")
 	plugin.AddDryRunFlag(command, &o.dryRun)
 	command.Flag("dry-run").NoOptDefVal = "server"
 	c.AddViaFlag(command)
@@ -62,7 +63,7 @@ func (o options) run(ctx context.Context, name, pod string) error {
 	if err = cmp.Or(plugin.CheckDryRun(o.dryRun), err); err != nil {
 		return err
 	}
-	f, err := look(ctx, cluster, name, pod)
+	f, err := look(ctx, cluster, name, pod, true)
 	if err != nil {
 		return err
 	}
@@ -70,8 +71,8 @@ func (o options) run(ctx context.Context, name, pod string) error {
 	for i, s := range f.steps() {
 		o.Printf("  %d. %s", i+1, s.what)
 	}
-	if !f.begun && status.ReadEvidence(ctx, cluster, f.Object, f.PodObjects).Damage(f.Observed, f.index) == "" {
-		o.Printf("warning: nothing shows that its data is lost or damaged. This does not help a member that is merely down.")
+	for _, warning := range f.warnings(ctx) {
+		o.Printf("warning: %s", warning)
 	}
 	if f.needsNewPod() && o.dryRun != "client" { // a missing permission must show before the member is gone
 		err = f.recreatePod(ctx, metav1.DryRunAll)
@@ -81,14 +82,46 @@ func (o options) run(ctx context.Context, name, pod string) error {
 		return err
 	case o.dryRun != "none":
 		return nil
-	case !o.yes && !o.confirms(ctx, pod):
+	case o.yes && f.needsChoice():
+		return refuse("nothing was changed: only a person can choose between the copies, so save them, and run this without --yes")
+	case !o.yes && !o.confirms(ctx, f):
 		return refuse("nothing was changed: type the name of the pod, or add --yes")
 	}
 	return o.work(ctx, f)
 }
 
-func (o options) confirms(ctx context.Context, pod string) bool {
-	o.Printf("The data of this member will be gone. To go on, type %s:", pod)
+func (f *facts) needsChoice() bool { return f.destroys() && f.rest.Doubt != "" }
+
+// warnings lists what a person must know before the first step.
+func (f *facts) warnings(ctx context.Context) (list []string) {
+	if !f.destroys() {
+		return nil
+	}
+	switch {
+	case f.needsChoice():
+		list = append(list, f.rest.Doubt+". "+diagnosis.SaveBoth)
+	case f.cause == "" && f.oldIsListed():
+		list = append(list, "nothing shows that its data is lost or damaged. This does not help a member that is merely down.")
+	case f.cause != diagnosis.Damaged && f.hasOldData:
+		list = append(list, "its copy cannot be examined, so check that the other members have your data.")
+	}
+	if !f.rest.Compared {
+		list = append(list, "the members that stay gave no hashes that can be compared, so it is not known that they have the same data.")
+	}
+	for _, claim := range f.claims {
+		if why := volumes.WhyNotProvisioned(ctx, f.cluster, claim); why != "" {
+			list = append(list, "no volume will be created for the new claim "+claim.Name+", because "+why+". Supply an empty PersistentVolume.")
+		}
+	}
+	return list
+}
+
+func (o options) confirms(ctx context.Context, f *facts) bool {
+	pod, effect := f.row.Name, "No more data will be deleted"
+	if len(f.oldClaims) > 0 {
+		effect = "The data of this member will be gone"
+	}
+	o.Printf("%s. To go on, type %s:", effect, pod)
 	answer := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(o.In).ReadString('\n')
@@ -105,11 +138,16 @@ func (o options) confirms(ctx context.Context, pod string) bool {
 // work looks again before each step, because the person may have taken long to answer. It waits out errors: etcd
 // refuses changes for some seconds after the last one, and the promotion of a learner until it has caught up.
 func (o options) work(ctx context.Context, agreed *facts) error {
-	last := ""
+	last, compare := "", agreed.needsHashes()
 	err := wait.PollUntilContextTimeout(ctx, lookEvery, giveUp, true, func(ctx context.Context) (bool, error) {
-		f, err := look(ctx, agreed.cluster, agreed.Set.Name, agreed.old.Pod)
-		if err == nil && !reflect.DeepEqual(f.old, agreed.old) {
-			return false, refuse("the member or its claim has changed meanwhile")
+		f, err := look(ctx, agreed.cluster, agreed.Set.Name, agreed.old.Pod, compare)
+		if err == nil && f.needsHashes() && !compare {
+			compare = true
+			return false, nil
+		}
+		if err == nil {
+			compare = f.needsHashes()
+			err = f.isCoveredBy(agreed)
 		}
 		if err == nil {
 			steps := f.steps()
@@ -119,7 +157,9 @@ func (o options) work(ctx context.Context, agreed *facts) error {
 			}
 		}
 		var byEtcd *probe.Failure
-		if plugin.IsPermanent(err) || errors.Is(err, errHealthy) || errors.As(err, &byEtcd) && byEtcd.Problem == guard.PermissionDenied {
+		isDenied := errors.As(err, &byEtcd) && byEtcd.Problem == guard.PermissionDenied
+		isOvertaken := errors.Is(err, errHealthy) || errors.Is(err, errChanged)
+		if plugin.IsPermanent(err) || isDenied || isOvertaken {
 			return false, err
 		}
 		if text := plugin.ErrorText(err); text != last {
@@ -132,6 +172,21 @@ func (o options) work(ctx context.Context, agreed *facts) error {
 		return fmt.Errorf("not finished, so run this command again: %w", err)
 	}
 	o.Printf("%s is a voter again. To see the rollout, run: %s", agreed.old.Pod, agreed.cluster.Flags.PluginCommand("status", agreed.Set.Namespace, agreed.Set.Name))
+	return nil
+}
+
+var errChanged = errors.New("the cluster has changed meanwhile")
+
+// isCoveredBy fails if the steps that are left risk more than the person has agreed to.
+func (f *facts) isCoveredBy(agreed *facts) error {
+	switch {
+	case !reflect.DeepEqual(f.old, agreed.old):
+		return refuse("%w: the pod has another member or claim", errChanged)
+	case f.needsHashes() && agreed.rest.Compared && !f.rest.Compared:
+		return errors.New("the members that stay no longer give hashes that can be compared")
+	case f.needsChoice() && !agreed.needsChoice():
+		return refuse("%w: %s", errChanged, f.rest.Doubt)
+	}
 	return nil
 }
 

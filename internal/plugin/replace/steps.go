@@ -37,7 +37,7 @@ func (f *facts) steps() (list []step) {
 		}
 	}
 	note, _ := json.Marshal(f.old) // strings always encode
-	isAdded := f.entry.ID != 0 && !f.oldIsListed()
+	isAdded := f.hasNewMember()
 	learns := !slices.ContainsFunc(f.Members, func(m guard.Member) bool {
 		return guard.ParseVersion(m.Version).Before(guard.Version{Major: 3, Minor: 4})
 	})
@@ -48,12 +48,14 @@ func (f *facts) steps() (list []step) {
 	add(!f.begun, "note the old member and its claim on the StatefulSet", func(ctx context.Context) error {
 		return f.annotate(ctx, map[string]any{events.AnnotationReplacing: string(note)})
 	})
+	heir := f.rest.Keepers[0]
+	add(!f.rest.Keeps(f.Member(f.joined.Leader).ID) && !isAdded, "move the leadership to "+heir.Name,
+		f.ask(&pb.MoveLeaderRequest{TargetID: uint64(heir.Entry.ID)}))
 	add(f.oldIsListed(), "remove member "+f.old.Member.String()+" from etcd", f.ask(&pb.MemberRemoveRequest{ID: uint64(f.old.Member)}))
-	add(f.hasCorruptAlarm(f.old.Member), "disarm its alarm CORRUPT",
-		f.ask(&pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(f.old.Member), Alarm: pb.AlarmType_CORRUPT}))
+	add(len(f.rest.Settled) > 0, "disarm the alarm CORRUPT", f.disarm)
 	add(f.needsNewPod(), "delete "+doomed+", which comes back on revision "+f.revision, func(ctx context.Context) error { return f.recreatePod(ctx) })
 	add(!isAdded, "add a new member at "+f.old.PeerURLs, f.ask(&pb.MemberAddRequest{PeerURLs: strings.Split(f.old.PeerURLs, ","), IsLearner: learns}))
-	add(learns && (!isAdded || f.entry.Learner), "promote it from learner to voter once it has caught up", f.promote)
+	add(learns && (!isAdded || f.row.Entry.Learner), "promote it from learner to voter once it has caught up", f.promote)
 	add(true, "let etcdroll accept it", f.finish)
 	return list
 }
@@ -69,8 +71,18 @@ type administrator interface {
 func (f *facts) ask(request any) func(context.Context) error {
 	return func(ctx context.Context) error {
 		c := f.Connection()
-		return c.API.(administrator).Administer(ctx, c.Endpoints[f.leader], c.Login, request)
+		return c.API.(administrator).Administer(ctx, c.Endpoints[f.joined.Leader], c.Login, request)
 	}
+}
+
+func (f *facts) disarm(ctx context.Context) error {
+	for _, alarm := range f.rest.Settled {
+		request := &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(alarm.Member), Alarm: pb.AlarmType_CORRUPT}
+		if err := f.ask(request)(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // recreatePod announces the new revision as the function does for a repair. The function then keeps it current until the
@@ -111,23 +123,30 @@ func (f *facts) recreatePod(ctx context.Context, dryRun ...string) error {
 	return nil
 }
 
-// promote does not rely on etcd alone, which is content with nine tenths of the log.
-func (f *facts) promote(ctx context.Context) error {
+// checkLearner does not rely on etcd alone, which is content with nine tenths of the log.
+func (f *facts) checkLearner() error {
 	switch m := f.Member(f.index); {
-	case f.entry.Name == "" || !m.Reached && (m.Problem == guard.Unreachable || m.Problem == guard.TimedOut):
-		return fmt.Errorf("the new member does not answer yet: %s", cmp.Or(f.Pod(f.index).Detail, "its pod runs"))
+	case f.row.Entry.Name == "" || !m.Reached && (m.Problem == guard.Unreachable || m.Problem == guard.TimedOut):
+		return fmt.Errorf("the new member does not answer yet: %s", cmp.Or(f.row.Failure.Error, f.row.Pod.Detail, "its pod runs"))
 	case m.Reached && guard.Lag(f.Snapshot, m) > 0: // with authentication, a learner refuses the login
 		return errors.New("the new member is catching up")
 	}
-	return f.ask(&pb.MemberPromoteRequest{ID: uint64(f.entry.ID)})(ctx)
+	return nil
+}
+
+func (f *facts) promote(ctx context.Context) error {
+	if err := f.checkLearner(); err != nil {
+		return err
+	}
+	return f.ask(&pb.MemberPromoteRequest{ID: uint64(f.row.Entry.ID)})(ctx)
 }
 
 func (f *facts) finish(ctx context.Context) error {
-	if f.Member(f.index).Read != guard.Yes {
+	if !f.row.Serves() {
 		return errors.New("the new member serves no reads yet")
 	}
 	if _, isRecorded := f.Record.Members[f.index]; isRecorded {
-		f.Record.Members[f.index] = f.entry.ID
+		f.Record.Members[f.index] = f.row.Entry.ID
 	}
 	record, err := stored.EncodeRecord(f.Record)
 	if err != nil {

@@ -39,14 +39,26 @@ func Read(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (List
 	return list, nil
 }
 
+// ChangedFields returns the paths of the fields that differ. It knows none if a revision is gone.
+func (l List) ChangedFields(from, to string) (fields []string) {
+	for _, c := range l.changes(from, to) {
+		fields = append(fields, c.Field)
+	}
+	return fields
+}
+
+func (l List) changes(from, to string) []Change {
+	if l[from] == nil || l[to] == nil {
+		return nil
+	}
+	return Differences("", l[from].Template, l[to].Template)
+}
+
 var obviousPart = regexp.MustCompile(`^\.(?:metadata\.|spec\.(?:containers\[etcd\]\.)?)(?:(?:args|command)\[(--.*)\]$)?`)
 
 // Between describes each change briefly, such as "image v3.6.16 -> v3.7.3". It knows none if a revision is gone.
 func (l List) Between(from, to string) (texts []string) {
-	if l[from] == nil || l[to] == nil {
-		return nil
-	}
-	for _, c := range Differences("", l[from].Template, l[to].Template) {
+	for _, c := range l.changes(from, to) {
 		if repository := c.From[:strings.LastIndex(c.From, ":")+1]; strings.HasSuffix(c.Field, ".image") && strings.HasPrefix(c.To, repository) {
 			c.From, c.To = c.From[len(repository):], c.To[len(repository):]
 		}

@@ -22,12 +22,14 @@ const (
 	someDown      = "members down"
 	noneToSpare   = "none to spare"
 	writesRefused = "writes refused"
+	membersDiffer = "members differ"
 	noQuorum      = "no quorum"
 	healthUnknown = "health unknown"
 )
 
 var healthColours = map[string]terminal.Colour{
 	allUp: terminal.Good, someDown: terminal.Warning, noneToSpare: terminal.Warning, writesRefused: terminal.Bad, noQuorum: terminal.Bad,
+	membersDiffer: terminal.Bad,
 }
 
 func (h Health) String() string { return h.State + ": " + h.Detail }

@@ -110,6 +110,7 @@ func (o statusOptions) showOne(ctx context.Context, c *plugin.Cluster) error {
 		return err
 	}
 	live.Answer = AskMembers(ctx, c, o.name)
+	live.compareOnSuspicion(ctx)
 	live.checkInstallation(ctx)
 	s := live.Status()
 	return o.Print(s, s.Lines(o.Style(), o.Wide()))

@@ -8,12 +8,12 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/settings"
-	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -21,15 +21,16 @@ import (
 
 const (
 	manual     = "https://github.com/etcdroll/etcdroll/blob/main/docs/"
-	causeWidth = 150 // for each pod, so that the report fits on a screen
+	causeWidth = diagnosis.ErrorWidth // for each pod
 )
 
-// diagnosis finds the one cause that a person should look at first, and the safest command for it.
-type diagnosis struct {
+// causeFinder finds the one cause that a person should look at first, and the safest command for it.
+type causeFinder struct {
 	*Status
 	Evidence
-	set *appsv1.StatefulSet
-	o   roll.Observed
+	set     *appsv1.StatefulSet
+	o       roll.Observed
+	cluster diagnosis.Cluster
 }
 
 // Diagnose adds the changes, the cause and the advice. If there is no better cause than etcdroll's message, it adds none.
@@ -37,9 +38,10 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 	if !o.Set.Managed || o.Set.Deleting {
 		return
 	}
-	d := diagnosis{s, e, set, o}
+	d := causeFinder{s, e, set, o, e.Join(set, o)}
+	s.addFaults(d.cluster)
 	s.Changes = e.templates.Between(d.base(), s.UpdateRevision)
-	for _, find := range []func() (string, guard.Advice){d.damagedMember, d.alarm, d.membersDown, d.blockedTemplate, d.invalidSettings} {
+	for _, find := range []func() (string, guard.Advice){d.dataFault, d.alarm, d.membersDown, d.strayMembers, d.blockedTemplate, d.invalidSettings} {
 		if cause, advice := find(); cause != "" {
 			s.Cause, s.Advice = cause, s.Flags.AddTo(advice.For(guard.Subject{Set: o.Set}).String())
 			return
@@ -47,31 +49,17 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 	}
 }
 
-func (d diagnosis) base() string { return cmp.Or(d.o.Record.Base, d.CurrentRevision) }
+func (d causeFinder) base() string { return baseOf(d.o) }
 
-func (d diagnosis) revert() guard.Advice {
+// baseOf is the revision from which the rollout has begun.
+func baseOf(o roll.Observed) string { return cmp.Or(o.Record.Base, o.Set.CurrentRevision) }
+
+func (d causeFinder) revert() guard.Advice {
 	return install.Revert(d.set, cmp.Or(d.templates[d.base()], &revisions.Revision{}).Number)
 }
 
-// damagedMember needs evidence, because the cure deletes a volume.
-func (d diagnosis) damagedMember() (string, guard.Advice) {
-	begun, _ := stored.ReplacementIn(d.set.Annotations)
-	for i := range d.o.Pods {
-		name := d.o.Set.PodName(i)
-		command, why := "kubectl etcdroll replace-member NAME "+name, d.Damage(d.o, i)
-		switch {
-		case d.Health.State == noQuorum:
-		case begun.Pod == name:
-			return "the replacement of " + name + " has not finished", guard.Say("").Run("To continue it", command)
-		case why != "":
-			return name + " has lost or damaged its data: " + why, guard.Say("").Run("To replace the member and its volume, after a prompt", command)
-		}
-	}
-	return "", guard.Advice{}
-}
-
 // alarm is for a converged StatefulSet, at which the function does not look.
-func (d diagnosis) alarm() (string, guard.Advice) {
+func (d causeFinder) alarm() (string, guard.Advice) {
 	if !d.Converged || !d.o.OutOfSpace() {
 		return "", guard.Advice{}
 	}
@@ -85,19 +73,25 @@ func (d diagnosis) alarm() (string, guard.Advice) {
 }
 
 // membersDown names every pod that is down, and advises on the first. A pod that is just being replaced is no fault.
-func (d diagnosis) membersDown() (cause string, advice guard.Advice) {
+func (d causeFinder) membersDown() (cause string, advice guard.Advice) {
 	var causes []string
 	answering := slices.DeleteFunc(slices.Clone(d.o.Members), func(m guard.Member) bool { return !m.Reached })
 	for i, pod := range d.o.Pods {
 		name, why := d.o.Set.PodName(i), whyDown(d.o, i)
-		crash, crashed := d.crashes[name]
+		crash, crashed := d.failures[name]
 		inStep := d.isInStep() && d.Step.Pod == name && pod.HeldBy == "" && (pod.Terminating || pod.Trouble == guard.NoTrouble && !crashed)
 		onlyFollows := d.o.Member(i).Reached && (d.o.OutOfSpace() || d.Health.State == noQuorum && len(answering) <= len(d.o.Pods)/2)
 		if why == "" || inStep || onlyFollows {
 			continue
 		}
-		if crash.lastError != "" && !pod.Terminating {
-			why = "crashes: " + crash.lastError
+		switch {
+		case pod.Terminating, pod.NodeSilent, pod.Trouble == guard.ImageTrouble: // an earlier error no longer matters
+		case crash.Kind == diagnosis.ProbeFailed:
+			why = "is killed: " + crash.Error
+		case crash.Error != "":
+			why = "crashes: " + crash.Error
+		case d.warnings[name] != "" && pod.Trouble == guard.NoTrouble:
+			why = "is not Ready: " + d.warnings[name]
 		}
 		causes, advice = append(causes, name+" "+safetext.BothEnds(strings.TrimPrefix(why, "is not Ready: container etcd "), causeWidth)), cmp.Or(advice, d.adviceFor(i))
 	}
@@ -112,27 +106,37 @@ func (d diagnosis) membersDown() (cause string, advice guard.Advice) {
 	return strings.Join(causes, "; "), advice
 }
 
-func (d diagnosis) adviceFor(i int) (a guard.Advice) {
+func (d causeFinder) adviceFor(i int) (a guard.Advice) {
 	pod, name := d.o.Pod(i), d.o.Set.PodName(i)
-	crash, crashed := d.crashes[name]
+	crash, crashed := d.failures[name]
 	worksOn := func(revision string) bool {
 		return slices.ContainsFunc(d.o.Pods, func(p guard.Pod) bool { return p.UID != pod.UID && p.Revision == revision && p.Usable() })
 	}
 	unproven := pod.Revision == d.UpdateRevision && !worksOn(d.UpdateRevision) && worksOn(d.base())
+	suspect := unproven && d.cluster.ChangeCouldCause(pod)
 	switch {
 	case !pod.Exists:
 		a = a.Run("To see why Kubernetes does not create it", "kubectl describe statefulset NAME")
 	case pod.HeldBy != "":
 		a = guard.Say("The controller that has set the finalizer must remove it.").Run("If that is gone for good", `kubectl patch pod POD -p '{"metadata":{"finalizers":null}}'`)
 	case pod.Terminating || pod.NodeSilent:
-		a = a.Run("If this lasts, to see whether its node has failed", "kubectl describe node NODE")
-	case unproven && pod.Trouble == guard.Unschedulable:
+		a = guard.Say("If a node is gone for good, delete its Node object to free the pod.").Run("If this lasts, to see whether its node has failed", "kubectl describe node NODE")
+	case suspect && pod.Trouble == guard.Unschedulable:
 		a = d.revert()
 		a.Text = strings.TrimSpace("Add a node that fits, unless the template is wrong. " + a.Text)
-	case unproven && (crashed || pod.Trouble != guard.NoTrouble || d.HaltID != ""):
+	case crash.Kind == diagnosis.ProbeFailed:
+		a = a.Run("To see how far it gets", "kubectl logs POD -c "+crash.Container+" --previous --tail=50")
+		if suspect {
+			a = d.revert()
+		}
+		a.Text = strings.TrimSpace("If it only needs longer to start, allow for that with a startupProbe. " + a.Text)
+	case crash.Kind == diagnosis.NoCluster && !anyAnswers(d.o):
+		a = guard.Say("It has no data, and finds no cluster to join. Only if this etcd has never held data, set --initial-cluster-state=new. " +
+			"Otherwise start the members that have the data, or restore a snapshot.")
+	case suspect && (crashed || pod.Trouble != guard.NoTrouble || d.HaltID != ""):
 		return d.revert()
 	case crashed && pod.Trouble != guard.ImageTrouble:
-		a = a.Run("To read its log", "kubectl logs POD -c "+crash.container+" --tail=50")
+		a = a.Run("To read its log", "kubectl logs POD -c "+crash.Container+" --tail=50")
 	case pod.Ready || d.o.Member(i).Reached && !pod.SidecarFails && pod.Trouble == guard.NoTrouble:
 		a = guard.Say("Check the network between "+name+" and its peers, its disk and its CPU.").Run("To read its log", "kubectl logs POD --all-containers --tail=50")
 	default:
@@ -142,7 +146,7 @@ func (d diagnosis) adviceFor(i int) (a guard.Advice) {
 }
 
 // blockedTemplate offers the revert beside the way forward.
-func (d diagnosis) blockedTemplate() (string, guard.Advice) {
+func (d causeFinder) blockedTemplate() (string, guard.Advice) {
 	if d.Phase != roll.PhaseBlocked || d.base() == d.UpdateRevision || d.o.Record.Target != d.UpdateRevision {
 		return "", guard.Advice{}
 	}
@@ -162,7 +166,7 @@ func (d diagnosis) blockedTemplate() (string, guard.Advice) {
 	return cause, advice
 }
 
-func (d diagnosis) invalidSettings() (string, guard.Advice) {
+func (d causeFinder) invalidSettings() (string, guard.Advice) {
 	name := d.set.Annotations[events.AnnotationConfig]
 	if d.Reason != roll.ReasonConfigInvalid || !guard.IsPlainName(name) || !strings.Contains(d.Message, settings.ConfigKey) {
 		return "", guard.Advice{}

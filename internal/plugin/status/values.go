@@ -46,6 +46,7 @@ type Status struct {
 	Cause   string   `json:"cause,omitempty"`   // the first thing to look at, if Message does not say it best
 	Advice  string   `json:"advice,omitempty"`  // for Cause
 	Changes []string `json:"changes,omitempty"` // of the template
+	Faults  []fault  `json:"faults,omitempty"`  // of the data and the membership
 
 	Healthy bool     `json:"healthy,omitempty"` // all pods are Ready, all members have answered with a leader, and etcd has no alarm
 	Down    []string `json:"down,omitempty"`    // each member that is down now, and why

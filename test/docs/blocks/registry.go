@@ -124,6 +124,9 @@ var Registry = map[string]Proof{
 	"docs/runbooks.md | Restore a snapshot | peer() { echo \"http://NAME-$1.NAME.NAMESPACE.svc:2380\"; }":                                                                                                                 runs("test/e2e/disasters_test.go: TestASnapshotOfTheLastMemberIsRestored", "etcdutl, snapshot, restore"),
 	"docs/runbooks.md | The StatefulSet was deleted | kubectl patch --local -f statefulset.yaml --type=merge -p '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":3}}}}' -o yaml | kubectl create -f - &&": runs("test/e2e/disasters_test.go: TestADeletedStatefulSetIsCreatedAgain", "patch --local"),
 
+	"docs/runbooks.md | Copy a member's database | kubectl create -f - <<EOF &&": runs(
+		"test/e2e/lost_volumes_test.go: TestTheDatabaseOfASurvivorWithPasswordsIsRestored", "member/snap/db"),
+
 	"docs/operations.md | Drain nodes | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set evictions=true --wait": {
 		Test: "test/config/evictions_test.go: TestNodesAreDrainedUnderWrites", MustContain: []string{"deploy/charts/etcdroll --namespace etcd --set evictions=true --wait"}},
 	"docs/runbooks.md | A drain does not continue | kubectl logs --selector=app.kubernetes.io/name=etcdroll-trigger --tail=-1 | grep 'eviction reviewed'": runs(

@@ -1,0 +1,136 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// sameData is Unknown unless both members have hashed the same range of revisions.
+func (c Cluster) sameData(a, b Row) guard.Answer {
+	x, y := c.Hashes[a.Member.ID], c.Hashes[b.Member.ID]
+	switch {
+	case !a.Answers(), !b.Answers(), !x.ComparableTo(y):
+		return guard.Unknown
+	case x.Sum == y.Sum:
+		return guard.Yes
+	}
+	return guard.No
+}
+
+// agreeing returns those of the rows that have the hash of r.
+func (c Cluster) agreeing(r Row, rows []Row) []Row {
+	return where(rows, func(other Row) bool { return c.sameData(r, other) == guard.Yes })
+}
+
+// AgreesWithQuorum says that the member is one of a quorum with the same hash.
+func (c Cluster) AgreesWithQuorum(r Row) bool { return len(c.agreeing(r, c.Rows)) >= c.quorum() }
+
+// majority returns a quorum of the rows with one hash, or nil.
+func (c Cluster) majority(rows []Row) []Row {
+	for _, r := range rows {
+		if group := c.agreeing(r, rows); len(group) >= c.quorum() {
+			return group
+		}
+	}
+	return nil
+}
+
+// revision is one that the copy had before the members were asked for a linearizable read.
+func (r Row) revision() int64 {
+	if r.Member.Reached {
+		return r.Member.First.Revision
+	}
+	return r.Failure.Revision
+}
+
+// isAhead says that a has a revision that b lacks after a later linearizable read. Within one history that is
+// impossible, also under load.
+func isAhead(a, b Row) bool { return b.Serves() && a.revision() > b.Member.Last.Revision }
+
+// contradicting returns the rows of the leader's cluster that cannot have the same history as r.
+func (c Cluster) contradicting(r Row) []Row {
+	return where(c.Rows, func(other Row) bool { return !other.Foreign && (isAhead(r, other) || isAhead(other, r)) })
+}
+
+// otherHistory returns the evidence that the copy has not come from the same writes as those of a quorum, or "".
+func (c Cluster) otherHistory(r Row) string {
+	if r.Foreign {
+		return fmt.Sprintf("it is in another cluster than %s, with ID %s and a member list of %d",
+			c.Rows[c.Leader].Name, r.Member.Cluster, len(r.Member.Peers))
+	}
+	if !r.Member.Reached && r.Failure.Kind == Conflicting {
+		return r.Failure.Error
+	}
+	others := c.contradicting(r)
+	backers := len(where(c.Rows, Row.Serves)) - len(where(others, Row.Serves))
+	if len(others) == 0 || backers >= c.quorum() {
+		return ""
+	}
+	return fmt.Sprintf("it is at revision %d, and %s at %d", r.revision(), others[0].Name, others[0].revision())
+}
+
+// judgeHash returns "" if the hash of the member speaks for it, or says nothing.
+func (c Cluster) judgeHash(r Row) (Cause, string) {
+	differing := where(c.Rows, func(other Row) bool { return c.sameData(r, other) == guard.No })
+	if len(differing) == 0 || c.AgreesWithQuorum(r) {
+		return "", ""
+	}
+	own, majority := c.Hashes[r.Member.ID], c.majority(differing)
+	evidence := fmt.Sprintf("its hash at revision %d differs from that of %s", own.Revision, names(differing))
+	switch {
+	case majority == nil:
+		return Diverged, evidence + ", and no quorum agrees"
+	case own.Keys != c.Hashes[majority[0].Member.ID].Keys:
+		return Diverged, evidence + ", and so does its number of keys"
+	case !r.Serves():
+		return Diverged, evidence + ", and it does not follow their log"
+	}
+	return Damaged, evidence
+}
+
+// Judge says what is wrong with the copy or the membership of one pod. The cause is "" if nothing shows a fault in them.
+func (c Cluster) Judge(r Row) (cause Cause, evidence string) {
+	if c.Leader < 0 {
+		return "", ""
+	}
+	if evidence := c.otherHistory(r); evidence != "" {
+		return Diverged, evidence
+	}
+	if r.Answers() {
+		return c.judgeHash(r)
+	}
+	kind := r.Failure.Kind
+	if r.Member.Reached || c.templateExplains(r) {
+		kind = Unexplained
+	}
+	isUnlisted := r.Entry.ID == 0 && !slices.ContainsFunc(c.Strays, c.mayBeOfAnyPod)
+	switch {
+	case kind == Empty, kind == Unreadable:
+		return Damaged, r.Failure.Error
+	case kind == Outdated:
+		return RolledBack, r.Failure.Error
+	case kind == Rejected:
+		return Removed, r.Failure.Error
+	case r.Claim.Lost && r.Pod.Started.IsZero():
+		return VolumeLost, "the volume of claim " + r.Claim.Name + " no longer exists"
+	case r.Claim.Stranded && r.Pod.Trouble == guard.Unschedulable:
+		return VolumeLost, "no node that is Ready fits the volume of claim " + r.Claim.Name
+	case isUnlisted && r.Failure.Container != "": // until it has failed, a new pod may be about to add its member
+		return Unlisted, "it was removed, or never added"
+	}
+	return "", ""
+}
+
+func (c Cluster) rowsWith(wanted ...Cause) []Row {
+	return where(c.Rows, func(r Row) bool {
+		cause, _ := c.Judge(r)
+		return slices.Contains(wanted, cause)
+	})
+}
+
+// Differing returns the pods that give clients other data than the rest.
+func (c Cluster) Differing() []Row {
+	return where(c.rowsWith(Diverged, Damaged), func(r Row) bool { return r.Member.Reached })
+}

@@ -1,0 +1,144 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// Replacement says whether the rest of the cluster allows the replacement of one member.
+type Replacement struct {
+	Obstacle *Obstacle // nil if there is none
+	// Keepers are the healthy voters that stay. One of them must lead, because the new member gets the leader's data.
+	Keepers  []Row
+	Compared bool // the keepers have one hash
+	// Doubt says why the keepers may have the worse data, so that a person must choose; "" if nothing suggests it.
+	Doubt string
+	// Settled are the alarms CORRUPT whose cause leaves with the member.
+	Settled []guard.Alarm
+}
+
+// Obstacle is why a member cannot be replaced now, with the way out.
+type Obstacle struct {
+	Why    string
+	Remedy Remedy
+}
+
+func obstacle(advice guard.Advice, format string, args ...any) *Obstacle {
+	return &Obstacle{fmt.Sprintf(format, args...), Remedy{advice, Harmless}}
+}
+
+// Keeps says that the member is one of the keepers.
+func (p Replacement) Keeps(id guard.ID) bool {
+	return slices.ContainsFunc(p.Keepers, func(r Row) bool { return r.Entry.ID == id })
+}
+
+// Replacing judges the replacement of the member at this index. It does not ask whether that member needs one.
+func (c Cluster) Replacing(index int) (p Replacement) {
+	isOther := func(r Row) bool { return r.Index != index }
+	p.Keepers = where(where(c.Rows, isOther), func(r Row) bool { return c.whyNoKeeper(r) == "" })
+	if majority := c.majority(p.Keepers); majority != nil {
+		p.Keepers, p.Compared = majority, true
+	}
+	others := where(c.Rows, isOther)
+	p.Obstacle = cmp.Or(c.tooFewStay(others, p.Keepers), c.cannotJoin(index, others))
+	if diverged := c.rowsWith(Diverged); len(diverged) > 0 {
+		_, evidence := c.Judge(diverged[0])
+		p.Doubt = Finding{Subject: diverged[0].Name, Cause: Diverged, Evidence: evidence}.String()
+	} else if c.HasCorruptAlarm() && !p.Compared {
+		p.Doubt = "etcd has the alarm CORRUPT, and the damaged member may be one that stays"
+	}
+	if !slices.ContainsFunc(c.Differing(), isOther) {
+		p.Settled = where(c.Alarms, func(a guard.Alarm) bool {
+			namesOther := slices.ContainsFunc(others, func(r Row) bool { return r.Votes() && r.Entry.ID == a.Member })
+			return a.Kind == guard.AlarmCorrupt && (!namesOther || p.Keeps(a.Member))
+		})
+	}
+	return p
+}
+
+func (c Cluster) whyNoKeeper(r Row) string {
+	cause, evidence := c.Judge(r)
+	switch lag := guard.Lag(c.Snapshot, r.Member); {
+	case cause != "":
+		return predicates[cause] + ": " + evidence
+	case r.Pod.Missing():
+		return "is terminating or does not exist"
+	case !r.Member.Reached:
+		return "did not answer"
+	case !r.Votes():
+		return "is no voter"
+	case !r.Serves():
+		return "gave no linearizable read"
+	case r.Member.Leader != c.Member(c.Leader).ID:
+		return "names another leader"
+	case lag > 0:
+		return fmt.Sprintf("is %d entries behind", lag)
+	}
+	return ""
+}
+
+func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
+	switch {
+	case c.Set.Replicas < 3:
+		return obstacle(guard.Say("Restore a snapshot instead."), "with fewer than three members, the others are no quorum")
+	case c.Leader < 0:
+		return obstacle(guard.Say("").Run("To see why", "kubectl etcdroll status NAME"), "no member answers as the leader of a quorum")
+	case len(keepers) >= c.quorum():
+		return nil
+	}
+	why := fmt.Sprintf("%d healthy voters with the same data must stay", c.quorum())
+	for _, r := range others {
+		if fault := c.whyNoKeeper(r); fault != "" {
+			advice := repairFirst(r)
+			if len(c.Differing()) > 0 {
+				advice = guard.Say(SaveBoth)
+			}
+			return obstacle(advice, "%s, but %s %s", why, r.Name, fault)
+		}
+	}
+	return obstacle(listMembers, "%s, but there are more members than pods", why)
+}
+
+var listMembers = guard.Say("Remove the members that are gone for good.").Run("To list all", "etcdctl member list")
+
+func repairFirst(r Row) guard.Advice {
+	return guard.Say("Repair "+r.Name+" first.").Run("To see all members", "kubectl etcdroll status NAME -o wide")
+}
+
+// cannotJoin finds what would stop the new member only after the old one is gone.
+func (c Cluster) cannotJoin(index int, others []Row) *Obstacle {
+	if strays := c.strayFindings(); len(strays) > 0 {
+		return &Obstacle{strays[0].String(), strays[0].Remedy}
+	}
+	if len(c.Strays) > 0 {
+		return obstacle(listMembers, "it is not known which pod has member %s", c.Strays[0].ID)
+	}
+	oldPatch := where(c.Rows, func(r Row) bool { return r.Serves() && needsAllVoters(r.Member.Version) })
+	for _, r := range others {
+		isWaitedFor := c.Set.Management == guard.OrderedReady && r.Index < index
+		switch {
+		case r.Entry.Learner:
+			return obstacle(guard.Say("Promote or remove it first."), "%s is a learner, and etcd allows only one by default", r.Name)
+		case r.Serves():
+		case isWaitedFor && !r.Pod.Usable():
+			return obstacle(repairFirst(r), "Kubernetes would not create the pod again while %s is not Ready", r.Name)
+		case r.Votes() && len(oldPatch) > 0:
+			advice := guard.Say("Repair "+r.Name+" first.").Run("If its data is lost too", removal(r.Entry))
+			why := fmt.Sprintf("etcd %s adds no member while %s is down", guard.ParseVersion(oldPatch[0].Member.Version), r.Name)
+			return &Obstacle{why, Remedy{advice, RemovesMember}}
+		}
+	}
+	return nil
+}
+
+// needsAllVoters says that this etcd adds a member, even a learner, only while it is connected to every voter.
+func needsAllVoters(version string) bool {
+	v := guard.ParseVersion(version)
+	if v.MajorMinor() == "3.5" {
+		return v.Patch < 30
+	}
+	return !v.AtLeast(guard.Version{Major: 3, Minor: 6, Patch: 11})
+}

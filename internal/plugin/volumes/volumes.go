@@ -1,0 +1,120 @@
+// Package volumes finds the claims with a member's data, and says whether they can be used and replaced. Volumes, nodes
+// and storage classes need permissions for the whole cluster. Without these, it reports no fault.
+package volumes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/podspec"
+)
+
+// WithData returns the claims that hold the database or the WAL, as Kubernetes would create them again. It fails if
+// a part of the data is elsewhere.
+func WithData(m podspec.Member) (claims []corev1.PersistentVolumeClaim, err error) {
+	files, covered := m.Files(), 0
+	for _, claim := range m.Set.Spec.VolumeClaimTemplates {
+		claim.Name += "-" + m.Pod.Meta.Name
+		if places := strings.Count(files.Where+" ", " on claim "+claim.Name+" "); places > 0 {
+			claims, covered = append(claims, claim), covered+places
+		}
+	}
+	if covered == 0 || covered != strings.Count(files.Where, " on ") || !files.Known {
+		return nil, fmt.Errorf("the data must be on a claim of volumeClaimTemplates, but is at %s", files.Where)
+	}
+	return claims, nil
+}
+
+// OutOfReach returns a claim with data that the pod cannot get, or the zero value.
+func OutOfReach(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pod string) diagnosis.Claim {
+	var claims []corev1.PersistentVolumeClaim
+	for names, i := plugin.ReadSet(set), 0; i < names.PodCount(); i++ {
+		if names.PodName(i) == pod {
+			claims, _ = WithData(podspec.MemberOf(set, i, c.ConfigMapsOf(ctx, set))) // other data cannot be replaced
+		}
+	}
+	for _, wanted := range claims {
+		claim, err := c.Client.CoreV1().PersistentVolumeClaims(set.Namespace).Get(ctx, wanted.Name, metav1.GetOptions{})
+		switch {
+		case err != nil:
+		case claim.Status.Phase == corev1.ClaimLost:
+			return diagnosis.Claim{Name: claim.Name, Lost: true}
+		case claim.Spec.VolumeName != "" && isStranded(ctx, c, claim.Spec.VolumeName):
+			return diagnosis.Claim{Name: claim.Name, Stranded: true}
+		}
+	}
+	return diagnosis.Claim{}
+}
+
+// isStranded asks the nodes, because the scheduler also names the volume if its node is only cordoned or full.
+func isStranded(ctx context.Context, c *plugin.Cluster, name string) bool {
+	volume, err := c.Client.CoreV1().PersistentVolumes().Get(ctx, name, metav1.GetOptions{})
+	if err != nil || volume.Spec.NodeAffinity == nil || volume.Spec.NodeAffinity.Required == nil {
+		return false
+	}
+	for _, term := range volume.Spec.NodeAffinity.Required.NodeSelectorTerms {
+		var labels metav1.LabelSelector
+		for _, e := range term.MatchExpressions {
+			labels.MatchExpressions = append(labels.MatchExpressions,
+				metav1.LabelSelectorRequirement{Key: e.Key, Operator: metav1.LabelSelectorOperator(e.Operator), Values: e.Values})
+		}
+		selector, err := metav1.LabelSelectorAsSelector(&labels)
+		if err != nil {
+			return false
+		}
+		nodes, err := c.Client.CoreV1().Nodes().List(ctx, metav1.ListOptions{LabelSelector: selector.String()})
+		if err != nil || slices.ContainsFunc(nodes.Items, isReady) {
+			return false
+		}
+	}
+	return true
+}
+
+func isReady(node corev1.Node) bool {
+	return slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+	})
+}
+
+// WhyNotProvisioned says why nothing would create a volume for this new claim, or returns "".
+func WhyNotProvisioned(ctx context.Context, c *plugin.Cluster, claim corev1.PersistentVolumeClaim) string {
+	name := claim.Spec.StorageClassName
+	if old, isSet := claim.Annotations[corev1.BetaStorageClassAnnotation]; isSet {
+		name = &old
+	}
+	switch {
+	case claim.Spec.Selector != nil:
+		return "it selects an existing one"
+	case name != nil && *name == "":
+		return "it has no StorageClass"
+	}
+	classes, err := c.Client.StorageV1().StorageClasses().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return ""
+	}
+	at := slices.IndexFunc(classes.Items, func(class storagev1.StorageClass) bool {
+		if name != nil {
+			return class.Name == *name
+		}
+		return class.Annotations["storageclass.kubernetes.io/is-default-class"] == "true" ||
+			class.Annotations["storageclass.beta.kubernetes.io/is-default-class"] == "true"
+	})
+	switch {
+	case at < 0 && name == nil:
+		return "there is no default StorageClass"
+	case at < 0:
+		return "its StorageClass does not exist"
+	case classes.Items[at].Provisioner == "kubernetes.io/no-provisioner":
+		return "StorageClass " + classes.Items[at].Name + " has no provisioner"
+	}
+	return ""
+}
