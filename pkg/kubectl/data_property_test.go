@@ -9,43 +9,64 @@ import (
 	"testing/synctest"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// mishap is one fault, or one piece of work by hand.
-func (w *dataWorld) mishap(dice *rand.Rand) {
-	i := dice.IntN(len(w.places))
-	p := &w.places[i]
-	// A voter that is added by hand can copy a damaged leader, and nothing tells such a majority from a good one. So here
-	// a person adds one only if it gets sound data at once.
-	leaderIsSound := w.leader >= 0 && w.leader != i && w.places[w.leader].rot == 0
-	switch kind := dice.IntN(12); {
-	case kind < 3 && p.member != 0:
-		p.rot = w.next()
-		w.raiseAlarm([]guard.ID{0, p.member, w.places[dice.IntN(len(w.places))].member}[kind])
-	case kind == 3 && p.member != 0:
-		p.rot = w.next()
-	case kind == 4:
-		p.disk = disk{}
-	case kind == 5:
-		p.unreadable = true
-	case kind == 6:
-		p.down = !p.down
-	case kind == 7:
-		p.stranded = true
-	case kind == 8 && p.member != 0:
-		p.alone = true
-	case kind == 9:
-		w.remove(i)
-	case kind == 10 && leaderIsSound:
-		p.down, p.stranded = false, false
-		w.repairByHand(i)
-		p.down = dice.IntN(2) == 0
-	case kind == 11:
-		w.leader = i
+// A mishap is a fault, or a piece of work by hand, at one place.
+type mishap func(w *dataWorld, i int)
+
+func rots(w *dataWorld, i int) {
+	if w.places[i].member != 0 {
+		w.places[i].rot = w.next()
 	}
-	w.settle()
 }
+
+func isBlamed(w *dataWorld, i int)       { w.raiseAlarm(w.places[i].member) }
+func isEmptied(w *dataWorld, i int)      { w.places[i].disk = disk{} }
+func getsUnreadable(w *dataWorld, i int) { w.places[i].unreadable = true }
+func stopsOrStarts(w *dataWorld, i int)  { w.places[i].down = !w.places[i].down }
+func losesItsNode(w *dataWorld, i int)   { w.places[i].stranded = true }
+func splitsOff(w *dataWorld, i int)      { w.places[i].alone = w.places[i].member != 0 }
+func isRemoved(w *dataWorld, i int)      { w.remove(i) }
+func isElected(w *dataWorld, i int)      { w.leader = i }
+
+// A voter that is added by hand can copy a damaged leader, and nothing tells such a majority from a good one. So here a
+// person adds one only if it gets sound data at once.
+func isRepaired(w *dataWorld, i int) {
+	if w.leader >= 0 && w.leader != i && w.places[w.leader].rot == 0 {
+		w.places[i].down, w.places[i].stranded = false, false
+		w.repairByHand(i)
+	}
+}
+
+func isRepairedAndStops(w *dataWorld, i int) {
+	isRepaired(w, i)
+	w.places[i].down = true
+}
+
+func allOthersRot(w *dataWorld, i int) {
+	for other := range w.places {
+		if other != i {
+			rots(w, other)
+		}
+	}
+}
+
+var anyMishap = []mishap{
+	rots, rots, isBlamed, isBlamed, isEmptied, getsUnreadable, stopsOrStarts, losesItsNode, splitsOff, isRemoved, isElected, isRepaired,
+}
+
+// plots say what happens to the last place. Mishaps at random places alone seldom leave one good copy and a quorum.
+var plots = []struct {
+	outvoted bool
+	mishaps  []mishap
+}{
+	{false, anyMishap},
+	{true, []mishap{isRemoved, isRemoved, isBlamed, losesItsNode, splitsOff}},
+	{false, []mishap{allOthersRot, isRemoved, isBlamed, losesItsNode}},
+	{false, []mishap{isEmptied, getsUnreadable, isRepaired, isRepairedAndStops}},
+}
+
+func oneOf[T any](dice *rand.Rand, list ...T) T { return list[dice.IntN(len(list))] }
 
 // outvote empties all members but the last. They found a cluster with the old IDs, and write up to this revision.
 func (w *dataWorld) outvote(revision int64) {
@@ -57,6 +78,9 @@ func (w *dataWorld) outvote(revision int64) {
 // personObjects is the one check that the advice asks for: whether the other members have the user's data. The person
 // sees no damage in them, and is careless wherever a log shows that the copy is ahead.
 func (w *dataWorld) personObjects(f shownFault) bool {
+	if w.leader < 0 {
+		return false
+	}
 	i := ordinalOf(f.Subject)
 	showsLead := strings.Contains(w.log(i), "current-rev") && w.places[i].revision > w.places[w.leader].revision
 	return f.Risk == "DeletesUnseenCopy" && w.places[w.leader].history != 0 && !showsLead
@@ -64,28 +88,33 @@ func (w *dataWorld) personObjects(f shownFault) bool {
 
 // The world itself fails the test.
 func TestFollowingTheAdviceNeverDeletesTheLastGoodCopy(t *testing.T) {
-	const seeds = 400
-	deletions, causes := 0, []string{}
+	const seeds = 120
+	stories, deletions, causes := 0, 0, []string{}
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dice := rand.New(rand.NewPCG(seed, 0))
-				w := newDataWorld(t, []int{3, 3, 5}[dice.IntN(3)])
-				if dice.IntN(4) == 0 {
-					w.outvote([]int64{5, 90, 400}[dice.IntN(3)])
+				w, plot := newDataWorld(t, oneOf(dice, 3, 3, 5)), oneOf(dice, plots...)
+				if plot.outvoted {
+					w.outvote(oneOf[int64](dice, 5, 90, 400))
+				}
+				befall := func() {
+					if dice.IntN(3) == 0 {
+						oneOf(dice, anyMishap...)(w, dice.IntN(len(w.places)))
+					} else {
+						oneOf(dice, plot.mishaps...)(w, len(w.places)-1)
+					}
 				}
 				w.afterChange = func() {
-					switch dice.IntN(8) {
+					switch dice.IntN(6) {
 					case 0:
 						w.interrupt()
 					case 1:
-						w.mishap(dice)
+						befall()
 					}
 				}
-				for range 6 {
-					if dice.IntN(3) > 0 {
-						w.mishap(dice)
-					}
+				for range 5 {
+					befall()
 					f := w.firstFault()
 					causes = append(causes, f.Cause)
 					switch {
@@ -99,13 +128,13 @@ func TestFollowingTheAdviceNeverDeletesTheLastGoodCopy(t *testing.T) {
 						w.alarms = nil
 					}
 				}
-				deletions += len(w.deleted)
+				stories, deletions = stories+1, deletions+len(w.deleted)
 			})
 		})
 	}
 	causes = slices.Compact(slices.Sorted(slices.Values(causes)))
 	t.Logf("%d claims were deleted; causes: %v", deletions, causes)
-	if deletions < seeds/2 {
+	if deletions < stories/2 {
 		t.Error("too few stories reach a deletion")
 	}
 }

@@ -84,10 +84,12 @@ func (o options) run(ctx context.Context, name, pod string) error {
 		return nil
 	case o.yes && f.needsChoice():
 		return refuse("nothing was changed: only a person can choose between the copies, so save them, and run this without --yes")
-	case !o.yes && !o.confirms(ctx, f):
-		return refuse("nothing was changed: type the name of the pod, or add --yes")
+	case o.yes || o.confirms(ctx, f):
+		return o.work(ctx, f)
+	case f.needsChoice():
+		return refuse("nothing was changed: type the name of the pod")
 	}
-	return o.work(ctx, f)
+	return refuse("nothing was changed: type the name of the pod, or add --yes")
 }
 
 func (f *facts) needsChoice() bool { return f.destroys() && f.rest.Doubt != "" }
