@@ -122,7 +122,7 @@ var checks = []GateInfo{
 		Say("Repair the other members. With only one or two members, set allowDowntime to accept an interruption.")),
 	gate(NoAlarms, Hard, noAlarms, ReadsMembers, always|ForHealth,
 		"etcd has no alarm, or only NOSPACE while the rollout makes enough room",
-		Say("If the alarm is CORRUPT, replace the member. If it is NOSPACE, raise --quota-backend-bytes in the template, or compact and defragment etcd. The status then shows the command that disarms the alarm.")),
+		Say("The alarm CORRUPT can name a healthy member, so replace only one that the plugin's command status names. If the alarm is NOSPACE, raise --quota-backend-bytes in the template, or compact and defragment etcd. The status then shows the command that disarms the alarm.")),
 	gate(UpgradeSupported, Hard, upgradeSupported, ReadsMembers, ForReplace|ForAdopt,
 		"etcd supports the change to the new version",
 		Say("Roll out one minor version of etcd at a time, from its latest patch version. If the cause names a step, take it first.")),
