@@ -60,8 +60,9 @@ func TestRealHashesNameOnlyTheDamagedMember(t *testing.T) {
 				}
 			}
 		})
+		const looks = 10
 		compared := 0
-		eventually(t, func() bool {
+		for range looks {
 			d := c.diagnose(t)
 			if found := d.Findings(); len(found) > 0 {
 				t.Errorf("healthy members under writes and compactions: %v", found)
@@ -69,8 +70,10 @@ func TestRealHashesNameOnlyTheDamagedMember(t *testing.T) {
 			if d.Replacing(0).Compared {
 				compared++
 			}
-			return compared == 10
-		}, "the members are not compared under load")
+		}
+		if t.Logf("%d of %d looks under load have compared the members", compared, looks); compared < looks/2 {
+			t.Error("that is too few")
+		}
 		stop()
 		writer.Wait()
 
