@@ -168,6 +168,9 @@ func TestRealDamageIsRecognisedInTheLog(t *testing.T) {
 			"noise at the start of a WAL": {wal, fill(0, 64, 0x5a), diagnosis.Unreadable},
 			"a changed entry in the WAL":  {wal, swap("key07", "KEY07"), diagnosis.Unreadable},
 		} {
+			if name == "a member that is no JSON" && strings.HasSuffix(t.Name(), "/v3.5.24") {
+				continue // this patch keeps running, so there is no error to read
+			}
 			if damage.change == nil {
 				mustSucceed(t, os.RemoveAll(m.file(damage.file)))
 			} else {
