@@ -85,7 +85,7 @@ func (v *view) finish(d Decision) Decision {
 		v.o.Record.Promotion != nil || v.wouldGetUnusedRevision() || v.o.Set.CurrentRevision == v.target() && len(v.o.Outdated()) > 0
 	switch stopIsOver := v.o.Status.Phase == PhasePaused || v.o.Status.Reason == ReasonStatefulSetUnsupported && !v.rec.Done; {
 	case d.Write != nil || d.Needs != "":
-	case d.Outcome == Waiting && stopIsOver && !v.o.NeedsPerson() && v.o.Set.StatusCurrent():
+	case d.Outcome == Waiting && stopIsOver && !v.o.NeedsPerson() && v.o.Set.StatusCurrent(), v.withdrawsCommand(d):
 		d.Write, d.Step = v.step(StepNote, d.Reason, d.Pod, d.Message).Write, StepNote
 	case v.annotationOutdated():
 		d.Write, d.Step = &Write{Record: v.rec.clone(), Status: v.o.Status}, StepNote

@@ -18,8 +18,6 @@ func evictingPod(v *view) (Decision, bool) {
 		return Decision{}, false
 	case e.hasBegun(v.o.Snapshot) && (v.since(e.At) >= v.o.Limits.ReadyTimeout || v.o.Pod(e.Index).Trouble != guard.NoTrouble):
 		return Decision{}, false // other rules report why the new pod is not Ready
-	case v.o.Record.Command != "" && len(v.o.Outdated()) > 0: // it may delete a second member now
-		return v.waitVisibly(ReasonEvicting, e.Index, inASecond, v.o.Set.PodName(e.Index)+" is being evicted"), true
 	case (v.rec.openMove().From != 0 || runsUnready(v.o.Pod(e.Index))) && !v.o.Probed:
 		return v.readFirst(Members), true // for the result of a move, or to see whether an unready pod is back
 	default:

@@ -189,6 +189,15 @@ func (v *view) withCommand(d Decision, purpose, command string) Decision {
 	return v.unlessReported(d)
 }
 
+// withdrawsCommand says that a wait, which usually writes nothing, must replace the message of an earlier block. Nothing
+// checks its command any more, which could stop a second member, for example during an eviction.
+func (v *view) withdrawsCommand(d Decision) bool {
+	if d.Outcome != Waiting || v.o.Record.Command == "" || !v.o.Set.StatusCurrent() {
+		return false
+	}
+	return v.o.Status.ConvergedRevision != v.target() // tools must still see the end of a finished rollout
+}
+
 func shortened(text string, characters int) string {
 	if all := []rune(text); len(all) > characters {
 		return string(all[:characters]) + "..."

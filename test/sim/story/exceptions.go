@@ -1,6 +1,9 @@
 package story
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Exception is a situation in which etcdroll does not hold a property.
 type Exception struct {
@@ -80,6 +83,15 @@ var Exceptions = []Exception{
 		"The pods that run are outdated then, so etcdroll must lock, and a pod that is still missing gets the current revision.",
 		func(w *world, i int) bool {
 			return w.fates[i].waking && w.update != w.wokeWith && w.now-w.scaledAt > minute
+		},
+	},
+	{
+		"others delete the pod that crashed after its step", noFailedRevision,
+		"No halt has recorded the crash. Once that pod is back on an old template, the rollout tries the new one again.",
+		func(w *world, i int) bool {
+			showsIt := func(p slot) bool { return p.exists && p.revision == w.update && !p.ready }
+			retries := w.fates[i].by >= byUnlock && w.templates[w.update].flaw == crashesLate
+			return retries && w.status.HaltID == "" && !slices.ContainsFunc(w.slots[:], showsIt)
 		},
 	},
 	{

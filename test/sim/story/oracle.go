@@ -237,7 +237,8 @@ func (w *world) flawed(revision int) bool {
 // knowsWorkingRevision says that another member runs a revision that would work at this index.
 func (w *world) knowsWorkingRevision(index int) bool {
 	for i := range w.replicas {
-		if r := w.slots[i].revision; w.votes(i) && !w.flawed(r) && r > w.slots[index].tooSmall {
+		couldBeSeen := w.votes(i) && (w.slots[i].restarted == 0 || w.now > w.slots[i].starts)
+		if r := w.slots[i].revision; couldBeSeen && !w.flawed(r) && r > w.slots[index].tooSmall {
 			return true
 		}
 	}
