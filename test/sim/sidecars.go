@@ -47,7 +47,9 @@ func (w *world) runSidecar(i int, p *pod) (fails bool) {
 	return fails
 }
 
-// sawDown says that the pod was down when the function read it. If only a sidecar had failed, the member decides.
+// sawDown says that the pod was down when the function read it. If only a sidecar had failed, or a Ready pod gave no
+// answer, the true state of the member decides.
 func (f *rollFn) sawDown(i int) bool {
-	return !f.pods[i].usable() || f.pods[i].onlySidecarFails && !f.wasHealthy[i]
+	memberDecides := f.pods[i].onlySidecarFails || f.asked[i] && !f.observed.Member(i).Reached
+	return !f.pods[i].usable() || memberDecides && !f.wasHealthy[i]
 }
