@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -20,9 +19,6 @@ func TestARevertReplacesAReadyPodWhoseMemberDoesNotServe(t *testing.T) {
 	s.startRollout(func(template *corev1.PodTemplateSpec) {
 		good = template.DeepCopy()
 		withFlags("--max-request-bytes=10")(template)
-		etcd := &template.Spec.Containers[0]
-		etcd.StartupProbe, etcd.LivenessProbe = nil, nil
-		etcd.ReadinessProbe.ProbeHandler = corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt32(2380)}}
 	})
 	s.waitFor("the new etcd-2 does not become Ready", func(v observer.View) bool { return isUpdated(v, 2) && v.Pods[2].Ready })
 	abandoned := s.observer.Pod(2).UID
