@@ -58,6 +58,7 @@ func (w *dataWorld) heals() {
 	}
 }
 
+// Case ET-16 in test/cases.
 func TestFollowingTheAdviceHeals(t *testing.T) {
 	for name, test := range map[string]struct {
 		size    int
@@ -109,6 +110,7 @@ func TestAnInterruptedReplacementDeletesOneClaim(t *testing.T) {
 	}
 }
 
+// Case ET-16 in test/cases.
 func TestOnlyAPersonChoosesBetweenTwoHistories(t *testing.T) {
 	for name, split := range map[string]func(w *dataWorld){
 		"a cluster of its own":     func(w *dataWorld) { w.places[2].alone, w.places[2].history = true, 1 },
@@ -136,6 +138,7 @@ func TestOnlyAPersonChoosesBetweenTwoHistories(t *testing.T) {
 	})
 }
 
+// Case ET-16 in test/cases.
 func TestNothingIsDeletedUnlessAQuorumWithTheSameDataStays(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {
 		w.places[0].rot = 1
@@ -151,6 +154,7 @@ func TestNothingIsDeletedUnlessAQuorumWithTheSameDataStays(t *testing.T) {
 	})
 }
 
+// Case ET-16 in test/cases.
 func TestTheClaimOfAListedVoterStays(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {
 		w.places[1].disk = disk{}
@@ -170,6 +174,7 @@ func TestTheClaimOfAListedVoterStays(t *testing.T) {
 	})
 }
 
+// Case ET-16 in test/cases.
 func TestALearnerThatMayHaveCopiedDamageIsNotPromoted(t *testing.T) {
 	inWorld(t, 3, []int{1}, func(w *dataWorld) {
 		w.places[1].disk = disk{}
@@ -182,6 +187,7 @@ func TestALearnerThatMayHaveCopiedDamageIsNotPromoted(t *testing.T) {
 	})
 }
 
+// Case ET-16 in test/cases.
 func TestHashesThatCannotBeComparedMeanNoDamage(t *testing.T) {
 	inWorld(t, 3, []int{1}, func(w *dataWorld) {
 		w.hashesFail = true
@@ -205,6 +211,7 @@ func TestStatusHashesOnlyOnSuspicion(t *testing.T) {
 	})
 }
 
+// Case ET-16 in test/cases.
 func TestWhatWouldStopTheNewMemberShowsBeforehand(t *testing.T) {
 	for version, code := range map[string]int{"3.4.40": 2, "3.5.29": 2, "3.5.30": 0, "3.6.10": 2, "3.6.11": 0, "3.7.0": 0} {
 		inWorld(t, 5, nil, func(w *dataWorld) {

@@ -65,7 +65,7 @@ var All = []Case{
 	{"ET-11", "The cluster has lost its quorum.", "The rollout is blocked with the reason NoQuorum. etcdroll restarts no pod."},
 	{"ET-13", "etcd has raised an alarm.", "The rollout does not start. If it is running already, etcdroll halts after a timeout. Under NOSPACE, a template with a higher quota rolls out, and the status shows when to disarm the alarm."},
 	{"ET-14", "The alarm NOSPACE stays after space was freed.", "etcdroll never removes an alarm. It names the member, and continues after a person has removed the alarm."},
-	{"ET-16", "Members have different data without knowing it.", "If members have applied the same entries but have different revisions, a gate fails."},
+	{"ET-16", "Members have different data without knowing it.", "If members have applied the same entries but have different revisions, a gate fails. The plugin compares their hashes before it replaces one."},
 	{"ET-18", "A member can be far behind although it has 99 % of the entries.", "etcdroll compares the number of entries with that of the leader."},
 	{"ET-19", "A restarted member needs minutes to catch up.", "etcdroll waits as long as the member makes progress."},
 	{"ET-20", "A restarted member causes an election.", "etcdroll notices, counts and reports each unplanned election, and waits after it."},
