@@ -10,8 +10,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/credentials"
 	"github.com/etcdroll/etcdroll/internal/golden"
-	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/internal/settings"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/selfsigned"

@@ -3,7 +3,7 @@ package settings
 import (
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // OfOlderTemplate returns the settings with which a pod of an older template may be reached, the best first. config.yaml

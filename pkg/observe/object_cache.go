@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/etcdroll/etcdroll/internal/successor"
+	"github.com/etcdroll/etcdroll/internal/template/successor"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 

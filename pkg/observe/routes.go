@@ -5,8 +5,8 @@ import (
 	"context"
 
 	"github.com/etcdroll/etcdroll/internal/credentials"
-	"github.com/etcdroll/etcdroll/internal/podspec"
 	"github.com/etcdroll/etcdroll/internal/settings"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 

@@ -9,8 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/etcdroll/etcdroll/internal/podspec"
-	"github.com/etcdroll/etcdroll/internal/successor"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/internal/template/successor"
 )
 
 // ServiceReader is an API that can also list Services. Without it, they are not checked.

@@ -54,7 +54,7 @@ type Jobs struct {
 	Problem   string `json:"problem,omitempty"`   // JobDraft.Problem, while the status reports it
 }
 
-// Trial is what one Job of a rehearsal hands to the next. Package internal/rehearsal defines the values, and no rule
+// Trial is what one Job of a rehearsal hands to the next. Package internal/template/rehearsal defines the values, and no rule
 // reads them.
 type Trial struct {
 	Stage   string `json:"stage,omitempty"`   // how far the start of etcd on scratch data has come

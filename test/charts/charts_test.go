@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/internal/rehearsal"
 	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"

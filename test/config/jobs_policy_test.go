@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/yaml"
 
-	"github.com/etcdroll/etcdroll/internal/rehearsal"
+	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
 	"github.com/etcdroll/etcdroll/test/config/overlay"
 )
 

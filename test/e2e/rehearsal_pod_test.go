@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/internal/rehearsal"
+	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // WithData returns the claims that hold the database or the WAL, as Kubernetes would create them again. It fails if

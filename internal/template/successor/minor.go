@@ -4,7 +4,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 

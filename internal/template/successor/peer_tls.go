@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/client-go/util/cert"
 
-	"github.com/etcdroll/etcdroll/internal/podspec"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
