@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/disarm"
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -80,7 +81,7 @@ func TestDisarmSaysWhatItDid(t *testing.T) {
 }
 
 func TestTheRealClientOfThePluginCanDisarm(t *testing.T) {
-	if _, ok := reach.NewConnector(reach.ViaAuto, nil).Members(guard.Limits{}).(noSpaceAPI); !ok {
+	if _, ok := reach.NewConnector(reach.ViaAuto, nil).Members(guard.Limits{}).(disarm.NoSpaceAPI); !ok {
 		t.Error("it lacks DisarmNoSpace")
 	}
 }

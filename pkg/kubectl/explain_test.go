@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -39,7 +40,11 @@ func TestEveryReasonAndGateIsExplained(t *testing.T) {
 		t.Errorf("the gate of an override: %s%s", out, failure)
 	}
 	list, failure := runExplain(t)
-	if n := strings.Count(list, "\n"); n != len(roll.Reasons)+len(guard.Gates())+1+len(guard.Causes())+strings.Count(glossary, "\n") {
+	glossary, err := os.ReadFile("../../internal/plugin/explain/glossary.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n := strings.Count(list, "\n"); n != len(roll.Reasons)+len(guard.Gates())+1+len(guard.Causes())+strings.Count(string(glossary), "\n") {
 		t.Errorf("the list of all names has %d lines: %s", n, failure)
 	}
 }

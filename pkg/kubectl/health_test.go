@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/wait"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -70,8 +71,8 @@ func TestAConvergedStatefulSetWithADeadMemberIsNotHealthy(t *testing.T) {
 
 // A change of a pod is no event of the watch.
 func TestWaitEndsWhenTheDeadMemberIsBack(t *testing.T) {
-	defer func(old time.Duration) { rereadEvery = old }(rereadEvery)
-	rereadEvery = 10 * time.Millisecond
+	defer func(old time.Duration) { wait.RereadEvery = old }(wait.RereadEvery)
+	wait.RereadEvery = 10 * time.Millisecond
 	cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
 	lists := 0
 	cluster.client.PrependReactor("list", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {

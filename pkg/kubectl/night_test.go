@@ -178,6 +178,9 @@ func TestOnlyCommandsThatReadFindTheOneStatefulSet(t *testing.T) {
 }
 
 func TestEachCodePhaseAndAlertIsExplained(t *testing.T) {
+	c := newTestCluster()
+	c.run(t, "explain")
+	listed := "\n" + c.out.String()
 	files, _ := filepath.Glob("../../internal/plugin/*/*.go")
 	gates, _ := filepath.Glob("../guard/*.go")
 	word := regexp.MustCompile(`(?:Code(?::|(?:, [\w.]+)? +=) "|Phase = "|\b(?:find|warn)\("|alert: )([A-Z]\w+)`)
@@ -187,7 +190,7 @@ func TestEachCodePhaseAndAlertIsExplained(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, found := range word.FindAllStringSubmatch(string(text), -1) {
-			if !slices.ContainsFunc(explanations(), func(e explanation) bool { return e.Name == found[1] }) {
+			if !strings.Contains(listed, "\n"+found[1]+" (") {
 				t.Errorf("%s: %s", file, found[1])
 			}
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/restart"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -25,9 +26,9 @@ const withWebhook, withoutWebhook = true, false
 // image of the new pod is missing for a moment.
 func runRestart(t *testing.T, webhook bool, args ...string) (evicted []string, c *testCluster, failure string) {
 	t.Helper()
-	normal := restartRetry
-	restartRetry = time.Millisecond
-	t.Cleanup(func() { restartRetry = normal })
+	normal := restart.RestartRetry
+	restart.RestartRetry = time.Millisecond
+	t.Cleanup(func() { restart.RestartRetry = normal })
 	c = newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
 	cli := c.cli()
 	connect := cli.Connect

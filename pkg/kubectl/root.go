@@ -1,5 +1,4 @@
-// Package kubectl is the kubectl plugin `kubectl etcdroll`. A small command has a file
-// with its name. A large one has a package in internal/plugin.
+// Package kubectl is the kubectl plugin `kubectl etcdroll`. Each of its commands has a package in internal/plugin.
 package kubectl
 
 import (
@@ -18,11 +17,19 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/adopt"
+	"github.com/etcdroll/etcdroll/internal/plugin/approve"
+	"github.com/etcdroll/etcdroll/internal/plugin/disarm"
 	"github.com/etcdroll/etcdroll/internal/plugin/doctor"
+	"github.com/etcdroll/etcdroll/internal/plugin/explain"
+	"github.com/etcdroll/etcdroll/internal/plugin/history"
+	"github.com/etcdroll/etcdroll/internal/plugin/pause"
 	"github.com/etcdroll/etcdroll/internal/plugin/plan"
 	"github.com/etcdroll/etcdroll/internal/plugin/remove"
 	"github.com/etcdroll/etcdroll/internal/plugin/replace"
+	"github.com/etcdroll/etcdroll/internal/plugin/restart"
+	"github.com/etcdroll/etcdroll/internal/plugin/resume"
 	"github.com/etcdroll/etcdroll/internal/plugin/status"
+	"github.com/etcdroll/etcdroll/internal/plugin/wait"
 )
 
 // Main runs the command line and returns the exit code.
@@ -84,8 +91,8 @@ show each rollout and control it.
 	root.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
 		return fmt.Errorf("%s: for help, run: %s --help", strings.TrimSuffix(err.Error(), "\n"), command.CommandPath())
 	})
-	root.AddCommand(status.Command(c), plan.Command(c), waitCommand(c), pauseCommand(c), resumeCommand(c), approveCommand(c),
-		historyCommand(c), restartCommand(c), disarmCommand(c), replace.Command(c), explainCommand(c),
+	root.AddCommand(status.Command(c), plan.Command(c), wait.Command(c), pause.Command(c), resume.Command(c), approve.Command(c),
+		history.Command(c), restart.Command(c), disarm.Command(c), replace.Command(c), explain.Command(c),
 		adopt.Command(c), remove.Command(c), doctor.Command(c))
 	return root
 }

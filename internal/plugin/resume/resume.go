@@ -1,4 +1,4 @@
-package kubectl
+package resume
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-func resumeCommand(c *plugin.CLI) *cobra.Command {
+func Command(c *plugin.CLI) *cobra.Command {
 	haltID := ""
 	command := &cobra.Command{
 		Use: "resume NAME", Short: "Continue a rollout that is halted or paused",

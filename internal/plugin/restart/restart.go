@@ -1,4 +1,4 @@
-package kubectl
+package restart
 
 import (
 	"context"
@@ -22,7 +22,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
-func restartCommand(c *plugin.CLI) *cobra.Command {
+func Command(c *plugin.CLI) *cobra.Command {
 	return &cobra.Command{
 		Use: "restart NAME [POD...]", Short: "Restart members one after the other, for example for a new CA",
 		Long: `Restarts all members, or only the named pods. Before each restart, etcdroll moves the leader
@@ -84,7 +84,7 @@ func restartPod(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, set
 	c.Printf("%s: stopping", name)
 	printed := ""
 	const immediate = false
-	return wait.PollUntilContextCancel(ctx, restartRetry, immediate, func(ctx context.Context) (done bool, err error) {
+	return wait.PollUntilContextCancel(ctx, RestartRetry, immediate, func(ctx context.Context) (done bool, err error) {
 		current, err := pods.Get(ctx, name, metav1.GetOptions{})
 		reason := ""
 		switch {
@@ -123,7 +123,7 @@ func requireEvictionWebhook(ctx context.Context, c *plugin.Cluster, pod *corev1.
 func evictOnceAllowed(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, pod *corev1.Pod) error {
 	printed := ""
 	const immediate, dryRun = true, false
-	return wait.PollUntilContextCancel(ctx, restartRetry, immediate, func(ctx context.Context) (done bool, err error) {
+	return wait.PollUntilContextCancel(ctx, RestartRetry, immediate, func(ctx context.Context) (done bool, err error) {
 		_, err = cluster.Evict(ctx, pod, dryRun)
 		if err == nil || apierrors.IsNotFound(err) {
 			return true, nil
@@ -143,5 +143,5 @@ func evictOnceAllowed(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluste
 	})
 }
 
-// restartRetry is the time from one request to the next. Tests shorten it.
-var restartRetry = 2 * time.Second
+// RestartRetry is the time from one request to the next. Tests shorten it.
+var RestartRetry = 2 * time.Second

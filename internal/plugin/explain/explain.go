@@ -1,4 +1,4 @@
-package kubectl
+package explain
 
 import (
 	_ "embed"
@@ -28,7 +28,7 @@ type explanation struct {
 	Remedy  string `json:"remedy,omitempty"`
 }
 
-func explainCommand(c *plugin.CLI) *cobra.Command {
+func Command(c *plugin.CLI) *cobra.Command {
 	command := &cobra.Command{
 		Use: "explain [WORD]", Short: "Explain a word from a message, such as Unschedulable",
 		Long: `Explains a reason, a gate, a finding, a phase, an alert, or a code of adopt and doctor. Without

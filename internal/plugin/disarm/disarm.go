@@ -1,4 +1,4 @@
-package kubectl
+package disarm
 
 import (
 	"cmp"
@@ -17,7 +17,8 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
-func disarmCommand(c *plugin.CLI) *cobra.Command {
+// Command returns the command disarm.
+func Command(c *plugin.CLI) *cobra.Command {
 	command := &cobra.Command{
 		Use: "disarm NAME", Short: "Disarm etcd's NOSPACE alarms, so that it accepts writes again",
 		Long: `Disarms the NOSPACE alarms of etcd, and no other alarm. It also works if no pod is Ready, but it
@@ -66,8 +67,8 @@ func disarm(ctx context.Context, c *plugin.CLI, name string) error {
 	return nil
 }
 
-// noSpaceAPI is the call that the plugin's client for etcd has in addition to those of the function.
-type noSpaceAPI interface {
+// NoSpaceAPI is the call that the plugin's client for etcd has in addition to those of the function.
+type NoSpaceAPI interface {
 	DisarmNoSpace(ctx context.Context, e etcd.Endpoint, login etcd.Credentials, raisedBy guard.ID) error
 }
 
@@ -75,7 +76,7 @@ type noSpaceAPI interface {
 // any member will do, and a repeated request does no harm.
 func disarmOne(ctx context.Context, s *observe.Observation, raisedBy guard.ID) error {
 	connection := s.Connection()
-	api, ok := connection.API.(noSpaceAPI)
+	api, ok := connection.API.(NoSpaceAPI)
 	if !ok {
 		return errors.ErrUnsupported
 	}

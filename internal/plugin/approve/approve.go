@@ -1,4 +1,4 @@
-package kubectl
+package approve
 
 import (
 	"context"
@@ -12,7 +12,8 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-func approveCommand(c *plugin.CLI) *cobra.Command {
+// Command returns the command approve.
+func Command(c *plugin.CLI) *cobra.Command {
 	revision := ""
 	command := &cobra.Command{
 		Use: "approve NAME", Short: "Approve the template or the last member for which a rollout waits",

@@ -1,4 +1,4 @@
-package kubectl
+package history
 
 import (
 	"cmp"
@@ -60,7 +60,7 @@ type rolloutEvent struct {
 	Note   string    `json:"note"`
 }
 
-func historyCommand(c *plugin.CLI) *cobra.Command {
+func Command(c *plugin.CLI) *cobra.Command {
 	maxEvents := 10
 	command := &cobra.Command{
 		Use: "history [NAME]", Short: "Show the last ten rollouts and the latest Events",

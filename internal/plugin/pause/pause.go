@@ -1,4 +1,4 @@
-package kubectl
+package pause
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
-func pauseCommand(c *plugin.CLI) *cobra.Command {
+func Command(c *plugin.CLI) *cobra.Command {
 	return &cobra.Command{
 		Use: "pause NAME", Short: "Stop a rollout after the present member, or before it begins",
 		Long: `If etcdroll is replacing a pod, it finishes this pod. Then it restarts no further member until

@@ -1,4 +1,4 @@
-package kubectl
+package wait
 
 import (
 	"cmp"
@@ -31,7 +31,7 @@ type waiter struct {
 	printed  string         // what the last printed line was about, to print no line twice
 }
 
-func waitCommand(c *plugin.CLI) *cobra.Command {
+func Command(c *plugin.CLI) *cobra.Command {
 	w := waiter{CLI: c}
 	command := &cobra.Command{
 		Use: "wait [NAME]", Short: "Wait until a rollout has finished",
@@ -55,9 +55,9 @@ Exit codes:
 	return command
 }
 
-// rereadEvery is how often the command looks without an event of the watch, which shows neither why a pod does
+// RereadEvery is how often the command looks without an event of the watch, which shows neither why a pod does
 // not start, nor whether a member answers. Tests shorten it.
-var rereadEvery = 5 * time.Second
+var RereadEvery = 5 * time.Second
 
 // run returns nil once the StatefulSet has converged, and no member is down. Otherwise the error has the exit code.
 func (w *waiter) run(ctx context.Context, name string) error {
@@ -75,7 +75,7 @@ func (w *waiter) run(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, w.timeout)
 	defer cancel()
 	watch := plugin.WatchSets(ctx, w.cluster, plugin.OnlyNamed(name))
-	reread := time.Tick(rereadEvery)
+	reread := time.Tick(RereadEvery)
 	for {
 		select {
 		case <-ctx.Done():

@@ -1,0 +1,2 @@
+// Package approve is the command kubectl etcdroll approve.
+package approve

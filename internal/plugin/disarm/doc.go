@@ -1,0 +1,2 @@
+// Package disarm is the command kubectl etcdroll disarm.
+package disarm

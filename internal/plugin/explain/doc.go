@@ -1,0 +1,2 @@
+// Package explain is the command kubectl etcdroll explain.
+package explain

@@ -1,0 +1,2 @@
+// Package history is the command kubectl etcdroll history.
+package history

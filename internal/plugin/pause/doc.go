@@ -1,0 +1,2 @@
+// Package pause is the command kubectl etcdroll pause.
+package pause

@@ -1,0 +1,2 @@
+// Package restart is the command kubectl etcdroll restart.
+package restart

@@ -1,0 +1,2 @@
+// Package resume is the command kubectl etcdroll resume.
+package resume

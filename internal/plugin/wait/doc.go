@@ -1,0 +1,2 @@
+// Package wait is the command kubectl etcdroll wait.
+package wait
