@@ -17,8 +17,10 @@ func TestTheDocumentHasTheTableOfAllRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := measure.CheckFigures("../../docs/evidence.md", "benchmarks", table(runs), *update); err != nil {
-		t.Error(err)
+	for _, answer := range answers {
+		if err := measure.CheckFigures("../../docs/evidence.md", answer.place, answer.text(runs), *update); err != nil {
+			t.Error(err)
+		}
 	}
 	if err := measure.CheckFigures("../../README.md", "bad days", headlineTable(runs), *update); err != nil {
 		t.Error(err)
@@ -54,19 +56,11 @@ func TestEachCellHasTheSmallestAndTheLargestValue(t *testing.T) {
 		{Row: tunedRow, Pause: 4.25, Elections: 2, Took: 80, FailedWrites: 7, LostLeases: 1},
 		{Row: fastestRow, Number: 1, Pause: 0.12, Took: 39.9, Moves: 1, FailedWrites: 1},
 		{Row: tunedRow, Number: 1, Pause: 0.1, Elections: 1, Took: 70, FailedWrites: 7},
-		{Row: row{scenarios[2], byDefault}.String(), Unfinished: "not finished after 90 (Blocked, NotHealthy)"},
+		{Row: row{scenarios[2], byDefault}.String(), Replaced: 1, Pause: 0.3},
 	}),
-		"| healthy cluster, 5 s DNS cache | tuned native update | 2 | 0.1 to 4.2 | 7 | 1 to 2 | 0 | 0 to 1 | - | 70 to 80 | - | - |\n",
-		"| etcdroll, cool-down 0 s, recommended template | 2 | 0.1 | 0 to 1 | 0 | 0 | 0 | - | 40 | - | - |\n",
-		"| not finished after 90 (Blocked, NotHealthy); 0 of 3 pods replaced | - | - |\n",
-		"was 0.09 s. Failed writes: 1, in 3 leader moves", "took 0.50 to 0.57 times as long")
-}
-
-func TestTheTextSaysWhereTheNativeUpdateTiesOrWins(t *testing.T) {
-	ours := run{Row: fastestRow, Pause: 1, Took: 50}
-	checkContains(t, table(runs{ours, {Row: tunedRow, Pause: 0.1, Took: 40}}), "update wins against etcdroll")
-	checkContains(t, table(runs{ours, {Row: tunedRow, Pause: 1.1, Took: 70}}), "update ties with etcdroll")
-	checkContains(t, table(runs{ours, {Row: tunedRow, Pause: 21, Took: 70}}), "update loses against etcdroll")
+		"| 5 s | tuned native update | 2 | 0.1 to 4.2 | 7 | 1 to 2 | 0 to 1 | 70 to 80 |\n",
+		"| etcdroll, cool-down 0 s, recommended template | 2 | 0.1 | 0 to 1 | 0 | 0 | 40 |\n",
+		"| etcdroll, cool-down 30 s, recommended template | 1 | 1 | 0.3 | 0 | 0 |\n")
 }
 
 func TestEtcdrollMustMeetEachTarget(t *testing.T) {

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/upgrade"
 )
@@ -34,13 +32,4 @@ func (d day) rate(usual int) int {
 		return 2 * heavyRate // a serial client skips the ticks during a write, and must still reach heavyRate
 	}
 	return usual
-}
-
-// movesText reports the leader moves without a rollout.
-func movesText(all runs) (text string) {
-	for _, r := range all.of(on(leaderMoves)[0].rows()...) {
-		text += fmt.Sprintf("In %s within %.0f s, %d of %d writes of the serial client failed, and the slowest took %.2f s. With the recipe, %d of %d failed, and the slowest took %.2f s.\n",
-			leaderMoves, r.Took, r.Serial.Failed, r.Serial.Writes, r.Serial.Slowest, r.Recipe.Failed, r.Recipe.Writes, r.Recipe.Slowest)
-	}
-	return text
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -193,8 +194,8 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 func (b *bench) save(r run) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	fmt.Printf("%s, run %d: longest pause %.2f s (%s), %d failed writes, %d unplanned elections, %s s with a member down, duration %s\n",
-		r.Row, r.Number, r.Pause, r.Client, r.FailedWrites, r.Elections, ifMeasured(runs{r}, memberDown), duration(runs{r}))
+	fmt.Printf("%s, run %d: longest pause %.2f s (%s), %d failed writes, %d unplanned elections, %.1f s with a member down, duration %s\n",
+		r.Row, r.Number, r.Pause, r.Client, r.FailedWrites, r.Elections, *r.MemberDown, cmp.Or(r.Unfinished, fmt.Sprintf("%.0f", r.Took)))
 	b.saved = append(b.saved, r)
 	return publish(b.docs, b.saved)
 }

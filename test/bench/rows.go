@@ -106,8 +106,8 @@ func (s scenario) rows() []row {
 	case lateNode:
 		return []row{{s, unrehearsed}, {s, rehearsed}}
 	}
-	return []row{{s, upgrade.Ordinary}, {s, upgrade.Tuned},
-		{s, upgrade.Method{Etcdroll: true}}, {s, upgrade.Method{Etcdroll: true, Cooldown: 30}}, {s, fastest}, {s, byDefault}}
+	// No cool-down is the hardest case for clients. The headline has the default one.
+	return []row{{s, upgrade.Ordinary}, {s, upgrade.Tuned}, {s, upgrade.Method{Etcdroll: true}}, {s, fastest}}
 }
 
 // allRows returns the rows for which the condition is true.

@@ -73,8 +73,6 @@ func (all runs) median(value func(run) float64) float64 {
 func pause(r run) float64 { return r.Pause }
 func took(r run) float64  { return r.Took }
 
-func memberDown(r run) *float64 { return r.MemberDown }
-
 const runsFile = "evidence/benchmarks.jsonl" // one line for each run
 
 func readRuns(docs string) (all runs, err error) {
@@ -105,7 +103,10 @@ func publish(docs string, all runs) error {
 	if err := os.WriteFile(filepath.Join(docs, runsFile), text.Bytes(), 0o644); err != nil {
 		return err
 	}
-	return errors.Join(
-		measure.ReplaceFigures(filepath.Join(docs, "..", "README.md"), "bad days", headlineTable(all)),
-		measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), "benchmarks", table(all)))
+	for _, answer := range answers {
+		if err := measure.ReplaceFigures(filepath.Join(docs, "evidence.md"), answer.place, answer.text(all)); err != nil {
+			return err
+		}
+	}
+	return measure.ReplaceFigures(filepath.Join(docs, "..", "README.md"), "bad days", headlineTable(all))
 }

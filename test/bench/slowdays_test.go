@@ -61,14 +61,11 @@ func TestBothDurationsIncludeTheLastThirtySeconds(t *testing.T) {
 	}
 }
 
-func TestTheTableInventsNoFigure(t *testing.T) {
-	all := append(runs{{Row: tunedRow, Took: 80, Machine: "old"}, {Row: tunedRow, Number: 1, Took: 80, Machine: "old", MemberDown: new(9.0)}},
-		pair(slowPull, 100, 12)...)
-	all[2].Machine, all[3].Machine = "new", "new"
-	all[2].PeerDown, all[3].PeerDown = new(90.0), new(9.0)
-	checkContains(t, table(all), "| - | 80 | - | - |\n", "| 121.0 | 170 | - | - |\n", "| 33.0 | 180 | - | - |\n", "both sides | 0.90 |",
-		"No run is saved for: "+string(lateNode), "| healthy cluster | 0 | old |", "graceful stop | 0.10 |",
-		"| the pull takes 30 s | 0 | new |")
+func TestTheTablesHideNoMachineNoMissingRunAndNoMissedTarget(t *testing.T) {
+	all := pair(slowPull, 100, 30)
+	all[0].Machine, all[1].Machine = "first", "second"
+	checkContains(t, table(all), "| duration | 1 | 0.90 | 0.90 |", "member down | 1 | 0.30 | 0.25 |", "Machine: first; and second.",
+		"No run is saved for: "+string(lateNode), "- missed target: "+string(slowPull))
 }
 
 func TestAContinuedBenchmarkRepeatsBothRunsOfASlowDay(t *testing.T) {

@@ -56,7 +56,7 @@ var Registry = map[string]Proof{
 	"docs/adopt.md | Check a chart before you install it | helm template etcd ./chart | kubectl etcdroll adopt -f -": {
 		Test: "pkg/kubectl/adopt_test.go: TestManifestsAreJudgedWithoutACluster", MustContain: []string{`"-f", "-"`}},
 
-	"docs/evidence.md | What do clients feel? | make bench":                                                                   {WhyUntested: "the benchmark needs the machine for itself; test/bench tests its table"},
+	"docs/evidence.md | Which targets does the benchmark have? | make bench":                                                  {WhyUntested: "the benchmark needs the machine for itself; test/bench tests its table"},
 	"docs/evidence.md | What if something fails during a rollout? | make chaos ROUNDS=20":                                     {WhyUntested: "takes too long; test/chaos has tests for its parts"},
 	"docs/evidence.md | Do the tests notice a missing safety rule? | make test-mutations":                                     {WhyUntested: "CI runs it"},
 	"docs/evidence.md | What does it cost? | make bench-scale bench-footprint":                                                {WhyUntested: "the measurements need the machine for themselves; the programs have tests for their tables"},

@@ -8,14 +8,14 @@ import (
 	"github.com/etcdroll/etcdroll/test/measure"
 )
 
-var update = flag.Bool("update", false, "write the exceptions into docs/evidence.md")
+var update = flag.Bool("update", false, "write the exceptions into README.md")
 
 func TestTheDocumentShowsEveryException(t *testing.T) {
 	table := "| property | exception | why |\n|---|---|---|\n"
 	for _, e := range Exceptions {
 		table += fmt.Sprintf("| %s | %s | %s |\n", e.Property, e.Name, e.Reason)
 	}
-	if err := measure.CheckFigures("../../../docs/evidence.md", "exceptions", table, *update); err != nil {
+	if err := measure.CheckFigures("README.md", "exceptions", table, *update); err != nil {
 		t.Error(err)
 	}
 }
