@@ -30,14 +30,14 @@ metadata: {name: %[1]s}
 spec: {policyName: %[1]s}
 `
 
-func TestDoctorNamesARuleThatChangesTheWritesOfTheFunction(t *testing.T) {
+func TestDoctorAndStatusNameARuleThatChangesTheWritesOfTheFunction(t *testing.T) {
 	if !hasMutatingPolicies(t) {
 		t.Skip("this Kubernetes has no MutatingAdmissionPolicy v1")
 	}
 	ns, u := newNamespace(t), newUser(t)
 	u.types("go build -o ~/bin/kubectl-etcdroll ./cmd/kubectl-etcdroll")
 	installChart(u, ns, "functionChanges=false")
-	u.types("kubectl create role editor --verb=get,list,patch --resource=statefulsets,deployments,rolebindings -n " + ns)
+	u.types("kubectl create role editor --verb=get,list,patch --resource=pods,statefulsets,deployments,rolebindings -n " + ns)
 	u.types("kubectl create rolebinding editor --role=editor --user=editor -n " + ns)
 	m := newManifest(t, ns, "etcd").withPartition(3)
 	m.send("create", 3)
@@ -79,10 +79,17 @@ func TestDoctorNamesARuleThatChangesTheWritesOfTheFunction(t *testing.T) {
 	u.reads(refused.What, field, "etcdroll-function-changes")
 	u.reads(refused.Remedy, function)
 	u.reads(doctorFinds("--as=editor", check.Warn, "WriteMutated").What, field)
+	status := func(arguments string) string { return u.types("kubectl-etcdroll status -n " + ns + " " + arguments) }
+	u.reads(status("etcd"), field, "etcdroll-function-changes", function)
+	u.reads(status(""), field, "etcdroll-function-changes", function)
+	u.reads(status("etcd --as=editor"), field, function)
 
 	applyRule(function)
 	doctorFinds("", check.Passed, "Passed")
+	if out := status("etcd"); strings.Contains(out, field) {
+		t.Errorf("status blames a rule that exempts the function:\n%s", out)
+	}
 	if generation := m.live().Generation; generation != 1 {
-		t.Errorf("doctor has changed the StatefulSet: its generation is %d", generation)
+		t.Errorf("a command has changed the StatefulSet: its generation is %d", generation)
 	}
 }

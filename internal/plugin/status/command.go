@@ -102,6 +102,10 @@ func (s *Status) lookCloser(ctx context.Context, c *plugin.Cluster, set *appsv1.
 	live := WithPods(ctx, c, set, &Comparison{})
 	in, _ := install.Find(ctx, c, nil) // without it, only the permission for Jobs is not checked
 	s.Health, s.Cause, s.Advice, s.mistakes = live.Health, live.Cause, live.Advice, in.Mistakes(ctx, c, set)
+	if found := writeObstacle(ctx, c, set, s.awaitsEtcdroll); found != nil {
+		s.addWriteObstacle(*found)
+		s.mistakes = append(s.mistakes, *found) // the table has no room for it
+	}
 }
 
 func (o statusOptions) showOne(ctx context.Context, c *plugin.Cluster) error {
@@ -112,6 +116,7 @@ func (o statusOptions) showOne(ctx context.Context, c *plugin.Cluster) error {
 	live.Answer = AskMembers(ctx, c, o.name)
 	live.Answer.hashes = new(Comparison).onSuspicion(ctx, live.evidence, live.Answer.observed)
 	live.checkInstallation(ctx)
+	live.checkWrites(ctx)
 	s := live.Status()
 	return o.Print(s, s.Lines(o.Style(), o.Wide()))
 }

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
@@ -31,7 +32,8 @@ type LiveSet struct {
 	Answer     membersAnswer
 	evidence   Evidence
 	watchErr   error
-	notRunning bool // the last result of checkInstallation
+	notRunning bool           // the last result of checkInstallation
+	obstacle   *check.Finding // the last result of checkWrites
 }
 
 // NewLiveSet reads the StatefulSet and its pods. It does not ask the members.
@@ -78,6 +80,13 @@ func (v *LiveSet) checkInstallation(ctx context.Context) {
 	v.notRunning = v.Status().awaitsEtcdroll && install.NewFunctionView(ctx, v.Cluster).NotRunning()
 }
 
+func (v *LiveSet) checkWrites(ctx context.Context) {
+	v.obstacle = nil
+	if observe.Read(v.Set, v.Pod, v.Now()).Set.Managed {
+		v.obstacle = writeObstacle(ctx, v.Cluster, v.Set, v.Status().awaitsEtcdroll)
+	}
+}
+
 // NotRunning is what status and plan say if a program of etcdroll is missing or has no pod.
 func NotRunning(c *plugin.Cluster) (cause, advice string) {
 	return "etcdroll is not running, so it takes no step", "To see why, run: " + c.Flags.DoctorCommand(c.Namespace)
@@ -113,6 +122,9 @@ func (v *LiveSet) Status() Status {
 	s.Diagnose(v.Set, observed, evidence)
 	if s.notRunning = v.notRunning && s.awaitsEtcdroll && s.Cause == ""; s.notRunning {
 		s.Cause, s.Advice = NotRunning(v.Cluster)
+	}
+	if v.obstacle != nil {
+		s.addWriteObstacle(*v.obstacle)
 	}
 	return s
 }

@@ -19,6 +19,8 @@ const (
 	// Some changes of a pod do not change its StatefulSet, such as the reason why a
 	// container waits. Neither does a change of the installation.
 	rereadEvery = 5 * time.Second
+	// Each dry run calls the admission webhooks of the cluster.
+	tryWriteEvery = 30 * time.Second
 )
 
 // watchOne shows the StatefulSet again after each change of it, its pods or its members, and at
@@ -29,12 +31,14 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 		return err
 	}
 	live.checkInstallation(ctx)
+	live.checkWrites(ctx)
 	watch := plugin.WatchSets(ctx, c, plugin.OnlyNamed(o.name))
 	newAddresses, answers := make(chan struct{}, 1), make(chan membersAnswer)
 	var evidence atomic.Pointer[Evidence]
 	go keepAsking(ctx, c, o.name, &evidence, newAddresses, answers)
 	redraw := time.Tick(redrawEvery)
 	reread := time.Tick(rereadEvery)
+	tryWrite := time.Tick(tryWriteEvery)
 	printer := o.changePrinter()
 	key := ""
 	for {
@@ -53,6 +57,8 @@ func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 		case <-reread:
 			live.checkInstallation(ctx)
 			readPods = true // also the logs and the Services, which change without the StatefulSet
+		case <-tryWrite:
+			live.checkWrites(ctx)
 		case live.Answer = <-answers:
 		case <-watch.Changed:
 			if sets, listed := watch.List(); len(sets) == 1 {
