@@ -104,13 +104,7 @@ func upgradeDuringARollout(t *testing.T, releasedCommit string) {
 // returns the directory of the released chart.
 func loadBothVersions(u *user, releasedCommit string) string {
 	u.Helper()
-	dir := u.TempDir()
-	if out, code := u.tries("git archive --output '" + dir + "/source.tar' " + releasedCommit); code != 0 {
-		u.Fatalf("cannot read commit %s. In a shallow clone, run: git fetch --unshallow\n%s", releasedCommit, out)
-	}
-	// With the flags of BuildShipped, Go takes the dependencies from its cache.
-	u.types("cd '" + dir + "'; tar -xf source.tar; " +
-		"CGO_ENABLED=0 go build -trimpath -tags=grpcnotrace -buildvcs=false -ldflags '-s -w' -o bin/ ./cmd/trigger ./cmd/roll-fn")
+	dir := buildReleased(u, releasedCommit, "./cmd/trigger ./cmd/roll-fn")
 	present, err := product.BuildShipped(u.ctx, filepath.Join(shared.Dir, "shipped"))
 	must(u.T, err)
 	image := func(name, tag, program string) string { return "ghcr.io/etcdroll/" + name + ":" + tag + "=" + program }
@@ -118,6 +112,19 @@ func loadBothVersions(u *user, releasedCommit string) string {
 		image("trigger", releasedCommit, filepath.Join(dir, "bin", "trigger")), image("trigger", presentTag, present.Trigger),
 		image("roll-fn", releasedCommit, filepath.Join(dir, "bin", "roll-fn")), image("roll-fn", presentTag, present.Function)))
 	return filepath.Join(dir, "deploy", "charts", "etcdroll")
+}
+
+// buildReleased returns a directory with the source of the commit, and with these programs in bin.
+func buildReleased(u *user, releasedCommit, packages string) string {
+	u.Helper()
+	dir := u.TempDir()
+	if out, code := u.tries("git archive --output '" + dir + "/source.tar' " + releasedCommit); code != 0 {
+		u.Fatalf("cannot read commit %s. In a shallow clone, run: git fetch --unshallow\n%s", releasedCommit, out)
+	}
+	// With the flags of BuildShipped, Go takes the dependencies from its cache.
+	u.types("cd '" + dir + "'; tar -xf source.tar; " +
+		"CGO_ENABLED=0 go build -trimpath -tags=grpcnotrace -buildvcs=false -ldflags '-s -w' -o bin/ " + packages)
+	return dir
 }
 
 // configure replaces the config.yaml of the observed StatefulSet.

@@ -104,10 +104,12 @@ So an upgrade only keeps it: it must gain nothing silently, and the owner of a n
 
 {{/* The API group in which the function creates Events. Arguments: the root, and the namespace of the Role, or "" for all. Before
 Kubernetes 1.35, the owner of a namespace can grant only the core group. So a Role that Helm is about to create in such a cluster gets
-that group. A Role that exists keeps its group, and a chart that is only rendered has the usual one: neither may need a new permission. */}}
+that group. A Role that exists keeps its group, and a chart that is only rendered has the usual one: neither may need a new permission.
+With recommended, an administrator installs, so the Role has the usual group, which is the only one that an older doctor knows. */}}
 {{- define "etcdroll.eventsGroup" }}
 {{- $group := "events.k8s.io" }}
-{{- if and .namespace (semverCompare "<1.35.0-0" .root.Capabilities.KubeVersion.Version) (lookup "v1" "ServiceAccount" .root.Release.Namespace "default") }}
+{{- $ownerMayInstall := and .namespace (ne (toString (get .root.Values "recommended")) "true") }}
+{{- if and $ownerMayInstall (semverCompare "<1.35.0-0" .root.Capabilities.KubeVersion.Version) (lookup "v1" "ServiceAccount" .root.Release.Namespace "default") }}
   {{- $role := lookup "rbac.authorization.k8s.io/v1" "Role" .namespace "etcdroll-roll-fn" }}
   {{- $group = ternary $group "" (contains $group (toJson (get $role "rules"))) }}
 {{- end }}
