@@ -103,6 +103,24 @@ func TestTheExampleRunsOnKnative(t *testing.T) {
 
 	s.waitForNoFunction()
 	s.checkPreviewIsClean()
+
+	s.Log("the preview judges a change in both apply modes")
+	from = s.marks()
+	s.checkVerdictsOfThePreview()
+	s.edit("Pulumi.yaml", "  kubernetes:enableServerSideApply: {value: false}\n", "")
+	s.up().mustSucceed(exampleTimeout)
+	s.checkVerdictsOfThePreview()
+	s.checkReports(from, 0)
+}
+
+func (s *exampleStack) checkVerdictsOfThePreview() {
+	s.Helper()
+	const running, harmless, harmful = `/etcd/data",`, `/etcd/data", "--snapshot-count=5000",`, `/etcd/other",`
+	s.edit("etcd.ts", running, harmless)
+	s.checkPreviewPasses("etcd", "keyspace")
+	s.edit("etcd.ts", harmless, harmful)
+	s.start("preview --stack=dev").mustFail(startTimeout, "DataMoves")
+	s.edit("etcd.ts", harmful, running)
 }
 
 func newExampleStack(t *testing.T) *exampleStack {

@@ -32,10 +32,11 @@ func TestTheProgramOfOurFirstUsersRollsBothSets(t *testing.T) {
 		s.observe(p.namespace, "etcd", access.Access{})
 		s.observe(p.namespace, keyspace, s.withCertificate("any."+keyspace+"-peer."+p.namespace))
 		from := s.marks()
-		for _, version := range []string{"v1", "v2"} {
-			p.writeFirstUser(version)
-			p.up().mustSucceed(exampleTimeout)
-		}
+		p.writeFirstUser("v1")
+		p.up().mustSucceed(exampleTimeout)
+		p.writeFirstUser("v2")
+		p.checkPreviewPasses("etcd", keyspace)
+		p.up().mustSucceed(exampleTimeout)
 		s.checkReports(from, 3)
 		p.checkPreviewIsClean()
 	})

@@ -49,16 +49,23 @@ func TestASecondInstallationTakesOverWhatTheFirstHasKept(t *testing.T) {
 
 // The program uses the three components, and with client-side apply also the transform.
 func TestAStackOfTheReleasedPackageChangesOnlyItsInstallation(t *testing.T) {
+	for _, commit := range releasedCommits {
+		t.Run(commit, func(t *testing.T) { previewAStackOf(t, commit) })
+	}
+}
+
+func previewAStackOf(t *testing.T, commit string) {
 	inBothModes(t, func(p *project) {
 		p.createKeyspaceSecret()
 		p.writeFirstUser("v1")
+		p.edit("index.ts", "checkInPreview: true,", "")
 		p.edit("index.ts", "tls = {", "tls = { enabled: true,")
 		p.edit("index.ts", "{ EtcdRollingUpgrade,", "{ EtcdRollout, EtcdRollingUpgrade,")
 		p.edit("index.ts", "new EtcdRollingUpgrade", "const dependsOn = new EtcdRollingUpgrade")
 		p.edit("index.ts", "parent: sts });", `parent: sts });
 			new EtcdRollout(name, { statefulSet: { namespace, name } }, { provider, dependsOn });`)
 		p.edit("index.ts", "const provider", p.installation("backup")+"const provider")
-		p.usePackage(releasedPackage())
+		p.usePackage(releasedPackage(commit))
 		p.start("stack init dev").mustSucceed(startTimeout)
 		p.up().mustSucceed(exampleTimeout)
 

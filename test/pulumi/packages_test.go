@@ -5,13 +5,14 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 )
 
 // envProjects names a folder with an npm project. The process that starts the cluster fills it, because it has internet access.
 const envProjects = "ETCDROLL_NPM_PROJECTS"
 
 // installPackages installs our package as users do. The project "example" is examples/pulumi with the tarball. The project "oldest" has the
-// oldest SDKs that we support, and the last commit through a git URL. "released" is the package of commit 93d91fcb.
+// oldest SDKs that we support, and the last commit through a git URL. Each released commit has a folder with its package.
 const installPackages = `root=$1 dir=$2
 npm() { command npm --no-audit --no-fund --prefer-offline --loglevel=error "$@"; }
 if [ "$3" = true ]; then
@@ -21,10 +22,12 @@ if [ "$3" = true ]; then
 else
   mkdir "$dir/oldest" && cd "$dir/oldest" && echo '{}' > package.json
   npm install @pulumi/pulumi@3.182.0 @pulumi/kubernetes@4.24.1 "git+file://$root"
-  mkdir "$dir/released" && cd "$dir/released"
-  git -C "$root" archive 93d91fcb pulumi deploy/charts > source.tar || { echo 'In a shallow clone, run: git fetch --unshallow' >&2; exit 1; }
-  tar -xf source.tar
-  cd pulumi && ln -s "$root/pulumi/node_modules" . && npm run build
+  for commit in $4; do
+    mkdir "$dir/$commit" && cd "$dir/$commit"
+    git -C "$root" archive $commit pulumi deploy/charts > source.tar || { echo 'In a shallow clone, run: git fetch --unshallow' >&2; exit 1; }
+    tar -xf source.tar
+    cd pulumi && ln -s "$root/pulumi/node_modules" . && npm run build
+  done
 fi`
 
 // installProjects returns a function that removes the projects.
@@ -34,7 +37,8 @@ func installProjects(ctx context.Context, example bool) (func(), error) {
 		return nil, err
 	}
 	remove := func() { _ = os.RemoveAll(dir) }
-	if _, err := output(ctx, dir, "sh", "-ec", installPackages, "sh", filepath.Dir(pulumi.packages), dir, strconv.FormatBool(example)); err != nil {
+	root, commits := filepath.Dir(pulumi.packages), strings.Join(releasedCommits, " ")
+	if _, err := output(ctx, dir, "sh", "-ec", installPackages, "sh", root, dir, strconv.FormatBool(example), commits); err != nil {
 		remove()
 		return nil, err
 	}
@@ -48,7 +52,11 @@ func (p *project) useOldestPackages() {
 	p.link("node_modules", filepath.Join(os.Getenv(envProjects), "oldest", "node_modules"))
 }
 
-func releasedPackage() string { return filepath.Join(os.Getenv(envProjects), "released", "pulumi") }
+var releasedCommits = []string{"93d91fcb", "83a7a94b"}
+
+func releasedPackage(commit string) string {
+	return filepath.Join(os.Getenv(envProjects), commit, "pulumi")
+}
 
 // usePackage replaces our package, and keeps the SDKs.
 func (p *project) usePackage(dir string) {

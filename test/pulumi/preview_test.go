@@ -15,10 +15,7 @@ func TestAMovedDataDirectoryFailsThePreview(t *testing.T) {
 		before := p.statefulSet().Generation
 
 		p.write("etcd.yaml", p.manifest("two"))
-		out, err := p.start("preview --stack=dev").waitForEnd(startTimeout)
-		if err != nil || strings.Contains(out, "was not checked") {
-			p.Errorf("the preview of a harmless change: %v\n%s", err, out)
-		}
+		p.checkPreviewPasses("etcd")
 
 		p.edit("etcd.yaml", "/var/lib/etcd/data", "/var/lib/etcd/other")
 		p.start("preview --stack=dev").mustFail(startTimeout, "DataMoves")
@@ -27,6 +24,17 @@ func TestAMovedDataDirectoryFailsThePreview(t *testing.T) {
 			p.Errorf("the generation of the StatefulSet has risen from %d to %d", before, after)
 		}
 	})
+}
+
+// checkPreviewPasses checks that the preview has judged the new template of these sets, and has found nothing.
+func (p *project) checkPreviewPasses(sets ...string) {
+	p.Helper()
+	out, err := p.start("preview --stack=dev").waitForEnd(startTimeout)
+	for _, set := range sets {
+		if err != nil || !strings.Contains(out, "/"+set+" has no finding. Pods to replace: "+set+"-2") {
+			p.Errorf("the preview of a harmless change of %s: %v\n%s", set, err, out)
+		}
+	}
 }
 
 func TestTwoRolloutsBelowTheFileThatTheyWaitForFinish(t *testing.T) {
