@@ -37,3 +37,11 @@ func TestAdoptNamesWhatItsAdviceDependsOn(t *testing.T) {
 		}
 	}
 }
+
+func TestAdoptAsksToCopyTheAnnotationOfTheSettings(t *testing.T) {
+	c := clusterWithEtcdroll(unmanagedStatefulSet(), configMap("cooldownSeconds: 10"))
+	c.run(t, "adopt", "etcd", "--config=roll")
+	if _, next, _ := strings.Cut(c.out.String(), "next:"); !strings.Contains(next, "etcdroll.dev/config: roll") {
+		t.Error(c.out.String())
+	}
+}

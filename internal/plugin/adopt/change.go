@@ -27,6 +27,7 @@ import (
 type adoptChange struct {
 	patch        map[string]any    // for the StatefulSet
 	configMap    *corev1.ConfigMap // to create; nil if there is none
+	configName   string            // for the annotation; "" if the user has given no settings
 	descriptions []string          // one for each change, with the old value
 }
 
@@ -66,6 +67,7 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 		describe("label %s: %q -> \"true\"", events.LabelManaged, set.Labels[events.LabelManaged])
 	}
 	if configName != "" {
+		c.configName = configName
 		annotate(events.AnnotationConfig, configName)
 	}
 	if o.adoptPaused {

@@ -114,8 +114,12 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 	if report.Result == adopted {
 		report.next = []string{
 			fmt.Sprintf("add the label %s: \"true\" to the manifest of the StatefulSet too. Set its partition to the number of replicas, and let Argo CD or Flux ignore that field", events.LabelManaged),
-			"to see a rollout, run: " + facts.pluginCommand("status"),
 		}
+		if name := facts.change.configName; name != "" {
+			report.next = append(report.next, fmt.Sprintf("also add the annotation %s: %s, or a StatefulSet that is made "+
+				"from the manifest has no settings", events.AnnotationConfig, name))
+		}
+		report.next = append(report.next, "to see a rollout, run: "+facts.pluginCommand("status"))
 	}
 	return errors.Join(notAdopted, o.Print(report, report.lines(o.Style())))
 }
