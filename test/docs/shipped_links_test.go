@@ -18,11 +18,17 @@ var shippedLinks = []string{
 	"docs/gates.md",
 	"docs/gates.md#override-a-gate",
 	"docs/gitops.md",
+	"docs/hooks.md",
+	"docs/hooks.md#if-the-rehearsal-is-skipped",
+	"docs/hooks.md#rehearsals",
+	"docs/hooks.md#uninstall",
 	"docs/knative.md",
 	"docs/kubectl.md",
 	"docs/operations.md#etcd-has-lost-its-quorum",
 	"docs/reasons.md",
 	"docs/runbooks.md",
+	"docs/runbooks.md#a-member-has-lost-its-data",
+	"docs/runbooks.md#etcd-has-lost-its-quorum",
 	"docs/runbooks.md#etcd-is-out-of-space",
 	"docs/runbooks.md#etcdrollcachebehind",
 	"docs/runbooks.md#etcdrolldeadletter",
@@ -39,6 +45,7 @@ var shippedLinks = []string{
 	"docs/runbooks.md#etcdrollunguardedrestart",
 	"docs/runbooks.md#etcdrollunplannedelection",
 	"docs/runbooks.md#pods-that-need-the-new-template",
+	"docs/runbooks.md#the-members-have-different-data",
 }
 
 func TestShippedLinksKeepWorking(t *testing.T) {
