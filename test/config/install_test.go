@@ -52,6 +52,7 @@ func TestTheReadmesCommands(t *testing.T) {
 		{"Helm installs an earlier version of etcdroll", (*session).install},
 		{"doctor names what is missing, and its commands add it", (*session).repair},
 		{"one command adopts a running etcd", (*session).adopt},
+		{"a bad template is refused and reverted, and restarts no pod", (*session).tryBadTemplate},
 		{"one command upgrades etcd", (*session).startRollout},
 		{"remove refuses during the rollout", (*session).removeTooEarly},
 		{"the rollout continues while etcdroll is upgraded and rolled back", (*session).upgradeEtcdroll},
@@ -125,6 +126,7 @@ func (s *session) readCommands() {
 	for _, command := range slices.Concat(s.installs, s.adopts, s.upgrades) {
 		s.reads(tutorial, command)
 	}
+	s.reads(read(s.T, filepath.Join(s.checkout, "docs", "install.md")), s.installs...)
 	s.reads(read(s.T, filepath.Join(s.checkout, "README.md")), s.removes...)
 }
 
@@ -213,6 +215,23 @@ func (s *session) adopt() {
 	s.reads(s.types(strings.TrimSpace(s.adopts[0])+fromOutside), "etcd/etcd", "partition: 0 -> 3")
 	if set := s.live(); !events.IsManaged(set.Labels) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 3 {
 		s.Errorf("after adopt: labels %v, update strategy %v", set.Labels, set.Spec.UpdateStrategy.RollingUpdate)
+	}
+}
+
+// tryBadTemplate checks, applies and reverts the bad template of the tutorial.
+func (s *session) tryBadTemplate() {
+	steps := s.documentedCommands("docs/tutorial.md", "3. Try a bad template")
+	if len(steps) != 4 {
+		s.Fatalf("want commands to plan, to apply, to see the refusal and to revert: %q", steps)
+	}
+	outsideCheckout := strings.NewReplacer("bad.yaml", "~/bad.yaml")
+	script := func(lines []string) string { return outsideCheckout.Replace(strings.Join(lines, "\n")) }
+	s.reads(s.typesAndGets(exitStop, script(steps[0])), "do not apply this", "DataMoves")
+	s.reads(s.typesAndGets(exitStop, script(steps[1])), "DataMoves")
+	s.reads(s.types(script(steps[2])), "all members up", "Blocked", "DataMoves")
+	s.types(script(steps[3]))
+	if report, err := s.watch.Report(s.begin); err != nil || len(report.Deletions) > 0 {
+		s.Errorf("the bad template has cost a restart: %v, %v", report.Deletions, err)
 	}
 }
 

@@ -18,6 +18,7 @@ type Proof struct {
 const (
 	plugin    = "test/e2e/plugin_test.go: TestThePluginShowsPausesAndResumesARollout"
 	install   = "test/config/install_test.go: TestTheReadmesCommands"
+	walks     = "test/config/walkthroughs_test.go: TestTheWalkThroughs"
 	kustomize = "test/config/kustomize_test.go: TestTheKustomizeCommandsInstallFromARegistry"
 	knative   = "test/knative/commands_test.go: TestTheDocumentedCommandsInstallTheBroker"
 	checksum  = "test/e2e/checksum_test.go: TestAChecksumRestartsTheMembersWhenTheirSettingsChange"
@@ -37,11 +38,47 @@ var Registry = map[string]Proof{
 	"README.md | Your first rollout | kubectl set image statefulset/etcd etcd=quay.io/coreos/etcd:v3.7.3 --namespace etcd":     {Test: install, MustContain: []string{"s.upgrades[0]"}},
 	"docs/tutorial.md | 1. Create an etcd cluster | kubectl apply -k config/etcd":                                              {Test: install, MustContain: []string{"kubectl apply -k config/etcd", "kubectl -n etcd rollout status statefulset/etcd --timeout=3m"}},
 	"docs/tutorial.md | 2. Install etcdroll | make install SET=recommended=true":                                               {Test: install, MustContain: []string{"s.installs[0]"}},
-	"docs/tutorial.md | 3. Let etcdroll manage the StatefulSet | kubectl etcdroll adopt etcd --namespace etcd":                 {Test: install, MustContain: []string{"s.adopts[0]"}},
+	"docs/tutorial.md | 2. Install etcdroll | kubectl etcdroll adopt etcd --namespace etcd":                                    {Test: install, MustContain: []string{"s.adopts[0]"}},
 	"docs/tutorial.md | 4. Upgrade etcd | kubectl set image statefulset/etcd etcd=quay.io/coreos/etcd:v3.7.3 --namespace etcd": {Test: install, MustContain: []string{"s.upgrades[0]", "s.follows"}},
 	"docs/tutorial.md | 4. Upgrade etcd | kubectl etcdroll status etcd --namespace etcd --watch":                               {Test: install, MustContain: []string{"s.follows"}},
 	"docs/tutorial.md | 4. Upgrade etcd | kubectl etcdroll history etcd --namespace etcd":                                      {Test: install, MustContain: []string{"s.follows"}},
 	"docs/tutorial.md | 5. Remove everything | kubectl etcdroll remove --all --namespace etcd":                                 {Test: install, MustContain: []string{"s.removes[0]", "s.removes[1]"}},
+
+	"docs/tutorial.md | 3. Try a bad template | kubectl kustomize config/etcd | sed 's,/var/lib/etcd/data,/var/lib/etcd/other,' > bad.yaml": {
+		Test: install, MustContain: []string{"steps[0]"}},
+	"docs/tutorial.md | 3. Try a bad template | kubectl apply -f bad.yaml": {
+		Test: install, MustContain: []string{"steps[1]"}},
+	"docs/tutorial.md | 3. Try a bad template | kubectl etcdroll status etcd --namespace etcd": {
+		Test: install, MustContain: []string{"steps[2]"}},
+	"docs/tutorial.md | 3. Try a bad template | kubectl apply -k config/etcd": {
+		Test: install, MustContain: []string{"steps[3]"}},
+	"docs/install.md | Install etcdroll | make install SET=recommended=true": {
+		Test: install, MustContain: []string{`"install.md"`}},
+
+	"docs/tls.md | 1. Create an etcd for the test | kubectl apply -k examples/tls": runs(
+		walks, "certificates.sh"),
+	"docs/tls.md | 2. Let etcdroll read the Secrets | make install NAMESPACE=etcd-tls SET='recommended=true,secrets={etcd-client,etcd-member}'": runs(
+		walks, "make install"),
+	"docs/tls.md | 3. Name the client certificate, and adopt | echo 'tls: {secretName: etcd-client}' > config.yaml": runs(
+		walks, "etcdroll adopt"),
+	"docs/tls.md | 4. Check the result | kubectl etcdroll wait etcd --namespace etcd-tls --timeout=2m": runs(
+		walks, "etcdroll status"),
+	"docs/install.md | Change a value | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set 'secrets={etcd-client,etcd-member}' --wait": runs(
+		walks, "helm upgrade"),
+	"docs/pull-requests.md | 1. Give CI an account | kubectl apply -f examples/ci/rbac.yaml --namespace etcd-tls": runs(
+		walks, "rbac.yaml"),
+	"docs/pull-requests.md | 2. Run the check | kubectl kustomize examples/tls | kubectl etcdroll plan -f - --namespace etcd-tls": runs(
+		walks, "plan -f"),
+	"docs/pull-requests.md | 3. Act on the result | kubectl kustomize examples/tls | kubectl etcdroll plan -f - --namespace etcd-tls -o json": runs(
+		walks, "-o json"),
+	"docs/operations.md | Set up a window with a backup | kubectl apply -f examples/hooks/snapshot.yaml --namespace etcd": runs(
+		walks, "cronJobs="),
+	"docs/operations.md | Set up a window with a backup | kubectl patch cronjob etcd-snapshot --patch-file=examples/tls/snapshot-patch.yaml --namespace etcd": runs(
+		walks, "snapshot-patch.yaml"),
+	"docs/operations.md | Set up a window with a backup | kubectl create job first-snapshot --from=cronjob/etcd-snapshot --namespace etcd": runs(
+		walks, "first-snapshot"),
+	"docs/configuration.md | Change a setting | kubectl create configmap etcd-etcdroll --from-file=config.yaml --namespace etcd --dry-run=client -o yaml |": runs(
+		walks, "create configmap"),
 
 	"config/README.md | Install | VERSION=$(git describe --tags --always)":              {Test: kustomize, MustContain: []string{"steps[0]"}},
 	"config/README.md | Install | cat > kustomization.yaml <<EOF":                       {Test: kustomize, MustContain: []string{"steps[1]"}},

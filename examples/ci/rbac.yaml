@@ -1,0 +1,29 @@
+# An account for kubectl etcdroll plan -f, as in docs/pull-requests.md. Apply it in the namespace of etcd.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: etcd-plan
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: etcd-plan
+rules:
+- {apiGroups: [apps], resources: [statefulsets], verbs: [get]}
+- {apiGroups: [apps], resources: [controllerrevisions], verbs: [list]}
+- {apiGroups: [""], resources: [pods], verbs: [get]}
+- {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list]}
+- {apiGroups: [""], resources: [configmaps, serviceaccounts], verbs: [get]}
+- {apiGroups: [""], resources: [services], verbs: [list]}
+# Leave this out if CI runs in the cluster, and can connect to the members.
+- {apiGroups: [""], resources: [pods/portforward], verbs: [get, create], resourceNames: [etcd-0, etcd-1, etcd-2]}
+# Only for TLS or passwords: the same Secrets as in the chart value secrets.
+- {apiGroups: [""], resources: [secrets], verbs: [get], resourceNames: [etcd-client, etcd-member]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: etcd-plan
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: etcd-plan}
+subjects:
+- {kind: ServiceAccount, name: etcd-plan}
