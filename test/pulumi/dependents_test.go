@@ -31,6 +31,7 @@ func (p *project) checkDependents(want string) {
 }
 
 func TestNothingThatDependsOnAStoppedRolloutIsApplied(t *testing.T) {
+	t.Parallel()
 	const (
 		inComponent = `new k8s.yaml.v2.ConfigGroup("group", { objs: [configMap("group")] }, { dependsOn: [rollout] });`
 		removed     = `new k8s.core.v1.ConfigMap("removed", configMap("removed"));` // like a Secret that only the old pods mount

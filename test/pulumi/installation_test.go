@@ -49,6 +49,7 @@ func TestASecondInstallationTakesOverWhatTheFirstHasKept(t *testing.T) {
 
 // The program uses the three components, and with client-side apply also the transform.
 func TestAStackOfTheReleasedPackageChangesOnlyItsInstallation(t *testing.T) {
+	t.Parallel()
 	for _, commit := range releasedCommits {
 		t.Run(commit, func(t *testing.T) { previewAStackOf(t, commit) })
 	}

@@ -38,6 +38,7 @@ func (p *project) checkPreviewPasses(sets ...string) {
 }
 
 func TestTwoRolloutsBelowTheFileThatTheyWaitForFinish(t *testing.T) {
+	t.Parallel()
 	p := newProject(t, clientSideApply)
 	p.writeProgram("one")
 	const child = `new EtcdRollout(%q, { statefulSet: manifests }, { parent: manifests });`

@@ -46,6 +46,7 @@ const clientSideApply = false
 
 // inBothModes runs a test with client-side apply and with server-side apply, at the same time.
 func inBothModes(t *testing.T, test func(*project)) {
+	t.Parallel()
 	for name, serverSideApply := range map[string]bool{"client-side apply": false, "server-side apply": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

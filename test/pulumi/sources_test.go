@@ -45,6 +45,7 @@ export const { release } = new EtcdRollingUpgrade("etcd", {
 
 // The manifest knows nothing of etcdroll, and keeps its partition.
 func TestEtcdRollingUpgradeWaitsInBothModes(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		serverSideApply bool
 		options         string

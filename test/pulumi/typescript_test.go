@@ -53,6 +53,7 @@ func TestPulumiFailsWithTheReasonOfAHalt(t *testing.T) {
 
 // If only a person can continue the rollout, `pulumi up` fails and names the command.
 func TestPulumiFailsWithTheCommandThatHelps(t *testing.T) {
+	t.Parallel()
 	p := newProject(t, clientSideApply)
 	p.writeProgram("one")
 	p.create()
@@ -88,6 +89,7 @@ func (p *project) annotate(change string) {
 
 // If Pulumi is stopped during a rollout, etcdroll continues. The next `pulumi up` waits for the rest.
 func TestPulumiWaitsAgainAfterAnInterruption(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		serverSideApply bool
 		signal          syscall.Signal
@@ -153,6 +155,7 @@ func TestAnUpdateDuringARollout(t *testing.T) {
 // A Job with a script has rolled out etcd until now. Its StatefulSet is locked in the manifest. docs/pulumi.md has the steps.
 // The program names its cluster, which is not in the environment.
 func TestTheStackOfAShellJobMovesToEtcdroll(t *testing.T) {
+	t.Parallel()
 	p := newProject(t, clientSideApply)
 	p.env = append(p.env, "KUBECONFIG=/dev/null")
 	provider := fmt.Sprintf(`{ file: "etcd.yaml" }, { provider: new k8s.Provider("cluster", { kubeconfig: %q }) }`, shared.Kubeconfig)
