@@ -60,7 +60,7 @@ var keys = []key{
 	{path: "hooks.before", about: "CronJob to run before the first member stops. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.BeforeHook }},
 	{path: "hooks.afterEach", about: "CronJob to run after each replaced member is healthy. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.AfterEachHook }},
 
-	{path: "gates.noRecentElection.quietSeconds", about: "etcdroll waits for this time after an unplanned election of a leader", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.NoElectionFor }},
+	{path: "gates.noRecentElection.quietSeconds", about: "after a change of the leader that etcdroll has not made, it restarts no member for this time", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.NoElectionFor }},
 	{path: "gates.caughtUp.maxLag", about: "if a member is at most this many entries behind the leader, etcdroll waits up to two seconds for it. If the member is further behind, the gate fails at once", max: math.MaxInt32, at: func(s *Settings) any { return &s.Limits.MaxLag }},
 	{path: "gates.databaseBelowQuota.note", about: "etcdroll warns if a database uses this share of its quota", max: 1, at: func(s *Settings) any { return &s.Limits.QuotaNote }},
 	{path: "gates.databaseBelowQuota.stop", about: "etcdroll replaces no pod if a database uses this share of its quota", max: 1, at: func(s *Settings) any { return &s.Limits.QuotaStop }},
@@ -74,7 +74,7 @@ var keys = []key{
 	{path: "steps.slowReadMilliseconds", about: "when etcdroll moves the leadership, it avoids a member whose reads take longer than this", max: 60000, unit: time.Millisecond, at: func(s *Settings) any { return &s.Limits.SlowRead }},
 	{path: "steps.attempts", about: "how many times etcdroll tries to replace a pod before the rollout halts", min: 1, max: 100, at: func(s *Settings) any { return &s.Limits.Attempts }},
 	{path: "steps.moveTries", about: "how many times etcdroll tries to move the leadership to the same member", min: 1, max: 100, at: func(s *Settings) any { return &s.Limits.MoveTries }},
-	{path: "steps.revisionsPerHour", about: "the rollout halts if the template changes more often than this within an hour, and no rollout finishes", min: 1, max: MaxRevisionsPerHour, at: func(s *Settings) any { return &s.Limits.RevisionsPerHour }},
+	{path: "steps.revisionsPerHour", about: "the rollout halts if the template changes more often than this within an hour in which no rollout has finished", min: 1, max: MaxRevisionsPerHour, at: func(s *Settings) any { return &s.Limits.RevisionsPerHour }},
 }
 
 // maxErrors is how many invalid keys one message names.

@@ -32,11 +32,11 @@ var revisionTable = []struct {
 	applies func(*view) bool
 	choice  revisionChoice
 }{
-	{"etcdroll is replacing a pod through the current revision, and the new pod does not exist yet", (*view).stepNeedsTarget, useTarget},
+	{"etcdroll has made the new template current to replace a pod, and the new pod does not exist yet", (*view).stepNeedsTarget, useTarget},
 	{"a pod is being evicted, and the new pod does not exist yet", (*view).evictionUnderWay, keepCurrent},
-	{"the new template is current for a pod that etcdroll or you are about to delete", (*view).awaitsDeletion, keepCurrent},
+	{"the new template is current, and etcdroll is about to delete a pod or has asked you to", (*view).awaitsDeletion, keepCurrent},
 	{"the new template has been current before, and is proven", (*view).targetMayReturn, useTarget},
-	{"the template of the last finished rollout is current, no pod crashes on it, and not all pods have left it", (*view).baseStillUsable, keepCurrent},
+	{"the template of the last finished rollout is current, no pod crashes on it, and a pod may still run it", (*view).baseStillUsable, keepCurrent},
 	{"a member works on another template than the new one", (*view).anotherRevisionWorks, useWorking},
 	{"all pods have left the current template, for another minor version of etcd", (*view).allHaveUpgraded, useTarget},
 }
