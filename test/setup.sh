@@ -23,6 +23,7 @@ test-vm)
   needed+=(qemu-system-x86_64:qemu-system-x86 mmdebstrap:mmdebstrap mke2fs:e2fsprogs useradd:passwd)
   needed+=(/usr/share/keyrings/debian-archive-keyring.gpg:debian-archive-keyring) # Ubuntu lacks it
   ;;
+test-network-policies) needed+=(iptables:iptables ipset:ipset) ;;
 test)
   has_conda || needed+=(npm:npm shellcheck:shellcheck)
   has apt-get || needed+=(promtool:promtool)

@@ -130,7 +130,8 @@ func (s settings) command(ctx context.Context, command ...string) (*exec.Cmd, er
 		return nil, err
 	}
 	c.Env = append(os.Environ(), insideEnv+"=1", "NODES_PROGRAM="+self, "KUBECONFIG="+s.path("kubeconfig"), "PATH="+s.Bin()+":"+os.Getenv("PATH"),
-		"ETCDROLL_DNS_CACHE="+strconv.Itoa(s.DNSCache), "ETCDROLL_KUBERNETES_VERSION="+s.Versions.Kubernetes)
+		"ETCDROLL_DNS_CACHE="+strconv.Itoa(s.DNSCache), "ETCDROLL_KUBERNETES_VERSION="+s.Versions.Kubernetes,
+		networkPoliciesEnv+"="+strconv.FormatBool(s.NetworkPolicies))
 	c.Stdin, c.Stdout, c.Stderr = os.Stdin, os.Stdout, os.Stderr
 	return c, nil
 }

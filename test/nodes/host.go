@@ -40,6 +40,9 @@ func shieldSysctls() error {
 // Loading that module would also put the machine's own bridges behind its firewall, which can cut off its virtual
 // machines. So where it is missing, such a request gets the node's address, and its answer returns through the node.
 func (n node) connectServicesWithinNode() error {
+	if n.NetworkPolicies { // the node has no bridge then, and its firewall must see the true sender
+		return nil
+	}
 	const filterBridges = "/proc/sys/net/bridge/bridge-nf-call-iptables" // 1 in each new network namespace
 	if exists(filterBridges) {
 		return nil

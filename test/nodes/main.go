@@ -27,7 +27,7 @@ import (
 
 const usage = `nodes runs a Kubernetes cluster of real nodes on this machine. It needs root.
 
-  nodes up [--nodes 3] [--dns-cache 30] [--apiserver FLAG]... [--feature-gates A=true] [COMMAND...]
+  nodes up [--nodes 3] [--dns-cache 30] [--apiserver FLAG]... [--feature-gates A=true] [--network-policies] [COMMAND...]
                           start a cluster and run COMMAND in it; without COMMAND, until Ctrl-C
   nodes in COMMAND...     run a command with the cluster's network and DNS names
   nodes load ARCHIVE      copy an image to every node
@@ -172,6 +172,7 @@ func up(ctx context.Context, args []string) error {
 		return nil
 	})
 	flags.StringVar(&s.FeatureGates, "feature-gates", "", "feature gates of the control plane, such as A=true,B=false")
+	flags.BoolVar(&s.NetworkPolicies, "network-policies", os.Getenv(networkPoliciesEnv) == "true", "enforce NetworkPolicies")
 	_ = flags.Parse(args)                    // ends the program itself
 	if s.DNSCache < 1 || s.DNSCache > 3600 { // CoreDNS accepts no higher TTL
 		return fmt.Errorf("--dns-cache %d: give a number of seconds from 1 to 3600", s.DNSCache)
@@ -188,6 +189,11 @@ func up(ctx context.Context, args []string) error {
 	found, err := getPrograms(ctx)
 	if err != nil {
 		return err
+	}
+	if s.NetworkPolicies {
+		if err := found.addFirewall(ctx); err != nil {
+			return err
+		}
 	}
 	if s.Versions, err = found.versions(ctx); err != nil {
 		return err

@@ -112,6 +112,9 @@ func (n node) runInside() error {
 		"--hostname-override="+n.Name(), "--node-ip="+n.Address(), "--node-labels=topology.kubernetes.io/zone=zone-"+strconv.Itoa(n.Number)+",pool="+n.pool()); err != nil {
 		return err
 	}
+	if err := n.startFirewall(programs); err != nil {
+		return err
+	}
 	return programs.forever()
 }
 

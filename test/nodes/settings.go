@@ -28,6 +28,8 @@ type settings struct {
 	DNSCache     int      // seconds for which the DNS server caches a name, and the TTL of its answers
 	FeatureGates string   // of the control plane, such as A=true,B=false
 	Versions     versions
+
+	NetworkPolicies bool // whether the nodes enforce them
 }
 
 func (s settings) path(parts ...string) string {

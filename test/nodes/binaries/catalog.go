@@ -59,6 +59,9 @@ var catalog = []Binary{
 	{Name: "pause", Module: "containerd", Package: "./pause", LDFlags: stripped},
 	{Name: "coredns", Module: "coredns", Package: "./server", LDFlags: stripped},
 
+	network("ptp", "main/ptp"),
+	{Name: "firewall", Module: "kube-router", Package: "./firewall", LDFlags: stripped},
+
 	{Name: "helm", Module: "helm", Package: "helm.sh/helm/v4/cmd/helm", LDFlags: stripped},
 
 	knative("serving", "activator"),
