@@ -61,6 +61,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		report("Evictions", e.checkEvictions(ctx), "the API server asks the trigger before it evicts a pod")
 	}
 	report("Writes", e.checkWrites(ctx), "")
+	report("Network", e.checkNetwork(ctx), "")
 	report("Drains", e.checkDrains(), "")
 	if slices.ContainsFunc(e.managed, func(set *appsv1.StatefulSet) bool { return plugin.IsAppliedByFlux(set) }) {
 		report("Flux", e.checkFlux(), "Flux leaves the labels and annotations of etcdroll alone")

@@ -30,7 +30,7 @@ var (
 )
 
 func (in *Installation) may(ctx context.Context, r Right) guard.Answer {
-	if in.knowsAccount() {
+	if in.KnowsAccount() {
 		_ = in.checkRight(ctx, &r)
 	}
 	return r.Allowed
@@ -53,7 +53,7 @@ func (in *Installation) OffNotes(ctx context.Context) []check.Finding {
 		"jobs":                in.may(ctx, createJobs) == guard.No,
 		"services":            in.may(ctx, listServices) == guard.No,
 		"lockPolicy":          hasLockPolicy(ctx, in.cluster) == guard.No,
-		"functionChanges":     in.knowsAccount() && lacks("etcdroll-function-changes") && lacks("etcdroll-function-changes-"+in.Namespace),
+		"functionChanges":     in.KnowsAccount() && lacks("etcdroll-function-changes") && lacks("etcdroll-function-changes-"+in.Namespace),
 		"evictions":           in.Found == guard.Yes && !in.Settings.ReviewsEvictions(),
 		"rehearse by default": seesFunction && !in.rehearses(),
 	}
@@ -65,8 +65,8 @@ func (in *Installation) OffNotes(ctx context.Context) []check.Finding {
 		Remedy: "unless you have turned them off yourself, " + in.Change("set recommended=true", "add their components to your kustomization")}}
 }
 
-// knowsAccount reports whether the function's ServiceAccount is known.
-func (in *Installation) knowsAccount() bool {
+// KnowsAccount reports whether the function's ServiceAccount is known.
+func (in *Installation) KnowsAccount() bool {
 	return in.Found == guard.Yes || in.Found == guard.Unknown && in.HasObjects
 }
 

@@ -33,7 +33,7 @@ type WriteTrial struct {
 // WriteTrial is not possible if the function's account is unknown, or if RBAC would refuse before admission is asked.
 func (in *Installation) WriteTrial(ctx context.Context) (trial WriteTrial, possible bool) {
 	client := admissionClient(in.cluster)
-	if client == nil || !in.knowsAccount() {
+	if client == nil || !in.KnowsAccount() {
 		return trial, false
 	}
 	if in.may(ctx, Right{Verb: "patch", Group: appsv1.GroupName, Resource: "statefulsets"}) == guard.No {

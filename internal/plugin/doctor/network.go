@@ -1,0 +1,148 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/settings"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+const (
+	programLabel = "app.kubernetes.io/name"
+	functionPort = 8080
+	networkGuide = "https://github.com/etcdroll/etcdroll/blob/main/docs/security.md#network"
+)
+
+// checkNetwork looks for NetworkPolicies that cut the trigger off from the function, or the function from the members.
+// The plugin cannot try these connections: its own take another way. All that it reads here is optional, so an error
+// only leaves a fact unknown.
+func (e *examination) checkNetwork(ctx context.Context) (list []check.Finding) {
+	if !e.installation.KnowsAccount() {
+		return nil
+	}
+	home := e.readNamespace(ctx, e.installation.Namespace)
+	function := e.readProgram(ctx, home, install.FunctionName)
+	if e.installation.Knative == nil { // otherwise the events come through pods of Knative
+		trigger := e.readProgram(ctx, home, install.TriggerName)
+		list = connection{from: trigger, to: function, port: functionPort}.findings("the trigger", "the function")
+	}
+	members := e.readNamespace(ctx, e.Namespace)
+	for _, set := range e.managed {
+		if set.Namespace == e.Namespace {
+			list = append(list, e.withReportOf(set, e.checkWayToMembers(ctx, function, members, set))...)
+		}
+	}
+	return list
+}
+
+// checkWayToMembers reports the first member that the function may not reach.
+func (e *examination) checkWayToMembers(ctx context.Context, function, member party, set *appsv1.StatefulSet) []check.Finding {
+	port, isKnown := e.clientPort(ctx, set)
+	if !isKnown {
+		return nil
+	}
+	s := plugin.ReadSet(set)
+	for index := range s.PodCount() {
+		pod, err := e.Client.CoreV1().Pods(set.Namespace).Get(ctx, s.PodName(index), metav1.GetOptions{})
+		if err != nil {
+			continue
+		}
+		member.pod = *pod
+		way := connection{from: function, to: member, port: port}
+		if found := way.findings("the function", "pod "+pod.Name); found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+// withReportOf adds what the function itself has seen. A policy alone gives only a warning, because the network plugin
+// may ignore it, or allow the connection by a rule of its own kind.
+func (e *examination) withReportOf(set *appsv1.StatefulSet, closed []check.Finding) []check.Finding {
+	if set.Annotations[events.AnnotationReason] != string(roll.ReasonNoMemberAnswers) {
+		return closed
+	}
+	if len(closed) == 0 {
+		return []check.Finding{{Severity: check.Warn, Code: "MembersNotReached",
+			What: "the function reports that no member of " + set.Namespace + "/" + set.Name + " answers it",
+			Remedy: "check NetworkPolicies, firewalls, the client port and the certificates. To see the errors: " +
+				e.Flags.PluginCommand("status", set.Namespace, set.Name)}}
+	}
+	for i := range closed {
+		closed[i].Severity = check.Stop
+		closed[i].What += ", and the function reports that no member answers"
+	}
+	return closed
+}
+
+// findings has one finding for each end whose policies forbid the connection.
+func (c connection) findings(sender, receiver string) (list []check.Finding) {
+	add := func(namespace string, policies []string, allow string) {
+		if len(policies) == 0 {
+			return
+		}
+		list = append(list, check.Finding{Severity: check.Warn, Code: "NetworkPolicyForbids",
+			What: fmt.Sprintf("the NetworkPolicies of namespace %s (%s) do not let %s reach port %d of %s",
+				namespace, strings.Join(policies, ", "), sender, c.port, receiver),
+			Remedy: "allow " + allow + ": " + networkGuide})
+	}
+	senders := fmt.Sprintf("the pods %s=%s of namespace %s", programLabel, c.from.pod.Labels[programLabel], c.from.pod.Namespace)
+	if c.from.pod.Spec.HostNetwork {
+		senders = "all addresses, because no selector matches " + sender + " in the network of its node"
+	}
+	add(c.from.pod.Namespace, c.closedBy(networkingv1.PolicyTypeEgress), "egress to that port for "+senders)
+	add(c.to.pod.Namespace, c.closedBy(networkingv1.PolicyTypeIngress), "ingress to that port from "+senders)
+	return list
+}
+
+// readNamespace returns a party that still lacks its pod.
+func (e *examination) readNamespace(ctx context.Context, name string) (p party) {
+	p.pod.Namespace = name
+	if namespace, err := e.Client.CoreV1().Namespaces().Get(ctx, name, metav1.GetOptions{}); err == nil {
+		p.namespaceLabels = namespace.Labels
+	}
+	if policies, err := e.Client.NetworkingV1().NetworkPolicies(name).List(ctx, metav1.ListOptions{}); err == nil {
+		p.policies = policies.Items
+	}
+	return p
+}
+
+// readProgram adds a pod of the trigger or the function to the party. Without one, only the label with its name is known.
+func (e *examination) readProgram(ctx context.Context, p party, name string) party {
+	own := labels.Set{programLabel: name}
+	if pods, err := e.Client.CoreV1().Pods(p.pod.Namespace).List(ctx, metav1.ListOptions{LabelSelector: own.String()}); err == nil {
+		for _, pod := range pods.Items {
+			if pod.Status.Phase == corev1.PodRunning && pod.DeletionTimestamp == nil {
+				p.pod = pod
+				return p
+			}
+		}
+	}
+	p.pod.Labels, p.podIsUnknown = own, true
+	return p
+}
+
+func (e *examination) clientPort(ctx context.Context, set *appsv1.StatefulSet) (port int32, isKnown bool) {
+	text := ""
+	if name := set.Annotations[events.AnnotationConfig]; name != "" {
+		config, err := e.API.ConfigMap(ctx, set.Namespace, name)
+		if err != nil {
+			return 0, false
+		}
+		text = config.Data[settings.ConfigKey]
+	}
+	s, problem := settings.Configure(set, text, e.ConfigMapsOf(ctx, set))
+	return int32(s.Port), problem == nil
+}

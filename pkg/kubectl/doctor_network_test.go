@@ -1,0 +1,66 @@
+package kubectl
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	clienttesting "k8s.io/client-go/testing"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+func TestDoctorNamesTheNetworkPolicyThatCutsEtcdrollOff(t *testing.T) {
+	member := map[string]string{"app": "etcd"}
+	function := map[string]string{"app.kubernetes.io/name": "etcdroll-roll-fn"}
+	const toMember = "(deny) do not let the function reach port 2379 of pod etcd-1"
+	for name, c := range map[string]struct {
+		isolated            map[string]string
+		blocked, mayNotList bool
+		want                string
+		exit                int
+	}{
+		"other pods":             {isolated: map[string]string{"app": "web"}},
+		"the members":            {isolated: member, want: toMember},
+		"the function":           {isolated: function, want: "do not let the trigger reach port 8080 of the function"},
+		"a blocked rollout":      {isolated: member, blocked: true, want: toMember, exit: plugin.ExitStop},
+		"no permission":          {isolated: member, mayNotList: true},
+		"no permission, blocked": {isolated: member, mayNotList: true, blocked: true, want: "no member of db/etcd answers"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cluster := doctorCluster(func(installed *installedObjects) {
+				installed.set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "etcd", Command: []string{"etcd"}}}
+				if c.blocked {
+					installed.set.Annotations[events.AnnotationReason] = "NoMemberAnswers"
+				}
+			})
+			running := corev1.PodStatus{Phase: corev1.PodRunning}
+			for _, object := range []runtime.Object{
+				&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "etcd-1", Labels: member}, Status: running},
+				&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "fn", Labels: function}, Status: running},
+				&networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "deny"},
+					Spec: networkingv1.NetworkPolicySpec{PodSelector: metav1.LabelSelector{MatchLabels: c.isolated},
+						PolicyTypes: []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}}},
+			} {
+				if err := cluster.client.Tracker().Add(object); err != nil {
+					t.Fatal(err)
+				}
+			}
+			cluster.client.PrependReactor("list", "networkpolicies", func(clienttesting.Action) (bool, runtime.Object, error) {
+				return c.mayNotList, nil, apierrors.NewForbidden(networkingv1.Resource("networkpolicies"), "", errors.New("no"))
+			})
+			exit, _ := cluster.run(t, "doctor")
+			out := strings.Join(strings.Fields(cluster.out.String()), " ")
+			isFalseAlarm := c.want == "" && strings.Contains(out, "NetworkPolic")
+			if exit != c.exit || !strings.Contains(out, c.want) || isFalseAlarm {
+				t.Errorf("exit code %d, want %d and %q:\n%s", exit, c.exit, c.want, cluster.out.String())
+			}
+		})
+	}
+}
