@@ -58,7 +58,7 @@ needs-root:
 
 # What make test leaves out belongs in .github/workflows/scheduled.yaml too.
 .PHONY: test-all
-test-all: lint test-unit test-mutations test-race test-sim test-nodes test-vm test-e2e test-oldest test-upgrade test-mistakes test-charts test-etcd test-scale test-gitops test-alerts test-knative test-pulumi ## All tests (hours, root)
+test-all: lint test-unit test-mutations test-race test-sim test-nodes test-vm test-e2e test-oldest test-upgrade test-mistakes test-charts test-etcd test-scale test-gitops test-alerts test-knative test-network-policies test-pulumi ## All tests (hours, root)
 
 .PHONY: test-unit
 test-unit: ## Unit and property tests, and a short simulation
@@ -201,6 +201,12 @@ test-knative: nodes-programs knative-manifests release-tool ## Rollouts with Kna
 .PHONY: test-knative-serving
 test-knative-serving: nodes-programs knative-manifests ## One rollout with Knative Serving, from zero pods of the function and back to zero (root)
 	$(ON_NODES) ./test/knative -serving
+
+.PHONY: test-network-policies
+test-network-policies: ## A rollout and a drain in each mode, on nodes that enforce NetworkPolicies (root)
+	@test/setup.sh test-network-policies
+	$(MAKE) nodes-programs knative-manifests
+	ETCDROLL_NETWORK_POLICIES=true $(ON_NODES) -run TestNetworkPolicies ./test/knative $(E2E_FLAGS)
 
 .PHONY: npm-modules
 npm-modules:

@@ -17,6 +17,7 @@ jobs:
         - test-e2e
         - test-gitops
         - test-knative
+        - test-network-policies
         - test-nodes
         - test-oldest
         - test-pulumi

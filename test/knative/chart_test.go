@@ -84,20 +84,26 @@ const chartFolder = "../../deploy/charts/etcdroll"
 func newRelease(t *testing.T, mode, values string) (home, s *testbed) {
 	t.Helper()
 	home, s = newNamespace(t), newNamespace(t)
-	t.Cleanup(func() { // some objects have no namespace
-		if t.Failed() {
-			shared.SavePodLogs(home.ctx, home.namespace)
-		}
-		if out, err := home.helm("uninstall", "etcdroll", "--ignore-not-found"); err != nil {
-			t.Errorf("%v\n%s", err, out)
-		}
-	})
-	home.upgrade("mode=" + mode + ",namespaces={" + home.namespace + "," + s.namespace + "}," + values)
-	if mode != "direct" {
-		home.waitReady(mode)
-	}
+	home.installChart(mode, "namespaces={"+home.namespace+","+s.namespace+"},"+values)
 	s.createSet()
 	return home, s
+}
+
+// installChart installs a release until the end of the test, and waits for it.
+func (s *testbed) installChart(mode, values string) {
+	s.Helper()
+	s.Cleanup(func() { // some objects have no namespace
+		if s.Failed() {
+			shared.SavePodLogs(s.ctx, s.namespace)
+		}
+		if out, err := s.helm("uninstall", "etcdroll", "--ignore-not-found"); err != nil {
+			s.Errorf("%v\n%s", err, out)
+		}
+	})
+	s.upgrade("mode=" + mode + "," + values)
+	if mode != "direct" {
+		s.waitReady(mode)
+	}
 }
 
 // newNamespace returns a testbed without etcdroll and without a StatefulSet.
@@ -120,6 +126,13 @@ func newNamespace(t *testing.T) *testbed {
 // createSet creates the StatefulSet, writes to it, and waits until etcdroll has seen it.
 func (s *testbed) createSet() {
 	s.Helper()
+	s.startSet()
+	s.waitConverged()
+}
+
+// startSet creates the StatefulSet, and writes to it.
+func (s *testbed) startSet() {
+	s.Helper()
 	o := etcdset.Options{Namespace: s.namespace, Config: etcdset.ShortTimeouts(), MoreArgs: []string{etcdset.LongElectionTimeout}}
 	o.Config["readyTimeoutSeconds"] = 30 // one test waits for a halt
 	var err error
@@ -139,7 +152,6 @@ func (s *testbed) createSet() {
 			t.Error(err)
 		}
 	})
-	s.waitConverged()
 }
 
 func (s *testbed) helm(args ...string) (string, error) {

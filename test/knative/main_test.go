@@ -25,7 +25,7 @@ var (
 	shared  *cluster.Cluster
 	toFn    *ingress.Ingress // for requests to the function
 	serving = sync.OnceValue(func() (err error) {
-		if err = product.LoadImages(context.Background(), shared); err != nil {
+		if err = productImages(); err != nil {
 			return err
 		}
 		if err = install.Serving.Install(context.Background(), shared); err == nil {
@@ -34,11 +34,13 @@ var (
 		return err
 	})
 	eventing = sync.OnceValue(func() error { return install.Eventing.Install(context.Background(), shared) })
+
+	productImages = sync.OnceValue(func() error { return product.LoadImages(context.Background(), shared) })
 )
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	programs := install.Serving.Programs()
+	programs := append(install.Serving.Programs(), "helm")
 	if !*servingOnly {
 		programs = append(programs, install.Eventing.Programs()...)
 	}

@@ -117,7 +117,12 @@ func (s *testbed) checkReport() observer.Report {
 }
 
 // requests returns the requests to the function since the rollout began.
-func (s *testbed) requests() []ingress.Request { return toFn.Requests(s.namespace, s.since) }
+func (s *testbed) requests() []ingress.Request {
+	if toFn == nil { // no test has needed Knative so far
+		return nil
+	}
+	return toFn.Requests(s.namespace, s.since)
+}
 
 func ofType(requests []ingress.Request, eventType string) []ingress.Request {
 	return slices.DeleteFunc(slices.Clone(requests), func(r ingress.Request) bool { return r.Type != eventType })
