@@ -27,5 +27,25 @@ func TestPlanSaysWhichFindingsNoOtherObjectCanClear(t *testing.T) {
 		if out := cluster.out.String(); findings != key || !strings.Contains(out, fmt.Sprintf(`"final": %t`, test.final)) {
 			t.Errorf("want %s with final=%t: %s", key, test.final, out)
 		}
+		if isHard := key == "UpgradeSupported" || key == "ImmutableField"; strings.Contains(cluster.out.String(), "overridable") == isHard {
+			t.Errorf("whether %s can be overridden is wrong: %s", key, cluster.out.String())
+		}
+	}
+}
+
+func TestPlanRefusesOnlyTheReplicasThatCostTheQuorum(t *testing.T) {
+	for _, test := range []struct {
+		voters   int
+		replicas int32
+		refused  bool
+	}{{3, 0, false}, {3, 1, true}, {3, 2, false}, {3, 5, false}, {2, 1, true}, {1, 1, false}} {
+		cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
+		for i := range cluster.members {
+			cluster.members[i].Peers = cluster.members[i].Peers[:test.voters]
+		}
+		_, findings := propose(t, cluster, asManifest(func(s *appsv1.StatefulSet) { s.Spec.Replicas = &test.replicas }))
+		if strings.Contains(findings, "TooFewReplicas") != test.refused {
+			t.Errorf("%+v: %s", test, cluster.out.String())
+		}
 	}
 }

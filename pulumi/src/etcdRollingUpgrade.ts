@@ -9,7 +9,7 @@ import { EtcdRollout, marksOf, needsSkipAwait } from "./etcdRollout";
 import { Access, findAccess, grant } from "./grant";
 import { configAnnotation, configKey, managedLabel, releaseAnnotation, skipAwaitAnnotation, waitForAnnotation } from "./keys";
 import { underMocks } from "./mocks";
-import { checkPreview } from "./preview";
+import { checkPreview, setsNamed } from "./preview";
 import { StatefulSet } from "./state";
 import { fail, messageOf, settled, Waiter } from "./waiter";
 
@@ -105,7 +105,8 @@ async function createParts(parent: pulumi.Resource, name: string, args: EtcdRoll
     }
     if (args.checkInPreview) {
       const annotations = serverSide ? { [configAnnotation]: configName } : undefined;
-      await checkPreview(parent, { owner: parent, sets: set ? [set] : [], resources: [settings, ...before], annotations });
+      const sets = await setsNamed(before, await settled([{ namespace, name: stsName }]) ?? []);
+      await checkPreview(parent, { owner: parent, sets, resources: [settings, ...before], annotations });
     }
   } catch (error) {
     before.push(fail(parent, name, messageOf(error)));

@@ -13,12 +13,15 @@ export interface Finding {
   remedy?: string;
   /** No other object of the deployment can clear it. */
   final: boolean;
+  overridable?: boolean;
 }
 
 /** What `kubectl etcdroll plan -f -o json` says about one StatefulSet. */
 export interface Proposal {
   podsToReplace: string[];
   findings: Finding[];
+  /** Warnings, and what was not checked. */
+  notes?: string[];
 }
 
 /** The plugin is missing or too old, so no preview on this machine can check anything. */

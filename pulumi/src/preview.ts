@@ -5,7 +5,7 @@ import { connectionOf, reader } from "./cluster";
 import { managedLabel } from "./keys";
 import { Connection } from "./kubeconfig";
 import { underMocks } from "./mocks";
-import { Manifest, planned } from "./planned";
+import { Manifest, originalName, planned, replaces } from "./planned";
 import { checkInstalled, Finding, plan, Proposal, UnusablePlugin } from "./plugin";
 import { known, messageOf } from "./waiter";
 
@@ -24,6 +24,8 @@ export interface Update {
 interface Verdict {
   level: "info" | "warn" | "error";
   text: string;
+  /** Of the StatefulSet in the cluster that was judged. */
+  liveName?: string;
 }
 
 /**
@@ -37,8 +39,8 @@ export async function checkPreview(self: pulumi.Resource, update: Update): Promi
   }
   await checkInstalled();
   const verdicts = await Promise.all(update.sets.map(async (set): Promise<Verdict> => {
-    const name = await known(pulumi.interpolate`StatefulSet ${set.metadata.namespace}/${set.metadata.name}`);
-    const { level, text } = await judge(set, update);
+    const { level, text, liveName } = await judge(set, update);
+    const name = await known(pulumi.interpolate`StatefulSet ${set.metadata.namespace}/${liveName ?? set.metadata.name}`);
     return { level, text: `${name ?? "the StatefulSet"} ${text}` };
   }));
   if (verdicts.length === 0) {
@@ -62,7 +64,10 @@ export async function checkPreview(self: pulumi.Resource, update: Update): Promi
 export async function setsNamed(resources: pulumi.Resource[], names: { namespace: string; name: string }[]): Promise<Update["sets"]> {
   const sets = resources.filter((resource) => k8s.apps.v1.StatefulSet.isInstance(resource));
   const have = await Promise.all(sets.map(({ metadata }) => known({ namespace: metadata.namespace, name: metadata.name })));
-  return sets.filter((_, i) => names.some(({ namespace, name }) => have[i]?.namespace === namespace && have[i]?.name === name));
+  return sets.filter((_, i) => names.some(({ namespace, name }) => {
+    const has = have[i];
+    return has?.namespace === namespace && [has.name, originalName(has.name)].includes(name);
+  }));
 }
 
 function notChecked(why: string): Verdict {
@@ -82,11 +87,12 @@ async function judge(resource: k8s.apps.v1.StatefulSet, update: Update): Promise
   if (!outputs) {
     return notChecked("it is new, or has a value that is known only during the update");
   }
-  const { name, namespace } = outputs.metadata;
-  const live = await readLive(connection, namespace, name);
+  const { namespace } = outputs.metadata;
+  const live = await findLive(connection, namespace, outputs.metadata.name, outputs);
   if (typeof live === "string") {
     return notChecked(live);
   }
+  const name = live.metadata?.name;
   const { set, from } = planned(outputs, live);
   const labels = { ...set.metadata?.labels, ...outputs.added && { [managedLabel]: "true" } };
   const annotations = { ...set.metadata?.annotations, ...outputs.added };
@@ -95,13 +101,24 @@ async function judge(resource: k8s.apps.v1.StatefulSet, update: Update): Promise
   try {
     const proposal = await plan(connection, [manifest, ...await configMapsIn(update.resources, namespace)]);
     const { level, text } = verdictOf(proposal, secret);
-    return { level, text: from === "cluster" ? `(as it is in the cluster) ${text}` : text };
+    return { level, text: from === "cluster" ? `(as it is in the cluster) ${text}` : text, liveName: name };
   } catch (error) {
     if (error instanceof UnusablePlugin) {
       throw error;
     }
     return notChecked(secret ? `the plugin has failed, and ${hidden}` : messageOf(error));
   }
+}
+
+/** Returns the StatefulSet that the outputs update or replace, or why there is none. */
+async function findLive(connection: Connection, namespace: string, name: string, outputs: Manifest): Promise<Manifest | string> {
+  const live = await readLive(connection, namespace, name);
+  const original = originalName(name);
+  if (typeof live !== "string" || original === undefined) {
+    return live;
+  }
+  const replaced = await readLive(connection, namespace, original);
+  return typeof replaced !== "string" && replaces(outputs, replaced) ? replaced : live;
 }
 
 /** Returns the StatefulSet in the cluster, or why it cannot be read. */
@@ -126,7 +143,7 @@ async function configMapsIn(resources: pulumi.Resource[], namespace: string): Pr
   return objects.flat();
 }
 
-function verdictOf({ podsToReplace, findings }: Proposal, secret: boolean): Verdict {
+function verdictOf({ podsToReplace, findings, notes = [] }: Proposal, secret: boolean): Verdict {
   const describe = ({ code, what }: Finding) => `${code}: ${secret ? hidden : what}`;
   const advise = ({ code, remedy }: Finding) => remedy && !secret ? remedy : `run kubectl etcdroll explain ${code}`;
   // A gate holds back only the replacement of a pod. A flaw that all members run with must not fail each preview of the stack.
@@ -134,13 +151,14 @@ function verdictOf({ podsToReplace, findings }: Proposal, secret: boolean): Verd
   const final = findings.filter((finding) => finding.final && hasEffect(finding));
   if (final.length > 0) {
     const lines = final.flatMap((finding) => [`  ${describe(finding)}`, `  What to do: ${advise(finding)}`]);
-    if (final.every((finding) => finding.gate)) {
+    if (final.every((finding) => finding.overridable)) {
       lines.push("  Only an applied template can get an override. For that, run pulumi up --skip-preview, and then kubectl etcdroll status");
     }
     return { level: "error", text: ["is refused:", ...lines].join("\n") };
   }
+  const noted = notes.length === 0 ? "" : `. Notes: ${secret ? hidden : notes.join("; ")}`;
   if (findings.length > 0) {
-    return { level: "warn", text: `may be blocked in its next rollout: ${findings.map(describe).join("; ")}` };
+    return { level: "warn", text: `may be blocked in its next rollout: ${findings.map(describe).join("; ")}${noted}` };
   }
-  return { level: "info", text: `has no finding. Pods to replace: ${podsToReplace.join(", ") || "none"}` };
+  return { level: "info", text: `has no finding. Pods to replace: ${podsToReplace.join(", ") || "none"}${noted}` };
 }

@@ -83,11 +83,28 @@ for (const enableServerSideApply of [true, false]) {
   });
 }
 
-test("--skip-preview is named only for what a gate holds back", async () => {
+test("--skip-preview is named only for what an override can waive", async () => {
   pluginAnswers(recorded("moved"), 2);
   assert.match((await preview()).problems.join(), /--skip-preview/);
-  pluginAnswers(recorded("moved").replace(/"gate": "\w+",/, ""), 2);
+  pluginAnswers(recorded("moved").replace(/,\s*"overridable": true/, ""), 2);
   assert.match((await preview()).problems.join(), /^(?!.*--skip-preview).*is refused/s);
+});
+
+test("a replacement is judged although its dry run has a generated name", async () => {
+  const outputs = () => statefulSet({ name: "etcdhfs6r", generation: 1 }, 3, "new");
+  api.answers[`${setPath}hfs6r`] = [404];
+  pluginAnswers(recorded("moved"), 2);
+  assert.match((await preview({ outputs })).problems.join(), /prod\/etcd is refused/);
+  assert.match(noted("input"), /"name":"etcd","namespace".*"image":"new"/);
+
+  const second = () => ({ ...outputs(), spec: { ...outputs().spec, serviceName: "second", selector: { matchLabels: { app: "second" } } } });
+  assertOneLine(await preview({ outputs: second }), /not in the cluster yet/);
+});
+
+test("the line says what the plugin has not checked, unless that may reveal a secret", async () => {
+  pluginAnswers(recorded("nodes").replace('"findings"', '"notes": ["replicas were not judged"], "findings"'), 0);
+  assertOneLine(await preview(), /has no finding.*replicas were not judged/);
+  assertOneLine(await preview({ outputs: () => statefulSet({}, 3, pulumi.secret("x")) }), /Notes: the details are hidden/);
 });
 
 test("EtcdRollout checks only the managed StatefulSet of a file", async () => {

@@ -121,6 +121,9 @@ func (s *exampleStack) checkVerdictsOfThePreview() {
 	s.edit("etcd.ts", harmless, harmful)
 	s.start("preview --stack=dev").mustFail(startTimeout, "DataMoves")
 	s.edit("etcd.ts", harmful, running)
+	s.edit("etcd.ts", "1Gi", "2Gi")
+	s.start("preview --stack=dev").mustFail(startTimeout, "ImmutableField")
+	s.edit("etcd.ts", "2Gi", "1Gi")
 }
 
 func newExampleStack(t *testing.T) *exampleStack {

@@ -17,6 +17,10 @@ func TestAMovedDataDirectoryFailsThePreview(t *testing.T) {
 		p.write("etcd.yaml", p.manifest("two"))
 		p.checkPreviewPasses("etcd")
 
+		p.edit("etcd.yaml", "{name: data", "{name: disk") // Pulumi would replace the StatefulSet
+		p.start("preview --stack=dev").mustFail(startTimeout, "ImmutableField")
+
+		p.write("etcd.yaml", p.manifest("two"))
 		p.edit("etcd.yaml", "/var/lib/etcd/data", "/var/lib/etcd/other")
 		p.start("preview --stack=dev").mustFail(startTimeout, "DataMoves")
 		p.up().mustFail(startTimeout, "DataMoves")

@@ -89,7 +89,8 @@ func (t WriteTrial) Judge(ctx context.Context, set *appsv1.StatefulSet) check.Fi
 		if changed, _ := t.try(ctx, set, ""); changed != "" {
 			what += ". Another admission rule changes " + changed + " in each write"
 		} else {
-			remedy = exempt + " from the rule that refuses. But keep etcdroll-function-changes: it refuses what another rule has changed"
+			remedy = exempt + " from the rule that is at fault. If the refusal names etcdroll-function-changes, keep that policy, " +
+				"and look for a mutating webhook or policy that adds to the function's writes"
 		}
 		return check.Finding{Severity: check.Stop, Code: "WriteRefused", What: what, Remedy: remedy}
 	case err != nil:

@@ -43,6 +43,8 @@ type finding struct {
 	// Final says that the cause lies in the StatefulSet and the stored state of its members. No other object of the
 	// deployment can clear it, so a tool that has passed only the StatefulSet can rely on it.
 	Final bool `json:"final"`
+	// Overridable says that an override can waive the finding once the template is applied.
+	Overridable bool `json:"overridable,omitempty"`
 }
 
 // judgeFiles judges each StatefulSet of the files that runs in the cluster and is for etcdroll, or only the named one.
@@ -113,7 +115,7 @@ func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects,
 		p.Notes = append(p.Notes, "skipped: "+terminal.OneLine(fault.Error()))
 	}
 	p.judgeMetadata(live, proposed)
-	p.judgeSpec(live, proposed)
+	p.judgeSpec(live, proposed, observed.Snapshot)
 	p.addForecast(c.Flags, observed)
 	if p.Notes = append(p.Notes, view.Notes...); view.Denied { // the user may see a fault in a Secret that etcdroll would miss
 		if observed, _, err = observer.Measure(ctx, target); err != nil {
@@ -166,10 +168,11 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 		isFinal[cmp.Or(cause.Key, string(cause.Gate))] = cause.Final
 	}
 	for _, f := range status.Findings(flags, observed.Observed, forecast) {
+		overridable := f.Override != ""
 		if observed.Set.UpdateRevision == unappliedRevision { // an override needs the name of the revision
 			f.Override = ""
 		}
-		p.Findings = append(p.Findings, finding{f, isFinal[f.Key]})
+		p.Findings = append(p.Findings, finding{Finding: f, Final: isFinal[f.Key], Overridable: overridable})
 	}
 	for _, f := range forecast.Verdict.Notes() {
 		p.Notes = append(p.Notes, string(f.Gate)+": "+f.Note)

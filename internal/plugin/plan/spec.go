@@ -48,18 +48,18 @@ func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
 }
 
 // judgeSpec reports what is wrong outside of the pod template. No gate sees this, because Kubernetes acts on it at once.
-func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet) {
+func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snapshot) {
 	for _, c := range revisions.Differences("spec", immutableFields(live), immutableFields(proposed)) {
 		p.Changes = append(p.Changes, c)
-		p.find("ImmutableField", "keep the old value", "the API server refuses a change of %s", c.Field)
+		p.find("ImmutableField", "keep the old value. A tool that replaces the StatefulSet for it, as Pulumi does, stops all members",
+			"the API server refuses a change of %s", c.Field)
 	}
 	if selector, err := metav1.LabelSelectorAsSelector(live.Spec.Selector); err == nil && !selector.Matches(labels.Set(proposed.Spec.Template.Labels)) {
 		p.find("SelectorMismatch", "keep these labels", "the API server refuses a pod template whose labels do not match the selector %s", selector)
 	}
 	before, after := plugin.ReadSet(live), plugin.ReadSet(proposed)
 	if proposed.Spec.Replicas != nil && before.Replicas != after.Replicas {
-		p.Changes = append(p.Changes, revisions.Change{Field: "spec.replicas", From: fmt.Sprint(before.Replicas), To: fmt.Sprint(after.Replicas)})
-		p.Notes = append(p.Notes, "the new number of replicas was not judged. etcdroll adds and removes no members")
+		p.judgeReplicas(before.Replicas, after.Replicas, listedVoters(now))
 	}
 	if before.FirstOrdinal != after.FirstOrdinal {
 		p.Changes = append(p.Changes, revisions.Change{Field: "spec.ordinals.start", From: fmt.Sprint(before.FirstOrdinal), To: fmt.Sprint(after.FirstOrdinal)})
@@ -68,6 +68,30 @@ func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet) {
 	if r := proposed.Spec.UpdateStrategy.RollingUpdate; r != nil && r.Partition != nil && after.Partition < before.Replicas && after.Unlocked() {
 		p.find("PartitionUnlocks", "set the partition to the number of replicas", "with partition %d, Kubernetes would replace pods without etcdroll", after.Partition)
 	}
+}
+
+// judgeReplicas objects only where the quorum is certain to be lost.
+func (p *proposal) judgeReplicas(before, after, voters int) {
+	p.Changes = append(p.Changes, revisions.Change{Field: "spec.replicas", From: fmt.Sprint(before), To: fmt.Sprint(after)})
+	stopsOnPurpose := after == 0
+	mayHaveVotersElsewhere := voters > before
+	keepsMajority := after > voters/2
+	if stopsOnPurpose || mayHaveVotersElsewhere || keepsMajority {
+		p.Notes = append(p.Notes, "the new number of replicas was not judged. etcdroll adds and removes no members")
+		return
+	}
+	p.find("TooFewReplicas", "first remove the members of the highest pods with etcdctl member remove, one at a time",
+		"etcd has %d voting members, and loses its quorum if only %d of the pods remain", voters, after)
+}
+
+// listedVoters asks the leader's member list. It is 0 if that is unknown.
+func listedVoters(s guard.Snapshot) (voters int) {
+	for _, peer := range s.Member(s.LeaderIndex()).Peers {
+		if !peer.Learner {
+			voters++
+		}
+	}
+	return voters
 }
 
 func immutableFields(set *appsv1.StatefulSet) map[string]any {
