@@ -8,7 +8,11 @@ metadata:
 spec:
   failurePolicy: Fail
   reinvocationPolicy: IfNeeded # a webhook may change the template later
+  # matchPolicy, namespaceSelector and scope have their defaults. Argo CD does not know those of this kind, and would
+  # take them for drift after each server-side apply.
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
     objectSelector: # before or after the change
       matchLabels: {etcdroll.dev/managed: "true"}
     resourceRules:
@@ -16,6 +20,7 @@ spec:
       apiVersions: [v1]
       operations: [CREATE, UPDATE]
       resources: [statefulsets]
+      scope: "*"
   matchConditions:
   - name: not-the-function # in any namespace
     expression: "!(request.userInfo.username.startsWith('system:serviceaccount:') && request.userInfo.username.endsWith(':etcdroll-roll-fn'))"

@@ -19,6 +19,10 @@
 {{ .Files.Get (ternary "files/lock-policy.yaml" "files/admission.yaml" $mutating) | replace ": etcdroll-lock\n" (printf ": etcdroll-lock-%s\n" .Release.Namespace) | trim }}
 {{- with include "etcdroll.namespaceSelector" . }}
   matchResources:
+    {{- if $mutating }}{{/* defaults, which Argo CD would take for drift */}}
+    matchPolicy: Equivalent
+    objectSelector: {}
+    {{- end }}
 {{- . }}
 {{- end }}
 {{- end }}
