@@ -10,8 +10,7 @@ spec:
   source: {repoURL: https://git.example.com/etcd.git, path: etcd, targetRevision: main}
   destination: {server: https://kubernetes.default.svc, namespace: etcd}
   # etcdroll changes partition during a rollout, so Argo CD must not change it
-  # back. Argo CD applies the value that it has read just before. If etcdroll
-  # changes the value in between, a pod may restart twice.
+  # back.
   ignoreDifferences:
   - group: apps
     kind: StatefulSet
@@ -19,7 +18,9 @@ spec:
   syncPolicy:
     automated: {prune: true, selfHeal: true}
     syncOptions:
-    - ServerSideApply=true
     # Without this, Argo CD only hides the difference, and still overwrites the
     # field.
     - RespectIgnoreDifferences=true
+    # A sync writes back the partition that Argo CD has read before, which may be
+    # outdated. So a change of another object must not apply the StatefulSet.
+    - ApplyOutOfSyncOnly=true

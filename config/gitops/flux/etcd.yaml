@@ -9,7 +9,8 @@ metadata:
   namespace: flux-system
 spec:
   interval: 10m
-  timeout: 30m      # longer than a rollout: each member takes a restart and the cool-down
+  retryInterval: 30s # how soon Flux notices a resume or an override, and repeats a refused apply
+  timeout: 30m       # longer than a rollout: each member takes a restart and the cool-down
   wait: true
   prune: true
   path: ./etcd
