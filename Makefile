@@ -22,7 +22,7 @@ WITH_NPM := "$(CURDIR)/test/with.sh" npm
 
 # Packages and modules are discovered: test-unit runs each one that needs no cluster, and test-e2e the others.
 # These are left out, because they have a target of their own.
-OWN_TARGET := $(addprefix ./test/,charts differential gitops knative knative/install mutations nodes pulumi scale sim sim/story) ./tools/release
+OWN_TARGET := $(addprefix ./test/,charts differential gitops gitops/controllers knative knative/install mutations nodes pulumi scale sim sim/story) ./tools/release
 
 .PHONY: help
 help: ## Show this list
@@ -118,8 +118,8 @@ test-promises: nodes-programs release-tool ## A real rollout for each guarantee 
 	$(ON_NODES) $(E2E_FLAGS) ./test/config -run TestTheReadmesCommands
 
 .PHONY: test-oldest
-test-oldest: ## The rollouts of test-promises, and the installations of an administrator and an owner, on the oldest supported Kubernetes (root)
-	KUBERNETES=oldest $(MAKE) test-promises
+test-oldest: ## The rollouts of test-promises and test-argocd-flux, and the installations of an administrator and an owner, on the oldest supported Kubernetes (root)
+	KUBERNETES=oldest $(MAKE) test-promises test-argocd-flux
 	KUBERNETES=oldest $(ON_NODES) $(E2E_FLAGS) ./test/config -run 'TestTheReadmesInstallation|TestMakeInstall'
 	KUBERNETES=oldest $(ON_NODES) ./test/config -run TestEachReleasedPlugin -args -upgrade
 
@@ -179,6 +179,13 @@ test-gitops: nodes-programs ## The recipes for Argo CD, Flux, Helm and Terraform
 	test/monitoring/promtool.sh
 	go list -C test/gitops/engines -deps ./... > /dev/null # the tests build these on the nodes, which have no internet access
 	$(ON_NODES) $(E2E_FLAGS) ./test/gitops
+	$(MAKE) test-argocd-flux
+
+.PHONY: test-argocd-flux
+test-argocd-flux: nodes-programs ## The real Argo CD and Flux install etcdroll, and deploy etcd from Git (root, amd64; the first run compiles Flux)
+	@test/setup.sh test-argocd-flux
+	$(HEARTBEAT) test/gitops/build/tools.sh > /dev/null
+	$(ON_NODES) $(E2E_FLAGS) ./test/gitops/controllers
 
 .PHONY: abuse
 abuse: ## 100,000 hostile requests at the running function

@@ -24,6 +24,7 @@ test-vm)
   needed+=(/usr/share/keyrings/debian-archive-keyring.gpg:debian-archive-keyring) # Ubuntu lacks it
   ;;
 test-network-policies) needed+=(iptables:iptables ipset:ipset) ;;
+test-argocd-flux) needed+=(redis-check-rdb:redis-tools) ;; # Redis for Argo CD, without a service
 test)
   has_conda || needed+=(npm:npm shellcheck:shellcheck)
   has apt-get || needed+=(promtool:promtool)

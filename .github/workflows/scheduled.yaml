@@ -38,7 +38,7 @@ jobs:
     - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/etcdroll # the programs of the nodes
-        key: etcdroll-${{ runner.os }}-${{ matrix.target }}-${{ hashFiles('test/nodes/binaries/**', 'test/pulumi/build/**') }}
+        key: etcdroll-${{ runner.os }}-${{ matrix.target }}-${{ hashFiles('test/nodes/binaries/**', 'test/*/build/**') }}
     - run: sudo env "PATH=$PATH" "HOME=$HOME" KUBERNETES=newest make "$TARGET" # most start Kubernetes nodes
   kind: # without root, and with the official images
     runs-on: ubuntu-latest

@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -31,7 +30,6 @@ func TestMain(m *testing.M) {
 	if !cluster.Exists() { // the nodes have no internet access. If a download fails, only the test that needs it fails
 		_ = cluster.DownloadEtcdTools(context.Background())
 		_, _ = findPromtool(context.Background())
-		_ = exec.Command("go", "list", "-C", "../gitops/engines", "-deps", "./fluxapply").Run()
 	}
 	os.Exit(cluster.RunOnNodes(m, os.Stderr, *keepLogs, func(c *cluster.Cluster) { shared = c }, "helm"))
 }

@@ -10,23 +10,20 @@ import (
 )
 
 // The manifest of docs/gitops.md has the label and the partition from its creation on. No etcd runs here: the test
-// writes the partition with the function's account, as a step does.
+// writes the partition with the function's account, as a step does. Argo CD and Flux run in test/gitops/controllers.
 func TestTheRecipesWorkFromTheCreationOn(t *testing.T) {
 	ns, u := newNamespace(t), newUser(t)
-	u.types("go build -C test/gitops/engines -o ~/bin/fluxapply ./fluxapply")
 	installChart(u, ns, "deletePods=false")
 	function := functionClient(t, ns)
 	tools := []struct {
 		name, command string
-		heals         bool // it applies the manifest again by itself, so it must leave a step alone
 		conflicts     bool // it fails during a step
 	}{
 		{name: "kubectl", command: `kubectl apply --validate=false -f "$FILE"`},
 		{name: "server-side", command: `kubectl apply --validate=false --server-side -f "$FILE"`, conflicts: true},
 		{name: "helm", command: `helm upgrade --install "$NAME" "$CHART" --namespace ` + ns, conflicts: true},
-		{name: "flux", command: `fluxapply config/gitops/flux/etcd.yaml < "$FILE"`, heals: true},
 	}
-	underEachLockPolicy(t, ns, func(t *testing.T, mutating bool) {
+	underEachLockPolicy(t, ns, func(t *testing.T, _ bool) {
 		policy := filepath.Base(t.Name())
 		for _, tool := range tools {
 			t.Run(tool.name, func(t *testing.T) {
@@ -51,15 +48,9 @@ func TestTheRecipesWorkFromTheCreationOn(t *testing.T) {
 				deploy("a change", "2", "", 3)
 
 				m.patch(function, partitionTo("2"))
-				if tool.heals {
-					deploy("no change during a step", "2", "", 2)
-				}
-				switch what := "a change during a step"; {
-				case tool.conflicts:
+				if what := "a change during a step"; tool.conflicts {
 					deploy(what, "3", "conflict", 2)
-				case tool.heals && !mutating:
-					deploy(what, "3", validationMessage(t, refusesTemplate), 2)
-				default:
+				} else {
 					deploy(what, "3", "", 3)
 				}
 

@@ -190,12 +190,11 @@ func build(ctx context.Context, names []string) error {
 	return nil
 }
 
-// getTool returns one program of the catalog: an earlier build, a package, or a new build. It takes no part of
+// getTool returns one program: an earlier build, a package, or a new build. It takes no part of
 // Kubernetes from a package, because the caller expects binaries.KubernetesVersion.
 func getTool(ctx context.Context, builder *binaries.Builder, name string) (string, error) {
-	built, err := builder.Path(name)
-	if err != nil || exists(built) {
-		return built, err
+	if built, err := builder.Path(name); err == nil && exists(built) { // some programs exist only as a package
+		return built, nil
 	}
 	list, err := condaPackages(func(program string) bool { return program == name && !isKubernetes(name) })
 	if err != nil {

@@ -14,6 +14,7 @@ spec:
   ignoreDifferences:
   - group: apps
     kind: StatefulSet
+    name: etcd # one entry for each StatefulSet that etcdroll manages
     jsonPointers: [/spec/updateStrategy/rollingUpdate/partition]
   syncPolicy:
     automated: {prune: true, selfHeal: true}

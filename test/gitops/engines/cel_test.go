@@ -90,22 +90,6 @@ func fluxStatus(t *testing.T, e *cel.StatusEvaluator, set *unstructured.Unstruct
 	return result.Status
 }
 
-func TestFluxUnderstandsTheRecordedStates(t *testing.T) {
-	e := fluxCheck(t)
-	for name, set := range recordedSets(t) {
-		want := map[string]status.Status{
-			"converged": status.CurrentStatus, "converged-again": status.CurrentStatus,
-			"halted": status.FailedStatus, "unmanaged-idle": status.CurrentStatus,
-		}[name]
-		if want == "" {
-			want = status.InProgressStatus
-		}
-		if got := fluxStatus(t, e, set); got != want {
-			t.Errorf("%s: %s, want %s", name, got, want)
-		}
-	}
-}
-
 func TestFluxUnderstandsOtherStates(t *testing.T) {
 	e := fluxCheck(t)
 	for _, v := range otherStates(t) {

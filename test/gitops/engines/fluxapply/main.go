@@ -1,6 +1,5 @@
 // Command fluxapply applies the manifests on its standard input as Flux does: with Flux's own library,
-// and the options of kustomize-controller. It uses the cluster of the variable KUBECONFIG. Each argument is
-// the file of a Kustomization whose spec.ignore counts.
+// and the options of kustomize-controller. It uses the cluster of the variable KUBECONFIG.
 package main
 
 import (
@@ -10,13 +9,11 @@ import (
 	"os"
 
 	"github.com/fluxcd/pkg/ssa"
-	"github.com/fluxcd/pkg/ssa/jsondiff"
 	"github.com/fluxcd/pkg/ssa/utils"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 )
 
 const controller, group = "kustomize-controller", "kustomize.toolkit.fluxcd.io"
@@ -35,37 +32,13 @@ var cleanup = ssa.ApplyCleanupOptions{
 }
 
 func main() {
-	if err := apply(context.Background(), os.Getenv("KUBECONFIG"), os.Args[1:]); err != nil {
+	if err := apply(context.Background(), os.Getenv("KUBECONFIG")); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func ignoreRules(files []string) (rules []jsondiff.IgnoreRule, err error) {
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
-		var kustomization struct {
-			Spec struct {
-				Ignore []struct {
-					Paths  []string
-					Target *jsondiff.Selector
-				}
-			}
-		}
-		if err := yaml.Unmarshal(text, &kustomization); err != nil {
-			return nil, err
-		}
-		for _, rule := range kustomization.Spec.Ignore {
-			rules = append(rules, jsondiff.IgnoreRule{Paths: rule.Paths, Selector: rule.Target})
-		}
-	}
-	return rules, nil
-}
-
-func apply(ctx context.Context, kubeconfig string, kustomizations []string) error {
+func apply(ctx context.Context, kubeconfig string) error {
 	if kubeconfig == "" {
 		return errors.New("KUBECONFIG is not set")
 	}
@@ -85,9 +58,6 @@ func apply(ctx context.Context, kubeconfig string, kustomizations []string) erro
 	manager.SetOwnerLabels(objects, "etcd", "flux-system")
 	options := ssa.DefaultApplyOptions()
 	options.Cleanup = cleanup
-	if options.DriftIgnoreRules, err = ignoreRules(kustomizations); err != nil {
-		return err
-	}
 	changes, err := manager.ApplyAll(ctx, objects, options)
 	if err != nil {
 		return err
