@@ -45,7 +45,7 @@ spec:
       metadata.annotations['etcdroll.dev/converged-revision'] == status.updateRevision &&
       (!('etcdroll.dev/release' in metadata.annotations) || 'etcdroll.dev/converged' in metadata.annotations &&
       metadata.annotations['etcdroll.dev/converged'] == metadata.annotations['etcdroll.dev/release']) &&
-      has(status.readyReplicas) && status.readyReplicas >= spec.replicas :
+      (spec.replicas == 0 || has(status.readyReplicas) && status.readyReplicas >= spec.replicas) :
       has(spec.updateStrategy) && spec.updateStrategy.type == 'OnDelete' ||
       has(status.replicas) && status.replicas == spec.replicas &&
       (spec.replicas == 0 || has(status.readyReplicas) && status.readyReplicas >= spec.replicas) &&

@@ -42,6 +42,10 @@ func otherStates(t *testing.T) []state {
 		v("converged, but not the new release", "converged", "Progressing", status.InProgressStatus, setAnnotation("etcdroll.dev/release", "v9")),
 		v("converged, and a pod was evicted", "converged", "Progressing", status.InProgressStatus, setField(int64(2), "status", "readyReplicas")),
 		v("converged, but the status is old", "converged", "Progressing", status.InProgressStatus, setField(int64(0), "status", "observedGeneration")),
+		v("converged, and scaled to zero", "converged", "Healthy", status.CurrentStatus, func(set *unstructured.Unstructured) {
+			setField(int64(0), "spec", "replicas")(set)
+			unstructured.RemoveNestedField(set.Object, "status", "readyReplicas")
+		}),
 		v("converged although paused", "converged", "Healthy", status.CurrentStatus, setAnnotation("etcdroll.dev/paused", "true")),
 		v("paused with a reason", "paused", "Suspended", status.InProgressStatus, setAnnotation("etcdroll.dev/paused", "until Monday")),
 		v("no longer paused", "paused", "Progressing", status.InProgressStatus, setAnnotation("etcdroll.dev/paused", "false")),
