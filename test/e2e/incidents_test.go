@@ -59,7 +59,7 @@ func isUpdated(v observer.View, index int) bool {
 }
 
 // etcd-0 runs out of memory, and the owner raises the limit with a pipeline that applies the manifest again and
-// again. etcd-0 gets the limit first, and keeps it when its pod is deleted.
+// again. etcd-0 gets the limit first, and keeps it when its pod is deleted after the cool-down.
 func TestTheBrokenMemberGetsTheFixFirst(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -91,6 +91,11 @@ func TestTheBrokenMemberGetsTheFixFirst(t *testing.T) {
 			s.waitReady()
 			checkDeletions(t, s.report(), map[int]int{0: 1})
 
+			// Until the repaired member has proved the new template, a deleted pod gets the old one.
+			s.waitFor("the proven template does not become the current one", func(v observer.View) bool {
+				paused := roll.Reason(v.Set.Annotations[events.AnnotationReason]) == roll.ReasonPaused
+				return paused && v.Set.CurrentRevision == v.Set.UpdateRevision
+			})
 			repaired := s.observer.Pod(0).UID
 			p.types("kubectl delete pod etcd-0")
 			s.waitFor("etcd-0 does not come back", func(v observer.View) bool { return v.Pods[0].UID != repaired && v.AllUp() })
