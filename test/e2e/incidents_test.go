@@ -92,6 +92,7 @@ func TestTheBrokenMemberGetsTheFixFirst(t *testing.T) {
 			checkDeletions(t, s.report(), map[int]int{0: 1})
 
 			// Until the repaired member has proved the new template, a deleted pod gets the old one.
+			// The new one is also current for a moment during the repair. Paused shows that the repair is over.
 			s.waitFor("the proven template does not become the current one", func(v observer.View) bool {
 				paused := roll.Reason(v.Set.Annotations[events.AnnotationReason]) == roll.ReasonPaused
 				return paused && v.Set.CurrentRevision == v.Set.UpdateRevision
