@@ -108,6 +108,8 @@ func (r reader) setUpWindowAndBackup() {
 	r.types(r.command(page, "snapshot-patch.yaml"))
 	r.types("kubectl set image cronjob/etcd-snapshot -n etcd-tls '*=" + withTools + "'")
 	r.types(r.command(page, "first-snapshot"))
+	loadImage(r.T, "docker.io/library/busybox:1.37", "/bin/ls") // the nodes cannot pull the real one
+	r.reads(r.types(r.command(page, "list-snapshots")), "first-snapshot-", ".db")
 
 	added := regexp.MustCompile("(?m)^hooks: [^`]+").FindString(read(r.T, filepath.Join(r.checkout, page)))
 	must(r.T, os.WriteFile(r.settingsFile(), []byte(read(r.T, r.settingsFile())+added), 0o600))

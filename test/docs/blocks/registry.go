@@ -77,6 +77,8 @@ var Registry = map[string]Proof{
 		walks, "snapshot-patch.yaml"),
 	"docs/operations.md | Set up a window with a backup | kubectl create job first-snapshot --from=cronjob/etcd-snapshot --namespace etcd": runs(
 		walks, "first-snapshot"),
+	"docs/operations.md | Find a snapshot | kubectl create -f examples/hooks/list-snapshots.yaml --namespace etcd": runs(
+		walks, "list-snapshots"),
 	"docs/configuration.md | Change a setting | kubectl create configmap etcd-etcdroll --from-file=config.yaml --namespace etcd --dry-run=client -o yaml |": runs(
 		walks, "create configmap"),
 
