@@ -92,7 +92,7 @@ func (n testCluster) up(flags ...string) *exec.Cmd {
 	if err := c.Start(); err != nil {
 		n.Fatal(err)
 	}
-	n.Cleanup(func() { _ = c.Process.Kill(); _ = c.Wait() })
+	n.Cleanup(func() { _ = c.Process.Signal(syscall.SIGINT); _ = c.Wait() })
 	n.waitUntil("the cluster is ready", func() bool { return exists(filepath.Join(n.dir, "ready")) })
 	return c
 }
