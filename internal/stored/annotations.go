@@ -97,6 +97,7 @@ func EncodeRecord(r roll.Record) (string, error) {
 		func() {}, // the whole record
 		func() { r.Stops, r.Overrides = nil, nil },
 		func() { r.Purpose = "" },
+		func() { r.Remarks.Warnings, r.Remarks.Notes = cutShort(r.Remarks.Warnings), cutShort(r.Remarks.Notes) },
 		func() { r.Jobs = withShortTexts(r.Jobs) },
 		func() {
 			if r.Recovery != nil {
@@ -120,6 +121,15 @@ func EncodeRecord(r roll.Record) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("the record does not fit into %d bytes", maxRecord)
+}
+
+// cutShort keeps the number of the texts, because the function writes again while it differs from what it has found.
+func cutShort(texts []string) (short []string) {
+	const length = 60
+	for _, text := range texts {
+		short = append(short, safetext.OneLine(text, length))
+	}
+	return short
 }
 
 // withShortTexts never empties a failure, because it would then count as a pass.

@@ -3,6 +3,7 @@ package fn
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -69,6 +70,9 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 		note := "the rollout goes on without a rehearsal, so a bad template can stop a member: " + why
 		texts = append(texts, kubeEventText{"RehearsalSkipped", "CreateJob", note, warning})
 	}
+	if text, isNew := newRemarks(v.Observation.Record, decision.Write.Record); isNew {
+		texts = append(texts, text)
+	}
 	if decision.Step == roll.StepResume {
 		add("Resumed", "Resume", normal)
 	}
@@ -116,6 +120,17 @@ func newlySkipped(before, after roll.Record) string {
 		return ""
 	}
 	return after.Jobs.Skipped
+}
+
+// newRemarks has the warnings and notes about a template, once for each rollout.
+func newRemarks(before, after roll.Record) (text kubeEventText, isNew bool) {
+	isSameRollout := before.UID == after.UID && before.Target == after.Target && before.FirstSeq == after.FirstSeq
+	remarks := after.Remarks
+	text = kubeEventText{reason: "TemplateNote", action: "Observe", note: strings.Join(slices.Concat(remarks.Warnings, remarks.Notes), "; ")}
+	if len(remarks.Warnings) > 0 {
+		text.reason, text.warning = "TemplateWarning", true
+	}
+	return text, after.Remarked && !(isSameRollout && before.Remarked)
 }
 
 // kubeEvent makes the Kubernetes Event. Its name contains the sequence number of the write,

@@ -65,7 +65,8 @@ func logReconciliation(log *slog.Logger, r events.Request, v *Reconciliation, st
 
 // notes joins what is unusual about the settings, and about gates that have passed.
 func (v *Reconciliation) notes() string {
-	list := slices.Clone(v.Observation.Notes)
+	remarks, _ := v.Observation.Remarks()
+	list := slices.Concat(v.Observation.Notes, remarks.Warnings, remarks.Notes)
 	for _, f := range v.Decision.Verdict.Notes() {
 		list = append(list, string(f.Gate)+": "+f.Note)
 	}

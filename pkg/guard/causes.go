@@ -62,7 +62,8 @@ var causeTable = []CauseInfo{
 		"follow the steps in the message"},
 	{TemplateSafe, CodeScriptUnreadable, "etcdroll cannot read a start script to its end",
 		"correct or shorten the script, or read it yourself and add its digest to gates.templateSafe.acceptScripts"},
-	{TemplateSafe, CodeFlagRemoved, "the new version of etcd does not know a flag", "remove the flag"},
+	{TemplateSafe, CodeFlagRemoved, "the new version of etcd does not know a flag",
+		"replace the flag by the successor that the message names, or remove it if it has none"},
 
 	{ChangeSafe, CodeDataMoves, "etcd would look for its data or its WAL in another place",
 		"keep the old place. To move the files, let an init container move them before etcd starts, and override this finding"},

@@ -12,6 +12,7 @@ type Successor struct {
 	Conflicts  []Conflict
 	NotChecked []string // what stays the same, and cannot be read
 	Warnings   []string // risks without enough evidence for a conflict
+	Notes      []string // what a person should do before the rollout
 
 	// Probation is how long a new pod must be Ready until an unproven liveness probe would have killed it.
 	Probation time.Duration
@@ -37,22 +38,12 @@ func changeSafe(s Snapshot, p Plan) Finding {
 	f := sumUp(changeFindings(s, p), "a new pod that agrees with the stored state", func(f Finding) string {
 		return f.Measured + ". The safe way: " + f.Advice.Text // a refused eviction shows nothing but this text
 	})
-	var notChecked, warnings []string
+	var notChecked []string
 	for _, i := range podsToCompare(s, p) {
 		notChecked = append(notChecked, s.Successors[i].NotChecked...)
-		if len(warnings) == 0 { // the other pods would repeat them
-			warnings = s.Successors[i].Warnings
-		}
 	}
-	var notes []string
-	if len(warnings) > 0 {
-		notes = append(notes, "warning: "+strings.Join(warnings, "; "))
-	}
-	if slices.Sort(notChecked); len(notChecked) > 0 {
-		notes = append(notes, "not checked: "+strings.Join(slices.Compact(notChecked), "; "))
-	}
-	if f.Passed {
-		f.Note = strings.Join(notes, "; ")
+	if slices.Sort(notChecked); f.Passed && len(notChecked) > 0 {
+		f.Note = "not checked: " + strings.Join(slices.Compact(notChecked), "; ")
 	}
 	return f
 }

@@ -46,7 +46,8 @@ func TemplateFindings(s Snapshot) (causes Verdict) {
 	causes = append(causes, riskFindings(s)...)
 	target := s.TargetVersion()
 	if flags := slices.DeleteFunc(slices.Clone(t.Flags), func(flag string) bool { return !target.HasRemoved(flag) }); len(flags) > 0 {
-		add(CodeFlagRemoved, "flags unknown to the target version: --"+strings.Join(flags, ", --"), "remove these flags from the pod template", Setting{})
+		measured, remedy := describeRemoved(target, flags)
+		add(CodeFlagRemoved, measured, remedy, Setting{})
 	}
 	return causes
 }

@@ -3,6 +3,8 @@ package guard
 import (
 	"slices"
 	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/template/etcdflags"
 )
 
 // removedFlagPatterns has the flags that etcd rejects from a version on. A test compares them with the real programs.
@@ -24,4 +26,19 @@ func (v Version) HasRemoved(flag string) bool {
 		}
 	}
 	return false
+}
+
+// describeRemoved names the successor of each flag that has one. Only removing such a flag would silently end what it
+// does, such as a check for corruption.
+func describeRemoved(target Version, flags []string) (measured, remedy string) {
+	table, _ := etcdflags.For(target.Major, target.Minor, target.Patch)
+	var names, steps []string
+	for _, flag := range flags {
+		name, step := "--"+flag, "remove --"+flag
+		if successor, exists := table.SuccessorOf(flag); exists {
+			name, step = name+" (now "+successor.String()+")", "replace "+name+" by "+successor.String()
+		}
+		names, steps = append(names, name), append(steps, step)
+	}
+	return "flags unknown to the target version: " + strings.Join(names, ", "), "in the pod template, " + strings.Join(steps, ", and ")
 }

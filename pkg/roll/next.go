@@ -88,7 +88,7 @@ func (v *view) finish(d Decision) Decision {
 	case d.Write != nil || d.Needs != "":
 	case d.Outcome == Waiting && stopIsOver && !v.o.NeedsPerson() && v.o.Set.StatusCurrent(), v.withdrawsCommand(d):
 		d.Write, d.Step = v.step(StepNote, d.Reason, d.Pod, d.Message).Write, StepNote
-	case v.annotationOutdated(), v.mismatchChanged(d):
+	case v.annotationOutdated(), v.mismatchChanged(d), v.remarksChanged():
 		d.Write, d.Step = &Write{Record: v.rec.clone(), Status: v.o.Status}, StepNote
 	}
 	if d.Write == nil {

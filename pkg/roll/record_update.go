@@ -36,6 +36,7 @@ func (r Record) updated(o Observed) Record {
 	r.noteReadyPods(o.Snapshot)
 	r.countElections(o.Snapshot)
 	r.noteLag(o.Snapshot)
+	r.noteRemarks(o)
 	r.DNSCacheSeconds = cmp.Or(int(o.DNS.CacheTime.Seconds()), r.DNSCacheSeconds)
 	r.endReplacement(o)
 	r.noteOldVersion(o)

@@ -22,6 +22,8 @@ export interface Proposal {
   findings: Finding[];
   /** Warnings, and what was not checked. */
   notes?: string[];
+  /** Those of the notes that are warnings. */
+  warnings?: string[];
 }
 
 /** The plugin is missing or too old, so no preview on this machine can check anything. */

@@ -143,7 +143,7 @@ async function configMapsIn(resources: pulumi.Resource[], namespace: string): Pr
   return objects.flat();
 }
 
-function verdictOf({ podsToReplace, findings, notes = [] }: Proposal, secret: boolean): Verdict {
+function verdictOf({ podsToReplace, findings, notes = [], warnings = [] }: Proposal, secret: boolean): Verdict {
   const describe = ({ code, what }: Finding) => `${code}: ${secret ? hidden : what}`;
   const advise = ({ code, remedy }: Finding) => remedy && !secret ? remedy : `run kubectl etcdroll explain ${code}`;
   // A gate holds back only the replacement of a pod. A flaw that all members run with must not fail each preview of the stack.
@@ -156,9 +156,10 @@ function verdictOf({ podsToReplace, findings, notes = [] }: Proposal, secret: bo
     }
     return { level: "error", text: ["is refused:", ...lines].join("\n") };
   }
-  const noted = notes.length === 0 ? "" : `. Notes: ${secret ? hidden : notes.join("; ")}`;
+  const listed = (title: string, texts: string[]) => texts.length === 0 ? "" : `. ${title}: ${secret ? hidden : texts.join("; ")}`;
+  const noted = listed("Warnings", warnings) + listed("Notes", notes.filter((note) => !warnings.includes(note)));
   if (findings.length > 0) {
     return { level: "warn", text: `may be blocked in its next rollout: ${findings.map(describe).join("; ")}${noted}` };
   }
-  return { level: "info", text: `has no finding. Pods to replace: ${podsToReplace.join(", ") || "none"}${noted}` };
+  return { level: warnings.length > 0 ? "warn" : "info", text: `has no finding. Pods to replace: ${podsToReplace.join(", ") || "none"}${noted}` };
 }

@@ -107,6 +107,12 @@ test("the line says what the plugin has not checked, unless that may reveal a se
   assertOneLine(await preview({ outputs: () => statefulSet({}, 3, pulumi.secret("x")) }), /Notes: the details are hidden/);
 });
 
+test("a warning of the plugin is a warning of the preview, and is shown once", async () => {
+  pluginAnswers(recorded("nodes").replace('"findings"', '"notes": ["X is ignored", "no snapshot"], "warnings": ["X is ignored"], "findings"'), 0);
+  assertOneLine(await preview(), /^warn: .*Warnings: X is ignored. Notes: no snapshot$/);
+  assertOneLine(await preview({ outputs: () => statefulSet({}, 3, pulumi.secret("x")) }), /Warnings: the details are hidden/);
+});
+
 test("EtcdRollout checks only the managed StatefulSet of a file", async () => {
   pluginAnswers(recorded("moved"), 2);
   const { problems, lines } = await run(() => {

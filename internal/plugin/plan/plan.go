@@ -56,6 +56,7 @@ type Plan struct {
 	Gates         []gateResult               `json:"gates"`
 	Findings      []report.Finding           `json:"findings,omitempty"` // each cause of the gates that fail
 	Configuration []observe.ExplainedSetting `json:"configuration"`
+	Warnings      []string                   `json:"warnings,omitempty"`
 	Notes         []string                   `json:"notes,omitempty"`
 }
 
@@ -204,7 +205,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 		p.Findings = report.Findings(s.Flags, observed.Observed, prediction)
 	}
 	p.Configuration, p.NextWindow = observed.Settings.Explain(), observed.Schedule.Opens
-	p.Notes = planNotes(observed, s)
+	p.Warnings, p.Notes = s.Warnings, planNotes(observed, s)
 	p.Jobs, p.NotChecked = jobsToRun(observed), s.NotChecked
 	// The function's record comes first, because the user may be unable to read what the function can.
 	if len(p.NotChecked) == 0 && observed.Draft != nil {
@@ -216,7 +217,8 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 // planNotes says where the function's rights can lead to another plan than the user's rights,
 // and how to continue a halted or paused rollout.
 func planNotes(observed *observe.Observation, s report.Status) []string {
-	notes := slices.Concat(observed.Notes, scheduleNotes(observed))
+	remarks, _ := observed.Remarks()
+	notes := slices.Concat(observed.Notes, remarks.Notes, scheduleNotes(observed))
 	for _, f := range check.Metadata(observed.Object) {
 		notes = append(notes, f.What+": "+f.Remedy)
 	}

@@ -35,6 +35,7 @@ type proposal struct {
 	LeaderMoves   *int               `json:"leaderMoves,omitempty"`
 	Findings      []finding          `json:"findings"`
 	Notes         []string           `json:"notes,omitempty"`
+	Warnings      []string           `json:"warnings,omitempty"` // also among Notes, where older programs look for them
 }
 
 // finding is one cause because of which the files must not be applied.
@@ -174,6 +175,8 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 		}
 		p.Findings = append(p.Findings, finding{Finding: f, Final: isFinal[f.Key], Overridable: overridable})
 	}
+	remarks, _ := observed.Remarks()
+	p.Warnings, p.Notes = remarks.Warnings, slices.Concat(remarks.Warnings, p.Notes, remarks.Notes)
 	for _, f := range forecast.Verdict.Notes() {
 		p.Notes = append(p.Notes, string(f.Gate)+": "+f.Note)
 	}

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -28,7 +30,11 @@ func (p proposal) lines(style terminal.Style) []string {
 		lines = append(lines, report.OverrideLines(style, []report.Finding{f.Finding})...)
 	}
 	for _, note := range p.Notes {
-		lines = append(lines, check.Finding{Severity: check.Note, What: note}.Lines(style)...)
+		severity := check.Note
+		if slices.Contains(p.Warnings, note) {
+			severity = check.Warn
+		}
+		lines = append(lines, check.Finding{Severity: severity, What: note}.Lines(style)...)
 	}
 	return lines
 }

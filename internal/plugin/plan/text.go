@@ -56,6 +56,9 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 	if all && len(p.Configuration) > 0 {
 		lines = append(append(lines, "  settings"), p.configurationTable(style)...)
 	}
+	for _, w := range p.Warnings {
+		add("warning", w)
+	}
 	for _, n := range p.Notes {
 		add("note", n)
 	}

@@ -79,6 +79,9 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	}
 	lines = append(lines, s.memberTable().Lines(style, wide)...)
 	lines = append(lines, s.sharedNodeLines(style, wide)...)
+	for _, w := range s.Warnings {
+		add(style.Paint(terminal.Warning, "warning"), w)
+	}
 	for _, n := range s.Notes {
 		lines = append(lines, style.Wrap("  ", "  ", style.Paint(terminal.Faint, "note: "+n))...)
 	}
@@ -231,6 +234,9 @@ func Table(sets []Status, style terminal.Style, withNamespace, wide bool) []stri
 	for _, s := range sets {
 		for _, f := range s.mistakes {
 			lines = append(lines, style.Wrap("warning: ", "  ", withDetail(f.What, f.Remedy))...)
+		}
+		for _, w := range s.Warnings {
+			lines = append(lines, style.Wrap("warning: ", "  ", s.Namespace+"/"+s.Name+": "+w)...)
 		}
 	}
 	if slices.ContainsFunc(sets, func(s Status) bool { return s.Unauthenticated }) {

@@ -78,6 +78,7 @@ type Status struct {
 	Members  []memberStatus `json:"members,omitempty"`
 	Gates    []failedGate   `json:"blockedBy,omitempty"`
 	Findings []Finding      `json:"findings,omitempty"`
+	Warnings []string       `json:"warnings,omitempty"` // about the template; they refuse nothing
 	Notes    []string       `json:"notes,omitempty"`
 
 	NotChecked []string `json:"notChecked,omitempty"` // by the rehearsals of this rollout
@@ -87,6 +88,7 @@ type Status struct {
 
 	now            time.Time
 	age            time.Duration
+	remarks        guard.Remarks
 	mistakes       []check.Finding       // only in the list
 	claims         *check.Finding        // that are being deleted
 	offer          Offer                 // of the function
@@ -143,6 +145,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		observed.Record.Target == s.UpdateRevision && observed.Record.Refused == stored.OverrideDigest(set.Annotations)
 	s.addReason(observed)
 	s.addOffer(observed)
+	s.addRemarks(observed)
 	if IsRolling(observed) {
 		s.Started, s.Seconds = new(observed.Record.Started), max(0, observed.Now.Sub(observed.Record.Started).Seconds())
 		s.Step = newStepStatus(observed)

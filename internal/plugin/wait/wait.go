@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +30,7 @@ type waiter struct {
 	compared report.Comparison
 	latest   *report.Status // for the message after a timeout
 	printed  string         // what the last printed line was about, to print no line twice
+	remarked []string       // the lines of the warnings and notes that were printed
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
@@ -50,7 +52,7 @@ Exit codes:
 		},
 	}
 	command.Flags().DurationVar(&w.timeout, "timeout", 30*time.Minute, "how long to wait; 0 checks once")
-	command.Flags().BoolVarP(&w.quiet, "quiet", "q", false, "print nothing while waiting")
+	command.Flags().BoolVarP(&w.quiet, "quiet", "q", false, "print nothing but warnings while waiting")
 	c.AddViaFlag(command)
 	return command
 }
@@ -106,6 +108,7 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 		return true, w.timeOver(ctx)
 	}
 	w.latest = &s
+	w.printNewRemarks(s)
 	isResumed := observe.Read(set, nil, w.cluster.Clock()).ResumedByAnnotation()
 	switch {
 	case s.Converged && !s.IsDegraded():
@@ -169,4 +172,14 @@ func (w *waiter) printIfNew(s report.Status) {
 	}
 	w.printed = text
 	_, _ = fmt.Fprintln(w.ErrOut, s.Line())
+}
+
+// printNewRemarks also prints with --quiet, because the log of a pipeline may be the only place where somebody looks.
+func (w *waiter) printNewRemarks(s report.Status) {
+	for _, line := range s.Remarks() {
+		if !slices.Contains(w.remarked, line) {
+			w.remarked = append(w.remarked, line)
+			_, _ = fmt.Fprintln(w.ErrOut, line)
+		}
+	}
 }

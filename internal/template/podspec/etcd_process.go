@@ -176,7 +176,7 @@ func (pod Start) memberSettings(c *corev1.Container, call script.Call, arguments
 	p.starts = []script.Call{call}
 	for name, value := range parseFlags(arguments) {
 		p.flags = append(p.flags, name)
-		p.add(name, value, Origin("argument --"+name))
+		p.add(name, value, FromArgument(name))
 	}
 	slices.Sort(p.flags)
 	p.addVariables(call.Env)
@@ -211,7 +211,7 @@ func (p Process) add(name, value string, from Origin) {
 func (p Process) addVariables(env map[string]string) {
 	for name, value := range env {
 		if flag, forEtcd := flagOfVariable(name); forEtcd {
-			p.add(flag, value, Origin("environment "+name))
+			p.add(flag, value, FromVariable(name))
 		}
 	}
 }
@@ -294,7 +294,7 @@ func (p *Process) addSimilarVariables(env map[string]string) {
 			if !isPathOrURL || !similar.variable.MatchString(name) {
 				continue
 			}
-			p.add(similar.flag, value, Origin("environment "+name))
+			p.add(similar.flag, value, FromVariable(name))
 			if similar.flag == "data-dir" {
 				p.otherDataDirs = append(p.otherDataDirs, value) // add keeps only the first value, but etcd may use any of them
 			}
@@ -383,6 +383,12 @@ func (pod Start) WithoutConfigMaps() Start {
 // Origin says where a value comes from, in words for people: "config.yaml key
 // tls.caFile", "argument --cert-file", "default".
 type Origin string
+
+// FromArgument is the origin of a flag on the command line.
+func FromArgument(flag string) Origin { return Origin("argument --" + flag) }
+
+// FromVariable is the origin of an environment variable.
+func FromVariable(name string) Origin { return Origin("environment " + name) }
 
 // ImageEnablesAuthentication reports whether the image starts etcd with a script that enables authentication if it
 // finds a password. etcdroll then needs the password too. A command or arguments in the template replace that script.

@@ -35,10 +35,15 @@ func (c change) withService(name, spec string) change {
 	return c
 }
 
-// expectNote checks that the change passes, with these words in the note of the gate; "" means without a note.
+// expectNote checks that the change passes, with these words in the note of the gate or in a warning; "" means without a note.
 func (c change) expectNote(words string) {
 	c.t.Helper()
-	if note := c.expect().Verdict.Get(guard.ChangeSafe).Note; !strings.Contains(note, words) || words == "" && note != "" {
+	d := c.expect()
+	note := d.Verdict.Get(guard.ChangeSafe).Note
+	if d.Write != nil && len(d.Write.Record.Remarks.Warnings) > 0 {
+		note += "warning: " + strings.Join(d.Write.Record.Remarks.Warnings, "; ")
+	}
+	if !strings.Contains(note, words) || words == "" && note != "" {
 		c.t.Errorf("note %q, want %q", note, words)
 	}
 }

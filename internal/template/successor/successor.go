@@ -117,8 +117,9 @@ func (c *Cluster) CompareNewMembers() []guard.Successor {
 	}
 	c.Running = slices.Repeat([]*appsv1.StatefulSet{c.Template}, len(c.Running))
 	for i := range c.Running {
-		one := comparison{Cluster: c, index: i, old: c.running(i), next: c.running(i)}
+		one := comparison{Cluster: c, index: i, old: c.running(i), next: c.running(i), isNewMember: true}
 		one.peerCertificates()
+		one.remarks()
 		results[i] = one.result
 	}
 	return results
@@ -132,6 +133,7 @@ type comparison struct {
 	start     roll.Start // what the old pod has read, as far as it is recorded
 	result    guard.Successor
 
+	isNewMember    bool // there is no running one, and old is only a copy of next
 	assumesDefault bool // for a setting that has left the template, and may have moved to where etcdroll cannot see it
 }
 
@@ -168,10 +170,20 @@ func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Star
 	one.advertisedURLs()
 	one.memory()
 	one.hiddenSources()
+	one.remarks()
 	for i, found := range one.result.Conflicts {
 		one.result.Conflicts[i].MayEnd = found.MayEnd || one.assumesDefault
 	}
 	return one.result
+}
+
+// remarks runs the checks that refuse nothing.
+func (c *comparison) remarks() {
+	if c.next.Etcd.Container != nil {
+		c.knownCorruption()
+		c.ignoredSettings()
+		c.snapshotBeforeUpgrade()
+	}
 }
 
 func (c *comparison) pod() string { return c.Set.PodName(c.index) }

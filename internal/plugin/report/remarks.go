@@ -1,0 +1,41 @@
+package report
+
+import (
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// addRemarks prefers those of the function, which may read what the user cannot. But it may not have seen the template
+// yet, or be of a version that records none.
+func (s *Status) addRemarks(observed roll.Observed) {
+	record := observed.Record
+	remarks, _ := observed.Remarks()
+	isAboutThisTemplate := record.UID == observed.Set.UID && record.Target == s.UpdateRevision && observed.Set.StatusCurrent()
+	if isAboutThisTemplate && len(record.Remarks.Warnings)+len(record.Remarks.Notes) > 0 {
+		remarks = record.Remarks
+	}
+	if s.Converged {
+		remarks.Notes = nil
+	}
+	s.remarks = guard.Remarks{Warnings: oneLineEach(remarks.Warnings), Notes: oneLineEach(remarks.Notes)}
+	s.Warnings, s.Notes = s.remarks.Warnings, append(s.Notes, s.remarks.Notes...)
+}
+
+func oneLineEach(texts []string) (lines []string) {
+	for _, text := range texts {
+		lines = append(lines, terminal.OneLine(text))
+	}
+	return lines
+}
+
+// Remarks has a line for each warning and each note about the template.
+func (s Status) Remarks() (lines []string) {
+	for _, text := range s.remarks.Warnings {
+		lines = append(lines, "warning: "+text)
+	}
+	for _, text := range s.remarks.Notes {
+		lines = append(lines, "note: "+text)
+	}
+	return lines
+}
