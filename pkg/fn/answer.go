@@ -70,7 +70,7 @@ func (v *Reconciliation) mayHaveWritten() bool {
 }
 
 // mustResumeLater reports whether the rollout is still halted after the event that resumes it. For example,
-// etcdroll had to lock the StatefulSet first. Only the sender can send this event again.
+// the StatefulSet has changed before each write. Only the sender can send this event again.
 func (v *Reconciliation) mustResumeLater(intent roll.Intent) bool {
 	if intent.Kind != roll.Resume || v.Observation == nil {
 		return false

@@ -73,8 +73,8 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	if text, isNew := newRemarks(v.Observation.Record, decision.Write.Record); isNew {
 		texts = append(texts, text)
 	}
-	if decision.Step == roll.StepResume {
-		add("Resumed", "Resume", normal)
+	if status := decision.Write.Status; v.endedHalt() && status.Reason == roll.ReasonResumed {
+		texts = append(texts, kubeEventText{"Resumed", "Resume", status.Message, normal})
 	}
 	deletesBrokenPod := decision.Step == roll.StepRecover || decision.Step == roll.StepDelete && decision.Reason == roll.ReasonRecovered
 	switch {

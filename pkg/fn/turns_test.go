@@ -77,18 +77,25 @@ func wantNoQueues(t *testing.T, h *Handler) {
 }
 
 // A resume would be lost if the function only locked the StatefulSet and then forgot the event.
-func TestAResumeThatMustWaitIsSentAgain(t *testing.T) {
-	cluster := withBrokenPod(newFakeCluster(3).withNewTemplate())
-	sendEvent(t, newHandler(cluster), divergedEvent()) // halts because of the broken pod
-	haltID := cluster.Annotation(t, events.AnnotationHaltID)
-	cluster.StatefulSet.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(0)) // another tool has unlocked the StatefulSet
-	for _, want := range []int{http.StatusServiceUnavailable, http.StatusOK} {
-		got := sendEvent(t, newHandler(cluster), events.NewResume(target, haltID, noon), preferReply)
-		resumed := cluster.Annotation(t, events.AnnotationHaltID) != haltID
-		if got.status != want || resumed != (want == http.StatusOK) {
-			t.Errorf("status %d, %q, resumed is %t; want status %d", got.status, got.text, resumed, want)
-		}
-		cluster.StatefulSet.Status.ObservedGeneration = cluster.StatefulSet.Generation // as Kubernetes does after each change
+func TestOneRequestLocksAndResumes(t *testing.T) {
+	cluster := haltedCluster(newFakeCluster(3).withNewTemplate())
+	cluster.StatefulSet.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(0))
+	got := sendEvent(t, newHandler(cluster), events.NewResume(target, presentHalt, noon))
+	partition := *cluster.StatefulSet.Spec.UpdateStrategy.RollingUpdate.Partition
+	if got.status != http.StatusAccepted || partition != 3 || cluster.Annotation(t, events.AnnotationHaltID) != "" {
+		t.Errorf("status %d, %q, partition %d", got.status, got.text, partition)
+	}
+	if len(cluster.patches) != 1 || eventReasons(cluster) != "Resumed Relocked" {
+		t.Errorf("%d patches, Events %q", len(cluster.patches), eventReasons(cluster))
+	}
+}
+
+func TestAResumeThatCannotBeWrittenIsSentAgain(t *testing.T) {
+	cluster := haltedCluster(newFakeCluster(3).withNewTemplate())
+	cluster.changeBefore("patch statefulset", cluster.Touch)
+	got := sendEvent(t, newHandler(cluster), events.NewResume(target, presentHalt, noon))
+	if got.status != http.StatusServiceUnavailable || cluster.Annotation(t, events.AnnotationHaltID) != presentHalt {
+		t.Errorf("status %d, %q", got.status, got.text)
 	}
 }
 

@@ -72,7 +72,7 @@ func Next(o Observed) Decision {
 	for _, r := range rules {
 		if d, applies := r.decide(v); applies {
 			d.Rule = r.name
-			return v.finish(d)
+			return v.finish(v.withResume(d))
 		}
 	}
 	return v.finish(v.block(ReasonGatesFailed, noPod, nil, "no rule matched")) // unreachable: the last rule always matches
@@ -158,7 +158,7 @@ func staleEvent(v *view) (Decision, bool) {
 	switch intent := v.o.Intent; {
 	case intent.Kind == Continue && intent.Seq != v.o.Record.Seq:
 		return v.done(ReasonStaleEvent, "another step has been taken since"), true
-	case intent.Kind == Resume && v.o.Set.Managed && !v.o.Set.Deleting && (!v.o.Halted() || intent.HaltID != v.o.Status.HaltID):
+	case intent.Kind == Resume && v.o.Set.Managed && !v.o.Set.Deleting && !v.o.resumedByEvent():
 		return v.done(ReasonStaleEvent, "the rollout is not halted with this ID"), true
 	}
 	return Decision{}, false

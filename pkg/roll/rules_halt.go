@@ -30,7 +30,7 @@ func (o Observed) CauseGone() bool {
 
 // halted takes no step until a person resumes the halt by its id, or the setting autoResume does.
 func (v *view) halted() Decision {
-	if v.o.Intent.Kind != Resume && !v.o.ResumedByAnnotation() { // staleEvent has checked the id of the event
+	if !v.o.resumedByEvent() && !v.o.ResumedByAnnotation() {
 		return v.watchHalt()
 	}
 	d := v.resume("; etcdroll checks all gates again")
@@ -40,6 +40,38 @@ func (v *view) halted() Decision {
 	if p := r.Promotion; p != nil {
 		r.Promotion = &Promotion{From: p.From, To: p.To, Writes: min(p.Writes, 1)}
 	}
+	return d
+}
+
+// resumedByEvent says that the event names the present halt of a StatefulSet that etcdroll may change.
+func (o Observed) resumedByEvent() bool {
+	mayChange := o.Set.UID != "" && o.Set.Managed && !o.Set.Deleting
+	namesTheHalt := o.Halted() && o.Intent.HaltID == o.Status.HaltID
+	return o.Intent.Kind == Resume && mayChange && namesTheHalt
+}
+
+// withResume ends the halt that the event names, also if a rule before that for halts has decided: for example to lock,
+// or to wait for the cool-down of the last member. Unlike the annotation, the event is not there for the next decision.
+// What that rule writes is still written, and the next decision finds again what it waits for.
+func (v *view) withResume(d Decision) Decision {
+	haltIsOver := d.Write != nil && d.Write.Status.HaltID != v.o.Status.HaltID
+	if !v.o.resumedByEvent() || d.Needs != "" || haltIsOver {
+		return d
+	}
+	after := *v
+	if d.Write != nil {
+		after.rec = d.Write.Record
+	}
+	resumed := after.halted()
+	resumed.Rule = d.Rule
+	// An eviction may move the leader or lower the partition during a halt. Its step must still be followed to its end.
+	if step := after.rec.Step; step.is(StepMove) || v.o.Set.Unlocked() {
+		resumed.Write.Record.Step = step
+	}
+	if d.Write == nil {
+		return resumed
+	}
+	d.Write.Record, d.Write.Status, d.Write.ClearResume = resumed.Write.Record, resumed.Write.Status, resumed.Write.ClearResume
 	return d
 }
 

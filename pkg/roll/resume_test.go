@@ -1,0 +1,72 @@
+package roll
+
+import (
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+func haltedWithID(o *Observed) {
+	o.Status = Status{Phase: PhaseHalted, Reason: ReasonNotReady, HaltedRevision: o.Set.UpdateRevision, HaltID: "h"}
+}
+
+func postedResume(o *Observed) { o.Intent = Intent{Kind: Resume, HaltID: "h"} }
+
+// The halt protects the members, so an event that ends it may add nothing else, and may take no lock away.
+func TestAPostedResumeEndsTheHaltInOneWriteWhateverElseIsDue(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		o := with(anyObservation(t), haltedWithID, ordinaryEvent)
+		o.Record.UID, o.ResumeToken = o.Set.UID, ""
+		without, d := Next(o), Next(with(o, postedResume))
+		if d.Needs != "" {
+			return
+		}
+		if d.Write == nil || d.Write.Status.HaltID == "h" {
+			t.Fatalf("still halted: %s", d)
+		}
+		if d.Disruption() == InterruptsMember {
+			t.Fatalf("a member is taken down: %s", d)
+		}
+		if without.Step == StepLock && (!d.Write.SetPartition || d.Write.Partition != without.Write.Partition) {
+			t.Fatalf("the lock is lost: %s", d)
+		}
+	})
+}
+
+func TestAResumeAfterTheLastMemberDoesNotShortenItsCoolDown(t *testing.T) {
+	o := with(outdated(3), updated(0, 1, 2), newRevisionIsCurrent, haltedWithID)
+	o.Pods[0].ReadyChanged = o.Now.Add(-2 * time.Second)
+	if o = afterStep(with(o, postedResume)); o.Halted() || o.Status.Phase != PhaseRolling {
+		t.Fatalf("status %+v", o.Status)
+	}
+	o = with(o, ordinaryEvent)
+	if d := Next(o); d.Reason != ReasonCoolingDown {
+		t.Errorf("during the cool-down: %s", d)
+	}
+	if d := Next(with(o, later(time.Hour))); d.Outcome != Converged {
+		t.Errorf("after the cool-down: %s", d)
+	}
+}
+
+func TestAResumeEndsTheHaltOfAStatefulSetThatIsUnsupportedSince(t *testing.T) {
+	o := with(outdated(3), haltedWithID)
+	o.Set.Strategy = guard.StrategyUnknown
+	o = afterStep(with(o, postedResume))
+	if d := Next(with(o, ordinaryEvent)); o.Halted() || d.Outcome != Blocked || d.Reason != ReasonStatefulSetUnsupported {
+		t.Errorf("status %+v, then %s", o.Status, d)
+	}
+}
+
+// Without its step, the election would count as unplanned, and a second move could begin meanwhile.
+func TestAResumeKeepsTheLeaderMoveOfAnEviction(t *testing.T) {
+	o := afterStep(with(outdated(3), ledBy(1), haltedWithID, evict(1)))
+	if !o.Record.Step.is(StepMove) {
+		t.Fatalf("the eviction moves no leader: %+v", o.Record)
+	}
+	if o = afterStep(with(o, postedResume)); o.Halted() || !o.Record.Step.is(StepMove) {
+		t.Errorf("status %+v, step %+v", o.Status, o.Record.Step)
+	}
+}
