@@ -22,13 +22,16 @@ func (t *Trigger) report(observed roll.Observed, e event.Event, response events.
 	if response.Reply != nil {
 		t.Metrics.Replied(response.Reply.Type())
 	}
-	if result == events.ResultFailed {
+	// The function gives each of its own 503s a Retry-After, which tells it from that of an ingress without a function
+	// behind it. The event has then arrived, and the fault may be that of one StatefulSet, such as a missing Role in its
+	// namespace. An unready trigger would review no eviction in the other namespaces either.
+	functionHasAnswered := response.Status == http.StatusServiceUnavailable && response.RetryAfter > 0
+	if result == events.ResultFailed && !functionHasAnswered {
 		t.Health.notDelivered(targetOf(observed).String(), detail)
 	} else {
 		t.Health.SetSinkProblem("")
 	}
-	// roll-fn answers with 503 if the namespace has lost its Roles, while the trigger's watch can stay open. If the
-	// trigger kept sending such events, it would become unready, and review no eviction in any namespace.
+	// roll-fn answers with 503 if the namespace has lost its Roles, while the trigger's watch can stay open.
 	if c, isCache := t.Store.(*Cache); isCache && response.Status == http.StatusServiceUnavailable {
 		c.doubt(observed.Set.Namespace)
 	}
