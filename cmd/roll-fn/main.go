@@ -5,6 +5,8 @@ package main
 import (
 	"os"
 
+	"knative.dev/pkg/signals"
+
 	"github.com/etcdroll/etcdroll/pkg/fn/serve"
 )
 
@@ -13,5 +15,5 @@ var version, commit = "dev", "unknown"
 
 func main() {
 	serve.Version = version + " " + commit
-	os.Exit(serve.Main(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, nil)) // nil, because only tests need a checkpoint
+	os.Exit(serve.Run(signals.NewContext(), os.Args[1:], os.Getenv, os.Stdout, os.Stderr, nil)) // only tests need a checkpoint
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cloudevents/sdk-go/v2/event"
+	"github.com/cloudevents/sdk-go/v2/extensions"
 )
 
 // Trace is a W3C trace context. The zero value is no trace.
@@ -25,12 +26,12 @@ func TraceOf(e *event.Event) Trace {
 	if e == nil || e.Context == nil {
 		return Trace{}
 	}
-	parent, _ := Extension(*e, ExtTraceParent)
-	if !traceParent.MatchString(parent) {
+	sent, _ := extensions.GetDistributedTracingExtension(*e)
+	if !traceParent.MatchString(sent.TraceParent) {
 		return Trace{}
 	}
-	t := Trace{Parent: parent}
-	if state, _ := Extension(*e, ExtTraceState); len(state) <= maxTraceState && !strings.ContainsAny(state, "\r\n") {
+	t := Trace{Parent: sent.TraceParent}
+	if state := sent.TraceState; len(state) <= maxTraceState && !strings.ContainsAny(state, "\r\n") {
 		t.State = state
 	}
 	return t
@@ -59,8 +60,5 @@ func childTrace(id string, parent *event.Event) Trace {
 
 // setTrace stores the trace context in the attributes of the event.
 func setTrace(e *event.Event, t Trace) {
-	e.SetExtension(ExtTraceParent, t.Parent)
-	if t.State != "" {
-		e.SetExtension(ExtTraceState, t.State)
-	}
+	extensions.DistributedTracingExtension{TraceParent: t.Parent, TraceState: t.State}.AddTracingAttributes(e)
 }

@@ -49,9 +49,15 @@ const (
 // Version is the version of this process. main sets it.
 var Version = "dev"
 
-// Main runs roll-fn until a signal ends it, and returns the exit code. checkpoint is
-// nil except in tests.
+// Main is Run until SIGTERM or SIGINT. It does not use Knative's signals, which panics at its second use in a process.
 func Main(args []string, getenv func(string) string, stdout, stderr io.Writer, checkpoint fn.Checkpoint) int {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	return Run(ctx, args, getenv, stdout, stderr, checkpoint)
+}
+
+// Run runs roll-fn until ctx ends, and returns the exit code. checkpoint is nil except in tests.
+func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer, checkpoint fn.Checkpoint) int {
 	options, err := Parse(args, getenv, stdout)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
@@ -60,8 +66,6 @@ func Main(args []string, getenv func(string) string, stdout, stderr io.Writer, c
 		return fail(stderr, err, exitWrongSettings)
 	}
 	log := server.SetUpLogging(stderr, options.LogLevel)
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
-	defer stop()
 	if err := run(ctx, options, log, checkpoint); err != nil {
 		return fail(stderr, err, exitFailed)
 	}
