@@ -63,7 +63,8 @@
 //   - I4, events may be lost, late, repeated or in any order. A request writes at most once, and each write raises
 //     the sequence number. A continue event with another one is ignored. Only an event of the trigger about the present
 //     state of the StatefulSet changes a hold or sets a rollout running (turn.go). That state says nothing about the other
-//     StatefulSets, so an event that is late while its own has not changed still counts.
+//     StatefulSets, so an event that is late while its own has not changed still counts, as does one that names no state.
+//     Either can start a rollout out of turn. For all other events, pkg/trigger/order_test.go tests waves and the limit.
 //   - I5, once all faults are gone, the rollout converges or stops with a reason. Each step replaces an outdated pod, uses
 //     up an attempt, waits with a deadline, or reports what it waits for.
 //   - I6, missing or worse data can block a step, but never allow one. Package guard names the exceptions. A rehearsal
