@@ -13,12 +13,13 @@ import (
 
 // Only staging needs events, so no delivery for prod shows that the function works. Kubernetes asks only a ready
 // trigger about the evictions in prod.
+// Case SS-29 in test/cases.
 func TestAFunctionThatFailsInOneNamespaceLeavesTheTriggerReady(t *testing.T) {
 	for name, c := range map[string]struct {
 		answer events.Response
 		ready  bool
 	}{
-		"the function has no Role there": {events.Response{Status: http.StatusServiceUnavailable, RetryAfter: 2 * time.Second}, true},
+		"the function has no Role there": {events.Response{Status: http.StatusServiceUnavailable, RetryAfter: 2 * time.Second, Text: "forbidden"}, true},
 		"an ingress finds no function":   {events.Response{Status: http.StatusServiceUnavailable, Text: "no healthy upstream"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {

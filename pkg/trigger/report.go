@@ -22,11 +22,7 @@ func (t *Trigger) report(observed roll.Observed, e event.Event, response events.
 	if response.Reply != nil {
 		t.Metrics.Replied(response.Reply.Type())
 	}
-	// The function gives each of its own 503s a Retry-After, which tells it from that of an ingress without a function
-	// behind it. The event has then arrived, and the fault may be that of one StatefulSet, such as a missing Role in its
-	// namespace. An unready trigger would review no eviction in the other namespaces either.
-	functionHasAnswered := response.Status == http.StatusServiceUnavailable && response.RetryAfter > 0
-	if result == events.ResultFailed && !functionHasAnswered {
+	if result == events.ResultFailed && !failedInTheFunction(response) {
 		t.Health.notDelivered(targetOf(observed).String(), detail)
 	} else {
 		t.Health.SetSinkProblem("")
@@ -55,4 +51,11 @@ func (t *Trigger) report(observed roll.Observed, e event.Event, response events.
 		s.Name, s.Produced = "ask", events.TraceOf(&e)
 	}
 	t.Spans.Export(s)
+}
+
+// failedInTheFunction says that the event has arrived, so the fault may be that of one StatefulSet, such as a missing
+// Role in its namespace. An unready trigger would review no eviction in the other namespaces either. The function gives
+// each of its 503s a Retry-After, unlike an ingress that has no function behind it.
+func failedInTheFunction(response events.Response) bool {
+	return response.Status == http.StatusServiceUnavailable && response.RetryAfter > 0
 }

@@ -358,6 +358,9 @@ var All = []Mutation{
 	{Case: "SS-29", Rule: "No later wave begins while the trigger may not read a namespace of its list.",
 		Edit:        Edit{Func: "pkg/trigger.Trigger.unseenRollouts", First: "return nil"},
 		TestPackage: "./pkg/trigger", Test: "TestALaterWaveWaitsForALostNamespaceAndThenForItsRollouts"},
+	{Case: "SS-29", Rule: "The trigger still reviews evictions while the function fails in one namespace.",
+		Edit:        Edit{Func: "pkg/trigger.failedInTheFunction", First: "return false"},
+		TestPackage: "./pkg/trigger", Test: "TestAFunctionThatFailsInOneNamespaceLeavesTheTriggerReady"},
 
 	{Case: "ET-45", Rule: "No member stops for a pod that a Service of its clients would lose.",
 		Edit:        Edit{Func: "internal/template/successor.comparison.services", First: `return`},
