@@ -17,6 +17,27 @@ type Diverged struct {
 	Eviction *Eviction `json:"eviction,omitempty"`
 	// Hold is there if the trigger restricts the rollout.
 	Hold Hold `json:"hold,omitzero"`
+	// Dropped is there if another tool has dropped the annotations of etcdroll, until the record has its ID.
+	Dropped Dropped `json:"dropped,omitzero"`
+}
+
+// Dropped is what the trigger remembers of annotations that are gone. It can halt a rollout or repeat a hook, and never
+// allows a step.
+type Dropped struct {
+	ID string `json:"id"`
+	// UID is that of the StatefulSet that had the annotations.
+	UID string `json:"uid,omitempty"`
+	// Unknown says that the trigger has never seen annotations, because it has only just started.
+	Unknown bool `json:"unknown,omitempty"`
+	Paused  bool `json:"paused,omitempty"`
+	// OwesHook says that a pod had not passed hooks.afterEach yet.
+	OwesHook bool `json:"owesHook,omitempty"`
+	// Halt is the reason why the rollout to Target was halted, and Refusal the reason why that template was not accepted.
+	Halt    string `json:"halt,omitempty"`
+	Refusal string `json:"refusal,omitempty"`
+	Target  string `json:"target,omitempty"`
+	// Base is the revision that the pods ran before.
+	Base string `json:"base,omitempty"`
 }
 
 // Hold is what only the trigger knows about a rollout. It can forbid steps, and never allows one.

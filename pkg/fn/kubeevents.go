@@ -76,6 +76,9 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	if status := decision.Write.Status; v.endedHalt() && status.Reason == roll.ReasonResumed {
 		texts = append(texts, kubeEventText{"Resumed", "Resume", status.Message, normal})
 	}
+	if decision.Reason == roll.ReasonRecordLost && decision.Outcome == roll.Stepped {
+		add(string(roll.ReasonRecordLost), "Observe", warning)
+	}
 	deletesBrokenPod := decision.Step == roll.StepRecover || decision.Step == roll.StepDelete && decision.Reason == roll.ReasonRecovered
 	switch {
 	case deletesBrokenPod:

@@ -162,9 +162,9 @@ func (v *view) downOn(revision string) string {
 }
 
 // onlyTemplate keeps the gates that judge the new template, whatever the health of the cluster.
-func onlyTemplate(verdict guard.Verdict) guard.Verdict {
-	return verdict.Only(guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported)
-}
+func onlyTemplate(verdict guard.Verdict) guard.Verdict { return verdict.Only(templateGates...) }
+
+var templateGates = []guard.Gate{guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported}
 
 var holdNames = map[wait]string{
 	forHalt: "the end of the halt", forPause: "the end of the pause", forApproval: "its approval",

@@ -9,6 +9,8 @@
 // under way: an eviction, a leader move, or a step, which lasts until the new pod is Ready, all members are healthy and
 // the cool-down is over. A step that misses its deadline halts the rollout. Otherwise it classifies, permits and acts.
 //
+// If another tool has dropped the annotations, a rollout that was halted or paused is halted again (dropped.go).
+//
 // # Classify (pod_state.go)
 //
 // A member serves if it answers linearizable reads. From named facts (pod_facts.go), each pod gets a state and a reason:

@@ -27,6 +27,7 @@ var rules = []rule{
 	{"the StatefulSet is unsupported", unsupportedStatefulSet},
 	{"the StatefulSet is not locked", unlockedStatefulSet},
 	{"the status is outdated", staleStatus},
+	{"another tool has dropped the annotations", droppedAnnotations},
 	{"a follower has lost the new leader", strandedFollower},
 	{"a missing pod would get the wrong template", wrongRevision},
 	// Follow what is under way.
@@ -139,6 +140,9 @@ func (v *view) annotationOutdated() bool {
 	stored := v.o.Record
 	if !v.o.Set.Managed || v.o.Set.Deleting {
 		return false
+	}
+	if v.rec.Dropped.ID != stored.Dropped.ID { // or the trigger would tell it for ever
+		return true
 	}
 	inProgress := v.o.ownsRecord() && stored.Seq > 0 && !v.rec.Done && !v.o.StandsStill()
 	newElection := v.rec.UnplannedElections > stored.UnplannedElections || v.rec.UnplannedElections > 0 && v.rec.Target != stored.Target

@@ -51,14 +51,16 @@ const (
 	Hint                       // check this StatefulSet, but start no rollout
 )
 
-// Intent is what the event asked for. All facts are read from the cluster, never from the
-// event.
+// Intent is what the event asked for. All facts that can allow a step are read from the cluster, never
+// from the event.
 type Intent struct {
 	Kind   IntentKind
 	Seq    int64  // for Continue
 	HaltID string // for Resume
 	Hold   *Hold  // for a Check by the trigger; nil leaves the recorded one
 	Seen   Seen   // for a Check by the trigger
+
+	Dropped Dropped // for a Check by the trigger
 
 	// For Evict: the pod, and the request for its eviction.
 	PodUID, Request string

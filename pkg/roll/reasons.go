@@ -69,6 +69,7 @@ const (
 	ReasonOutOfSpace             Reason = "OutOfSpace"
 	ReasonMemberBusy             Reason = "MemberBusy"
 	ReasonClaimDeleted           Reason = "ClaimDeleted"
+	ReasonRecordLost             Reason = "RecordLost"
 )
 
 // Explanation tells people what a Reason says about the rollout, and what they should do. Its command has placeholders;
@@ -202,6 +203,8 @@ var Reasons = []Explanation{
 		guard.Say("Repair the cause, and resume the rollout.").Run("To see what has happened", "kubectl describe statefulset NAME")),
 	because(ReasonPartitionContention, "Another tool changes the partition during the rollout.",
 		guard.Say("Remove spec.updateStrategy.rollingUpdate from the manifest of the tool that the message names, and resume the rollout.")),
+	because(ReasonRecordLost, "Another tool has dropped the annotations of etcdroll, as kubectl replace does. If the rollout was paused, it is halted instead.",
+		guard.Say("Deploy with apply, or set lockPolicy: true in the values of the Helm chart.").Run("To continue a halted rollout", resume)),
 	because(ReasonRevisionFlapping, "The template changes again and again, so no version can be rolled out.",
 		guard.Say("Stop the tool that changes the template, and resume the rollout.").Run("To find the tool", "kubectl get statefulset NAME -o yaml --show-managed-fields")),
 	because(ReasonDeleteNeeded, "A pod must be deleted, and etcdroll lacks the RBAC permission.",

@@ -244,6 +244,9 @@ type Record struct {
 	Remarks  guard.Remarks `json:"remarks,omitzero"`   // about Target; only replaced as a whole
 	Remarked bool          `json:"remarked,omitempty"` // this rollout has had remarks, so their one Event is written
 
+	Dropped        Dropped         `json:"dropped,omitzero"`
+	StartedRefused *StartedRefused `json:"startedRefused,omitempty"`
+
 	// History has the summaries of earlier rollouts, the oldest first. It is stored in an
 	// annotation of its own, because the trigger does not need it.
 	History []Summary `json:"-"`

@@ -241,11 +241,12 @@ func (r *Record) noteOverride(gate guard.Gate, reason string) {
 
 // noteOwedHooks makes hooks.afterEach follow each pod that gets the new template, whoever replaces it, and however soon.
 func (r *Record) noteOwedHooks(o Observed) {
-	if o.Limits.AfterEachHook != "" {
+	if o.Limits.AfterEachHook != "" || r.Dropped.OwesHook { // the settings may be unreadable just now
+		forgotten := r.hooksAreForgotten(o)
 		r.Jobs.Owed = o.podsWhere(func(i int) bool {
 			last, known := o.Record.lastRevisions()[i]
 			ranAnother := known && last != r.Target && o.ownsRecord() && o.Record.Target != r.Target
-			return o.OutdatedAt(i) || ranAnother || slices.Contains(r.Jobs.Owed, i)
+			return o.OutdatedAt(i) || ranAnother || forgotten || slices.Contains(r.Jobs.Owed, i)
 		})
 	}
 }

@@ -18,6 +18,7 @@ import (
 func (r Record) updated(o Observed) Record {
 	r = r.forRolloutOf(o)
 	r.Hold = o.Hold()
+	r.noteDropped(o)
 	if o.Starts != nil {
 		r.Starts, r.OldEntries = o.Starts, o.OldEntries
 	}
@@ -79,7 +80,10 @@ func (r Record) newRollout(o Observed) Record {
 	next.Base, next.OldVersion, next.Asleep = o.base(), r.OldVersion, r.Asleep
 	next.SilentSince, next.SilenceChecked, next.Busy = r.SilentSince, r.SilenceChecked, r.Busy
 	next.Placements, next.BeforeBase = r.Placements, r.BeforeBase
-	next.Mismatch = r.Mismatch
+	next.Mismatch, next.Dropped = r.Mismatch, r.Dropped
+	if r.Target == target {
+		next.StartedRefused = r.StartedRefused
+	}
 	if next.Base == "" && o.Set.CurrentRevision != target {
 		next.Base = o.Set.CurrentRevision
 	}

@@ -104,6 +104,7 @@ func New(store Store, sink Poster, options Options, health *Health, metrics *Met
 		delay:           workqueue.NewTypedItemExponentialFailureRateLimiter[string](firstDelay, maxDelay),
 		states:          map[string]*setState{},
 		vanished:        map[string]vanished{},
+		deleted:         map[string]deletedSet{},
 	}
 	metrics.Registry.MustRegister(t)
 	return t

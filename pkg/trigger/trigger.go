@@ -64,6 +64,7 @@ type Trigger struct {
 	mu       sync.Mutex
 	states   map[string]*setState
 	vanished map[string]vanished
+	deleted  map[string]deletedSet
 	holds    map[string]roll.Hold // for each StatefulSet whose rollout waits for another one
 }
 
@@ -72,6 +73,7 @@ type setState struct {
 	rollout
 	metrics setMetrics
 	quiet   quiet
+	memory  memory
 
 	lastSent      time.Time    // when the last event was sent
 	changed       bool         // the StatefulSet has changed since then
@@ -125,17 +127,19 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 		if _, canLook := t.Store.(*Cache); canLook && state != nil {
 			t.noteVanished(key)
 		}
+		t.rememberDeleted(key, state)
 		delete(t.states, key)
 		t.queueStartable()
 		return observed, decision, true
 	}
 	if state == nil {
-		state = &setState{unseen: true}
+		state = &setState{unseen: true, memory: t.firstMemory(key, observed)}
 		t.states[key] = state
 		delete(t.vanished, key)
 	}
 	observed.Unauthenticated, observed.OnlyMetadata = t.Unauthenticated, true
 	observed.Intent.Hold = &roll.Hold{RequireApproval: t.Limits.RequireApproval} // takeDueEvent finds out whether it must wait
+	observed.Intent.Dropped = state.memory.update(set, observed)
 	decision = roll.Next(observed)
 	state.quiet.update(awaitsPod(observed, decision, int(set.Status.ReadyReplicas)), observed.Now)
 	before := state.rollout
@@ -243,10 +247,12 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 		}
 	}
 	e := state.continueEvent
-	if state.changed || e == nil || held || observed.Held() {
+	hasNews := state.changed || observed.Intent.Dropped.ID != ""
+	if hasNews || e == nil || held || observed.Held() {
 		e = new(newEvent(targetOf(observed), events.Diverged{
 			UID: observed.Set.UID, Generation: observed.Set.Generation, TargetRevision: observed.Set.UpdateRevision,
 			Reason: decision.Rule, Seq: observed.Record.Seq, Hold: events.Hold(hold),
+			Dropped: payloadOf(observed.Intent.Dropped),
 		}, now))
 	}
 	state.changed, state.unseen, state.lastSent = false, false, now

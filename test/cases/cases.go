@@ -43,7 +43,7 @@ var All = []Case{
 	{"SS-40", "A StatefulSet restarts its pods at any time of day.", "With the setting windows, a restart begins only in a window. Repairs and drains do not wait."},
 	{"SS-41", "After the last member of a minor upgrade, the image cannot simply be changed back.", "The setting holdBeforeLastMember holds that member for a time, or until a person approves."},
 	{"SS-33", "One apply adds replicas and changes the template.", "etcdroll locks the StatefulSet only after the new pods exist, so they get the new template."},
-	{"SS-34", "Another tool drops the lock, and Kubernetes replaces a pod without the gates.", "The lock policy prevents it. Without the policy, the restart appears in the history, an Event and a metric."},
+	{"SS-34", "Another tool drops the lock or the annotations, and Kubernetes replaces a pod without the gates.", "The lock policy prevents it. Without the policy, the restart appears in the history, an Event and a metric, and a halt or a pause still holds."},
 	{"SS-35", "The cause of a halt ends by itself, for example because a node arrives.", "The message says that the cause is gone. With autoResume, the rollout continues once all gates pass."},
 	{"SS-36", "Counters are missing in the status.", "etcdroll reads only the revisions and the observed generation from the status. Everything else comes from the pods."},
 	{"SS-42", "The function dies, or two run at once, while a rehearsal or a hook runs.", "No Job is created twice, and none is left behind."},

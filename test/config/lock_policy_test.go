@@ -329,6 +329,7 @@ func TestTheValidatingLockPolicyWithKubectl(t *testing.T) {
 		refused(m, "replace", refusesUnlocking)
 	})
 	t.Run("wakes", func(t *testing.T) { checkAnswersToWakes(t, ns) })
+	t.Run("a pause and a halt", func(t *testing.T) { checkReplacesOfAStoppedRollout(t, ns, refused) })
 	// docs/gitops.md: Remove partition from your manifest
 	for name, apply := range map[string]string{"client-side": "apply", "server-side": "apply --server-side"} {
 		t.Run(name, func(t *testing.T) {

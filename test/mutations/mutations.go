@@ -428,6 +428,13 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/fn.seenEarlier", First: "return false"},
 		TestPackage: fnPackage, Test: "TestALateEventDoesNotDisplaceOneAboutThePresentState"},
 
+	{Case: "SS-34", Rule: "A rollout whose halt or pause another tool has dropped is halted again.",
+		Edit:        Edit{Func: "pkg/roll.droppedAnnotations", First: "return Decision{}, false"},
+		TestPackage: rollPackage, Test: "TestDroppedAnnotationsEndNoStopInSilence"},
+	{Case: "SS-34", Rule: "A hook that a lost record may have owed runs again.",
+		Edit:        Edit{Func: "pkg/roll.Record.hooksAreForgotten", First: "return false"},
+		TestPackage: rollPackage, Test: "TestAHookThatMayBeOwedRunsAgain"},
+
 	{Case: "KN-15", Rule: "If there are too many connections, the server closes the one that has kept it waiting longest.",
 		Edit:        Edit{Func: "pkg/server.connections.closeOldest", First: "return"},
 		TestPackage: "./pkg/server", Test: "TestManyConnectionsDoNotBlockOtherRequests"},

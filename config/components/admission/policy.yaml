@@ -1,5 +1,6 @@
 # Only etcdroll may unlock a StatefulSet that it manages, and the template may change only while the
 # StatefulSet is locked. Otherwise, Kubernetes would replace pods without the checks of etcdroll.
+# A request that replaces the StatefulSet must not end a pause or a halt by accident.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -15,12 +16,11 @@ spec:
       apiVersions: [v1]
       operations: [CREATE, UPDATE]
       resources: [statefulsets]
-  matchConditions:
-  - name: replaces-pods # with OnDelete, Kubernetes replaces no pod by itself
-    expression: object.spec.updateStrategy.type != 'OnDelete'
   variables:
   - name: created
     expression: request.operation == 'CREATE'
+  - name: manager
+    expression: request.?options.?fieldManager.orValue('')
   - name: newP
     expression: object.spec.updateStrategy.?rollingUpdate.?partition.orValue(0)
   - name: oldP
@@ -44,15 +44,15 @@ spec:
       variables.asleep ? 0 :
       variables.created || oldObject.spec.replicas == 0 ? object.spec.replicas :
       [[oldObject.spec.replicas, oldObject.?status.?replicas.orValue(0)].max(), object.spec.replicas].min()
-  - name: locked
-    expression: variables.newP >= variables.existing
+  - name: locked # with OnDelete, Kubernetes replaces no pod by itself
+    expression: object.spec.updateStrategy.type == 'OnDelete' || variables.newP >= variables.existing
   # The owner may also change the partition in the request that adds or removes the label. But kubectl replace drops
   # both only because the manifest lacks them.
   - name: staysManaged
     expression: >-
       !variables.created && oldObject.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true' &&
       (object.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true' ||
-      request.?options.?fieldManager.orValue('') == 'kubectl-replace')
+      variables.manager == 'kubectl-replace')
   # If the partition is removed from a manifest, it becomes 0 until etcdroll raises it. That replaces no pod if all
   # pods have the template, because the last validation refuses another template meanwhile.
   - name: harmless
@@ -69,8 +69,40 @@ spec:
       !variables.created && object.spec.template == oldObject.spec.template &&
       (object.spec.updateStrategy.type == oldObject.spec.updateStrategy.type ||
       object.metadata.?labels['etcdroll.dev/managed'].orValue('') != 'true' && !variables.staysManaged)
+  - name: annotations
+    expression: object.metadata.?annotations.orValue({})
+  - name: oldAnnotations
+    expression: "variables.created ? {} : oldObject.metadata.?annotations.orValue({})"
+  # A policy cannot see the HTTP method. The commands of kubectl name themselves, and all but replace send patches: what
+  # those remove, somebody wants removed. Of other tools, only a replace drops both the phase and the record.
+  - name: patched
+    expression: variables.manager.startsWith('kubectl') && variables.manager != 'kubectl-replace'
+  - name: replaced
+    expression: >-
+      variables.staysManaged && !variables.patched &&
+      ['etcdroll.dev/phase', 'etcdroll.dev/rollout'].all(k, k in variables.oldAnnotations && !(k in variables.annotations))
+  - name: dropsPause
+    expression: >-
+      variables.replaced && !('etcdroll.dev/paused' in variables.annotations) &&
+      !(variables.oldAnnotations[?'etcdroll.dev/paused'].orValue('') in ['', 'false'])
+  # Another template ends a halt anyway, and is how a person reverts.
+  - name: dropsHalt
+    expression: >-
+      variables.replaced && object.spec.template == oldObject.spec.template &&
+      'etcdroll.dev/halted-revision' in variables.oldAnnotations &&
+      variables.oldAnnotations[?'etcdroll.dev/halted-revision'] == oldObject.?status.?updateRevision
   validations:
-  - expression: object.spec.updateStrategy.type == 'RollingUpdate' || variables.mayLackPartition
+  - expression: "!variables.dropsPause"
+    message: >-
+      the rollout is paused, and replacing the StatefulSet would drop the pause: use kubectl apply, or put the annotation
+      etcdroll.dev/paused into your manifest ("true" keeps the pause, "false" ends it), or run "kubectl etcdroll resume NAME" first
+    reason: Forbidden
+  - expression: "!variables.dropsHalt"
+    message: >-
+      the rollout of this template is halted, and replacing the StatefulSet would drop the halt: "kubectl etcdroll status NAME" says why.
+      Revert or correct the template, or run "kubectl etcdroll resume NAME" first
+    reason: Forbidden
+  - expression: object.spec.updateStrategy.type in ['RollingUpdate', 'OnDelete'] || variables.mayLackPartition
     message: >-
       Recreate stops all members of etcd at once: set spec.updateStrategy.type to RollingUpdate or OnDelete
     reason: Forbidden

@@ -1,0 +1,154 @@
+package roll
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// A tool that replaces the StatefulSet, or creates it again, drops the annotations of etcdroll. To the function, the
+// StatefulSet then looks new. But the trigger has seen it before, and a restored StatefulSet brings the record of the
+// original along. What they tell can only stop a rollout, repeat a hook or cause a Warning.
+
+// Dropped is what was at stake in annotations that another tool has dropped.
+type Dropped struct {
+	// ID stays in the record after etcdroll has dealt with the rest, so that the trigger stops telling it.
+	ID  string `json:"id"`
+	UID string `json:"uid,omitempty"` // of the StatefulSet that had the annotations
+
+	// Unknown says that the trigger has started after the annotations were dropped, if there were any.
+	Unknown  bool `json:"unknown,omitempty"`
+	Paused   bool `json:"paused,omitempty"`
+	OwesHook bool `json:"owesHook,omitempty"`
+
+	// Halt and Refusal are the reasons why the rollout from Base to Target stood still.
+	Halt    Reason `json:"halt,omitempty"`
+	Refusal Reason `json:"refusal,omitempty"`
+	Target  string `json:"target,omitempty"`
+	Base    string `json:"base,omitempty"`
+}
+
+// Matters says that there is something to deal with.
+func (d Dropped) Matters() bool {
+	stoodStill := d.Paused || d.Halt != "" || d.Refusal != ""
+	return stoodStill || d.OwesHook || d.Unknown
+}
+
+// AtStake is what would be lost with the annotations. It has no ID.
+func (o Observed) AtStake() Dropped {
+	record, status := &o.Record, o.Status
+	d := Dropped{UID: record.UID, Paused: o.Paused}
+	if record.Done {
+		return d
+	}
+	d.Target, d.Base = record.Target, record.Base
+	d.OwesHook = len(record.Jobs.Owed) > 0
+	if status.HaltID != "" && status.HaltedRevision == record.Target {
+		d.Halt = status.Reason
+	}
+	if d.Halt == ReasonRecordLost { // this halt stands in for a pause
+		d.Halt, d.Paused = "", true
+	}
+	failsAGate := slices.ContainsFunc(templateGates, func(gate guard.Gate) bool { return slices.Contains(record.BlockedBy, string(gate)) })
+	if failsAGate || record.Jobs.rehearsalRefused() || slices.Contains(haltsAboutTheTemplate, d.Halt) {
+		d.Refusal = status.Reason
+	}
+	return d
+}
+
+// noteDropped takes over what the trigger or a restored record tells. The record keeps it, because etcdroll may have to
+// lock the StatefulSet, and to wait for its status, before it can deal with it.
+func (r *Record) noteDropped(o Observed) {
+	told, hasRecord := o.Intent.Dropped, o.ownsRecord()
+	switch {
+	case told.ID != "" && told.ID != r.Dropped.ID && (o.eventKnowsTheTurn() || !hasRecord):
+		r.Dropped = told
+	case o.Record.UID != "" && !hasRecord:
+		r.Dropped = o.AtStake()
+		r.Dropped.ID = o.Record.UID
+	}
+	if o.Set.StatusCurrent() {
+		r.Dropped = r.Dropped.stillAtStake(o)
+	}
+}
+
+// stillAtStake leaves out what the StatefulSet has kept, and what its present template and pods have made pointless.
+func (d Dropped) stillAtStake(o Observed) Dropped {
+	hasOldPods := len(o.Outdated()) > 0
+	beginsAnew := d.UID != o.Set.UID && !hasOldPods
+	sameTemplate := d.Target == o.Set.UpdateRevision
+	if !beginsAnew || !sameTemplate {
+		d.Refusal = "" // the gates will judge the template again
+	}
+	if beginsAnew || !sameTemplate || o.Halted() {
+		d.Halt = ""
+	}
+	if beginsAnew || o.Paused || o.Halted() {
+		d.Paused = false
+	}
+	d.OwesHook = d.OwesHook && !beginsAnew
+	d.Unknown = d.Unknown && hasOldPods
+	if !d.Matters() {
+		return Dropped{ID: d.ID}
+	}
+	return d
+}
+
+// hooksAreForgotten says that a pod on the new revision may not have passed hooks.afterEach, and that no record tells.
+func (r *Record) hooksAreForgotten(o Observed) bool {
+	halfDone := len(o.Outdated()) > 0
+	knowsNothing := r.Dropped.Unknown || !o.ownsRecord()
+	return o.Set.StatusCurrent() && (r.Dropped.OwesHook || halfDone && knowsNothing)
+}
+
+// droppedAnnotations halts a rollout again that was halted or paused. The function may not write the pause itself, because
+// that annotation belongs to people. Anything else is only reported.
+func droppedAnnotations(v *view) (Decision, bool) {
+	lost := v.rec.Dropped
+	if !lost.Matters() {
+		return Decision{}, false
+	}
+	const dropped = "another tool has dropped the annotations of etcdroll"
+	resume := "; to continue, run: " + v.pluginCommand("resume")
+	var d Decision
+	switch {
+	case lost.Refusal != "":
+		started := StartedRefused{Reason: lost.Refusal, Base: lost.Base}
+		d = v.noteLoss(started.Warning())
+		d.Write.Record.StartedRefused = &started
+	case lost.Paused && len(v.o.Outdated()) > 0:
+		d = v.halt(ReasonRecordLost, noPod, dropped+", and with them the pause, so the rollout is halted instead"+resume)
+	case lost.Halt != "" && !v.rec.Done:
+		d = v.halt(lost.Halt, v.o.lowestUnusable(), dropped+", but the template is the same, so the rollout stays halted")
+	case lost.Paused:
+		d = v.noteLoss(dropped + ", and with them the pause; to pause again, run: " + v.pluginCommand("pause"))
+	case lost.Unknown:
+		d = v.noteLoss("etcdroll finds no record of this rollout; if another tool has dropped it, a pause or a halt is lost with it")
+	default:
+		d = v.noteLoss(dropped + ", so the hooks of this rollout run again")
+	}
+	d.Write.Record.Dropped = Dropped{ID: lost.ID}
+	return d, true
+}
+
+func (v *view) noteLoss(message string) Decision {
+	return v.keepStatus(v.step(StepNote, ReasonRecordLost, noPod, message))
+}
+
+// StartedRefused says that all pods were created from the present template, although etcdroll had refused it for the
+// StatefulSet of which this one is a copy.
+type StartedRefused struct {
+	Reason Reason `json:"reason"`
+	Base   string `json:"base,omitempty"` // the revision that the members ran before
+}
+
+// Warning says what has happened, and how to get back.
+func (s StartedRefused) Warning() string {
+	earlier := "the earlier template"
+	if s.Base != "" {
+		earlier += " (revision " + s.Base + ")"
+	}
+	return "the StatefulSet was created again without its pods, so all members start on a template that etcdroll had refused (" +
+		string(s.Reason) + "). Check that etcd has your data. To get back to " + earlier + ", follow " +
+		"https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#a-restore-has-started-a-refused-template"
+}

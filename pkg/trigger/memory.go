@@ -1,0 +1,104 @@
+package trigger
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// kubectl replace drops the annotations of etcdroll, and so does a tool that deletes the StatefulSet and creates it again.
+// Only the trigger has seen them, so it tells the function what was in them. A standby remembers the same.
+
+// recreatedWithin is how long the trigger remembers the annotations of a StatefulSet that was deleted.
+const recreatedWithin = time.Hour
+
+// memory is what the trigger knows of the annotations of one StatefulSet. Its pointers are nil while nothing matters, as
+// for every idle StatefulSet.
+type memory struct {
+	seq     int64
+	atStake *roll.Dropped // in the record with this sequence number
+	dropped *roll.Dropped // until the record has its ID
+}
+
+// deletedSet is the memory of a StatefulSet that has left the cache.
+type deletedSet struct {
+	memory
+	uid string
+	at  time.Time
+}
+
+// update returns what the function has still to be told.
+func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) roll.Dropped {
+	// The cache may skip the moment without a record. But the function begins a new one with the sequence number 1.
+	isGone := m.atStake != nil && (o.Record.Seq < m.seq || m.atStake.UID != o.Set.UID)
+	if isGone && m.dropped == nil {
+		lost := *m.atStake
+		_, manifestDecides := set.Annotations[events.AnnotationPaused]
+		lost.ID, lost.Paused = set.ResourceVersion, lost.Paused && !manifestDecides
+		m.dropped = ifItMatters(lost)
+	}
+	m.seq, m.atStake = o.Record.Seq, nil
+	if o.Record.UID == o.Set.UID {
+		m.atStake = ifItMatters(o.AtStake())
+	}
+	if m.dropped == nil || m.dropped.ID == o.Record.Dropped.ID {
+		m.dropped = nil
+		return roll.Dropped{}
+	}
+	return *m.dropped
+}
+
+func ifItMatters(d roll.Dropped) *roll.Dropped {
+	if !d.Matters() {
+		return nil
+	}
+	return &d
+}
+
+// rememberDeleted is for a StatefulSet that has left the cache. The caller holds the lock.
+func (t *Trigger) rememberDeleted(key string, state *setState) {
+	if state == nil || state.memory.atStake == nil {
+		return
+	}
+	maps.DeleteFunc(t.deleted, func(_ string, set deletedSet) bool { return time.Since(set.at) > recreatedWithin })
+	t.deleted[key] = deletedSet{memory: state.memory, uid: state.memory.atStake.UID, at: time.Now()}
+}
+
+// firstMemory is for a StatefulSet that has entered the cache. The caller holds the lock.
+func (t *Trigger) firstMemory(key string, o roll.Observed) memory {
+	earlier, wasThere := t.deleted[key]
+	delete(t.deleted, key)
+	// If it is the same StatefulSet, a person has removed etcdroll from it and has adopted it again.
+	if wasThere && earlier.uid != o.Set.UID && time.Since(earlier.at) <= recreatedWithin {
+		return earlier.memory
+	}
+	if o.Record.UID == "" && len(o.Outdated()) > 0 && t.beginsToWatch(key) {
+		return memory{dropped: &roll.Dropped{ID: o.Set.UID, UID: o.Set.UID, Unknown: true}}
+	}
+	return memory{}
+}
+
+// beginsToWatch says that the StatefulSet was there before the trigger read its namespace.
+func (t *Trigger) beginsToWatch(key string) bool {
+	cache, isCache := t.Store.(*Cache)
+	if !isCache {
+		return false
+	}
+	namespace, _, _ := strings.Cut(key, "/")
+	unserved := cache.unserved()
+	return slices.Contains(unserved, namespace) || slices.Contains(unserved, metav1.NamespaceAll)
+}
+
+func payloadOf(d roll.Dropped) events.Dropped {
+	return events.Dropped{
+		ID: d.ID, UID: d.UID, Unknown: d.Unknown, Paused: d.Paused, OwesHook: d.OwesHook,
+		Halt: string(d.Halt), Refusal: string(d.Refusal), Target: d.Target, Base: d.Base,
+	}
+}

@@ -1,0 +1,101 @@
+package trigger
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+)
+
+// runFor lets Kubernetes, the triggers and the function work on the first StatefulSet. Nobody answers a halt.
+func (f *fleet) runFor(d time.Duration) {
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(fleetTick) {
+		f.sets[0].runKubernetes()
+		f.deliverLateEvents()
+		f.updateCache(f.sets[0])
+		f.runTrigger()
+	}
+}
+
+// With the real trigger and the real handler, with a broker and without.
+func TestAPauseThatAToolDropsStillHoldsTheRollout(t *testing.T) {
+	for seed := range uint64(12) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newFleet(t, seed)
+				defer func() { f.leader.queue.ShutDown(); f.standby.queue.ShutDown() }()
+				f.runUntilFinished()
+				s := f.sets[0]
+				f.faultsEnd, f.seen, f.underWay = time.Now(), nil, nil
+				s.StatefulSet.Annotations[events.AnnotationPaused] = "true"
+				s.newTemplate()
+				f.runFor(5 * time.Second)
+				pods := maps.Clone(s.Pods)
+
+				recreates := seed%4 > 1
+				if recreates {
+					s.cached = nil
+					f.leader.Changed(s.target.String(), byOthers)
+					f.standby.Changed(s.target.String(), byOthers)
+					s.StatefulSet.UID += "-again"
+					for _, pod := range s.Pods {
+						pod.OwnerReferences[0].UID = s.StatefulSet.UID
+					}
+				}
+				maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != events.AnnotationConfig })
+				s.Touch()
+				if leaseMoves := seed%3 == 0; leaseMoves {
+					f.leader, f.standby = f.standby, f.leader
+				}
+				f.runFor(time.Minute)
+				if !maps.Equal(pods, s.Pods) || s.annotation(events.AnnotationReason) != "RecordLost" || s.annotation(events.AnnotationHaltID) == "" {
+					f.fail("the rollout goes on")
+				}
+				sent := len(f.seen)
+				if f.runFor(10 * time.Minute); len(f.seen) > sent {
+					f.fail("the trigger goes on sending")
+				}
+				if !recreates { // the simulated controller knows only the first UID
+					f.runUntilFinished()
+				}
+			})
+		})
+	}
+}
+
+func TestATriggerThatStartsAdmitsWhatItCannotKnow(t *testing.T) {
+	var unknown sync.Map
+	sink := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var data events.Diverged
+		if json.NewDecoder(r.Body).Decode(&data) == nil && data.Reason != "" {
+			unknown.LoadOrStore(r.Header.Get("Ce-Subject"), data.Dropped.Unknown)
+		}
+		w.WriteHeader(http.StatusAccepted)
+	}))
+	t.Cleanup(sink.Close)
+	api := newAPIServer(t)
+	createWithoutRecord := func(name string) {
+		api.put("pods", newPod(name, 0, "old"))
+		api.put("statefulsets", newStatefulSet(name, func(s *appsv1.StatefulSet) { s.Annotations = nil }))
+	}
+	createWithoutRecord("before")
+	options := newOptions(t, api.kubeconfig(t), sink.URL)
+	startProcess(t, options)
+	waitUntilReady(t, options.Listen)
+	createWithoutRecord("after")
+	for key, want := range map[string]bool{"prod/before": true, "prod/after": false} {
+		eventually(t, "an event about "+key, func() bool { _, sent := unknown.Load(key); return sent })
+		if got, _ := unknown.Load(key); got != want {
+			t.Errorf("%s: unknown is %v", key, got)
+		}
+	}
+}

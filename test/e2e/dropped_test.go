@@ -1,0 +1,57 @@
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
+	"github.com/etcdroll/etcdroll/test/e2e/observer"
+)
+
+// A pipeline deploys with kubectl replace, and runs again during a pause and during a halt. No lock policy is installed.
+func TestAReplaceEndsNeitherAPauseNorAHalt(t *testing.T) {
+	t.Parallel()
+	o := quickOptions()
+	o.Config["readyTimeoutSeconds"] = 20
+	s := newTestbed(t, o)
+	s.startEtcdroll()
+	s.waitConverged()
+	s.moveLeaderTo(0)
+	p := s.newPerson()
+	replace := func(change func(*appsv1.StatefulSet)) {
+		p.edits(func(set *appsv1.StatefulSet) {
+			change(set)
+			set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: set.Spec.Replicas}
+		})
+		p.types("for try in 1 2 3; do kubectl replace -f statefulset.yaml && break; done") // the status may change meanwhile
+	}
+	haltedBy := func(words string) {
+		p.waitFor("no halt because of "+words, func(v observer.View) bool {
+			return v.Set.Annotations[events.AnnotationHaltID] != "" && strings.Contains(v.Set.Annotations[events.AnnotationMessage], words)
+		})
+	}
+	broken := etcdset.Template(etcdset.ToImage("quay.io/coreos/etcd-missing:v3.6.16"))
+
+	p.plugin("pause", "etcd")
+	p.waitFor("no pause", func(v observer.View) bool { return v.Set.Annotations[events.AnnotationPaused] != "" })
+	replace(broken)
+	haltedBy("with them the pause")
+	if set := p.observer.Set(); set.Status.UpdatedReplicas != 0 {
+		t.Fatalf("%d pods were replaced under the pause", set.Status.UpdatedReplicas)
+	}
+
+	p.plugin("resume", "etcd")
+	haltedBy("etcd-2 is not Ready")
+	replace(broken)
+	haltedBy("stays halted")
+	if out, err := p.tries("kubectl etcdroll wait etcd --timeout=30s"); err == nil || !strings.Contains(out, "etcd-2") {
+		t.Errorf("wait: %v: %s", err, out)
+	}
+	p.types("kubectl etcdroll status etcd; kubectl get events --field-selector involvedObject.kind=StatefulSet,type=Warning")
+	if set := p.observer.Set(); set.Status.UpdatedReplicas > 1 {
+		t.Fatalf("%d pods have the broken template", set.Status.UpdatedReplicas)
+	}
+}
