@@ -33,9 +33,9 @@ func TestAPauseThatAToolDropsStillHoldsTheRollout(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFleet(t, seed)
 				defer func() { f.leader.queue.ShutDown(); f.standby.queue.ShutDown() }()
-				f.runUntilFinished()
+				f.sets = f.sets[:1]
 				s := f.sets[0]
-				f.faultsEnd, f.seen, f.underWay = time.Now(), nil, nil
+				f.runFor(5 * time.Second)
 				s.StatefulSet.Annotations[events.AnnotationPaused] = "true"
 				s.newTemplate()
 				f.runFor(5 * time.Second)
