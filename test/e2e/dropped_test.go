@@ -33,15 +33,19 @@ func TestAReplaceEndsNeitherAPauseNorAHalt(t *testing.T) {
 			return v.Set.Annotations[events.AnnotationHaltID] != "" && strings.Contains(v.Set.Annotations[events.AnnotationMessage], words)
 		})
 	}
+	hasBrokenPods := func(want int) {
+		images := p.types("kubectl get pods -o jsonpath='{.items[*].spec.containers[0].image}'")
+		if strings.Count(images, "etcd-missing") != want {
+			t.Fatalf("want %d pods with the broken template: %s", want, images)
+		}
+	}
 	broken := etcdset.Template(etcdset.ToImage("quay.io/coreos/etcd-missing:v3.6.16"))
 
 	p.plugin("pause", "etcd")
 	p.waitFor("no pause", func(v observer.View) bool { return v.Set.Annotations[events.AnnotationPaused] != "" })
 	replace(broken)
 	haltedBy("with them the pause")
-	if set := p.observer.Set(); set.Status.UpdatedReplicas != 0 {
-		t.Fatalf("%d pods were replaced under the pause", set.Status.UpdatedReplicas)
-	}
+	hasBrokenPods(0)
 
 	p.plugin("resume", "etcd")
 	haltedBy("etcd-2 is not Ready")
@@ -51,7 +55,5 @@ func TestAReplaceEndsNeitherAPauseNorAHalt(t *testing.T) {
 		t.Errorf("wait: %v: %s", err, out)
 	}
 	p.types("kubectl etcdroll status etcd; kubectl get events --field-selector involvedObject.kind=StatefulSet,type=Warning")
-	if set := p.observer.Set(); set.Status.UpdatedReplicas > 1 {
-		t.Fatalf("%d pods have the broken template", set.Status.UpdatedReplicas)
-	}
+	hasBrokenPods(1)
 }
