@@ -3,6 +3,7 @@ package fn
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"time"
@@ -136,8 +137,16 @@ func newRemarks(before, after roll.Record) (text kubeEventText, isNew bool) {
 	return text, after.Remarked && !(isSameRollout && before.Remarked)
 }
 
-// kubeEvent makes the Kubernetes Event. Its name contains the sequence number of the write,
-// so that the same change is not reported twice.
+// nameOfWrite is part of the name of an Event, so that the same change is not reported twice. The sequence number alone
+// would hide new Events behind old ones, because it begins again when a tool drops the record.
+func (v *Reconciliation) nameOfWrite() string {
+	if !v.hasWritten() {
+		return fmt.Sprint(v.seq())
+	}
+	return fmt.Sprintf("%d-%x", v.seq(), crc32.ChecksumIEEE([]byte(v.Observation.Object.ResourceVersion)))
+}
+
+// kubeEvent makes the Kubernetes Event.
 func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance string) *eventsv1.Event {
 	set, uid := v.Observation.Target, types.UID(v.Observation.Set.UID)
 	eventType := corev1.EventTypeNormal
@@ -147,7 +156,7 @@ func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance st
 	e := &eventsv1.Event{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: set.Namespace,
-			Name:      fmt.Sprintf("%s.%.8s.%d.%s", set.Name, uid, v.seq(), strings.ToLower(text.reason)),
+			Name:      fmt.Sprintf("%s.%.8s.%s.%s", set.Name, uid, v.nameOfWrite(), strings.ToLower(text.reason)),
 		},
 		EventTime:           metav1.NewMicroTime(at),
 		ReportingController: ReportingController,

@@ -50,3 +50,13 @@ func TestWhoMayReadOnlyTheStatefulSetSeesTheWarningsOfItsTemplate(t *testing.T) 
 		t.Errorf("the warning about the last template is shown: %s", cluster.errOut.String())
 	}
 }
+
+func TestWaitWarnsIfARestoreHasStartedARefusedTemplate(t *testing.T) {
+	cluster := newTestCluster(newStatefulSet(markConverged, func(s *appsv1.StatefulSet) {
+		record := s.Annotations[events.AnnotationRollout]
+		s.Annotations[events.AnnotationRollout] = `{"startedRefused":{"reason":"GatesFailed","base":"etcd-1"},` + record[1:]
+	}))
+	if code, _ := runWait(t, cluster); code != plugin.ExitDone || !strings.Contains(cluster.errOut.String(), "had refused") {
+		t.Errorf("exit code %d: %s", code, cluster.errOut.String())
+	}
+}

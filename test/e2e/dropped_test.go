@@ -54,6 +54,6 @@ func TestAReplaceEndsNeitherAPauseNorAHalt(t *testing.T) {
 	if out, err := p.tries("kubectl etcdroll wait etcd --timeout=30s"); err == nil || !strings.Contains(out, "etcd-2") {
 		t.Errorf("wait: %v: %s", err, out)
 	}
-	p.types("kubectl etcdroll status etcd; kubectl get events --field-selector involvedObject.kind=StatefulSet,type=Warning")
+	s.checkContains(p.types("kubectl get events --field-selector involvedObject.kind=StatefulSet,type=Warning"), "the pause", "stays halted")
 	hasBrokenPods(1)
 }

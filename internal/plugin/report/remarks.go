@@ -15,6 +15,9 @@ func (s *Status) addRemarks(observed roll.Observed) {
 	if isAboutThisTemplate && len(record.Remarks.Warnings)+len(record.Remarks.Notes) > 0 {
 		remarks = record.Remarks
 	}
+	if isAboutThisTemplate && record.StartedRefused != nil {
+		remarks.Warnings = append([]string{record.StartedRefused.Warning()}, remarks.Warnings...)
+	}
 	if s.Converged {
 		remarks.Notes = nil
 	}
