@@ -10,6 +10,7 @@
 // The trigger sends an event
 //
 //   - at once, after a change that roll-fn has not made itself,
+//   - within about a minute, if the settings of a waiting rollout change and it may read them (settings.go),
 //   - at the time that roll-fn's last response names. This response contains the event to send,
 //   - after a growing delay, if there was no such response: because the StatefulSet is blocked, because a broker answers
 //     for roll-fn, or because the last event could not be delivered.

@@ -144,6 +144,7 @@ func (t *Trigger) runWorkers(ctx context.Context, workers int) {
 	defer stop()
 	t.takeOver()
 	var all sync.WaitGroup
+	all.Go(func() { t.followSettings(ctx) })
 	for range workers {
 		all.Go(func() {
 			for {

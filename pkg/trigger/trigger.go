@@ -29,8 +29,8 @@ const (
 	minInterval = 250 * time.Millisecond
 	// maxRequestedDelay is the longest delay that roll-fn or a broker can ask for.
 	maxRequestedDelay = 5 * time.Minute
-	// rereadSchedule is the time between two events about a rollout that waits for its time. The trigger cannot see that the
-	// settings have changed, and the wait may last for a week.
+	// rereadSchedule is the time between two events about a rollout that waits for its time. The trigger may lack the
+	// permission to see that the settings have changed, and the wait may last for a week.
 	rereadSchedule = time.Hour
 )
 
@@ -75,6 +75,8 @@ type setState struct {
 	quiet   quiet
 	memory  memory
 
+	hasNewSettings bool // see settings.go
+
 	lastSent      time.Time    // when the last event was sent
 	changed       bool         // the StatefulSet has changed since then
 	unseen        bool         // roll-fn has got no event since the last change, not even since its own write
@@ -84,7 +86,7 @@ type setState struct {
 
 // needsEvent says that roll-fn has something to do, or may have because of a change that only it can read.
 func (s *setState) needsEvent(d roll.Decision) bool {
-	return !d.NothingToDo() || d.WatchesPods && s.unseen
+	return !d.NothingToDo() || (d.WatchesPods || s.hasNewSettings) && s.unseen
 }
 
 // Changed must be called after each change of a StatefulSet or its pods. If there is something to do, an event follows.

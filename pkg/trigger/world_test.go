@@ -36,6 +36,8 @@ type simulation struct {
 	sent   []sentEvent                    // except those that only report a hold
 	holds  map[string][]events.Hold
 	answer func(events.Request, event.Event) (events.Response, error) // roll-fn's response to an event
+
+	configMaps configMaps
 }
 
 // sentEvent is an event that the trigger has sent to roll-fn.

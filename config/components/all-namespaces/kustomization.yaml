@@ -6,12 +6,12 @@ kind: Component
 resources:
 - ../function-changes # kustomize adds a namespace to it, which Kubernetes ignores
 patches:
-- target: {kind: Role, name: etcdroll-(trigger|roll-fn|pod-delete|repair-pods|set-current-revision|secrets|services|jobs)} # the Lease stays in one namespace
+- target: {kind: Role, name: etcdroll-(trigger|roll-fn|pod-delete|repair-pods|set-current-revision|secrets|services|follow-settings|jobs)} # the Lease stays in one namespace
   patch: |-
     - {op: replace, path: /kind, value: ClusterRole}
     - {op: add, path: /metadata/namespace, value: any} # only a field that exists can be removed
     - {op: remove, path: /metadata/namespace}
-- target: {kind: RoleBinding, name: etcdroll-(trigger|roll-fn|pod-delete|repair-pods|set-current-revision|secrets|services|jobs)}
+- target: {kind: RoleBinding, name: etcdroll-(trigger|roll-fn|pod-delete|repair-pods|set-current-revision|secrets|services|follow-settings|jobs)}
   patch: |-
     - {op: replace, path: /kind, value: ClusterRoleBinding}
     - {op: replace, path: /roleRef/kind, value: ClusterRole}

@@ -15,7 +15,8 @@ clusterDomain: cluster.local
 namespaces: []
 
 # Turn on each protection that is null below: repairPods, lockPolicy, jobs, evictions, services and functionChanges.
-# With jobs, the setting rehearse then defaults to true. Installing this needs Kubernetes 1.30 and an
+# With jobs, the setting rehearse then defaults to true. The trigger may also get ConfigMaps, to notice
+# changed settings of a rollout that waits. Installing this needs Kubernetes 1.30 and an
 # administrator of the cluster.
 recommended: false
 

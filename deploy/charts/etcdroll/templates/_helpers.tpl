@@ -19,6 +19,7 @@ only the defaults of the older chart. So these repeat those of values.yaml. */}}
   {{- $_ := set $values $name (ternary $given $default (kindIs "bool" $given)) }}
 {{- end }}
 {{- $_ := set $values "rehearse" (and $recommended $values.jobs) }}
+{{- $_ := set $values "followSettings" $recommended }}
 {{- toJson $values }}
 {{- end }}
 

@@ -64,6 +64,20 @@ metadata: {name: {{ $name }}, namespace: "{{ $namespace }}"}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $cluster }}Role, name: {{ $name }}}
 subjects: [{kind: ServiceAccount, name: etcdroll-roll-fn, namespace: "{{ $.Release.Namespace }}"}]
 {{- end }}
+{{- if $new.followSettings }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $cluster }}Role
+metadata: {name: etcdroll-follow-settings, namespace: "{{ $namespace }}"}
+rules:
+- {apiGroups: [""], resources: [configmaps], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $cluster }}RoleBinding
+metadata: {name: etcdroll-follow-settings, namespace: "{{ $namespace }}"}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $cluster }}Role, name: etcdroll-follow-settings}
+subjects: [{kind: ServiceAccount, name: etcdroll-trigger, namespace: "{{ $.Release.Namespace }}"}]
+{{- end }}
 {{- with $.Values.secrets }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

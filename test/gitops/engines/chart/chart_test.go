@@ -83,6 +83,16 @@ namespace: etcdroll
 resources: [config/direct]
 components: [config/components/services, config/components/all-namespaces]`}},
 
+	{"changed settings", `{recommended: true, repairPods: false, evictions: false, lockPolicy: false, jobs: false, services: false, functionChanges: false}`, []string{`
+namespace: etcdroll
+resources: [config/direct]
+components: [config/components/follow-settings]`}},
+
+	{"changed settings in all namespaces", `{recommended: true, repairPods: false, evictions: false, lockPolicy: false, jobs: false, services: false, namespaces: ["*"]}`, []string{`
+namespace: etcdroll
+resources: [config/direct]
+components: [config/components/follow-settings, config/components/all-namespaces]`}},
+
 	{"Secrets", `secrets: [etcd-certs, etcd-auth]`, []string{`
 namespace: etcdroll
 resources: [config/direct]

@@ -38,6 +38,9 @@ var components = map[string]struct {
 	"secrets":              {nil, func(in installation) { in.wantRight("etcdroll", "get", "secrets") }},
 	"services":             {map[string]string{"install": noRoles}, func(in installation) { in.wantRight("etcdroll", "list", "services") }},
 	"set-current-revision": {map[string]string{"install": noRoles}, func(in installation) { in.wantRight("etcdroll", "patch", "statefulsets/status") }},
+	"follow-settings": {map[string]string{"install": noRoles}, func(in installation) {
+		in.want("who may get ConfigMaps", as[*rbacv1.RoleBinding](in, "RoleBinding etcdroll/"+followSettings).Subjects[0].Name, "etcdroll-trigger")
+	}},
 	"repair-pods": {map[string]string{"install": noRoles}, func(in installation) {
 		in.wantRight("etcdroll", "delete", "pods")
 		in.wantRight("etcdroll", "patch", "statefulsets/status")

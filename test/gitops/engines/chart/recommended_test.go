@@ -1,12 +1,17 @@
 package chart
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 )
+
+// followSettings names the Role that only recommended has, and no other value.
+const followSettings = "etcdroll-follow-settings"
 
 func TestRecommendedTurnsOnEachProtectionThatIsNotSet(t *testing.T) {
 	protections := []string{"repairPods", "evictions", "lockPolicy", "jobs", "functionChanges", "services"}
@@ -22,6 +27,7 @@ func TestRecommendedTurnsOnEachProtectionThatIsNotSet(t *testing.T) {
 				explicit += `, function: {env: {ETCDROLL_REHEARSE: "true"}}`
 			}
 			got := install(t, mode, "{recommended: true, "+off+": false}")
+			maps.DeleteFunc(got.objects, func(key string, _ runtime.Object) bool { return strings.HasSuffix(key, "/"+followSettings) })
 			got.want(mode+" without "+off, normalized(t, got.objects), normalized(t, install(t, mode, "{"+explicit+"}").objects))
 		}
 	}
