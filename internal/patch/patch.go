@@ -109,6 +109,9 @@ func AnnotationsFor(w *roll.Write) (map[string]any, error) {
 	if w.ClearLastMemberApproval {
 		annotations[events.AnnotationLastMemberApproved] = nil
 	}
+	if w.ClearWindowWaiver {
+		annotations[events.AnnotationWindowWaived] = nil
+	}
 	if w.ClearResume {
 		annotations[events.AnnotationResume] = nil
 	}

@@ -35,9 +35,13 @@ func (w Window) contains(t time.Time) bool {
 	return w.opensOn(today) && clock >= w.From || w.opensOn(yesterday) && clock < w.To
 }
 
+func (l List) isOpen(t time.Time) bool {
+	return len(l) == 0 || slices.ContainsFunc(l, func(w Window) bool { return w.contains(t) })
+}
+
 // NextOpening returns when a window opens, in its time zone. It is the zero time if one is open now.
 func (l List) NextOpening(now time.Time) time.Time {
-	if len(l) == 0 || slices.ContainsFunc(l, func(w Window) bool { return w.contains(now) }) {
+	if l.isOpen(now) {
 		return time.Time{}
 	}
 	// Trying each minute needs no rule for hours that the clock skips or repeats. It ends within two weeks, because a
@@ -48,6 +52,27 @@ func (l List) NextOpening(now time.Time) time.Time {
 			return t.In(l[i].Zone)
 		}
 	}
+}
+
+// NextEnd returns when the list closes after its next opening. A window that is open now does not count, because it may
+// close before a rollout has finished. The result is the zero time if the list never closes.
+func (l List) NextEnd(now time.Time) time.Time {
+	closed := l.nextClosed(now)
+	if closed.IsZero() {
+		return closed
+	}
+	return l.nextClosed(l.NextOpening(closed))
+}
+
+// nextClosed gives up after two weeks, for the same reason for which NextOpening ends by then.
+func (l List) nextClosed(from time.Time) time.Time {
+	const twoWeeks = 14 * 24 * time.Hour
+	for t := from.Truncate(time.Minute); len(l) > 0 && t.Sub(from) < twoWeeks; t = t.Add(time.Minute) {
+		if !l.isOpen(t) {
+			return t
+		}
+	}
+	return time.Time{}
 }
 
 // String returns a text such as "Sat,Sun 22:00-04:00 Europe/Berlin".

@@ -51,3 +51,23 @@ func TestTheNextOpeningFollowsTheWallClock(t *testing.T) {
 		}
 	}
 }
+
+func TestTheNextEndIsThatOfAWindowThatIsNotOpenYet(t *testing.T) {
+	saturday := Window{Days: []time.Weekday{time.Saturday}, From: 22 * time.Hour, To: 4 * time.Hour, Zone: time.UTC}
+	sunday := Window{Days: []time.Weekday{time.Sunday}, From: 3 * time.Hour, To: 6 * time.Hour, Zone: time.UTC}
+	january := func(day, hour int) time.Time { return time.Date(2027, time.January, day, hour, 0, 0, 0, time.UTC) }
+	for name, test := range map[string]struct {
+		list      List
+		now, want time.Time
+	}{
+		"on the Friday before": {List{saturday}, january(1, 12), january(3, 4)},
+		"within the window":    {List{saturday}, january(3, 3), january(10, 4)},
+		"two that overlap":     {List{saturday, sunday}, january(1, 12), january(3, 6)},
+		"always open":          {List{{To: 24 * time.Hour, Zone: time.UTC}}, january(1, 12), time.Time{}},
+		"no windows":           {nil, january(1, 12), time.Time{}},
+	} {
+		if got := test.list.NextEnd(test.now); !got.Equal(test.want) {
+			t.Errorf("%s: got %s, want %s", name, got, test.want)
+		}
+	}
+}

@@ -38,6 +38,8 @@ const (
 	AnnotationApproved = Prefix + "approved"
 	// AnnotationLastMemberApproved is the update revision for which the setting holdBeforeLastMember holds nothing back.
 	AnnotationLastMemberApproved = Prefix + "last-member-approved"
+	// AnnotationWindowWaived is the update revision whose rollout waits for no window.
+	AnnotationWindowWaived = Prefix + "window-waived"
 )
 
 // ManagedSelector is the label selector for the StatefulSets that etcdroll manages.

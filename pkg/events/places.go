@@ -21,7 +21,7 @@ var Places = func() map[string]Place {
 		AnnotationPriority, AnnotationApproved, AnnotationPhase, AnnotationConvergedRevision, AnnotationConverged,
 		AnnotationHaltedRevision, AnnotationHaltID, AnnotationReason, AnnotationMessage, AnnotationAuthentication,
 		AnnotationRollout, AnnotationHistory, AnnotationEvictionRefused, AnnotationLastMemberApproved,
-		AnnotationRefusedRevision, AnnotationRefusedDespite, AnnotationReplacing,
+		AnnotationRefusedRevision, AnnotationRefusedDespite, AnnotationReplacing, AnnotationWindowWaived,
 	} {
 		places[key] = Place{"annotation", TheStatefulSet}
 	}

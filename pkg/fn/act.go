@@ -75,8 +75,10 @@ func (a *Actor) Act(ctx context.Context, observed *observe.Observation, decision
 	if decision.Write != nil {
 		var err error
 		result, err = a.write(ctx, observed, decision.Write)
-		if apierrors.IsForbidden(err) && decision.Write.Record.Refused != "" { // an older policy function-changes lacks these keys
-			result, err = a.write(ctx, observed, decision.Write, events.AnnotationRefusedRevision, events.AnnotationRefusedDespite)
+		hasNewerKey := decision.Write.Record.Refused != "" || decision.Write.ClearWindowWaiver
+		if apierrors.IsForbidden(err) && hasNewerKey { // an older policy function-changes lacks these keys
+			result, err = a.write(ctx, observed, decision.Write,
+				events.AnnotationRefusedRevision, events.AnnotationRefusedDespite, events.AnnotationWindowWaived)
 		}
 		if result == WriteUnknown { // no error for the sender: the next event shows whether the write was accepted
 			return Execution{Result: WriteUnknown, CallErr: err}, nil

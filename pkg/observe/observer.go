@@ -168,7 +168,7 @@ func (o *Observer) copyMetadata(s *Observation) {
 		o.Log.Warn("the history of rollouts is unreadable; the next step replaces it", "set", s.Target.String(), "error", safetext.OneLine(err.Error(), 300))
 	}
 	s.Paused, s.Approved = events.IsPaused(annotations), annotations[events.AnnotationApproved]
-	s.LastMemberApproved = annotations[events.AnnotationLastMemberApproved]
+	s.LastMemberApproved, s.WindowWaived = annotations[events.AnnotationLastMemberApproved], annotations[events.AnnotationWindowWaived]
 	s.Release, s.ResumeToken = annotations[events.AnnotationRelease], annotations[events.AnnotationResume]
 	s.OtherManagers = ownership.OtherOwners(s.Object.ManagedFields)
 	_, s.OwnsPartitionField = ownership.Anchored(s.Object, events.FieldManager, ownership.Partition)

@@ -42,6 +42,7 @@ func (o *Observer) Measure(ctx context.Context, target events.Target) (*Observat
 		return s, roll.Next(s.Observed), nil
 	}
 	s.forPerson = true
+	s.Schedule.NextEnds = s.Settings.Windows.NextEnd(s.Now)
 	s.Unauthenticated = s.Status.Unauthenticated // the plugin cannot know this setting of the function
 	if err := o.readMembersAndBudgets(ctx, s); err != nil {
 		return nil, roll.Decision{}, err

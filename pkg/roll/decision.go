@@ -63,6 +63,7 @@ type Write struct {
 	GiveUpPartitionOwnership bool // remove etcdroll from the owners of the field partition, so that other tools can apply their manifest without a conflict
 
 	ClearLastMemberApproval bool // it is about another template, and must not count when that one returns
+	ClearWindowWaiver       bool // for the same reason
 }
 
 // Decision is what to do now: at most one write to the StatefulSet, and then at most one call,

@@ -100,6 +100,7 @@ func (v *view) finish(d Decision) Decision {
 	}
 	d.Write.Status.Unauthenticated = v.o.Unauthenticated
 	d.Write.ClearLastMemberApproval = v.o.LastMemberApproved != "" && v.o.LastMemberApproved != v.target() && v.o.Set.StatusCurrent()
+	d.Write.ClearWindowWaiver = v.o.WindowWaived != "" && !v.o.SkipsWindows() && v.o.Set.StatusCurrent()
 	d.Write.ClearResume = d.Write.ClearResume || v.forgetsMismatch()
 	r := &d.Write.Record
 	if d.Write.Status.Phase != PhaseBlocked {

@@ -101,6 +101,7 @@ type Observed struct {
 
 	Schedule           Schedule
 	LastMemberApproved string // the annotation etcdroll.dev/last-member-approved: a revision
+	WindowWaived       string // the annotation etcdroll.dev/window-waived: a revision
 
 	// SinceFullSecond is how much of the second in Now has already passed, by the clock of
 	// this machine; 0 when Now is more precise than a second. The clocks may differ, so

@@ -137,7 +137,7 @@ var Reasons = []Explanation{
 	because(ReasonWaitingForTurn, "The trigger limits how many rollouts run at the same time, and others come first.",
 		guard.Say("Wait.").Run("To see the rollout before this one", "kubectl etcdroll status OTHER")),
 	because(ReasonWaitingForWindow, "The setting windows allows no restart now.",
-		guard.Say("Wait, or change the setting.").Run("To let etcdroll read a changed setting at once", resume)),
+		guard.Say("Wait, or change the setting.").Run("To roll this template out now", resume+" --now")),
 	because(ReasonLastMemberHeld, "All members but one run the new template, and the setting holdBeforeLastMember holds the last one.",
 		guard.Say("Check your clients. To go back, revert the template.").Run("To update the last member", "kubectl etcdroll approve NAME")),
 	normal(ReasonRehearsing, "A Job tries the new template while the member still runs."),

@@ -171,3 +171,18 @@ func TestTheLastMemberOnTheOldTemplateIsHeldAfterASecondChange(t *testing.T) {
 		t.Errorf("%s", d)
 	}
 }
+
+func TestOnlyTheWaivedRevisionPassesItsWindow(t *testing.T) {
+	waiting := with(outdated(3), windowClosed)
+	waiting = with(waiting, written(Next(waiting)))
+	waived := with(waiting, func(o *Observed) { o.WindowWaived = o.Set.UpdateRevision })
+	if inTrigger := with(waived, func(o *Observed) { o.OnlyMetadata = true }); Next(inTrigger).NothingToDo() {
+		t.Error("the trigger would send no event")
+	}
+	if d := Next(with(waived, written(Next(waived)))); d.Disruption() == InterruptsNothing || d.Write.ClearWindowWaiver {
+		t.Errorf("the waived revision: %s", d)
+	}
+	if d := Next(with(waived, newTemplate("later"))); d.Reason != ReasonWaitingForWindow || !d.Write.ClearWindowWaiver {
+		t.Errorf("the next revision: %s", d)
+	}
+}

@@ -20,6 +20,9 @@ type view struct {
 // From the record, the safety checks (gates) learn what has changed, such as an election since the last step.
 func newView(o Observed) *view {
 	o.Serving = o.servingPods()
+	if o.SkipsWindows() {
+		o.Schedule.Opens = time.Time{}
+	}
 	v := &view{o: o, rec: o.Record.updated(o)}
 	v.o.Baseline = v.rec.baseline()
 	v.next = v.nextTask()

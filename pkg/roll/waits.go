@@ -34,6 +34,9 @@ func (o Observed) Held() bool {
 type Schedule struct {
 	Opens      time.Time // the next opening of a window, in its time zone; zero if a restart may begin now
 	LastMember LastMemberHold
+
+	// NextEnds is when the next window that is not open yet will close. Only messages need it, so only the plugin has it.
+	NextEnds time.Time
 }
 
 // LastMemberHold is the setting holdBeforeLastMember. An approval also ends a hold for a time.
@@ -67,7 +70,13 @@ func (s Status) WaitsForSchedule() bool {
 func (o Observed) Scheduled() bool {
 	current := o.Status.WaitsForSchedule() && o.RecordUnfinished() && o.Record.Target == o.Set.UpdateRevision
 	approved := o.Status.Reason == ReasonLastMemberHeld && o.LastMemberApproved == o.Set.UpdateRevision
-	return current && !approved && (o.Record.WaitsUntil.IsZero() || o.Now.Before(o.Record.WaitsUntil))
+	waived := o.Status.Reason == ReasonWaitingForWindow && o.SkipsWindows()
+	return current && !approved && !waived && (o.Record.WaitsUntil.IsZero() || o.Now.Before(o.Record.WaitsUntil))
+}
+
+// SkipsWindows says that a person has let the present revision pass its windows.
+func (o Observed) SkipsWindows() bool {
+	return o.WindowWaived != "" && o.WindowWaived == o.Set.UpdateRevision
 }
 
 // lastMemberHeld says whether this pod must wait, and until when; for an approval, the time is zero. The time counts from

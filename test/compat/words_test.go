@@ -37,7 +37,7 @@ func TestAnnotationsAndLabelsKeepTheirNames(t *testing.T) {
 		events.AnnotationStatefulSet, events.AnnotationRollout, events.AnnotationHistory, events.AnnotationEvictionRefused,
 		events.AnnotationOnlyReviewed, events.AnnotationLastMemberApproved, events.LabelJob, events.LabelCronJob,
 		events.AnnotationRevision, events.AnnotationPod, events.AnnotationRefusedRevision, events.AnnotationRefusedDespite,
-		events.AnnotationReplacing,
+		events.AnnotationReplacing, events.AnnotationWindowWaived,
 	}, maps.Keys(observe.StatusAnnotations(roll.Status{})))
 	checkNames(t, "annotationsAndLabels", "etcdroll.dev/invented", isAmong(names...))
 }

@@ -18,6 +18,7 @@ const (
 	refusesUnmanaged = "labels['etcdroll.dev/managed']"
 	refusesOwner     = "managedFields"
 	refusesApproval  = "last-member-approved"
+	refusesWaiver    = "window-waived"
 )
 
 // A thief of the token of etcdroll's function can send every request that the Role of the function
@@ -30,6 +31,7 @@ func TestTheFunctionsTokenChangesNothingElse(t *testing.T) {
 	thief := functionClient(t, ns)
 	for _, set := range setsForAdmission() {
 		set.Annotations = map[string]string{events.AnnotationPaused: "true", events.AnnotationResume: "1", events.AnnotationLastMemberApproved: "old"}
+		set.Annotations[events.AnnotationWindowWaived] = "old"
 		_, err := shared.Client.AppsV1().StatefulSets(ns).Create(t.Context(), set, metav1.CreateOptions{FieldManager: events.FieldManager})
 		must(t, err)
 	}
@@ -40,12 +42,14 @@ func TestTheFunctionsTokenChangesNothingElse(t *testing.T) {
 		{"write an annotation of the function", "locked", `{"metadata":{"annotations":{"etcdroll.dev/phase":"Rolling"}}}`, ""},
 		{"remove the annotation of a resume", "locked", `{"metadata":{"annotations":{"etcdroll.dev/resume":null}}}`, ""},
 		{"remove the approval of a last member", "locked", `{"metadata":{"annotations":{"etcdroll.dev/last-member-approved":null}}}`, ""},
+		{"remove the waiver of a window", "locked", `{"metadata":{"annotations":{"etcdroll.dev/window-waived":null}}}`, ""},
 
 		{"change the template", "locked", newTemplate, refusesField},
 		{"replace several pods at the same time", "locked", `{"spec":{"updateStrategy":{"rollingUpdate":{"maxUnavailable":3}}}}`, refusesField},
 		{"change the update strategy", "locked", toOnDelete, refusesField},
 		{"continue a paused rollout", "locked", `{"metadata":{"annotations":{"etcdroll.dev/paused":null}}}`, refusesField},
 		{"approve a last member", "locked", `{"metadata":{"annotations":{"etcdroll.dev/last-member-approved":"new"}}}`, refusesApproval},
+		{"waive a window", "locked", `{"metadata":{"annotations":{"etcdroll.dev/window-waived":"new"}}}`, refusesWaiver},
 		{"remove the label", "locked", removeLabel, refusesField},
 		{"let Flux remove spec.replicas", "locked",
 			`[{"op":"add","path":"/metadata/managedFields/-","value":{"manager":"flux","operation":"Apply","apiVersion":"apps/v1","fieldsType":"FieldsV1","fieldsV1":{"f:spec":{"f:replicas":{}}}}}]`, refusesOwner},

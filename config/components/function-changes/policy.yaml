@@ -28,7 +28,7 @@ spec:
       ['etcdroll.dev/authentication', 'etcdroll.dev/converged', 'etcdroll.dev/converged-revision', 'etcdroll.dev/eviction-refused',
       'etcdroll.dev/halt-id', 'etcdroll.dev/halted-revision', 'etcdroll.dev/history', 'etcdroll.dev/last-member-approved',
       'etcdroll.dev/message', 'etcdroll.dev/phase', 'etcdroll.dev/reason', 'etcdroll.dev/refused-despite', 'etcdroll.dev/refused-revision',
-      'etcdroll.dev/resume', 'etcdroll.dev/rollout'],
+      'etcdroll.dev/resume', 'etcdroll.dev/rollout', 'etcdroll.dev/window-waived'],
       ['updateStrategy'], ['rollingUpdate'], ['partition'], ['currentRevision']]
   validations:
   - expression: oldObject.metadata.?labels['etcdroll.dev/managed'].orValue('') == 'true'
@@ -44,6 +44,11 @@ spec:
       !object.metadata.?annotations['etcdroll.dev/last-member-approved'].hasValue() ||
       object.metadata.?annotations['etcdroll.dev/last-member-approved'] == oldObject.metadata.?annotations['etcdroll.dev/last-member-approved']
     message: etcdroll does not approve a last member
+    reason: Forbidden
+  - expression: >-
+      !object.metadata.?annotations['etcdroll.dev/window-waived'].hasValue() ||
+      object.metadata.?annotations['etcdroll.dev/window-waived'] == oldObject.metadata.?annotations['etcdroll.dev/window-waived']
+    message: etcdroll does not waive a window
     reason: Forbidden
   # When a tool such as Flux applies its manifest, Kubernetes removes the fields that the tool owned
   # and that the manifest lacks. So a tool that is made the owner of spec.replicas would scale etcd to

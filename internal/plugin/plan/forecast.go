@@ -43,6 +43,9 @@ func scheduleNotes(observed *observe.Observation) (notes []string) {
 		if opens := observed.Schedule.Opens; !opens.IsZero() {
 			next = "the next one opens " + roll.OpeningText(opens)
 		}
+		if observed.SkipsWindows() {
+			next += ". A person has let this revision pass them"
+		}
 		notes = append(notes, "restarts begin only in the windows "+windows.String()+"; "+next)
 	}
 	switch hold := observed.Schedule.LastMember; {

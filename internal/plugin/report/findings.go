@@ -50,11 +50,17 @@ func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.F
 	return list
 }
 
+// overrideEnds is a full hour after the end of the next window, because the gates are checked again before each restart.
+func overrideEnds(observed roll.Observed) time.Time {
+	ends := []time.Time{observed.Now.Add(overrideLasts), observed.Schedule.NextEnds.Add(time.Hour)}
+	return slices.MaxFunc(ends, time.Time.Compare).Truncate(time.Hour)
+}
+
 // overrideCommand keeps the overrides that are in force, because the annotation has them all.
 func overrideCommand(flags plugin.ClusterFlags, observed roll.Observed, f guard.Finding) string {
 	overrides := slices.DeleteFunc(slices.Clone(observed.Overrides), func(o guard.Override) bool { return !o.ValidFor(observed.Snapshot) })
 	overrides = append(overrides, guard.Override{
-		Gate: f.Gate, Finding: f.Key, Revision: observed.Set.UpdateRevision, Until: observed.Now.Add(overrideLasts).Truncate(time.Hour), Reason: defaultReason,
+		Gate: f.Gate, Finding: f.Key, Revision: observed.Set.UpdateRevision, Until: overrideEnds(observed), Reason: defaultReason,
 	})
 	return flags.Kubectl(observed.Set.Namespace, "annotate statefulset %s %s --overwrite %s=%s",
 		observed.Set.Name, plugin.FieldManagerFlag, events.AnnotationOverride, plugin.ShellQuoted(stored.FormatOverrides(overrides)))

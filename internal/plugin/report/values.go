@@ -10,6 +10,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -239,6 +240,9 @@ func (s *Status) addReason(observed roll.Observed) {
 	}
 	if s.awaitsEtcdroll {
 		s.Remedy = "If this takes minutes, check the installation of etcdroll: " + s.Flags.DoctorCommand(s.Namespace)
+	}
+	if observed.SkipsWindows() && !s.Converged {
+		s.Notes = append(s.Notes, "a person has let this revision pass its windows, with the annotation "+events.AnnotationWindowWaived)
 	}
 	if observed.Paused && s.Reason != roll.ReasonPaused {
 		s.Notes = append(s.Notes, "the StatefulSet is paused, so etcdroll restarts no further member. To continue, run: "+s.Command("resume"))

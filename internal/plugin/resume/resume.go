@@ -15,8 +15,14 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
+// request is what the flags ask for.
+type request struct {
+	haltID string // the only halt that the user wants to clear, or "" for any
+	now    bool
+}
+
 func Command(c *plugin.CLI) *cobra.Command {
-	haltID := ""
+	var asked request
 	command := &cobra.Command{
 		Use: "resume NAME", Short: "Continue a rollout that is halted or paused",
 		Long: `Lets etcdroll continue, and shows what it does next. If the rollout is halted, repair the
@@ -25,24 +31,28 @@ member only reads its settings again. One whose rehearsal has failed runs it aga
 blocked because two members had different data forgets that difference, so compare them first.
 It refuses if the rollout could then destroy a volume whose claim is being deleted.
 
+With --now, the present revision also waits for no window. The gates, the Jobs, an approval and
+the hold of the last member still apply, and the next template waits for its window again.
+
 Exit codes: 0 resumed; 1 error, or nothing to resume.`,
-		Example: "  kubectl etcdroll resume etcd -n prod",
+		Example: "  kubectl etcdroll resume etcd -n prod\n  kubectl etcdroll resume etcd -n prod --now",
 		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
-			return resume(command.Context(), c, args[0], haltID)
+			return resume(command.Context(), c, args[0], asked)
 		},
 	}
-	command.Flags().StringVar(&haltID, "halt-id", "", "resume only if the annotation etcdroll.dev/halt-id has this value; for scripts")
+	command.Flags().StringVar(&asked.haltID, "halt-id", "", "resume only if the annotation etcdroll.dev/halt-id has this value; for scripts")
+	command.Flags().BoolVar(&asked.now, "now", false, "let the present revision pass its windows")
 	c.AddViaFlag(command)
 	return command
 }
 
-func resume(ctx context.Context, c *plugin.CLI, name, haltID string) error {
+func resume(ctx context.Context, c *plugin.CLI, name string, asked request) error {
 	cluster, set, err := c.ConnectTo(ctx, name)
 	if err != nil {
 		return err
 	}
-	changes, lines, err := resumeChanges(report.Of(cluster, set), observe.Read(set, nil, cluster.Clock()), haltID)
+	changes, lines, err := resumeChanges(report.Of(cluster, set), observe.Read(set, nil, cluster.Clock()), asked)
 	if err != nil {
 		return err
 	}
@@ -61,10 +71,9 @@ func resume(ctx context.Context, c *plugin.CLI, name, haltID string) error {
 	return nil
 }
 
-// resumeChanges returns the annotations to change, and what to print about them. haltID is the
-// only halt that the user wants to clear, or "" for any.
-func resumeChanges(s report.Status, o roll.Observed, haltID string) (changes map[string]any, lines []string, err error) {
-	name, now := s.Namespace+"/"+s.Name, o.Now
+// resumeChanges returns the annotations to change, and what to print about them.
+func resumeChanges(s report.Status, o roll.Observed, asked request) (changes map[string]any, lines []string, err error) {
+	name, now, haltID := s.Namespace+"/"+s.Name, o.Now, asked.haltID
 	changes = map[string]any{}
 	if haltID != "" && s.HaltID == "" {
 		return nil, nil, fmt.Errorf("--halt-id=%s: %s is not halted. Its phase is %s", haltID, name, s.Phase)
@@ -84,7 +93,14 @@ func resumeChanges(s report.Status, o roll.Observed, haltID string) (changes map
 		lines = append(lines, name+" is no longer paused")
 	}
 	switch {
+	case asked.now && !o.Set.StatusCurrent():
+		return nil, nil, fmt.Errorf("--now: the template of %s has just changed. Check it, and run this command again", name)
+	case asked.now && !s.Converged:
+		changes[events.AnnotationWindowWaived] = s.UpdateRevision
+		lines = append(lines, fmt.Sprintf("%s waits for no window with revision %s. The next template will wait again", name, s.UpdateRevision))
 	case len(changes) > 0:
+	case asked.now:
+		return nil, nil, fmt.Errorf("--now: all pods of %s run the latest template, so nothing waits for a window. Apply the new template first", name)
 	case o.MismatchToken() != "":
 		changes[events.AnnotationResume] = o.MismatchToken()
 		pods := o.Record.Mismatch.Pods
@@ -94,6 +110,9 @@ func resumeChanges(s report.Status, o roll.Observed, haltID string) (changes map
 		// Any change of the StatefulSet causes an event. This value names no halt.
 		changes[events.AnnotationResume] = fmt.Sprint("settings-", now.UnixMilli())
 		lines = append(lines, name+" waits for its time, which a resume does not end. etcdroll now reads its settings again")
+		if s.Reason == roll.ReasonWaitingForWindow {
+			lines = append(lines, "To roll this template out now, run: "+s.Command("resume")+" --now")
+		}
 	case s.Reason == roll.ReasonRehearsalFailed:
 		changes[events.AnnotationResume] = fmt.Sprint("rehearse-", now.UnixMilli())
 		lines = append(lines, name+" is blocked by its rehearsal. etcdroll runs it again, unless one is running")
@@ -114,6 +133,9 @@ func predictNext(ctx context.Context, c *plugin.Cluster, name string, changes ma
 	o := observed.Observed
 	if token := o.MismatchToken(); changes[events.AnnotationResume] == token {
 		o.ResumeToken = token
+	}
+	if revision, waives := changes[events.AnnotationWindowWaived].(string); waives {
+		o.WindowWaived = revision
 	}
 	prediction := roll.Predict(o)
 	pod := o.Set.PodName(prediction.Plan.Pod)
