@@ -18,6 +18,7 @@ import (
 type options struct {
 	perRow          int
 	resume          bool
+	onlyVerdicts    bool
 	writesPerSecond int
 	docs            string
 }
@@ -27,6 +28,7 @@ func main() {
 	flag.IntVar(&o.perRow, "runs", 3, "how many runs to make for each row of the README, and each with a healthy cluster")
 	flag.BoolVar(&o.resume, "continue", false, "make only the runs that an interrupted benchmark has not made")
 	flag.IntVar(&o.writesPerSecond, "rate", 20, "writes per second of each client, unless its row has a rate of its own")
+	flag.BoolVar(&o.onlyVerdicts, "verdicts", false, "measure only the time from a mistake to the failed wait, and keep all other runs")
 	flag.Parse()
 	if err := o.execute(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -48,6 +50,9 @@ func (o options) execute() error {
 		return err
 	}
 	o.docs = filepath.Join(root, "docs")
+	if o.onlyVerdicts {
+		return o.executeVerdicts()
+	}
 	var saved runs
 	if o.resume {
 		if saved, err = readRuns(o.docs); err != nil {
@@ -74,7 +79,25 @@ func (o options) execute() error {
 		return err
 	}
 	fmt.Print("\n", headlineTable(saved), "\n", table(saved))
-	return missedTargets(saved)
+	return errors.Join(missedTargets(saved), o.executeVerdicts())
+}
+
+// executeVerdicts has a Kubernetes cluster of its own, in which nothing else runs.
+func (o options) executeVerdicts() error {
+	if cluster.Exists() {
+		cluster.RunProgram(func(ctx context.Context, c *cluster.Cluster) error {
+			return (&bench{options: o, Cluster: c}).measureVerdicts(ctx)
+		})
+	}
+	if cluster.RunInNew(os.Stderr, dnscache.CoreDNS, []string{"-verdicts"}, "helm") != 0 {
+		return errors.New("the verdicts were not measured; to repeat only them: go run ./test/bench -verdicts")
+	}
+	made, err := readVerdicts(o.docs)
+	if err != nil {
+		return err
+	}
+	fmt.Print("\n", made.table())
+	return made.missedTargets()
 }
 
 // openRows returns the rows of this cache time that need more runs.

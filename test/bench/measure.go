@@ -51,13 +51,8 @@ func (b *bench) measure(ctx context.Context) error {
 	if len(open) == 0 {
 		return fmt.Errorf("no row needs a run with a DNS cache of %s", dnscache.Current())
 	}
-	version, err := b.Client.Discovery().ServerVersion()
-	if err != nil {
+	if err := b.prepare(ctx); err != nil {
 		return err
-	}
-	b.machine = measure.Machine() + ", Kubernetes " + version.GitVersion
-	if err := b.install(ctx); err != nil {
-		return fmt.Errorf("install etcdroll: %w", err)
 	}
 	registry, err := b.prepareSlowDays(ctx)
 	if err != nil {
@@ -70,6 +65,19 @@ func (b *bench) measure(ctx context.Context) error {
 		errs = append(errs, b.sideBySide(ctx, fmt.Sprintf("group%d-", i), group))
 	}
 	return errors.Join(errs...)
+}
+
+// prepare describes the machine, and installs etcdroll.
+func (b *bench) prepare(ctx context.Context) error {
+	version, err := b.Client.Discovery().ServerVersion()
+	if err != nil {
+		return err
+	}
+	b.machine = measure.Machine() + ", Kubernetes " + version.GitVersion
+	if err := b.install(ctx); err != nil {
+		return fmt.Errorf("install etcdroll: %w", err)
+	}
+	return nil
 }
 
 // groups returns the rows that share the machine. A row with the recommended template has it alone, because the

@@ -16,7 +16,7 @@ import (
 // every node. Kubernetes always pulls images without a tag, so a policy sets
 // imagePullPolicy to IfNotPresent.
 func LoadImages(ctx context.Context, c *cluster.Cluster) error {
-	p, err := BuildShipped(ctx, filepath.Join(c.Dir, "shipped"))
+	p, err := BuildShipped(ctx, ShippedDir(c))
 	if err != nil {
 		return err
 	}
@@ -40,6 +40,9 @@ func LoadImages(ctx context.Context, c *cluster.Cluster) error {
 	}
 	return errors.New("the policy for loaded images has no effect")
 }
+
+// ShippedDir is where LoadImages builds the programs.
+func ShippedDir(c *cluster.Cluster) string { return filepath.Join(c.Dir, "shipped") }
 
 // useLoadedImages is a policy that sets imagePullPolicy of all new pods to IfNotPresent.
 const useLoadedImages = `
