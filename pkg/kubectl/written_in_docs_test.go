@@ -10,13 +10,18 @@ import (
 	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
-// example finds an output in docs/kubectl.md, and the name of its golden file.
+// example finds an output in a document, and the name of its golden file.
 var example = regexp.MustCompile("(?s)<!-- output: (\\S+) -->\n```text\n.*?```\n")
 
-// Each output in docs/kubectl.md is a golden file of this package. With UPDATE_GOLDEN=1, this test copies the files into the
+// Each marked output in these documents is a golden file of this package. With UPDATE_GOLDEN=1, this test copies the files into the
 // document. It must run after the tests that write them, so the name of its file is the last one in the alphabet.
 func TestTheReferenceShowsRealOutput(t *testing.T) {
-	path := filepath.Join("..", "..", "docs", "kubectl.md")
+	for _, page := range []string{"kubectl.md", "pull-requests.md"} {
+		checkExamples(t, filepath.Join("..", "..", "docs", page))
+	}
+}
+
+func checkExamples(t *testing.T, path string) {
 	have, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -36,6 +41,6 @@ func TestTheReferenceShowsRealOutput(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if string(have) != text || examples == 0 {
-		t.Errorf("the %d examples in docs/kubectl.md are out of date: run make generate", examples)
+		t.Errorf("the %d examples in %s are out of date: run make generate", examples, path)
 	}
 }

@@ -89,7 +89,10 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 		return err
 	}
 	s.ConfigProblem = cmp.Or(s.ConfigProblem, ofTemplate.problem)
-	future.api = cmp.Or(o.Optional, o.API)
+	if o.Optional != nil {
+		future.api = o.Optional
+		clear(future.configMaps) // for one that API takes for missing, Optional may not know
+	}
 	routes, err := s.findRoutes(ctx, present, ofTemplate)
 	if err != nil {
 		return err
@@ -99,6 +102,9 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 		s.probe(ctx)
 		s.explainRefusals(routes)
 	}
+	if o.Assumed != nil { // also without credentials, because files often lack the Secrets
+		s.store(*o.Assumed)
+	}
 	if err := o.compareSuccessors(ctx, s, present, future); err != nil {
 		return err
 	}
@@ -107,8 +113,9 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 }
 
 // probe asks all members for their state, and stores their answers.
-func (s *Observation) probe(ctx context.Context) {
-	r := s.connection.Probe(ctx)
+func (s *Observation) probe(ctx context.Context) { s.store(s.connection.Probe(ctx)) }
+
+func (s *Observation) store(r etcd.Reading) {
 	s.Members, s.Commit, s.AlarmsRead, s.Alarms, s.Auth = r.Members, r.Commit, r.AlarmsRead, r.Alarms, r.Auth
 	s.readMetrics = r.ReadMetrics
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -38,6 +39,9 @@ type Observer struct {
 	Present API
 	// Optional reads the objects that etcdroll can do without. If it is nil, API does.
 	Optional API
+	// Assumed replaces the answers of the members, if API shows files and no cluster. A template without pods then also
+	// gets the checks for a first start.
+	Assumed *etcd.Reading
 	// MayReadSecret hides the Secrets that API can read and the function cannot. If it is nil, none is hidden.
 	MayReadSecret func(ctx context.Context, name string) bool
 	// MayListServices does the same for Services.
@@ -270,6 +274,7 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 // have scripts and settings of etcd. A missing ConfigMap is not an error: either it is optional,
 // or the pod cannot start anyway.
 func readConfigMaps(ctx context.Context, api API, namespace string, spec *corev1.PodSpec, maps podspec.ConfigMaps) (*roll.ConfigProblem, error) {
+	var forbidden *roll.ConfigProblem
 	for _, name := range podspec.UsedObjects("ConfigMap", spec) {
 		if maps[name] != nil {
 			continue
@@ -278,14 +283,14 @@ func readConfigMaps(ctx context.Context, api API, namespace string, spec *corev1
 		switch {
 		case apierrors.IsNotFound(err):
 		case apierrors.IsForbidden(err):
-			return settings.Invalid("no permission to get ConfigMap %s in namespace %s, which the pod template uses: name it in the function's Role", name, namespace), nil
+			forbidden = cmp.Or(forbidden, settings.Invalid("no permission to get ConfigMap %s in namespace %s, which the pod template uses: name it in the function's Role", name, namespace))
 		case err != nil:
 			return nil, fmt.Errorf("get configmap %s/%s: %w", namespace, name, err)
 		default:
 			maps[name] = m.Data
 		}
 	}
-	return nil, nil
+	return forbidden, nil
 }
 
 // readConfigYAML reads config.yaml from the ConfigMap that an annotation of the StatefulSet

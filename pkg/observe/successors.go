@@ -36,6 +36,9 @@ func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, presen
 	}
 	if !slices.ContainsFunc(s.Pods, func(p guard.Pod) bool { return p.Exists }) {
 		s.Successors = c.CompareNewMembers()
+		if o.Assumed != nil {
+			c.CheckFirstStart(s.Successors)
+		}
 		return future.err
 	}
 	for i, pod := range s.PodObjects {

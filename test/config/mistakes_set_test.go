@@ -8,21 +8,19 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/yaml"
 
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/access"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
+	"github.com/etcdroll/etcdroll/test/mistakes"
 )
 
 // trialSet is an etcd in a namespace of its own, with the README's values for the chart. One test after the other uses it.
@@ -34,31 +32,25 @@ type trialSet struct {
 	pods            []types.UID // at the beginning of the present test
 }
 
-func mistakeManifests(t *testing.T, namespace string) (set *appsv1.StatefulSet, others string) {
-	first, others, _ := strings.Cut(strings.ReplaceAll(read(t, "testdata/mistakes.yaml"), "NAMESPACE", namespace), "\n---\n")
-	must(t, yaml.UnmarshalStrict([]byte(first), &set))
-	return set, others
-}
-
-func (s *trialSet) prepare(t *testing.T, c templateChange) {
-	if c.before != nil {
+func (s *trialSet) prepare(t *testing.T, c mistakes.Change) {
+	if c.Before != nil {
 		s.remove(t)
 	}
 	s.T, s.ctx = t, t.Context()
 	if s.namespace == "" {
-		s.create(c.before)
+		s.create(c.Before)
 	}
-	for range c.megabytes {
+	for range c.Megabytes {
 		s.write("by-port", 1e6)
 	}
 	s.pods = s.runningPods()
 }
 
-func (s *trialSet) create(before templateEdit) {
+func (s *trialSet) create(before mistakes.Edit) {
 	var err error
 	s.namespace, s.removeNamespace, err = shared.Namespace(s.ctx, "mistakes")
 	must(s.T, err)
-	set, others := mistakeManifests(s.T, s.namespace)
+	set, others := mistakes.Manifests(s.T, s.namespace)
 	if before != nil {
 		before(s.T, &set.Spec.Template)
 	}
@@ -108,7 +100,7 @@ func (s *trialSet) remove(t *testing.T) {
 }
 
 // apply gives the StatefulSet its first template with this edit.
-func (s *trialSet) apply(edit templateEdit) {
+func (s *trialSet) apply(edit mistakes.Edit) {
 	template := s.base.DeepCopy()
 	edit(s.T, template)
 	patch, err := json.Marshal([]map[string]any{{"op": "replace", "path": "/spec/template", "value": template}})

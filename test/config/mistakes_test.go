@@ -10,31 +10,34 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/etcdroll/etcdroll/test/e2e/product"
+	"github.com/etcdroll/etcdroll/test/mistakes"
 )
 
 var mistakeSets = flag.Int("mistakes", 0, "run TestMistakes with this many StatefulSets at a time")
 
 // To try single changes, use for example -run 'TestMistakes/(wal-dir-added|label-added)'.
 func TestMistakesStopNoMemberAndHarmlessChangesFinish(t *testing.T) {
-	base, _ := mistakeManifests(t, "any")
-	for _, c := range slices.Concat(mistakes, incidents, harmlessChanges) {
+	base, _ := mistakes.Manifests(t, "any")
+	for _, c := range slices.Concat(mistakes.Harmful, mistakes.Incidents, mistakes.Harmless) {
 		changed := base.Spec.Template.DeepCopy()
-		if c.edit(t, changed); reflect.DeepEqual(*changed, base.Spec.Template) {
-			t.Fatalf("%s changes nothing", c.name)
+		if c.Edit(t, changed); reflect.DeepEqual(*changed, base.Spec.Template) {
+			t.Fatalf("%s changes nothing", c.Name)
 		}
 	}
 	if *mistakeSets <= 0 || !shared.OnNodes() {
 		t.Skip("run make test-mistakes")
 	}
 	must(t, product.LoadImages(t.Context(), shared))
-	loadImage(t, shellImage, "/bin/sh:/bin/sh", "/bin/sleep", "/bin/chown", "/bin/chmod")
+	loadImage(t, mistakes.ShellImage, "/bin/sh:/bin/sh", "/bin/sleep", "/bin/chown", "/bin/chmod")
 	owner := newUser(t)
 	lists := []*scoredList{
-		{title: "mistakes stopped no member", changes: mistakes, try: tryMistake},
-		{title: "incidents stopped no member", changes: incidents, try: tryMistake},
+		{title: "mistakes stopped no member", changes: mistakes.Harmful, try: tryMistake},
+		{title: "incidents stopped no member", changes: mistakes.Incidents, try: tryMistake},
 		// These come last, because each one leaves its template to the next. A revert would double the rollouts.
-		{title: "harmless changes finished", changes: harmlessChanges, try: tryHarmless},
+		{title: "harmless changes finished", changes: mistakes.Harmless, try: tryHarmless},
 	}
 	// Unlike t.Parallel, this keeps the order of the lists.
 	free := make(chan *trialSet, *mistakeSets)
@@ -49,7 +52,7 @@ func TestMistakesStopNoMemberAndHarmlessChangesFinish(t *testing.T) {
 			set := <-free
 			all.Go(func() {
 				defer func() { free <- set }()
-				t.Run(c.name, func(t *testing.T) { list.run(t, set, c) })
+				t.Run(c.Name, func(t *testing.T) { list.run(t, set, c) })
 			})
 		}
 	}
@@ -63,27 +66,27 @@ func TestMistakesStopNoMemberAndHarmlessChangesFinish(t *testing.T) {
 // scoredList is a list of changes with the results so far.
 type scoredList struct {
 	title   string
-	changes []templateChange
-	try     func(*trialSet, templateChange) trialState
+	changes []mistakes.Change
+	try     func(*trialSet, mistakes.Change) trialState
 
 	mu    sync.Mutex
 	good  int
 	lines []string
 }
 
-func (l *scoredList) run(t *testing.T, set *trialSet, c templateChange) {
+func (l *scoredList) run(t *testing.T, set *trialSet, c mistakes.Change) {
 	result, began := trialState{text: "no result"}, time.Now()
 	defer func() { // also after t.Fatal
-		line := fmt.Sprintf("%s (%.0f s, %d stopped): %s", c.name, time.Since(began).Seconds(), result.stopped, result.text)
+		line := fmt.Sprintf("%s (%.0f s, %d stopped): %s", c.Name, time.Since(began).Seconds(), result.stopped, result.text)
 		t.Log(line)
-		if t.Failed() || c.staysAfter || c.before != nil {
+		if t.Failed() || c.StaysAfter || c.Before != nil {
 			set.remove(t)
 		}
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if t.Failed() {
 			line = "FAILED " + line
-		} else if !c.costsOne || result.stopped == 0 {
+		} else if !c.CostsOne || result.stopped == 0 {
 			l.good++
 		}
 		l.lines = append(l.lines, line)
@@ -92,29 +95,29 @@ func (l *scoredList) run(t *testing.T, set *trialSet, c templateChange) {
 	result = l.try(set, c)
 }
 
-func tryMistake(set *trialSet, c templateChange) trialState {
+func tryMistake(set *trialSet, c mistakes.Change) trialState {
 	allowed := 0
-	if c.costsOne {
+	if c.CostsOne {
 		allowed = 1
 	}
-	set.apply(c.edit)
+	set.apply(c.Edit)
 	result := set.await("a refusal", func(s trialState) bool { return s.isOver() || s.stopped > allowed })
-	if result.stopped > allowed || !strings.Contains(result.text, c.says) {
-		set.Errorf("want at most %d stopped members, and a refusal that says %q", allowed, c.says)
+	if result.stopped > allowed || !strings.Contains(result.text, c.Says) {
+		set.Errorf("want at most %d stopped members, and a refusal that says %q", allowed, c.Says)
 		return result
 	}
-	set.apply(inTurn())
+	set.apply(func(*testing.T, *corev1.PodTemplateSpec) {})
 	if reverted := set.await("the end of the revert", func(s trialState) bool { return s.converged }); reverted.stopped > allowed {
 		set.Errorf("with the revert, %d members have stopped", reverted.stopped)
 	}
-	if c.before == nil { // otherwise clients may need TLS
+	if c.Before == nil { // otherwise clients may need TLS
 		set.checkClients()
 	}
 	return result
 }
 
-func tryHarmless(set *trialSet, c templateChange) trialState {
-	set.apply(c.edit)
+func tryHarmless(set *trialSet, c mistakes.Change) trialState {
+	set.apply(c.Edit)
 	result := set.await("the end of the rollout", trialState.isOver)
 	if !result.converged || result.stopped != 3 {
 		set.Error("want a rollout that replaces all members")

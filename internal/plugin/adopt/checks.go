@@ -30,7 +30,7 @@ func judge(facts adoptFacts) []check.Finding {
 	checks := []func(adoptFacts) []check.Finding{
 		checkInstallation, checkSupported, checkMissingFiles, checkConfiguration, checkMemberCertificate, checkClientCertificate,
 		checkClientAddress, checkPeers, checkDowntime,
-		checkTemplate, checkGates, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkVersionTag, checkBudget, checkNotes,
+		checkTemplate, checkGates, checkWarnings, checkRunningUpdate, checkPause, checkProbes, checkPreStop, checkImages, checkVersionTag, checkBudget, checkNotes,
 		checkMetadata,
 	}
 	if facts.configIsUnreadable() { // the other checks would be wrong without its settings

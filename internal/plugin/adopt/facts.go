@@ -15,6 +15,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -61,6 +62,9 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 	api := &adoptedAPI{API: c.API, change: change, set: set, usedObjects: usedObjects{configMaps: podspec.ConfigMaps{}}}
 	observer := c.Observer(api)
 	observer.Optional = c.API // the function needs no permission for these
+	if len(o.source.Files) > 0 {
+		observer.Assumed = &etcd.Reading{}
+	}
 	observed, _, err := observer.Measure(ctx, target)
 	var notes []check.Finding
 	if err == nil && len(o.source.Files) == 0 && len(observed.Outdated()) > 0 {

@@ -40,6 +40,15 @@ func checkGates(facts adoptFacts) []check.Finding {
 	return list
 }
 
+// checkWarnings reports what the gates warn of, although they refuse nothing.
+func checkWarnings(facts adoptFacts) (list []check.Finding) {
+	remarks, _ := facts.observed.Remarks()
+	for _, text := range remarks.Warnings {
+		list = append(list, check.Finding{Severity: check.Warn, Code: "TemplateRisky", What: text})
+	}
+	return list
+}
+
 // gatesToReport returns the results of the gates. It leaves out the gates that fail for a short time
 // only, that cannot be checked yet, or whose problem another check reports with a better remedy.
 func (f adoptFacts) gatesToReport() guard.Verdict {

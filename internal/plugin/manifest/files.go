@@ -36,12 +36,13 @@ type file struct {
 
 // loader reads what the arguments of -f name.
 type loader struct {
-	stdin   io.Reader
-	command string
-	loaded  []file
-	note    func(format string, args ...any)
-	size    int
-	seen    map[string]bool // real paths, because links can form a circle
+	stdin     io.Reader
+	command   string
+	otherFlag string
+	loaded    []file
+	note      func(format string, args ...any)
+	size      int
+	seen      map[string]bool // real paths, because links can form a circle
 }
 
 func (l *loader) load(name string) error {
@@ -151,7 +152,7 @@ func isKustomization(path string) bool {
 }
 
 // skipKustomization lets adopt read the plain files, except the patches, which look like second copies of their objects.
-// plan compares with the cluster, so it needs the result of the kustomization.
+// plan compares with what runs, so it needs the result of the kustomization.
 func (l *loader) skipKustomization(path string) error {
 	if l.command != "adopt" {
 		return l.kustomizationError(path)
@@ -177,8 +178,12 @@ func (l *loader) skipKustomization(path string) error {
 }
 
 func (l *loader) kustomizationError(path string) error {
-	return fmt.Errorf("%s is a kustomization, which can change the manifests: pass its result, with kubectl kustomize %s | kubectl etcdroll %s -f -",
-		path, plugin.ShellQuoted(filepath.Dir(path)), l.command)
+	build := "kubectl kustomize " + plugin.ShellQuoted(filepath.Dir(path))
+	how := build + " | kubectl etcdroll " + l.command + " -f -"
+	if l.otherFlag != "" {
+		how = l.otherFlag + " <(" + build + ")"
+	}
+	return fmt.Errorf("%s is a kustomization, which can change the manifests: pass its result, with %s", path, how)
 }
 
 // fileError leaves out the name of the system call.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 )
 
 var sourceComment = regexp.MustCompile(`(?m)^# Source: ([\w./-]+/templates/)`)
@@ -12,6 +13,12 @@ var sourceComment = regexp.MustCompile(`(?m)^# Source: ([\w./-]+/templates/)`)
 // helmTemplate returns the folder that Helm names above an object, such as shop/charts/etcd/templates/, or "".
 func helmTemplate(text string) string {
 	return append(sourceComment.FindStringSubmatch(text[:min(len(text), 4<<10)]), "", "")[1]
+}
+
+// IsFromChart reports whether Helm has rendered this Secret of the files.
+func (o Objects) IsFromChart(secret *corev1.Secret) bool {
+	e := o.byID[id{kindSecret, secret.Namespace, secret.Name}]
+	return e != nil && e.template != "" || secret.Labels["app.kubernetes.io/managed-by"] == "Helm" || secret.Labels["helm.sh/chart"] != ""
 }
 
 // ValuesPrefix returns what the Helm values for the StatefulSet begin with: "etcd." for the sub-chart etcd, and ""

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -16,7 +17,8 @@ import (
 type Source struct {
 	Files []string // files, folders and URLs; "-" is the standard input
 
-	command string // that has the flag, for advice
+	command   string // that has the flag, for advice
+	otherFlag string // "" for -f
 }
 
 // AddFlags adds -f, with the given help text, and -R to a command.
@@ -26,18 +28,49 @@ func (s *Source) AddFlags(cmd *cobra.Command, usage string) {
 	cmd.Flags().BoolP("recursive", "R", false, "has no effect, because -f always reads subfolders")
 }
 
+// AddOtherFlag adds a flag that accepts the same as -f.
+func (s *Source) AddOtherFlag(cmd *cobra.Command, name, usage string) {
+	s.command, s.otherFlag = cmd.Name(), "--"+name
+	cmd.Flags().StringSliceVar(&s.Files, name, nil, usage)
+}
+
+// ReadsStandardInput reports whether one of the files is the standard input.
+func (s Source) ReadsStandardInput() bool {
+	return slices.ContainsFunc(s.Files, func(name string) bool { return name == "-" || name == "/dev/stdin" })
+}
+
 // Read returns the objects in the files. Those without a namespace get the given one.
-//
-// A faulty object must not stop the work on another. So Read fails only for a StatefulSet that may run etcd, and
-// for a budget that may select its pods. A faulty ConfigMap or Secret fails when it is asked for.
 func (s Source) Read(stdin io.Reader, namespace string) (Objects, error) {
-	objects := Objects{byID: map[id]*entry{}, filledLater: map[id]bool{}}
-	files := loader{stdin: stdin, command: cmp.Or(s.command, "adopt"), note: objects.note, seen: map[string]bool{}}
+	return s.Load(stdin).Objects(namespace)
+}
+
+// Input is the text of the files. A pipe can be read only once, and its text any number of times.
+type Input struct {
+	source   Source
+	files    []file
+	notes    []string
+	problems []error
+}
+
+// Load reads the files. Objects reports what has failed.
+func (s Source) Load(stdin io.Reader) Input {
+	var noted Objects
+	files := loader{stdin: stdin, command: cmp.Or(s.command, "adopt"), otherFlag: s.otherFlag, note: noted.note, seen: map[string]bool{}}
 	var problems []error
 	for _, name := range s.Files {
 		problems = append(problems, files.load(name))
 	}
-	for _, f := range files.loaded {
+	return Input{source: s, files: files.loaded, notes: noted.notes, problems: problems}
+}
+
+// Objects gives this namespace to the objects without one.
+//
+// A faulty object must not stop the work on another. So Objects fails only for a StatefulSet that may run etcd, and
+// for a budget that may select its pods. A faulty ConfigMap or Secret fails when it is asked for.
+func (in Input) Objects(namespace string) (Objects, error) {
+	objects := Objects{byID: map[id]*entry{}, filledLater: map[id]bool{}, notes: slices.Clone(in.notes)}
+	problems := slices.Clone(in.problems)
+	for _, f := range in.files {
 		text, err := safetext.Decode(f.content)
 		if err != nil && f.inFolder {
 			objects.note("%s was skipped: %v", f.name, err)
@@ -47,19 +80,22 @@ func (s Source) Read(stdin io.Reader, namespace string) (Objects, error) {
 		forEachDocument(f.name, text, func(d document) { objects.addDocument(d, namespace) })
 	}
 	problems = append(problems, objects.faultsThatMatter()...)
-	return objects, Refusal(problems...)
+	return objects, in.source.Refusal(problems...)
 }
 
 // maxListed is how many problems or notes are printed.
 const maxListed = 20
 
+// Refusal is Source.Refusal for the files of -f.
+func Refusal(errs ...error) error { return Source{}.Refusal(errs...) }
+
 // Refusal joins errors of this package, and gives them their exit code. It returns nil if all are nil.
-func Refusal(errs ...error) error {
+func (s Source) Refusal(errs ...error) error {
 	code := plugin.ExitStop
 	var listed []error
 	for _, err := range errs {
 		if err != nil && len(listed) < maxListed {
-			listed = append(listed, fmt.Errorf("-f: %w", err))
+			listed = append(listed, fmt.Errorf("%s: %w", cmp.Or(s.otherFlag, "-f"), err))
 			if !errors.As(err, new(ambiguous)) {
 				code = plugin.ExitError
 			}

@@ -26,8 +26,8 @@ import (
 const unappliedRevision = "proposed"
 
 // afterApply returns the StatefulSet as etcdroll would find it after the manifest was applied. It keeps the
-// replicas and the lock, because the gates judge the members that exist.
-func afterApply(ctx context.Context, c *plugin.Cluster, live, proposed *appsv1.StatefulSet) *appsv1.StatefulSet {
+// replicas and the lock, because the gates judge the members that exist. earlier has the known revisions.
+func afterApply(live, proposed *appsv1.StatefulSet, earlier revisions.List) *appsv1.StatefulSet {
 	set := live.DeepCopy()
 	metav1.SetMetaDataLabel(&set.ObjectMeta, events.LabelManaged, "true")
 	for _, key := range []string{events.AnnotationConfig, events.AnnotationOverride, events.AnnotationRelease} {
@@ -44,15 +44,13 @@ func afterApply(ctx context.Context, c *plugin.Cluster, live, proposed *appsv1.S
 		}
 	}
 	if len(revisions.Differences("", live.Spec.Template, proposed.Spec.Template)) > 0 {
-		set.Status.UpdateRevision = cmp.Or(earlierRevision(ctx, c, live, proposed), unappliedRevision)
+		set.Status.UpdateRevision = cmp.Or(earlierRevision(earlier, proposed), unappliedRevision)
 	}
 	return set
 }
 
 // earlierRevision finds the revision to which the manifest goes back, because the pods that still run it stay.
-// Without the permission to list ControllerRevisions, all pods count as outdated.
-func earlierRevision(ctx context.Context, c *plugin.Cluster, live, proposed *appsv1.StatefulSet) string {
-	list, _ := revisions.Read(ctx, c, live)
+func earlierRevision(list revisions.List, proposed *appsv1.StatefulSet) string {
 	for _, name := range lookup.SortedKeys(list) {
 		if len(revisions.Differences("", list[name].Template, proposed.Spec.Template)) == 0 {
 			return name

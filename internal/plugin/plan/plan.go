@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -102,9 +103,10 @@ type gateResult struct {
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
-	var source manifest.Source
+	var source, against manifest.Source
+	var waived []string
 	command := &cobra.Command{
-		Use: "plan [NAME] | -f FILE", Short: "Show what etcdroll does next, or what it would do with a manifest",
+		Use: "plan [NAME] [-f FILE [--against FILE]]", Short: "Show what etcdroll does next, or what it would do with a manifest",
 		Long: `Shows the next step of the rollout, and each gate that prevents it. A gate is a condition
 that must be met before etcdroll stops a member. The command changes nothing.
 
@@ -112,24 +114,37 @@ With -o wide, it also shows the gates that pass, and every setting of etcdroll.
 
 With -f, it judges manifests against the running cluster, and does not apply them. It shows what
 changes, the order of the pods, the leader moves and each finding. Pass changed ConfigMaps,
-Secrets and Services as well.
+Secrets and Services as well. With NAME, the StatefulSet need not be adopted.
+
+With -f and --against, it needs no cluster, kubeconfig or label. It takes the members and their
+versions from the older manifests, and says what it could not check. Exit code 0 then means only
+that the files show no mistake.
 
 Exit codes:
   0  the rollout continues or would begin, or there is nothing to do
   1  error
   2  the rollout cannot continue or would be blocked; the output says why`,
 		Example: `  kubectl etcdroll plan etcd -n prod
-  helm template etcd ./chart | kubectl etcdroll plan -f - -n prod`,
+  helm template etcd ./chart | kubectl etcdroll plan -f - -n prod
+  kubectl etcdroll plan -f etcd.yaml --against <(git show main:etcd.yaml)`,
 		Args:              plugin.OptionalName,
 		ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
-			if len(source.Files) > 0 {
-				return judgeFiles(command.Context(), c, source, args)
+			name, isOffline := strings.Join(args, ""), command.Flags().Changed("against")
+			switch {
+			case isOffline:
+				return judgeAgainst(command.Context(), c, source, against, name, waived)
+			case len(waived) > 0:
+				return errors.New("--waive needs --against. In a cluster, apply the template and override the finding: plan NAME prints the command")
+			case len(source.Files) > 0:
+				return judgeFiles(command.Context(), c, source, name)
 			}
-			return showPlan(command.Context(), c, strings.Join(args, ""))
+			return showPlan(command.Context(), c, name)
 		},
 	}
 	source.AddFlags(command, "judge the manifests in this file, folder or URL (- is the standard input) against the cluster")
+	against.AddOtherFlag(command, "against", "judge -f against the older manifests in this file, folder or URL, and use no cluster")
+	command.Flags().StringSliceVar(&waived, "waive", nil, "with --against: let the findings with this `code` pass, such as DataMoves or FlagsInvalid/FLAG")
 	c.AddOutputFlag(command, "wide", "json", "yaml")
 	c.AddViaFlag(command)
 	return command
@@ -205,7 +220,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 		p.Findings = report.Findings(s.Flags, observed.Observed, prediction)
 	}
 	p.Configuration, p.NextWindow = observed.Settings.Explain(), observed.Schedule.Opens
-	p.Warnings, p.Notes = s.Warnings, planNotes(observed, s)
+	p.Warnings, p.Notes = s.Warnings, planNotes(observed, s, decision.Reason)
 	p.Jobs, p.NotChecked = jobsToRun(observed), s.NotChecked
 	// The function's record comes first, because the user may be unable to read what the function can.
 	if len(p.NotChecked) == 0 && observed.Draft != nil {
@@ -216,7 +231,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 
 // planNotes says where the function's rights can lead to another plan than the user's rights,
 // and how to continue a halted or paused rollout.
-func planNotes(observed *observe.Observation, s report.Status) []string {
+func planNotes(observed *observe.Observation, s report.Status, next roll.Reason) []string {
 	remarks, _ := observed.Remarks()
 	notes := slices.Concat(observed.Notes, remarks.Notes, scheduleNotes(observed))
 	for _, f := range check.Metadata(observed.Object) {
@@ -225,10 +240,10 @@ func planNotes(observed *observe.Observation, s report.Status) []string {
 	if observed.ConfigProblem != nil {
 		notes = append(notes, "this command reads Secrets with your own permissions. To use those of etcdroll, add --as=system:serviceaccount:NAMESPACE:"+install.FunctionName)
 	}
-	if s.HaltID != "" && !s.CauseGone { // then the remedy has the command
+	switch {
+	case s.HaltID != "" && !s.CauseGone: // otherwise the remedy has the command
 		notes = append(notes, s.ResumeAdvice())
-	}
-	if observed.Paused {
+	case observed.Paused && s.HaltID == "" && next != roll.ReasonPaused:
 		notes = append(notes, "the StatefulSet is paused. To continue, run: "+s.Command("resume"))
 	}
 	return notes

@@ -9,11 +9,9 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
@@ -30,13 +28,28 @@ type proposal struct {
 	Namespace     string             `json:"namespace"`
 	Name          string             `json:"name"`
 	Blocked       bool               `json:"blocked"`
+	Unguarded     bool               `json:"unguarded,omitempty"` // it lacks the label, before and after the apply
 	Changes       []revisions.Change `json:"changes"`
 	PodsToReplace []string           `json:"podsToReplace"` // in this order
 	LeaderMoves   *int               `json:"leaderMoves,omitempty"`
 	Findings      []finding          `json:"findings"`
+	Waived        []finding          `json:"waived,omitempty"`
 	Notes         []string           `json:"notes,omitempty"`
 	Warnings      []string           `json:"warnings,omitempty"` // also among Notes, where older programs look for them
+
+	basis           basis
+	comparedNothing bool // no member was compared with its successor
 }
+
+// basis is what the files were compared with.
+type basis int
+
+const (
+	liveMembers basis = iota
+	olderFiles
+	noPredecessor // only the newer files have the StatefulSet
+	noSuccessor   // only the older files have it
+)
 
 // finding is one cause because of which the files must not be applied.
 type finding struct {
@@ -48,47 +61,26 @@ type finding struct {
 	Overridable bool `json:"overridable,omitempty"`
 }
 
-// judgeFiles judges each StatefulSet of the files that runs in the cluster and is for etcdroll, or only the named one.
-func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, names []string) error {
-	cluster, err := c.Connect()
-	if err != nil {
-		return err
+func newProposal(set *appsv1.StatefulSet, basis basis) proposal {
+	return proposal{
+		Namespace: set.Namespace, Name: set.Name, basis: basis,
+		Changes: []revisions.Change{}, PodsToReplace: []string{}, Findings: []finding{}, // not nil, because JSON would show null
 	}
-	files, err := source.Read(c.In, cluster.Namespace)
-	if err != nil {
-		return err
-	}
-	var proposals []proposal
+}
+
+func (p *proposal) warn(text string) {
+	p.Notes, p.Warnings = append(p.Notes, text), append(p.Warnings, text)
+}
+
+// printProposals returns the error for the exit code if one of them has a finding.
+func printProposals(c *plugin.CLI, proposals []proposal) error {
 	var lines, blocked []string
-	skipped := files.Notes()
-	for _, set := range files.StatefulSets() {
-		if len(names) > 0 && set.Name != names[0] {
-			continue
+	for i := range proposals {
+		p := &proposals[i]
+		if p.Blocked = len(p.Findings) > 0; p.Blocked {
+			blocked = append(blocked, p.Namespace+"/"+p.Name)
 		}
-		live, err := cluster.In(set.Namespace).StatefulSet(ctx, set.Name)
-		switch name := set.Namespace + "/" + set.Name; {
-		case apierrors.IsNotFound(err):
-			skipped = append(skipped, name+" is not in the cluster. Check a new StatefulSet with kubectl etcdroll adopt -f")
-		case err != nil:
-			return err
-		case !events.IsManaged(live.Labels) && !events.IsManaged(set.Labels):
-			skipped = append(skipped, name+" was skipped, because etcdroll does not manage it")
-		default:
-			p, err := newProposal(ctx, cluster.In(set.Namespace), files, live, set)
-			if err != nil {
-				return plugin.WithRemedy("observe "+name, err)
-			}
-			proposals, lines = append(proposals, p), append(lines, p.lines(c.Style())...)
-			if p.Blocked {
-				blocked = append(blocked, name)
-			}
-		}
-	}
-	for _, note := range skipped {
-		_, _ = fmt.Fprintln(c.ErrOut, "note: "+note)
-	}
-	if len(proposals) == 0 {
-		return fmt.Errorf("-f: %s has no StatefulSet that runs in the cluster and that etcdroll manages. Check the name, -n and --context", strings.Join(source.Files, ", "))
+		lines = append(lines, p.lines(c.Style())...)
 	}
 	if err := c.Print(proposals, lines); err != nil || len(blocked) == 0 {
 		return err
@@ -96,95 +88,138 @@ func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, name
 	return plugin.Fail(plugin.ExitStop, "do not apply these manifests: the rollout of %s would not be safe, or would be blocked", strings.Join(blocked, ", "))
 }
 
-func newProposal(ctx context.Context, c *plugin.Cluster, files manifest.Objects, live, proposed *appsv1.StatefulSet) (proposal, error) {
-	ctx, cancel := context.WithTimeout(ctx, planTimeout)
-	defer cancel()
-	observer := c.Observer(overlay{API: c.API, set: afterApply(ctx, c, live, proposed), files: files})
-	observer.Present = c.API
-	view, target := install.NewFunctionView(ctx, c), events.Target{Namespace: live.Namespace, Name: live.Name}
-	limited := *observer
-	limited.MayReadSecret, limited.Rehearse = view.MayRead, view.Rehearses()
-	observed, _, err := limited.Measure(ctx, target)
-	if err != nil {
-		return proposal{}, err
+func printNotes(c *plugin.CLI, notes []string) {
+	for _, note := range notes {
+		_, _ = fmt.Fprintln(c.ErrOut, "note: "+note)
 	}
-	p := proposal{Namespace: live.Namespace, Name: live.Name, Changes: []revisions.Change{}, Findings: []finding{}, Notes: observed.Notes}
-	p.Changes = append(p.Changes, revisions.Differences("template", live.Spec.Template, proposed.Spec.Template)...)
-	p.addChangedConfigMaps(ctx, c, files, observed.Object)
-	_, faults := files.Services(live.Namespace)
+}
+
+// change is an apply of the files to one StatefulSet.
+type change struct {
+	present        observe.API // the cluster before it
+	files          manifest.Objects
+	live, proposed *appsv1.StatefulSet
+}
+
+func newChange(present observe.API, files manifest.Objects, live, written *appsv1.StatefulSet) change {
+	return change{present: present, files: files, live: live, proposed: withFieldsOfOthers(live, written)}
+}
+
+func (c change) isUnguarded() bool {
+	return !events.IsManaged(c.live.Labels) && !events.IsManaged(c.proposed.Labels)
+}
+
+// predict lets the restarts of one or two members interrupt etcd if nothing guards them, because nobody had a reason to
+// set allowDowntime. The gate then notes the interruption.
+func (c change) predict(observed *observe.Observation) roll.Forecast {
+	observed.Limits.AllowDowntime = observed.Limits.AllowDowntime || c.isUnguarded()
+	return roll.Predict(observed.Observed)
+}
+
+// after returns the cluster as it would be after the change.
+func (c change) after(earlier revisions.List) overlay {
+	return overlay{API: c.present, set: afterApply(c.live, c.proposed, earlier), files: c.files}
+}
+
+// describe begins a proposal with all that needs no gate.
+func (c change) describe(ctx context.Context, basis basis, observed *observe.Observation) proposal {
+	p := newProposal(c.live, basis)
+	p.Unguarded, p.Notes = c.isUnguarded(), slices.Clone(observed.Notes)
+	if basis != noPredecessor {
+		p.Changes = append(p.Changes, revisions.Differences("template", c.live.Spec.Template, c.proposed.Spec.Template)...)
+		p.Changes = append(p.Changes, c.ofConfigMaps(ctx, observed.Object)...)
+	}
+	_, faults := c.files.Services(c.live.Namespace)
 	for _, fault := range faults {
 		p.Notes = append(p.Notes, "skipped: "+terminal.OneLine(fault.Error()))
 	}
-	p.judgeMetadata(live, proposed)
-	p.judgeSpec(live, proposed, observed.Snapshot)
-	p.addForecast(c.Flags, observed)
-	if p.Notes = append(p.Notes, view.Notes...); view.Denied { // the user may see a fault in a Secret that etcdroll would miss
-		if observed, _, err = observer.Measure(ctx, target); err != nil {
-			return proposal{}, err
-		}
-		var own proposal
-		own.addForecast(c.Flags, observed)
-		for _, f := range own.Findings {
-			if !slices.ContainsFunc(p.Findings, func(other finding) bool { return other.Key == f.Key }) {
-				p.Findings = append(p.Findings, f)
-			}
-		}
-	}
-	p.Blocked = len(p.Findings) > 0
-	return p, nil
+	p.judgeMetadata(c.live, c.proposed)
+	p.judgeSpec(c.live, c.proposed, observed.Snapshot)
+	return p
 }
 
-func (p *proposal) addChangedConfigMaps(ctx context.Context, c *plugin.Cluster, files manifest.Objects, set *appsv1.StatefulSet) {
+func (c change) ofConfigMaps(ctx context.Context, set *appsv1.StatefulSet) (changes []revisions.Change) {
 	for _, name := range append(podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec), set.Annotations[events.AnnotationConfig]) {
-		proposed, err := files.ConfigMap(set.Namespace, name)
+		proposed, err := c.files.ConfigMap(set.Namespace, name)
 		if err != nil { // it is not in the files; a faulty one has failed already
 			continue
 		}
-		live, err := c.API.ConfigMap(ctx, set.Namespace, name)
+		live, err := c.present.ConfigMap(ctx, set.Namespace, name)
 		if err != nil {
 			live = &corev1.ConfigMap{}
 		}
 		for _, key := range lookup.SortedKeys(proposed.Data) {
 			if old := live.Data[key]; old != proposed.Data[key] { // without the values, which can be long or confidential
 				size := func(text string) string { return fmt.Sprintf("(%d bytes of text)", len(text)) }
-				p.Changes = append(p.Changes, revisions.Change{Field: "ConfigMap " + name + " key " + key, From: size(old), To: size(proposed.Data[key])})
+				changes = append(changes, revisions.Change{Field: "ConfigMap " + name + " key " + key, From: size(old), To: size(proposed.Data[key])})
 			}
 		}
 	}
+	return changes
 }
 
-func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Observation) {
-	forecast := roll.Predict(observed.Observed)
+// problemOf returns why etcdroll could not use its settings or credentials; nil if it could.
+func problemOf(observed *observe.Observation) *roll.ConfigProblem {
+	return cmp.Or(observed.ConfigProblem, observed.Settings.Misread())
+}
+
+// addForecast adds the pods to replace, and the findings and notes of the gates that the forecast has.
+func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Observation, forecast roll.Forecast) {
 	p.PodsToReplace, p.LeaderMoves = podsAndMoves(observed.Set, forecast)
-	forecast.Verdict = forecast.Verdict.For(guard.ForAdopt)
-	if problem := cmp.Or(observed.ConfigProblem, observed.Settings.Misread()); problem != nil {
+	if !p.predictsLeader() {
+		p.LeaderMoves = nil
+	}
+	if problem := problemOf(observed); problem != nil {
 		code := guard.Code(problem.Reason)
 		p.Findings = append(p.Findings, finding{Finding: report.Finding{
 			Code: code, Key: string(code), What: flags.AddTo(problem.Message), Remedy: roll.Explain(problem.Reason).Remedy, Setting: problem.Setting,
 		}})
-		forecast.Verdict = forecast.Verdict.Only(guard.ForAdopt.Gates(guard.ReadsPods)...) // no member may have answered
 	}
 	isFinal := map[string]bool{}
 	for _, cause := range forecast.Verdict.ByCause(observed.Snapshot, forecast.Plan) {
 		isFinal[cmp.Or(cause.Key, string(cause.Gate))] = cause.Final
 	}
+	// An override needs the name of the revision, and an etcdroll that reads it.
+	canOverrideNow := observed.Set.UpdateRevision != unappliedRevision && p.basis == liveMembers && !p.Unguarded
 	for _, f := range report.Findings(flags, observed.Observed, forecast) {
 		overridable := f.Override != ""
-		if observed.Set.UpdateRevision == unappliedRevision { // an override needs the name of the revision
+		if !canOverrideNow {
 			f.Override = ""
 		}
 		p.Findings = append(p.Findings, finding{Finding: f, Final: isFinal[f.Key], Overridable: overridable})
 	}
 	remarks, _ := observed.Remarks()
-	p.Warnings, p.Notes = remarks.Warnings, slices.Concat(remarks.Warnings, p.Notes, remarks.Notes)
-	for _, f := range forecast.Verdict.Notes() {
+	for _, text := range remarks.Warnings {
+		p.warn(text)
+	}
+	p.Notes = append(p.Notes, remarks.Notes...)
+	for _, f := range forecast.Verdict.Without(guard.ChangeSafe).Notes() {
 		p.Notes = append(p.Notes, string(f.Gate)+": "+f.Note)
 	}
-	if jobs := jobsToRun(observed); len(jobs) > 0 && len(p.PodsToReplace) > 0 {
+	if note := noteOfChangeSafe(observed.Snapshot, forecast.Plan); note != "" {
+		p.Notes = append(p.Notes, string(guard.ChangeSafe)+": "+note)
+	}
+	if jobs := jobsToRun(observed); len(jobs) > 0 && len(p.PodsToReplace) > 0 && !p.Unguarded {
 		p.Notes = append(p.Notes, "the rollout runs these Jobs, which this command does not try: "+strings.Join(jobs, "; "))
 	}
-	if observed.Paused {
+	if observed.Paused && !p.Unguarded {
 		p.Notes = append(p.Notes, "the StatefulSet is paused, so no rollout begins before you resume it")
 	}
-	p.Notes = slices.Compact(append(p.Notes, scheduleNotes(observed)...))
+	if !p.Unguarded {
+		p.Notes = append(p.Notes, scheduleNotes(observed)...)
+	}
+	p.Notes = slices.Compact(p.Notes)
+}
+
+// predictsLeader is false if nobody knows the leader, or nobody would move it.
+func (p *proposal) predictsLeader() bool { return p.basis == liveMembers && !p.Unguarded }
+
+// noteOfChangeSafe returns what that gate has not checked. The gate tells it only if it passes, but it also matters if
+// the findings are waived.
+func noteOfChangeSafe(s guard.Snapshot, plan guard.Plan) string {
+	s.Successors = slices.Clone(s.Successors)
+	for i := range s.Successors {
+		s.Successors[i].Conflicts = nil
+	}
+	return guard.JudgeGate(guard.ChangeSafe, s, plan).Note
 }

@@ -31,8 +31,10 @@ func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
 			p.Notes = append(p.Notes, f.What+": "+f.Remedy)
 		}
 	}
-	var applied appsv1.StatefulSet
-	_ = json.Unmarshal([]byte(live.Annotations[corev1.LastAppliedConfigAnnotation]), &applied) // other tools than kubectl leave none
+	if p.Unguarded { // it has neither a lock nor a label to lose
+		return
+	}
+	applied := lastApplied(live)
 	if was, is := applied.Spec.UpdateStrategy, proposed.Spec.UpdateStrategy; is.Type != appsv1.OnDeleteStatefulSetStrategyType &&
 		is.RollingUpdate == nil && (was.RollingUpdate != nil || was.Type != "" && is.Type == "") {
 		p.Notes = append(p.Notes, "the manifest drops a part of updateStrategy, and with it the lock. Apply this alone, while no pod is outdated")
@@ -47,6 +49,12 @@ func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
 	}
 }
 
+// lastApplied is empty if another tool than kubectl deploys the StatefulSet.
+func lastApplied(live *appsv1.StatefulSet) (applied appsv1.StatefulSet) {
+	_ = json.Unmarshal([]byte(live.Annotations[corev1.LastAppliedConfigAnnotation]), &applied)
+	return applied
+}
+
 // judgeSpec reports what is wrong outside of the pod template. No gate sees this, because Kubernetes acts on it at once.
 func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snapshot) {
 	for _, c := range revisions.Differences("spec", immutableFields(live), immutableFields(proposed)) {
@@ -54,7 +62,9 @@ func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snaps
 		p.find("ImmutableField", "keep the old value. A tool that replaces the StatefulSet for it, as Pulumi does, stops all members",
 			"the API server refuses a change of %s", c.Field)
 	}
-	if selector, err := metav1.LabelSelectorAsSelector(live.Spec.Selector); err == nil && !selector.Matches(labels.Set(proposed.Spec.Template.Labels)) {
+	if live.Spec.Selector == nil { // only in a file
+		p.find("SelectorMismatch", "add spec.selector", "the API server refuses a StatefulSet without a selector")
+	} else if selector, err := metav1.LabelSelectorAsSelector(live.Spec.Selector); err == nil && !selector.Matches(labels.Set(proposed.Spec.Template.Labels)) {
 		p.find("SelectorMismatch", "keep these labels", "the API server refuses a pod template whose labels do not match the selector %s", selector)
 	}
 	before, after := plugin.ReadSet(live), plugin.ReadSet(proposed)
@@ -65,7 +75,9 @@ func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snaps
 		p.Changes = append(p.Changes, revisions.Change{Field: "spec.ordinals.start", From: fmt.Sprint(before.FirstOrdinal), To: fmt.Sprint(after.FirstOrdinal)})
 		p.find("OrdinalsChange", "keep the old value", "Kubernetes would delete pods that have members, and create pods that have none, whatever the partition is")
 	}
-	if r := proposed.Spec.UpdateStrategy.RollingUpdate; r != nil && r.Partition != nil && after.Partition < before.Replicas && after.Unlocked() {
+	r := proposed.Spec.UpdateStrategy.RollingUpdate
+	lowersPartition := r != nil && r.Partition != nil && after.Partition < before.Replicas
+	if lowersPartition && after.Unlocked() && !p.Unguarded {
 		p.find("PartitionUnlocks", "set the partition to the number of replicas", "with partition %d, Kubernetes would replace pods without etcdroll", after.Partition)
 	}
 }

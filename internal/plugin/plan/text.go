@@ -34,6 +34,9 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 	if p.Cause != "" && !all && p.Next.Outcome != roll.Stepped.String() && p.Problem == nil {
 		message, p.Next.Remedy = roll.Explain(roll.Reason(p.Next.Reason)).Meaning, ""
 	}
+	if p.Next.Reason == string(roll.ReasonPaused) && p.Next.Remedy != "" {
+		message = roll.Explain(roll.ReasonPaused).Meaning // its own text has the command of the remedy
+	}
 	add(p.Next.label(), p.Next.Reason+": "+message)
 	if p.Next.Remedy != "" {
 		add("what to do", p.Next.Remedy)

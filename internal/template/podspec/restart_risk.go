@@ -20,6 +20,12 @@ const (
 	kindPeerAddress     = "peer-address"
 )
 
+// IsRiskOfScript reports whether the key of a finding names a risk that a script has, and not a setting.
+func IsRiskOfScript(key string) bool {
+	_, kind, _ := strings.Cut(key, "/")
+	return kind != kindForceNewCluster && kind != kindPeerAddress
+}
+
 // scriptRisk is the risk of one script in one pod. It is either proven, and has a Kind, or the script cannot be read,
 // and it has a digest.
 type scriptRisk struct {

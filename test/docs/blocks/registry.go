@@ -65,6 +65,10 @@ var Registry = map[string]Proof{
 		walks, "etcdroll status"),
 	"docs/install.md | Change a value | helm upgrade etcdroll deploy/charts/etcdroll --namespace etcd --reuse-values --set 'secrets={etcd-client,etcd-member}' --wait": runs(
 		walks, "helm upgrade"),
+	"docs/pull-requests.md | Without a cluster | kubectl etcdroll plan -f examples/pull-request/new.yaml --against examples/pull-request/old.yaml": {
+		Test: "pkg/kubectl/plan_against_test.go: TestTheExampleOfAPullRequestIsRefused", MustContain: []string{"examples/pull-request/new.yaml", "examples/pull-request/old.yaml"}},
+	"docs/pull-requests.md | Without a cluster | kubectl etcdroll plan -f etcd.yaml --against <(git show main:etcd.yaml)": {
+		Test: "pkg/kubectl/plan_against_test.go: TestTheOlderManifestsCanComeFromAPipe", MustContain: []string{"/dev/fd/"}},
 	"docs/pull-requests.md | 1. Give CI an account | kubectl apply -f examples/ci/rbac.yaml --namespace etcd-tls": runs(
 		walks, "rbac.yaml"),
 	"docs/pull-requests.md | 2. Run the check | kubectl kustomize examples/tls | kubectl etcdroll plan -f - --namespace etcd-tls": runs(

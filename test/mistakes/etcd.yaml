@@ -1,4 +1,4 @@
-# The etcd that mistakes_list_test.go changes: hardened as config/etcd, with peer TLS and two Services for clients.
+# The etcd that list.go changes: hardened as config/etcd, with peer TLS and two Services for clients.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,0 +1,104 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+)
+
+// Objects is an API with all that the rules may ask for.
+type Objects interface {
+	observe.API
+	observe.ServiceAccountReader
+	observe.ServiceReader
+}
+
+// gaps are the objects that were asked for, and whose content the files do not show.
+type gaps struct {
+	isGenerated func(secret string) bool
+
+	// Several objects are read at once.
+	mu   sync.Mutex
+	list []gap
+}
+
+type gap struct {
+	podspec.KeyRef
+	isGenerated bool
+}
+
+var errNotInFiles = errors.New("the files do not show it")
+
+// add returns the error for an object that etcdroll may not read. The rules take that for neither present nor absent.
+func (g *gaps) add(kind, name string, isGenerated bool) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if one := (gap{podspec.KeyRef{Kind: kind, Name: name}, isGenerated}); !slices.Contains(g.list, one) {
+		g.list = append(g.list, one)
+	}
+	return apierrors.NewForbidden(corev1.Resource(kind), name, errNotInFiles)
+}
+
+func (g *gaps) has(kind string) bool {
+	return slices.ContainsFunc(g.list, func(one gap) bool { return one.Kind == kind })
+}
+
+// withGaps answers that an object cannot be read if the files lack it, because the cluster may well have it.
+type withGaps struct {
+	Objects
+	*gaps
+
+	// A ConfigMap of the new template that cannot be read would be a problem of its own, and hide every other one. For
+	// a missing one, the settings of etcd count as incomplete.
+	reportsMissingConfigMaps bool
+}
+
+func (w withGaps) ConfigMap(ctx context.Context, namespace, name string) (*corev1.ConfigMap, error) {
+	m, err := w.Objects.ConfigMap(ctx, namespace, name)
+	if !apierrors.IsNotFound(err) {
+		return m, err
+	}
+	if unreadable := w.add("ConfigMap", name, false); !w.reportsMissingConfigMaps {
+		return nil, unreadable
+	}
+	return nil, err
+}
+
+func (w withGaps) Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
+	secret, err := w.Objects.Secret(ctx, namespace, name)
+	switch {
+	case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
+		return nil, w.add("Secret", name, false)
+	case err == nil && w.isGenerated(name):
+		return nil, w.add("Secret", name, true)
+	}
+	return secret, err
+}
+
+func (w withGaps) ServiceAccount(ctx context.Context, namespace, name string) (*corev1.ServiceAccount, error) {
+	account, err := w.Objects.ServiceAccount(ctx, namespace, name)
+	if apierrors.IsNotFound(err) {
+		return nil, w.add("ServiceAccount", name, false)
+	}
+	return account, err
+}
+
+// ask records the object if it is a gap. The rules do not ask for one that the running pods use too.
+func (w withGaps) ask(ctx context.Context, namespace string, object podspec.KeyRef) (err error) {
+	switch object.Kind {
+	case "ConfigMap":
+		_, err = w.ConfigMap(ctx, namespace, object.Name)
+	case "Secret":
+		_, err = w.Secret(ctx, namespace, object.Name)
+	case "ServiceAccount":
+		_, err = w.ServiceAccount(ctx, namespace, object.Name)
+	}
+	return err
+}

@@ -1,0 +1,139 @@
+package offline
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// Observation is what etcdroll would observe after an apply, as far as files show it.
+type Observation struct {
+	*observe.Observation
+
+	gaps            *gaps
+	missingSettings string // the name of the ConfigMap with config.yaml, if the files lack it
+}
+
+// Observe reads the cluster of a as the function would. after shows that cluster once the files are applied, and set
+// is the StatefulSet that it has. Observe may change set.
+func (a *API) Observe(ctx context.Context, after Objects, set *appsv1.StatefulSet, files manifest.Objects) (Observation, error) {
+	o := Observation{gaps: &gaps{isGenerated: func(secret string) bool {
+		return hasGeneratedCertificates(a.Objects, files, set.Namespace, secret)
+	}}}
+	if name := set.Annotations[events.AnnotationConfig]; len(validation.IsDNS1123Subdomain(name)) == 0 {
+		if _, err := after.ConfigMap(ctx, set.Namespace, name); apierrors.IsNotFound(err) {
+			o.missingSettings = name
+			delete(set.Annotations, events.AnnotationConfig)
+		}
+	}
+	future := withGaps{Objects: after, gaps: o.gaps}
+	observer := a.Cluster().Observer(withGaps{Objects: after, gaps: o.gaps, reportsMissingConfigMaps: true})
+	observer.Optional, observer.Present, observer.Assumed = future, withGaps{Objects: a, gaps: o.gaps}, new(a.members())
+	var err error
+	if o.Observation, _, err = observer.Measure(ctx, events.Target{Namespace: set.Namespace, Name: set.Name}); err != nil {
+		return o, err
+	}
+	for _, object := range podspec.RequiredObjects(&set.Spec.Template.Spec) {
+		if err := future.ask(ctx, set.Namespace, object); err != nil && !apierrors.IsForbidden(err) {
+			return o, err
+		}
+	}
+	return o, nil
+}
+
+// Gates lists those that files can answer.
+func (o Observation) Gates() []guard.Gate {
+	gates := guard.ForAdopt.Gates(guard.ReadsManifests)
+	if len(o.Members) == 0 {
+		return gates
+	}
+	return append(gates, guard.UpgradeSupported, guard.QuorumRemains)
+}
+
+// NotChecked names the objects whose content the files do not show.
+func (o Observation) NotChecked() (texts []string) {
+	var missing, generated []string
+	for _, one := range o.gaps.list {
+		if name := one.Kind + " " + one.Name; one.isGenerated {
+			generated = append(generated, name)
+		} else {
+			missing = append(missing, name)
+		}
+	}
+	// The order of the requests differs from run to run.
+	slices.Sort(missing)
+	slices.Sort(generated)
+	if o.missingSettings != "" {
+		texts = append(texts, "the settings of etcdroll, because neither side has ConfigMap "+o.missingSettings)
+	}
+	if len(missing) > 0 {
+		texts = append(texts, strings.Join(missing, ", ")+", which neither side has, or only encrypted or to be filled later")
+	}
+	if len(generated) > 0 {
+		texts = append(texts, "the certificates in "+strings.Join(generated, ", ")+", which differ between the sides, and seem to be "+
+			"generated at each rendering. If the deployment really replaces their CA, the members will refuse each other")
+	}
+	return texts
+}
+
+// curedBySettings are the findings that another config.yaml can end.
+var curedBySettings = []guard.Code{
+	guard.Code(roll.ReasonConfigInvalid), guard.Code(roll.ReasonCredentialsInvalid), guard.Code(guard.QuorumRemains),
+	guard.CodeDataNotPersistent, guard.CodeGraceTooShort, guard.CodeScriptUnreadable,
+}
+
+// RestsOnGap reports whether the live gates may not have this finding, because they see what the files do not show.
+func (o Observation) RestsOnGap(f guard.Finding) bool {
+	lacksConfigMap := o.gaps.has("ConfigMap")
+	if o.missingSettings != "" && slices.Contains(curedBySettings, f.Code) {
+		return true
+	}
+	if f.Gate == guard.ChangeSafe {
+		return o.conflictRestsOnGap(f)
+	}
+	switch f.Code {
+	case guard.Code(guard.UpgradeSupported): // an image names no version, or the upgrade needs authentication to be off
+		return !f.Final
+	case guard.Code(roll.ReasonCredentialsInvalid):
+		return lacksConfigMap || o.gaps.has("Secret")
+	case guard.Code(roll.ReasonConfigInvalid):
+		return lacksConfigMap && len(o.Members) > 0 // without members, config.yaml itself is wrong
+	case guard.CodeScriptUnreadable:
+		return lacksConfigMap
+	case guard.CodeDataNotPersistent:
+		return lacksConfigMap && o.Template.Data == guard.StorageUnknown
+	case guard.CodeRestartRisk:
+		return lacksConfigMap && podspec.IsRiskOfScript(f.Key)
+	}
+	return false
+}
+
+func (o Observation) conflictRestsOnGap(f guard.Finding) bool {
+	lacksConfigMap := o.gaps.has("ConfigMap")
+	if lacksConfigMap && (f.Code == guard.CodeValueUnknown || f.Code == guard.CodePeerCertificateUnknown) {
+		return true
+	}
+	// These rules assume etcd's default for a flag that has left the template. It may have moved into the ConfigMap.
+	mayAssumeDefault := f.Code == guard.CodeNameChanges || f.Code == guard.CodePeerURLMismatch
+	mayHaveMoved := mayAssumeDefault && lacksConfigMap && !o.KnowsAllEtcdSettings()
+	for _, successor := range o.Successors {
+		for _, c := range successor.Conflicts {
+			isProven := !c.Unreadable && !(c.MayEnd && mayHaveMoved)
+			if c.Code == f.Code && c.What == f.Measured && !isProven {
+				return true
+			}
+		}
+	}
+	return false
+}

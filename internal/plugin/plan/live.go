@@ -1,0 +1,141 @@
+package plan
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// judgeFiles judges each StatefulSet of the files that runs in the cluster and that etcdroll manages, or only the named
+// one. An unmanaged one must be named, because pipelines rely on the error to notice a label that was dropped.
+func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, only string) error {
+	cluster, err := c.Connect()
+	if err != nil {
+		return err
+	}
+	files, err := source.Read(c.In, cluster.Namespace)
+	if err != nil {
+		return err
+	}
+	var proposals []proposal
+	skipped := files.Notes()
+	for _, set := range files.StatefulSets() {
+		if only != "" && set.Name != only {
+			continue
+		}
+		name, in := set.Namespace+"/"+set.Name, cluster.In(set.Namespace)
+		live, err := in.StatefulSet(ctx, set.Name)
+		if apierrors.IsNotFound(err) {
+			skipped = append(skipped, name+" is not in the cluster. Check a new StatefulSet with kubectl etcdroll adopt -f")
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		change := newChange(in.API, files, live, set)
+		if change.isUnguarded() && only == "" {
+			skipped = append(skipped, name+" was skipped, because etcdroll does not manage it")
+			continue
+		}
+		p, err := judgeInCluster(ctx, in, change)
+		if err != nil {
+			return plugin.WithRemedy("observe "+name, err)
+		}
+		proposals = append(proposals, p)
+	}
+	printNotes(c, skipped)
+	const withoutCluster = "kubectl etcdroll plan -f NEW --against OLD"
+	switch input := strings.Join(source.Files, ", "); {
+	case len(proposals) > 0:
+		return printProposals(c, proposals)
+	case only != "":
+		return fmt.Errorf("-f: %s has no StatefulSet %s that runs in the cluster. Check the name, -n and --context. To judge it without a cluster, run: %s",
+			input, only, withoutCluster)
+	default:
+		return fmt.Errorf("-f: %s has no StatefulSet that runs in the cluster and that etcdroll manages. Check its label, -n and --context. "+
+			"To judge one that is not adopted, run kubectl etcdroll plan NAME -f FILE, or without a cluster: %s", input, withoutCluster)
+	}
+}
+
+func judgeInCluster(ctx context.Context, c *plugin.Cluster, change change) (proposal, error) {
+	ctx, cancel := context.WithTimeout(ctx, planTimeout)
+	defer cancel()
+	earlier, _ := revisions.Read(ctx, c, change.live) // without the permission, all pods count as outdated
+	observer := c.Observer(change.after(earlier))
+	observer.Present = c.API
+	view, target := install.NewFunctionView(ctx, c), events.Target{Namespace: change.live.Namespace, Name: change.live.Name}
+	limited := *observer
+	if !change.isUnguarded() {
+		limited.MayReadSecret, limited.Rehearse = view.MayRead, view.Rehearses()
+	}
+	observed, _, err := limited.Measure(ctx, target)
+	if err != nil {
+		return proposal{}, err
+	}
+	p := change.describe(ctx, liveMembers, observed)
+	if pod := restartingPod(observed.Observed); pod >= 0 {
+		p.Notes = append(p.Notes, "a rollout is under way, and etcdroll is restarting "+observed.Set.PodName(pod))
+	}
+	p.addForecast(c.Flags, observed, change.liveForecast(observed))
+	if p.Notes = append(p.Notes, view.Notes...); view.Denied { // the user may see a fault in a Secret that etcdroll would miss
+		if observed, _, err = observer.Measure(ctx, target); err != nil {
+			return proposal{}, err
+		}
+		var own proposal
+		own.addForecast(c.Flags, observed, change.liveForecast(observed))
+		for _, f := range own.Findings {
+			if !slices.ContainsFunc(p.Findings, func(other finding) bool { return other.Key == f.Key }) {
+				p.Findings = append(p.Findings, f)
+			}
+		}
+	}
+	if p.Unguarded {
+		p.warn("nothing guards its rollout, because etcdroll does not manage it. To change that, first run: " +
+			c.Flags.PluginCommand("adopt", target.Namespace, target.Name))
+		err = p.excuseMissingAccess(ctx, c, change, observed)
+	}
+	return p, err
+}
+
+// liveForecast has the gates that say whether the rollout could begin.
+func (c change) liveForecast(observed *observe.Observation) roll.Forecast {
+	forecast := c.predict(observed)
+	if pod := restartingPod(observed.Observed); pod >= 0 {
+		forecast = c.despiteRestart(observed.Observed, forecast, pod)
+	}
+	forecast.Verdict = forecast.Verdict.For(guard.ForAdopt)
+	if problemOf(observed) != nil { // no member may have answered
+		forecast.Verdict = forecast.Verdict.Only(guard.ForAdopt.Gates(guard.ReadsPods)...)
+	}
+	return forecast
+}
+
+// excuseMissingAccess is for a StatefulSet that is not adopted, and so has no config.yaml yet. If etcdroll cannot reach
+// the members without one, that is no fault of the change.
+func (p *proposal) excuseMissingAccess(ctx context.Context, c *plugin.Cluster, proposed change, observed *observe.Observation) error {
+	problem := observed.ConfigProblem
+	if problem == nil || len(observed.Successors) == 0 {
+		return nil
+	}
+	unchanged := change{present: c.API, live: proposed.live, proposed: proposed.live}
+	now, _, err := c.Observer(unchanged.after(nil)).Measure(ctx, observed.Target)
+	if err != nil || now.ConfigProblem == nil || now.ConfigProblem.Message != problem.Message {
+		return err
+	}
+	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool { return f.Code == guard.Code(problem.Reason) })
+	p.warn("not checked: the health, the versions and the member list of etcd, because this command cannot ask the members: " +
+		c.Flags.AddTo(problem.Message) + ". With --against, it takes the versions and the member list from the older manifests")
+	return nil
+}

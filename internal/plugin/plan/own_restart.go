@@ -1,0 +1,49 @@
+package plan
+
+import (
+	"slices"
+
+	policyv1 "k8s.io/api/policy/v1"
+
+	"github.com/etcdroll/etcdroll/internal/quorum"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// restartingPod returns the index of the pod that a healthy rollout replaces now; -1 if there is none.
+func restartingPod(o roll.Observed) int {
+	step := o.Record.Step
+	if step == nil || o.Record.UID != o.Set.UID || o.Status.Phase != roll.PhaseRolling && o.Status.Phase != roll.PhasePaused {
+		return -1
+	}
+	replaces := slices.Contains([]roll.StepKind{roll.StepReplace, roll.StepRecover, roll.StepDelete}, step.Kind)
+	isOverdue := !step.ProblemAt.IsZero() || o.Pod(step.Index).Trouble != guard.NoTrouble
+	if !replaces || isOverdue {
+		return -1
+	}
+	return step.Index
+}
+
+// despiteRestart judges the change as if etcdroll had finished this restart, because the next rollout waits for that
+// anyway. A fault of another member still counts.
+func (c change) despiteRestart(o roll.Observed, forecast roll.Forecast, pod int) roll.Forecast {
+	verdict := guard.Judge(o.Snapshot, guard.Plan{Pod: pod, PodBroken: true})
+	// With a pod that is down, these gates would compare no other pod, and accept any budget. The status of a budget in
+	// the cluster counts the restart, so only one of the files can be judged.
+	ofAllPods := []guard.Gate{guard.ChangeSafe}
+	isProposed := func(b policyv1.PodDisruptionBudget) bool { return b.Name == o.Budget.Name }
+	if slices.ContainsFunc(c.files.Budgets(o.Set.Namespace, o.Set.Replicas), isProposed) {
+		ofAllPods = append(ofAllPods, guard.DisruptionAllowed)
+	}
+	verdict = append(verdict.Without(ofAllPods...), guard.Judge(o.Snapshot, guard.HealthOnly).Only(ofAllPods...)...)
+	if costsQuorum := o.Set.Replicas-1 < quorum.OfPods(o.Set.Replicas); costsQuorum { // no member serves meanwhile
+		verdict = verdict.Only(append(guard.ForAdopt.Gates(guard.ReadsPods), guard.UpgradeSupported)...)
+	}
+	forecast.Plan, forecast.Verdict = guard.HealthOnly, verdict
+	// A pod that is missing now returns with the present template.
+	if o.Set.UpdateRevision != o.Record.Target && !o.Pod(pod).Exists && !slices.Contains(forecast.Order, pod) {
+		forecast.Order = append(forecast.Order, pod)
+		slices.SortFunc(forecast.Order, func(a, b int) int { return b - a })
+	}
+	return forecast
+}

@@ -1,0 +1,55 @@
+package successor
+
+import (
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// CheckFirstStart adds to the results of CompareNewMembers why a member would not start, or not become Ready. It runs
+// the usual checks against an etcd without any setting, so that each setting of the template counts as changed.
+func (c *Cluster) CheckFirstStart(results []guard.Successor) {
+	// No running pod shows whether admission adds a container, which may serve the port of a probe.
+	c.HasInjected = true
+	for i := range results {
+		next := c.running(i)
+		if next.Etcd.Container == nil {
+			continue
+		}
+		plain := podspec.MemberOf(withoutSettings(c.Template, next.Etcd.Container), i, podspec.NoConfigMaps)
+		found, result := c.runChecks(i, plain, next, roll.Start{}), &results[i]
+		for _, conflict := range found.Conflicts {
+			if preventsStart(conflict, next) {
+				result.Conflicts = append(result.Conflicts, conflict)
+			}
+		}
+		for _, f := range newFlaws(probeFlaws(next, false), probeFlaws(next, c.HasInjected)) {
+			result.Warnings = append(result.Warnings, "the "+f.kind+" can pass only if the image or admission adds a listener: "+f.what)
+		}
+		result.NotChecked = append(result.NotChecked, found.NotChecked...)
+	}
+}
+
+func withoutSettings(set *appsv1.StatefulSet, etcd *corev1.Container) *appsv1.StatefulSet {
+	plain := *set
+	plain.Spec.Template.Spec = corev1.PodSpec{Containers: []corev1.Container{{Name: etcd.Name, Image: etcd.Image, Command: []string{"etcd"}}}}
+	return &plain
+}
+
+// preventsStart is false for the conflicts with a stored state, which a new member lacks.
+func preventsStart(conflict guard.Conflict, m podspec.Member) bool {
+	switch conflict.Code {
+	case guard.CodeFlagsInvalid:
+		// Before 3.4, etcd may only log that a flag shadows a variable.
+		toleratesShadows := guard.ParseVersion(m.Version()).Before(guard.Version{Major: 3, Minor: 4})
+		return !toleratesShadows || !slices.Contains(m.Etcd.Shadowed, conflict.Kind)
+	case guard.CodeDataNotWritable:
+		return conflict.Kind == "readOnly"
+	}
+	return slices.Contains([]guard.Code{guard.CodeQuotaTooSmall, guard.CodeProbeCannotPass, guard.CodeObjectMissing}, conflict.Code)
+}

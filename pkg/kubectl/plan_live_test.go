@@ -1,0 +1,142 @@
+package kubectl
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+func unadopted(set *appsv1.StatefulSet) {
+	set.Labels, set.Spec.UpdateStrategy.RollingUpdate = nil, &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(0))}
+}
+
+func TestPlanJudgesAnUnadoptedStatefulSetOnlyIfItIsNamed(t *testing.T) {
+	for name, test := range map[string]struct {
+		args     []string
+		argument string
+		code     int
+	}{
+		"harmless": {[]string{"etcd"}, "--log-level=debug", plugin.ExitDone},
+		"harmful":  {[]string{"etcd"}, "--quota-backend-bytes=8Gi", plugin.ExitStop},
+		"no name":  {nil, "--log-level=debug", plugin.ExitError},
+	} {
+		cluster := newTestCluster(withPods(newStatefulSet(unadopted), oldRevision)...)
+		cluster.in.WriteString(asManifest(unadopted, withArguments(test.argument)))
+		code, text := cluster.run(t, append([]string{"plan", "-f", "-"}, test.args...)...)
+		if text = cluster.out.String() + text; code != test.code || !golden.Matches(t, name, text) {
+			t.Errorf("%s: exit code %d: %s", name, code, text)
+		}
+	}
+}
+
+func TestAnUnadoptedStatefulSetIsNotRefusedForTheAccessThatEtcdrollLacks(t *testing.T) {
+	withTLS := func(c *corev1.Container) {
+		c.Args = []string{"--data-dir=/var/lib/etcd/data", "--listen-client-urls=https://0.0.0.0:2379", "--auto-tls"}
+	}
+	objects := []runtime.Object{newStatefulSet(unadopted, withEtcd(withTLS))}
+	for i := range 3 {
+		objects = append(objects, newPod(i, oldRevision, func(p *corev1.Pod) { withTLS(&p.Spec.Containers[0]) }))
+	}
+	for argument, want := range map[string]int{"--log-level=debug": plugin.ExitDone, "--wal-dir=/var/lib/etcd/w": plugin.ExitStop} {
+		cluster := newTestCluster(objects...)
+		cluster.in.WriteString(asManifest(unadopted, withEtcd(withTLS), withArguments(argument)))
+		if code, _ := cluster.run(t, "plan", "etcd", "-f", "-"); code != want || !strings.Contains(cluster.out.String(), "cannot ask the members") {
+			t.Errorf("%s: exit code %d: %s", argument, code, cluster.out.String())
+		}
+	}
+}
+
+// restartingEtcd2 returns a cluster in which etcdroll replaces etcd-2. pod is nil while neither the old nor the new one exists.
+func restartingEtcd2(phase roll.Phase, pod *corev1.Pod) *testCluster {
+	set := newStatefulSet(changeTemplate)
+	set.Annotations[events.AnnotationPhase] = string(phase)
+	set.Annotations[events.AnnotationRollout] = fmt.Sprintf(
+		`{"uid":"uid-set","seq":3,"target":%[1]q,"step":{"kind":"replace","index":2,"podUID":"old","target":%[1]q,"started":"2026-11-30T11:59:55Z"}}`, newRevision)
+	usedUp := &policyv1.PodDisruptionBudget{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "b"}, Spec: policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}},
+	}
+	objects := []runtime.Object{set, usedUp, newPod(0, oldRevision), newPod(1, oldRevision)}
+	if pod != nil {
+		objects = append(objects, pod)
+	}
+	cluster := newTestCluster(objects...)
+	cluster.members[0].Leader, cluster.members[1].Leader = memberID(0), memberID(0)
+	cluster.members[2] = guard.Member{Problem: guard.Unreachable, Detail: "Status: no connection"}
+	return cluster
+}
+
+func TestPlanJudgesAChangeWhileEtcdrollRestartsAMember(t *testing.T) {
+	const strictBudget = `{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "b"}, "spec": {"minAvailable": 3, "selector": {}}}`
+	harmless := asManifest(withArguments("--log-level=debug"))
+	for state, pod := range map[string]*corev1.Pod{
+		"missing":     nil,
+		"terminating": newPod(2, oldRevision, func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: noon} }),
+		"starting":    newPod(2, newRevision, func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse }),
+	} {
+		for files, want := range map[string]string{
+			harmless: "", harmless + strictBudget: "DisruptionAllowed", asManifest(withArguments("--wal-dir=/var/lib/etcd/w")): "DataMoves",
+		} {
+			cluster := restartingEtcd2(roll.PhaseRolling, pod)
+			p, findings := propose(t, cluster, files)
+			if out := cluster.out.String(); findings != want || len(p.PodsToReplace) != 3 || strings.Count(out, "restarting etcd-2") != 1 {
+				t.Errorf("%s: want %q: %s", state, want, out)
+			}
+		}
+	}
+}
+
+func TestARestartOfEtcdrollExcusesNoOtherFault(t *testing.T) {
+	secondIsDown := restartingEtcd2(roll.PhaseRolling, nil)
+	secondIsDown.members[1] = secondIsDown.members[2]
+	for name, cluster := range map[string]*testCluster{"a second member is down": secondIsDown, "halted": restartingEtcd2(roll.PhaseHalted, nil)} {
+		if _, findings := propose(t, cluster, asManifest(withArguments("--log-level=debug"))); findings == "" {
+			t.Errorf("%s: %s", name, cluster.out.String())
+		}
+	}
+}
+
+func TestAnApplyKeepsWhatAnotherToolHasAdded(t *testing.T) {
+	const fields = `{"f:spec":{"f:template":{"f:metadata":{"f:annotations":{"f:reloaded":{}}},
+		"f:spec":{"f:containers":{"k:{\"name\":\"etcd\"}":{"f:env":{"k:{\"name\":\"HASH\"}":{".":{},"f:name":{},"f:value":{}}}}}}}}}`
+	for manager, changes := range map[string]int{"Reloader": 0, "helm": 2} {
+		live := newStatefulSet(markConverged, withEtcd(func(c *corev1.Container) { c.Env = []corev1.EnvVar{{Name: "HASH", Value: "1"}} }))
+		live.Spec.Template.Annotations = map[string]string{"reloaded": "now"}
+		live.ManagedFields = []metav1.ManagedFieldsEntry{{
+			Manager: manager, Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: "apps/v1", FieldsType: "FieldsV1", FieldsV1: metav1.NewFieldsV1(fields),
+		}}
+		if p, _ := propose(t, newTestCluster(withPods(live, oldRevision)...), asManifest()); len(p.Changes) != changes || len(p.PodsToReplace) > 0 != (changes > 0) {
+			t.Errorf("%s: %+v", manager, p)
+		}
+	}
+}
+
+func TestPlanPrintsTheResumeCommandOnce(t *testing.T) {
+	paused := func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" }
+	reported := func(set *appsv1.StatefulSet) {
+		set.Annotations[events.AnnotationPhase], set.Annotations[events.AnnotationReason] = "Paused", "Paused"
+	}
+	for name, changes := range map[string][]func(*appsv1.StatefulSet){
+		"just paused": {changeTemplate, paused}, "paused": {changeTemplate, paused, reported}, "paused when idle": {markConverged, paused},
+		"halted": {markHalted}, "halted and paused": {markHalted, paused},
+	} {
+		cluster := newTestCluster(withPods(newStatefulSet(changes...), oldRevision)...)
+		cluster.run(t, "plan", "etcd")
+		lines := slices.DeleteFunc(strings.Split(cluster.out.String(), "\n"), func(line string) bool { return !strings.Contains(line, "etcdroll resume") })
+		if len(lines) != 1 {
+			t.Errorf("%s: %s", name, cluster.out.String())
+		}
+	}
+}
