@@ -98,6 +98,31 @@ func TestPlanJudgesAChangeWhileEtcdrollRestartsAMember(t *testing.T) {
 	}
 }
 
+func TestAHarmlessChangePassesAtEachMomentOfAHealthyRollout(t *testing.T) {
+	for _, at := range []site{{}, {parallel: true, probesPort: true}, {onDelete: true, mayRepair: true}} {
+		w := newPasteWorld(at)
+		ownerApplies(blueprint{memory: 2048})(w)
+		restarts := 0
+		for moments := 0; !w.isAtRest(); moments++ {
+			if moments > 200 {
+				t.Fatalf("the rollout does not end: %s", strings.Join(w.transcript, "\n"))
+			}
+			timePasses(moment)(w)
+			next := w.setObject().DeepCopy()
+			next.TypeMeta, next.Spec.UpdateStrategy.RollingUpdate = metav1.TypeMeta{APIVersion: "apps/v1", Kind: "StatefulSet"}, nil
+			next.Spec.Template.Annotations = map[string]string{"team": "platform"}
+			out := w.trial().plugin(document(next), "plan", "-f", "-")
+			if !strings.HasPrefix(out, "db/etcd: etcdroll would roll this out") {
+				t.Fatalf("%+v: %s\n%s", at, out, strings.Join(w.transcript, "\n"))
+			}
+			restarts += strings.Count(out, "etcdroll is restarting")
+		}
+		if restarts < seatCount {
+			t.Errorf("%+v: only %d answers mention a restart", at, restarts)
+		}
+	}
+}
+
 func TestARestartOfEtcdrollExcusesNoOtherFault(t *testing.T) {
 	secondIsDown := restartingEtcd2(roll.PhaseRolling, nil)
 	secondIsDown.members[1] = secondIsDown.members[2]
