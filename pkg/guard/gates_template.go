@@ -21,8 +21,9 @@ func templateSafe(s Snapshot, _ Plan) Finding {
 
 // TemplateFindings has a finding for each cause because of which the gate TemplateSafe fails.
 func TemplateFindings(s Snapshot) (causes Verdict) {
+	mayEnd := s.Template.Editable
 	add := func(code Code, measured, remedy string, setting Setting) {
-		causes = append(causes, cause(s, Finding{Gate: TemplateSafe, Code: code, Measured: measured, Advice: Say(remedy), Setting: setting}, "", s.Template.Editable))
+		causes = append(causes, cause(s, Finding{Gate: TemplateSafe, Code: code, Measured: measured, Advice: Say(remedy), Setting: setting}, "", mayEnd))
 	}
 	t := s.Template
 	if t.Data != Persistent && !s.Limits.AllowEphemeral {
@@ -46,6 +47,7 @@ func TemplateFindings(s Snapshot) (causes Verdict) {
 	causes = append(causes, riskFindings(s)...)
 	target := s.TargetVersion()
 	if flags := slices.DeleteFunc(slices.Clone(t.Flags), func(flag string) bool { return !target.HasRemoved(flag) }); len(flags) > 0 {
+		mayEnd = mayEnd && !slices.ContainsFunc(t.OwnFlags, target.HasRemoved)
 		measured, remedy := describeRemoved(target, flags)
 		add(CodeFlagRemoved, measured, remedy, Setting{})
 	}

@@ -189,6 +189,7 @@ type Template struct {
 	QuotaBytes  int64    // 0 when not set
 	Placement   string   // digest of the fields that say on which nodes the pod can run
 	Editable    bool     // a fault may lie in a ConfigMap, where it can be corrected without a new revision
+	OwnFlags    []string // if Editable: those of Flags that are in the template itself
 }
 
 // Baseline is what etcdroll remembers about the cluster from the beginning of the rollout. No pod is replaced if

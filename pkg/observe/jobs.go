@@ -84,6 +84,7 @@ func (o *Observer) judgeJob(ctx context.Context, api JobReader, s *Observation, 
 		Earlier: s.jobs().Trial, PodUID: recorded.PodUID, Editable: s.Template.Editable}
 	if i := recorded.Index; i >= 0 && i < len(s.PodObjects) { // the StatefulSet may have been scaled down
 		evidence.Member = s.PodObjects[i]
+		evidence.Origins = rehearsal.OriginsOf(s.Object, i, evidence.Member, s.configMaps)
 	}
 	if evidence.Node, err = o.nodeIfAny(ctx, evidence.ContestedNode()); err != nil {
 		return err

@@ -39,6 +39,9 @@ func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 	}
 	t.Flags = etcd.flags
 	t.Editable = len(UsedObjects("ConfigMap", firstPod.spec)) > 0 && (len(t.Risks) > 0 || !standsWithoutConfigMaps(set, etcd))
+	if t.Editable {
+		t.OwnFlags = MemberOf(set, 0, NoConfigMaps).Etcd.flags
+	}
 	t.Version = imageVersion(etcd.Container.Image)
 	t.QuotaBytes, _ = ParseQuota(etcd.settings["quota-backend-bytes"].value)
 	t.Data, t.DataDetail = dataStorage(set, etcd)

@@ -45,6 +45,7 @@ type Evidence struct {
 	Earlier  roll.Trial // as in Facts
 	PodUID   string     // of the member, for a Job of an earlier version, which does not name it
 	Editable bool       // etcd's settings can change without a new template
+	Origins  Origins
 
 	Member *corev1.Pod  // as it is now; nil if it is missing
 	Node   *corev1.Node // the one that ContestedNode names; nil if it cannot be read
@@ -179,8 +180,8 @@ func (r *reading) judgeContainer(c *corev1.Container) Result {
 	case slices.Equal(c.Command, []string{PullOnly}), versionIn(c, state) != "":
 		return Result{State: Passed}
 	case badFlag, r.template().Annotations[annotationMustStart] == c.Name:
-		lasting := badFlag || noSuchProgram.MatchString(end.Words)
-		return flaw(Failed, doesNotStart+end.Words).finalIf(lasting && !r.Editable)
+		lasting := badFlag && r.Origins.blamesTemplate(end.Words, false) || noSuchProgram.MatchString(end.Words) && !r.Editable
+		return flaw(Failed, doesNotStart+end.Words).finalIf(lasting)
 	}
 	return Result{State: Passed, Words: "etcd's flags, because etcd does not run without its script or privileges (" + end.Words + ")"}
 }

@@ -82,7 +82,7 @@ func (r *reading) judgeStart(c check) Result {
 	case !hasRun && r.template().Annotations[annotationMustStart] == "":
 		return Result{State: Skipped, Words: "etcd does not run without its script or privileges (" + end.Words + ")"}
 	default:
-		return flaw(Failed, doesNotStart+end.Words).finalIf(hasRun && c.HasControl && !r.Editable)
+		return flaw(Failed, doesNotStart+end.Words).finalIf(hasRun && c.HasControl && r.Origins.blamesTemplate(end.Words, true))
 	}
 }
 
