@@ -136,7 +136,7 @@ func cutShort(texts []string) (short []string) {
 func withShortTexts(jobs roll.Jobs) roll.Jobs {
 	const length = 80
 	jobs.NotChecked = nil
-	for _, text := range []*string{&jobs.Trial.Failure, &jobs.Trial.LeftOut, &jobs.Skipped, &jobs.Problem} {
+	for _, text := range []*string{&jobs.Trial.Failure, &jobs.Trial.LeftOut, &jobs.Skipped, &jobs.Problem, &jobs.Untried} {
 		*text = safetext.OneLine(*text, length)
 	}
 	if jobs.Current != nil {

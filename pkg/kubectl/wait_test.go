@@ -34,6 +34,10 @@ func TestTheExitCodeOfWait(t *testing.T) {
 		s.Annotations[events.AnnotationMessage] = "ChangeSafe: the data directory of etcd-2 would move"
 		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","refused":"00000000"}`
 	}
+	paused := func(s *appsv1.StatefulSet) {
+		s.Annotations[events.AnnotationPaused] = "true"
+		s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = "Paused", "Paused"
+	}
 	overridden := func(s *appsv1.StatefulSet) { s.Annotations[events.AnnotationOverride] = "[]" }
 	newSpec := func(s *appsv1.StatefulSet) { markConverged(s); s.Generation++ }
 	for name, c := range map[string]struct {
@@ -46,6 +50,7 @@ func TestTheExitCodeOfWait(t *testing.T) {
 		"halted at another template":  {newStatefulSet(outdatedHalt), 1},
 		"a spec not yet seen":         {newStatefulSet(newSpec), 1},
 		"refused":                     {newStatefulSet(refused), 2},
+		"refused under a pause":       {newStatefulSet(refused, paused), 2},
 		"refused before an override":  {newStatefulSet(refused, overridden), 1},
 		"refused before a new spec":   {newStatefulSet(refused, func(s *appsv1.StatefulSet) { s.Generation++ }), 1},
 		"refused at another template": {newStatefulSet(refused, func(s *appsv1.StatefulSet) { s.Status.UpdateRevision = "etcd-c" }), 1},

@@ -26,6 +26,7 @@ func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observa
 	if err != nil || s.Draft.Failure != "" {
 		return err
 	}
+	facts.Early = wanted.Early
 	err = s.tryRehearsal(ctx, api, facts, wanted)
 	if isRefusal(err) && rehearsal.HasTrial(&s.NewJob.Spec.Template) {
 		why := "admission refuses it, as the policy of an older installation does (" + refusalWords(err, wanted) + ")"
@@ -63,7 +64,7 @@ func (o *Observer) rehearsalFacts(ctx context.Context, api JobReader, s *Observa
 	facts := rehearsal.Facts{
 		Set: s.Object, Index: index, Pod: s.PodObjects[index], ConfigMaps: s.configMaps,
 		Running: guard.ParseVersion(s.Member(index).Version), Optional: !s.Settings.IsConfigured("rehearse"),
-		Earlier: s.jobs().Trial, Patience: s.Limits.HealthTimeout,
+		Earlier: s.trialSoFar(), Patience: s.Limits.HealthTimeout,
 	}
 	for _, name := range facts.Claims() {
 		claim, err := api.Claim(ctx, s.Target.Namespace, name)
@@ -92,6 +93,19 @@ func (o *Observer) rehearsalFacts(ctx context.Context, api JobReader, s *Observa
 		facts.ConfigMapEdited, err = o.hasEditedConfigMap(ctx, facts.Pod)
 	}
 	return facts, err
+}
+
+// trialLasts is how long after the last rehearsal its trial still counts. A tag or a ConfigMap can change during a wait.
+const trialLasts = time.Hour
+
+// trialSoFar is what the next Job builds on.
+func (s *Observation) trialSoFar() roll.Trial {
+	jobs := s.jobs()
+	hasPassed := jobs.Rehearsal != nil && jobs.Rehearsal.Failure == "" && jobs.Undecided == 0
+	if hasPassed && s.Now.Sub(jobs.Rehearsal.At) >= trialLasts {
+		return roll.Trial{}
+	}
+	return jobs.Trial
 }
 
 // nodeIfAny returns nil for the empty name, which a pod has until it is scheduled.

@@ -35,6 +35,10 @@
 // package deletion, then the Jobs, and a leader hands over. The rehearsal may already run during the cool-down of the step
 // before.
 //
+// A wait holds only the restart (rules_arrival.go). The gates about the template run during each one, and before a window
+// also an early trial, which counts for no member and begins no rollout. What they object to shows as Blocked, except that
+// Paused stays Paused. The trigger then rests as it does for the wait alone, unless the objection may end by itself.
+//
 // # Act (way.go)
 //
 // While all pods are Ready, etcdroll lowers the partition for the next pod, and locks as soon as the new one exists.
@@ -83,7 +87,8 @@
 //     get.
 //   - I13, the lock never stands in the way of a repair. If a quorum exists and the new template cures every fault, the
 //     rollout converges with at most the commands in its messages.
-//   - I14, a member that serves stops only after its Jobs have passed, and while none exists. An eviction waits for no Job.
+//   - I14, a member that serves stops only after its Jobs have passed, and while none exists. An early trial is none of
+//     them. An eviction waits for no Job.
 //   - I15, neither a crash nor a second function duplicates a Job or leaves one behind. A write announces its name, and
 //     only the process whose write was accepted creates it, within CallWindow. If it is absent after that and was never
 //     seen, the same name is announced again. Its result is written before it is deleted, and the record forgets it only

@@ -72,6 +72,7 @@ func Next(o Observed) Decision {
 	v := newView(o)
 	for _, r := range rules {
 		if d, applies := r.decide(v); applies {
+			d = v.refuseMeanwhile(d)
 			d.Rule = r.name
 			return v.finish(v.withResume(d))
 		}
@@ -83,7 +84,7 @@ func Next(o Observed) Decision {
 // decision has no write, but the annotations show something outdated, finish adds a write for
 // them.
 func (v *view) finish(d Decision) Decision {
-	d.WatchesPods = v.o.Status.Phase == PhasePending || v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason) || v.templateHalted() ||
+	d.WatchesPods = v.o.Status.Phase == PhasePending || v.o.verdictMayChange() || v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason) || v.templateHalted() ||
 		v.o.Record.Promotion != nil || v.wouldGetUnusedRevision() || v.o.Set.CurrentRevision == v.target() && len(v.o.Outdated()) > 0
 	switch stopIsOver := v.o.Status.Phase == PhasePaused || v.o.Status.Reason == ReasonStatefulSetUnsupported && !v.rec.Done; {
 	case d.Write != nil || d.Needs != "":
@@ -103,14 +104,14 @@ func (v *view) finish(d Decision) Decision {
 	d.Write.ClearWindowWaiver = v.o.WindowWaived != "" && !v.o.SkipsWindows() && v.o.Set.StatusCurrent()
 	d.Write.ClearResume = d.Write.ClearResume || v.forgetsMismatch()
 	r := &d.Write.Record
-	if d.Write.Status.Phase != PhaseBlocked {
-		r.BlockedBy, r.Findings, r.Command, r.Refused, r.AlsoWaits = nil, nil, "", "", ""
-		r.RehearsalSays = ""
+	r.GatesPassed = v.gatesPassed()
+	if phase := d.Write.Status.Phase; phase != PhaseBlocked && phase != PhasePaused { // a pause can show a refusal
+		r.forgetBlock()
 	}
 	if r.Command == "" {
 		r.Purpose, r.Losses = "", 0
 	}
-	if !d.Write.Status.WaitsForSchedule() {
+	if !d.Write.Status.WaitsForSchedule() && r.BlockedWhile == "" {
 		r.WaitsUntil = time.Time{}
 	}
 	r.UID, r.Seq = v.o.Set.UID, v.o.Record.Seq+1

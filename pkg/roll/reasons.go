@@ -142,7 +142,7 @@ var Reasons = []Explanation{
 		guard.Say("Check your clients. To go back, revert the template.").Run("To update the last member", "kubectl etcdroll approve NAME")),
 	normal(ReasonRehearsing, "A Job tries the new template while the member still runs."),
 	because(ReasonRehearsalFailed, "The rehearsal shows that the next pod would not start. Its member keeps running.",
-		guard.Say("Correct the template, or supply the image, Secret or node that it lacks. etcdroll retries by itself, ever more rarely. If the rehearsal is wrong, override the gate Rehearsal, or set rehearse: false.").Run("To retry at once", resume)),
+		guard.Say("Correct the template, or supply the image, Secret or node that it lacks. etcdroll retries by itself. If the rehearsal is wrong, override the gate Rehearsal, or set rehearse: false.").Run("To retry at once", resume)),
 	normal(ReasonRunningHook, "The Job of hooks.before or hooks.afterEach runs."),
 	because(ReasonHookFailed, "The Job of a hook has failed. It stays for a day, or until you resume the rollout or change the template.",
 		guard.Say("Read the log of the Job that the message names, and repair the cause. To go on without the hook, remove its setting first.").Run("To resume, which runs the hook again", resume)),

@@ -238,6 +238,9 @@ type Record struct {
 
 	NeedsTurn bool `json:"needsTurn,omitempty"` // see view.skipsTheTurn
 
+	GatesPassed  bool   `json:"gatesPassed,omitempty"`  // those about the template, when etcdroll last asked the members
+	BlockedWhile Reason `json:"blockedWhile,omitempty"` // the window or the hold that lasts behind a block of the template
+
 	Spread   bool     `json:"spread,omitempty"` // see beginsSpread
 	Mismatch Mismatch `json:"mismatch,omitzero"`
 
@@ -267,6 +270,15 @@ func (r Record) clone() Record {
 	r.Overrides = slices.Clone(r.Overrides)
 	r.Stops = slices.Clone(r.Stops)
 	return r
+}
+
+// showsObjection says that gates or a rehearsal stand behind the message of the status, which may be that of a pause.
+func (r Record) showsObjection() bool { return len(r.BlockedBy) > 0 || r.Refused != "" }
+
+// forgetBlock removes what the record says about the last block.
+func (r *Record) forgetBlock() {
+	r.BlockedBy, r.Findings, r.Command, r.Refused = nil, nil, "", ""
+	r.AlsoWaits, r.BlockedWhile, r.RehearsalSays, r.Losses = "", "", "", 0
 }
 
 // begin records a step that replaces a pod.

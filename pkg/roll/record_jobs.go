@@ -31,6 +31,9 @@ const (
 	emptyNodeLasts = 30 * time.Second
 	// beforeLasts is how old a backup may be when the first member stops.
 	beforeLasts = time.Hour
+	// In the first day, somebody is probably about to supply what a rehearsal lacks. With the minute between two events of
+	// the trigger, and the Job itself, it is then tried every ten minutes.
+	firstDay, retryInFirstDay = 24 * time.Hour, 8 * time.Minute
 )
 
 // Jobs is what the record knows about the rehearsals and hooks of one rollout. It is replaced as a whole, and so is
@@ -56,6 +59,10 @@ type Jobs struct {
 	Undecided int    `json:"undecided,omitempty"` // Jobs of a rehearsal since its last verdict
 	Skipped   string `json:"skipped,omitempty"`   // why the rollout went on without a rehearsal
 	Problem   string `json:"problem,omitempty"`   // JobDraft.Problem, while the status reports it
+
+	Early   bool      `json:"early,omitempty"`   // the last Job was an early trial, with which a rollout has not begun
+	Tried   time.Time `json:"tried,omitzero"`    // when the early trial has ended without a failure
+	Untried string    `json:"untried,omitempty"` // why a rollout that waits has had no trial
 }
 
 // Trial is what one Job of a rehearsal hands to the next. Package internal/template/rehearsal defines the values, and no rule
@@ -77,12 +84,26 @@ type Trial struct {
 // Begun says that the rollout runs a Job, or has run one.
 func (j Jobs) Begun() bool {
 	hasRehearsed := j.Rehearsals > 0 || j.Undecided > 0 || j.Skipped != ""
-	return j.Current != nil || hasRehearsed || !j.Before.IsZero()
+	return !j.Early && (j.Current != nil || hasRehearsed || !j.Before.IsZero())
 }
 
-// failedForGood is false while a retry runs, because a person may have pushed another image.
-func (j Jobs) failedForGood() bool {
-	return j.Rehearsal != nil && j.Rehearsal.Final && !j.underWay()
+// failedForGood stays true during a retry. Only a rehearsal that passes ends it.
+func (j Jobs) failedForGood() bool { return j.Rehearsal != nil && j.Rehearsal.Final }
+
+// objects says that the last rehearsal has not passed, for whatever cause.
+func (j Jobs) objects() bool {
+	return j.Refused || j.NoNode || j.Rehearsal != nil && j.Rehearsal.Failure != ""
+}
+
+// triesEarly says that an early trial is under way.
+func (j Jobs) triesEarly() bool { return j.Early && j.underWay() }
+
+// awaitsEarlyTrial says that no early trial has passed, and that no rehearsal in a window has had a result.
+func (j Jobs) awaitsEarlyTrial() bool {
+	if j.Early {
+		return j.Tried.IsZero()
+	}
+	return j.Tried.IsZero() && j.Rehearsal == nil && !j.objects()
 }
 
 // underWay is also true between two Jobs of one rehearsal.
@@ -116,10 +137,13 @@ func (r *Record) noteRefusal(o Observed) {
 	fails := o.Job.State == JobStuck || o.Job.State == JobFailed || o.Job.State == JobUndecided
 	neverStarts := o.Job.State == JobRunning && o.hasLasted(started, o.Limits.ReadyTimeout)
 	switch {
+	case o.Job.State == JobPassed && r.Jobs.Current.Early: // it has not tried the node
+		r.Jobs.Refused = false
 	case o.Job.State == JobPassed:
 		r.Jobs.Refused, r.Jobs.NoNode, r.Jobs.RefusedAt, r.Jobs.Retried = false, false, time.Time{}, time.Time{}
 	case fails && !o.Job.OtherCause:
 		r.Jobs.Refused, r.Jobs.RefusedAt = true, started
+	case r.Jobs.Current.Early: // it asks for no node
 	case o.Job.NoNode, neverStarts:
 		r.Jobs.NoNode, r.Jobs.RefusedAt = true, started
 	}
@@ -137,6 +161,7 @@ type Job struct {
 	Index   int     `json:"index"`             // of the pod that it is about; -1 for JobBefore
 	PodUID  string  `json:"podUID,omitempty"`  // for a rehearsal: the pod that is to be replaced
 	CronJob string  `json:"cronJob,omitempty"` // for a hook
+	Early   bool    `json:"early,omitempty"`   // a rehearsal before the window, which stays on the member's node
 
 	Started   time.Time `json:"started"`           // the first announcement
 	Announced time.Time `json:"announced"`         // the latest announcement of a creation or a deletion
@@ -155,11 +180,19 @@ type Rehearsal struct {
 	Final   bool      `json:"final,omitempty"`   // as in guard.Finding
 
 	OtherCause bool `json:"otherCause,omitempty"` // as in JobStatus
+
+	FailsSince time.Time `json:"failsSince,omitzero"` // the first of the failures in a row
 }
 
 // lasts is how long the result counts. Each failure doubles it, so that a bad template does not cost a Job every five
 // minutes for days.
-func (r Rehearsal) lasts() time.Duration { return rehearsalLasts << min(max(0, r.Retries), 6) }
+func (r Rehearsal) lasts() time.Duration {
+	doubled := rehearsalLasts << min(max(0, r.Retries), 6)
+	if !r.Final && r.At.Sub(r.FailsSince) < firstDay {
+		return min(doubled, retryInFirstDay)
+	}
+	return doubled
+}
 
 // JobState is how far a Job has come.
 type JobState uint8
@@ -194,6 +227,7 @@ type JobStatus struct {
 // JobDraft says whether the Job with this name can be created.
 type JobDraft struct {
 	Name       string
+	Early      bool   // as in Job
 	Problem    string // empty if it can
 	Failure    string // of a rehearsal, if it is known without a Job
 	Skipped    string // for Jobs.Skipped
@@ -280,6 +314,7 @@ func (j Jobs) summary() Jobs {
 	j.BeforeRuns, j.BeforeFor, j.Refused = 0, time.Time{}, false
 	j.NoNode, j.RefusedAt, j.Retried = false, time.Time{}, time.Time{}
 	j.Trial, j.Undecided, j.Problem = Trial{Stage: j.Trial.Stage}, 0, ""
+	j.Early, j.Tried, j.Untried = false, time.Time{}, ""
 	return j
 }
 

@@ -46,7 +46,7 @@ func (r Record) updated(o Observed) Record {
 	}
 	r.carryBackup(o)
 	r.noteOverride(RehearsalGate, o.rehearsalOverride())
-	if o.Draft != nil {
+	if o.Draft != nil && (!o.Draft.Early || o.Draft.Skipped == "") { // the rehearsal in the window may still take place
 		r.Jobs.addNotChecked(o.Draft.NotChecked...)
 		r.Jobs.Skipped = cmp.Or(r.Jobs.Skipped, o.Draft.Skipped)
 	}

@@ -347,7 +347,7 @@ func TestInsistingOnAnUpgradeCountsOnlyForOnePod(t *testing.T) {
 }
 
 func TestAFailedRehearsalOfAnEarlierVersionCountsAsAFlaw(t *testing.T) {
-	o := with(outsideTheWindow(rehearse), crashing(1))
+	o := with(outsideTheWindow(), rehearse, crashing(1))
 	o.Record.Jobs.Rehearsal = &Rehearsal{PodUID: "pod-2", At: o.Now, Failure: "etcd does not start"}
 	if o, replaced := watched(o, time.Minute); replaced {
 		t.Error(o.Status.Message)

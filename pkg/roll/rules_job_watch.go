@@ -34,6 +34,8 @@ func watchJob(v *view) (Decision, bool) {
 	switch {
 	case over:
 		return v.removeJob(job)
+	case job.Early && (status.State == JobPassed || status.State == JobSkipped && !v.rec.Jobs.rehearsalRefused()):
+		return v.earlyTrialEnded(job), true
 	case status.State == JobPassed:
 		return v.jobPassed(job), true
 	case status.State == JobUndecided && v.rec.Jobs.Undecided < maxUndecided:
@@ -69,7 +71,11 @@ func (v *view) unwanted(job Job) bool {
 	case job.Target != v.target(), job.Index >= v.o.Set.Replicas:
 		return true
 	case job.Kind == JobRehearsal:
-		return v.o.StandsStill() || v.o.Pod(job.Index).UID != job.PodUID || settingsKnown && !v.rehearses()
+		isOutOfTime := v.o.StandsStill()
+		if job.Early {
+			isOutOfTime = v.o.NeedsPerson() || settingsKnown && !v.applies(forWindow, job.Index)
+		}
+		return isOutOfTime || v.o.Pod(job.Index).UID != job.PodUID || settingsKnown && !v.rehearses()
 	case job.Kind == JobBefore:
 		return settingsKnown && job.CronJob != v.o.Limits.BeforeHook
 	}
@@ -119,7 +125,7 @@ func (v *view) jobPassed(job Job) Decision {
 	switch job.Kind {
 	case JobRehearsal:
 		v.noteVerdict(&r.Jobs, &Rehearsal{PodUID: job.PodUID, At: v.o.Now})
-		r.Jobs.Version = v.o.Job.Version
+		r.Jobs.Version, r.Jobs.Untried = v.o.Job.Version, ""
 		r.Jobs.Rehearsals++
 		r.Jobs.addNotChecked(v.o.Job.Words)
 		if len(r.Jobs.NotChecked) > 0 {
@@ -150,8 +156,12 @@ func (v *view) jobFailed(job Job, words string) Decision {
 	}
 	d := v.endJob(job, message)
 	result := &Rehearsal{PodUID: job.PodUID, At: v.o.Now, Failure: words, Final: v.o.Job.Final, OtherCause: !v.rec.Jobs.Refused}
-	if v.retries(job) {
-		result.Retries = v.lastRehearsal(job).Retries + 1
+	result.FailsSince = v.o.Now
+	if last := v.lastRehearsal(job); v.retries(job) {
+		result.Retries, result.FailsSince = last.Retries+1, cmp.Or(last.FailsSince, last.At)
+		if last.Final && !result.Final { // a retry that did not get as far disproves nothing
+			result.Failure, result.Final = last.Failure, true
+		}
 	}
 	v.noteVerdict(&d.Write.Record.Jobs, result)
 	return d

@@ -32,12 +32,19 @@ func jobsBeforeMember(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	job, _ := v.dueJob(v.next.pod) // if none is due, one exists
-	result, askedAgain := v.lastRehearsal(job), v.o.ResumeToken != ""
+	return v.runOrReport(job), true
+}
+
+// runOrReport runs the Job, unless it is a rehearsal that has failed lately. A window is too short to wait for the retry
+// of an early trial, so its first rehearsal runs at once.
+func (v *view) runOrReport(job Job) Decision {
+	result := v.lastRehearsal(job)
 	failedLately := v.retries(job) && v.since(result.At) < result.lasts()
-	if failedLately && !askedAgain && !v.rec.Jobs.underWay() {
-		return v.blockRehearsal(job, result.Failure), true
+	atOnce := v.o.ResumeToken != "" || v.rec.Jobs.Early && !job.Early
+	if failedLately && !atOnce && !v.rec.Jobs.underWay() {
+		return v.blockRehearsal(job, result.Failure)
 	}
-	return v.runJob(job), true
+	return v.runJob(job)
 }
 
 // rehearseAhead starts the rehearsal for the next pod during the cool-down of a step. watchJob records the result. A
@@ -107,8 +114,9 @@ func (v *view) owesAJob() bool {
 
 func (v *view) rehearses() bool { return v.o.Limits.Rehearse && v.o.rehearsalOverride() == "" }
 
+// lastRehearsal is the result for this pod. A mistake in the template is one for all pods.
 func (v *view) lastRehearsal(job Job) *Rehearsal {
-	if result := v.rec.Jobs.Rehearsal; result != nil && result.PodUID == job.PodUID {
+	if result := v.rec.Jobs.Rehearsal; result != nil && (result.PodUID == job.PodUID || result.Final) {
 		return result
 	}
 	return nil
@@ -175,9 +183,14 @@ func (v *view) createJob(job Job) Decision {
 	job.Announced = v.o.Now
 	d := v.step(StepCreateJob, job.reason(), job.Index, v.running(job))
 	d.Effect = Effect{Kind: CreateJob, Job: job.Name}
-	d.Write.Record.Jobs.Current, d.Write.Record.Jobs.Problem = &job, ""
-	if v.retries(job) && v.o.Status.Reason == ReasonRehearsalFailed {
-		d.Write.Status, d.Write.ClearResume = v.o.Status, v.o.ResumeToken != ""
+	if v.retries(job) {
+		d.Write = v.reportRehearsal(job, v.lastRehearsal(job).Failure).Write
+		d.Write.ClearResume = v.o.ResumeToken != ""
+	}
+	jobs := &d.Write.Record.Jobs
+	jobs.Current, jobs.Problem, jobs.Early = &job, "", job.Early
+	if job.Early || jobs.Tried.IsZero() { // otherwise it says why the early trial has ended without a start of etcd
+		jobs.Untried = ""
 	}
 	return d
 }
@@ -221,11 +234,19 @@ func (v *view) awaitJob(job Job) Decision {
 }
 
 func (v *view) blockRehearsal(job Job, words string) Decision {
+	return v.withLatestWords(v.reportRehearsal(job, words))
+}
+
+// reportRehearsal keeps etcd's own error in the message while a retry has other trouble.
+func (v *view) reportRehearsal(job Job, words string) Decision {
+	if v.trialRefuses() {
+		words = v.rec.Jobs.Rehearsal.Failure
+	}
 	result := "the member keeps running"
 	if v.o.state(job.Index).down() {
 		result = "the pod keeps its template"
 	}
-	return v.withLatestWords(v.report(ReasonRehearsalFailed, job.Index, nil, job.Describe(v.o.Set)+" does not pass, so "+result+": "+words))
+	return v.report(ReasonRehearsalFailed, job.Index, nil, job.Describe(v.o.Set)+" does not pass, so "+result+": "+words)
 }
 
 // withLatestWords also writes if only the message is new, but not at once, because Kubernetes changes its words with
@@ -235,10 +256,11 @@ func (v *view) withLatestWords(d Decision) Decision {
 	if d.Outcome == Blocked { // each write is also a Warning
 		every = 30 * time.Second
 	}
-	if d.Message == v.o.Status.Message || v.since(v.rec.Jobs.Reported) < every {
+	isNew := d.Write.Status.Message != v.o.Status.Message
+	if !isNew || v.since(v.rec.Jobs.Reported) < every {
 		d = v.unlessReported(d)
 	}
-	if d.Write != nil && d.Message != v.o.Status.Message {
+	if d.Write != nil && isNew {
 		d.Write.Record.Jobs.Reported = v.o.Now
 	}
 	return d

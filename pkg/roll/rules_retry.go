@@ -11,6 +11,9 @@ import (
 // retryDecidesWithin is how long a repair waits for a retry if a member already serves on the template.
 const retryDecidesWithin = 45 * time.Second
 
+// rehearsalRoom is the longest Record.RehearsalSays, in characters.
+const rehearsalRoom = 400
+
 // rehearsalObjection says what the rehearsals have against the new template for this pod; "" if nothing.
 func (v *view) rehearsalObjection(index int) string {
 	jobs, pod := v.rec.Jobs, v.o.factsOf(index)
@@ -56,6 +59,9 @@ func (v *view) retryRehearsal(w wait) (Decision, bool) {
 		d.Write.Record.Jobs.Retried = v.o.Now
 	}
 	d.Write.ClearResume = v.o.ResumeToken != ""
+	started := d.Write.Record.Jobs
+	d.Write.Record = v.rec.clone() // with the block about the pod
+	d.Write.Record.Jobs = started
 	return v.withSameStatus(d), true
 }
 

@@ -67,7 +67,7 @@ func TestAnOldFailureIsTriedAgainWhileAPodIsBroken(t *testing.T) {
 		t.Error("a resume does not try it at once")
 	}
 	o, replaced, jobs = withJobs(o, 2*time.Hour, allJobs(JobFailed))
-	if replaced || jobs[JobRehearsal] < 3 || jobs[JobRehearsal] > 6 || !o.Blocked() || !strings.Contains(o.Record.Command, promoteCommand) {
+	if replaced || jobs[JobRehearsal] < 12 || jobs[JobRehearsal] > 20 || !o.Blocked() || !strings.Contains(o.Record.Command, promoteCommand) {
 		t.Errorf("the cause lasts: replaced %t after %v; %+v", replaced, jobs, o.Status)
 	}
 }

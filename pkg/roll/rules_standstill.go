@@ -2,6 +2,7 @@ package roll
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -9,23 +10,25 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// waitsForAPerson reports what even a repair waits for. Every cause does, so no member has to be asked.
+// waitsForAPerson reports what even a repair waits for. Every cause does, so the members are asked only about the template.
 func waitsForAPerson(v *view) (Decision, bool) {
 	switch w := v.firstWait(noPod, forHalt, forPause, forApproval); {
 	case w == forHalt:
 		return v.halted(), true
 	case w == noWait, v.rec.Promotion != nil && v.rec.Step.replaces(): // only the end of this step can prove the template
 		return Decision{}, false
+	case v.asksBeforeAPerson():
+		return v.readFirst(Members), true
 	default:
-		return v.standStill(w, noPod), true
+		return v.judgeAndWait(w, noPod), true
 	}
 }
 
 // recordedWait lets the trigger, which knows no settings and no members, stay silent until the wait is over. A change of a
 // pod still causes an event, because a repair does not wait.
 func recordedWait(v *view) (Decision, bool) {
-	sameHold := v.o.Held() && v.rec.Hold == v.o.Record.Hold && v.rec.Target == v.o.Record.Target && len(v.o.Outdated()) > 0
-	held := sameHold && v.o.Status.Phase == PhasePending && !v.o.Status.WaitsForSchedule()
+	sameHold := v.o.Held() && v.rec.Hold == v.o.Record.Hold && len(v.o.Outdated()) > 0
+	held := sameHold && v.o.restsFor() != "" && !v.o.restsFor().isSchedule()
 	scheduled := v.o.Scheduled() && v.rec.Hold.WaitsFor == ""
 	return v.done(v.o.Status.Reason, v.o.Status.Message), v.o.OnlyMetadata && (held || scheduled)
 }
@@ -36,6 +39,10 @@ func waitsForItsTurn(v *view) (Decision, bool) {
 	switch waits := w != noWait && (w != forJobs || v.jobsWaitForThePod()); {
 	case !waits && v.o.Status.Phase == PhasePending: // or the trigger would stay silent
 		return v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time"), true
+	case !waits && v.rec.BlockedWhile != "": // the trigger must first say whose turn it is
+		d := v.withSameStatus(v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time"))
+		d.Write.Record.BlockedWhile = ""
+		return d, true
 	case !waits:
 		return Decision{}, false
 	case v.o.lowestUnusable() != noPod, len(v.rec.SilentSince) > 0: // Pending would raise no alert, and end the checks
@@ -45,6 +52,7 @@ func waitsForItsTurn(v *view) (Decision, bool) {
 		strict := v.o.Snapshot
 		strict.Serving = nil
 		verdict := guard.Judge(strict, guard.HealthOnly).For(guard.ForHealth)
+		verdict = append(verdict, v.templateObjections()...)
 		_, reason, why, _ := v.describe(w, v.next.pod)
 		if v.next.cause == upgradingRepair && w != forFlaw && v.mayRaiseVersion(v.next.pod) {
 			why = "its repair waits, because it may raise the minor version of etcd: " + why
@@ -52,17 +60,24 @@ func waitsForItsTurn(v *view) (Decision, bool) {
 		d := v.report(v.gateReason(verdict), v.next.pod, verdict, explain(verdict)+"; "+why)
 		d.Write.Record.AlsoWaits = reason
 		if w == forFlaw || w == forJobs {
-			const room = 400
-			d.Write.Record.RehearsalSays = shortened(strings.TrimPrefix(v.rehearsalWords(), ": "), room)
+			d.Write.Record.RehearsalSays = shortened(strings.TrimPrefix(v.rehearsalWords(), ": "), rehearsalRoom)
 		}
 		return v.withWayOut(d), true
-	case w == forLimit && v.o.Blocked() && (len(v.rec.BlockedBy) == 0 || !v.judge(v.o.planFor(v.next.pod)).Allows()):
+	case w == forLimit && v.blockedInItsTurn() && (len(v.rec.BlockedBy) == 0 || !v.judge(v.o.planFor(v.next.pod)).Allows()):
 		// Blocked rollouts take turns to try again. If each showed that another one is trying, their phases would flap.
 		d := v.wait(v.o.Status.Reason, noPod, 2*time.Second, v.o.Status.Message)
 		d.Outcome = Blocked
 		return d, true
 	}
-	return v.standStill(w, v.next.pod), true
+	return v.judgeAndWait(w, v.next.pod), true
+}
+
+// blockedInItsTurn says that the status shows a block from a time when nothing held the rollout, for the same template.
+func (v *view) blockedInItsTurn() bool {
+	stored := v.o.Record
+	namesTemplate := slices.ContainsFunc(templateGates, func(g guard.Gate) bool { return slices.Contains(stored.BlockedBy, string(g)) })
+	sameVerdict := v.o.OnlyMetadata || namesTemplate == (len(v.templateObjections()) > 0)
+	return v.o.Blocked() && !v.o.blockedWhileWaiting() && v.recordIsForTheseInputs() && sameVerdict
 }
 
 // jobsWaitForThePod says that the next pod is down, and that the status must show this instead of a Job: none could help
@@ -117,18 +132,48 @@ func (v *view) describe(w wait, index int) (_ Phase, _ Reason, message string, u
 
 // standStill notes the wait on the StatefulSet, once. No event follows until something changes or its time is over.
 func (v *view) standStill(w wait, index int) Decision {
+	d := v.noteWait(w, index)
+	if jobs := &d.Write.Record.Jobs; !v.o.OnlyMetadata && v.next.pod != noPod {
+		jobs.Untried = v.whyUntried(w)
+		if jobs.Early { // the control of a trial that was given up would keep the trigger awake
+			jobs.Undecided = 0
+		}
+	}
+	if v.showsWait(d.Write) {
+		d.Write, d.Step = nil, NoStep
+	}
+	return d
+}
+
+// noteWait always writes.
+func (v *view) noteWait(w wait, index int) Decision {
 	phase, reason, message, until := v.describe(w, index)
+	if words := v.rehearsalWords(); w == forWindow && words != "" && v.rehearses() {
+		message += "; its last rehearsal has not passed, and is repeated then" + words
+	}
 	if v.wokeOnOldTemplate() {
 		message += "; " + wokeOnOldTemplate + v.offerFor(deletion.StopAll, noPod).endOfMessage()
 	}
 	d := v.step(StepNote, reason, index, message)
 	d.Outcome, d.After, d.Write.Status.Phase = Done, 0, phase
-	r, stored := &d.Write.Record, v.o.Record
+	r := &d.Write.Record
+	r.forgetBlock()
 	r.WaitsUntil, r.About = until.UTC(), nil
 	r.RecentRevisions = latest(1, r.RecentRevisions) // templates that come and go now restart no member
-	sameWait := until.Equal(stored.WaitsUntil) && r.Hold == stored.Hold && r.Target == stored.Target || phase == PhasePaused
-	if sameWait && d.Write.Status.equalExceptMessage(v.o.Status) {
-		d.Write, d.Step = nil, NoStep
-	}
 	return d
+}
+
+// showsWait says that the StatefulSet shows already what noteWait would write. The trigger cannot judge the template, so
+// for it the verdict stands.
+func (v *view) showsWait(w *Write) bool {
+	r, stored := &w.Record, v.o.Record
+	sameWait := r.WaitsUntil.Equal(stored.WaitsUntil) && r.Hold == stored.Hold && r.Target == stored.Target
+	if !sameWait && w.Status.Phase != PhasePaused || !w.Status.equalExceptMessage(v.o.Status) {
+		return false
+	}
+	if v.o.OnlyMetadata {
+		return true
+	}
+	sameTrial := r.Jobs.Untried == stored.Jobs.Untried && r.Jobs.Undecided == stored.Jobs.Undecided
+	return !stored.showsObjection() && (v.next.pod == noPod || sameTrial && v.recordHasTheVerdict())
 }

@@ -67,6 +67,9 @@ func failedGates(v *view) (Decision, bool) {
 	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
 		return v.wait(ReasonCoolingDown, next, v.cooldownLeft(), cooldown.Measured), true
 	}
+	if v.trialRefuses() { // the status keeps the refusal
+		return v.blockRehearsal(v.rehearsalFor(next), v.rec.Jobs.Rehearsal.Failure), true
+	}
 	// No setting explains the wait for clients and peers, so the status says it once.
 	d := v.waitVisibly(ReasonReconnecting, next, v.waitingTime(inASecond), verdict.Get(guard.OthersReachable).Measured)
 	d.Verdict, d.Write.Record.About = verdict, v.about(ReasonReconnecting, next, verdict)

@@ -204,15 +204,22 @@ func TestAStatefulSetWithoutPodsWakesWithTheNewTemplate(t *testing.T) {
 	}
 }
 
-func TestAFailedRehearsalIsRepeatedEverMoreRarely(t *testing.T) {
-	o, runs := with(outdated(3), rehearse), 0
-	for ; o.Now.Before(noon.Add(24 * time.Hour)); o = with(o, later(time.Minute)) {
+func TestAFailedRehearsalIsRepeatedEveryTenMinutesForADayAndThenRarely(t *testing.T) {
+	o, last, runs := with(outdated(3), rehearse), noon, 0
+	for ; o.Now.Before(noon.Add(48 * time.Hour)); o = with(o, later(time.Minute)) {
+		isFirstDay := o.Now.Before(noon.Add(24 * time.Hour))
+		if isFirstDay && o.Now.Sub(last) >= 10*time.Minute {
+			t.Fatalf("no rehearsal between %s and %s", last, o.Now)
+		}
 		if admitted(o).Effect.Kind == CreateJob {
-			o, runs = afterStep(jobEnded(o, JobFailed)), runs+1
+			o, last = afterStep(jobEnded(o, JobFailed)), o.Now
+			if !isFirstDay {
+				runs++
+			}
 		}
 	}
-	if runs < 5 || runs > 12 || o.Status.Reason != ReasonRehearsalFailed {
-		t.Errorf("%d rehearsals in a day; status %+v", runs, o.Status)
+	if runs < 3 || runs > 12 || o.Status.Reason != ReasonRehearsalFailed {
+		t.Errorf("%d rehearsals in the second day; status %+v", runs, o.Status)
 	}
 	o.ResumeToken = "rehearse-1"
 	if d := admitted(o); d.Effect.Kind != CreateJob || !d.Write.ClearResume {

@@ -51,6 +51,7 @@ func mayNotBegin(v *view) (Decision, bool) {
 		may = true
 	case Continue: // a later rule enforces these waits, and the function may have to watch a halt or a repair
 		may = may || v.o.NeedsPerson() || v.rec.Hold.WaitsFor != ""
+		may = may || v.rec.Jobs.Early && v.waitOf(v.next) == forWindow
 	case Hint: // no event follows it, so it leaves what comes before the first pod to the trigger
 		may = may && len(v.rec.Pods) > 0
 	}

@@ -14,6 +14,8 @@ type view struct {
 	o    Observed
 	rec  Record // o.Record, updated with what the observation shows; not written yet
 	next task
+
+	heldBy wait // in the copy with which a rule judges the template during that wait
 }
 
 // newView builds the input of the rules. It updates the record of the rollout with the observation.
@@ -128,13 +130,14 @@ func (v *view) report(r Reason, index int, verdict guard.Verdict, message string
 	d.Outcome, d.After, d.Verdict = Blocked, 2*time.Second, verdict
 	rec := &d.Write.Record
 	d.Write.Status.Phase, rec.About = PhaseBlocked, v.about(r, index, verdict)
-	rec.BlockedBy, rec.Findings, rec.Command, rec.Refused, rec.AlsoWaits = nil, nil, "", "", ""
-	rec.Losses, rec.RehearsalSays = 0, ""
-	final := r == ReasonRehearsalFailed && rec.Jobs.failedForGood()
+	rec.forgetBlock()
 	for _, f := range verdict.Objections() {
-		rec.BlockedBy, final = append(rec.BlockedBy, string(f.Gate)), final || f.Final
+		rec.BlockedBy = append(rec.BlockedBy, string(f.Gate))
 	}
-	if final {
+	if v.trialRefuses() && r != ReasonRehearsalFailed { // another fault must not hide this from the tools that wait
+		rec.RehearsalSays = shortened(rec.Jobs.Rehearsal.Failure, rehearsalRoom)
+	}
+	if isFinal(verdict) || v.trialRefuses() {
 		rec.Refused = v.o.OverrideDigest
 	}
 	for _, f := range verdict.Objections().ByCause(v.o.Snapshot, guard.Plan{Pod: index}).Objections() {
@@ -145,7 +148,15 @@ func (v *view) report(r Reason, index int, verdict guard.Verdict, message string
 	if v.lastRolloutStaysFinished() { // tools may still wait for its end
 		d.Write.Status.ConvergedRevision, d.Write.Status.ConvergedRelease = v.o.Status.ConvergedRevision, v.o.Status.ConvergedRelease
 	}
+	if v.heldBy != noWait {
+		v.keepWait(&d)
+	}
 	return d
+}
+
+// isFinal says that waiting cannot make these gates pass.
+func isFinal(verdict guard.Verdict) bool {
+	return slices.ContainsFunc(verdict.Objections(), func(f guard.Finding) bool { return f.Final })
 }
 
 // withSameStatus keeps the status in a decision that is no news for people or for tools that wait.
@@ -162,6 +173,8 @@ func (v *view) unlessReported(d Decision) Decision {
 			d.Write.Record.Command == v.o.Record.Command && d.Write.Record.Refused == v.o.Record.Refused
 		sameReport = sameReport && d.Write.Record.AlsoWaits == v.o.Record.AlsoWaits && d.Write.Record.Losses == v.o.Record.Losses
 		sameReport = sameReport && (d.Write.Record.RehearsalSays == "") == (v.o.Record.RehearsalSays == "")
+		sameReport = sameReport && d.Write.Record.BlockedWhile == v.o.Record.BlockedWhile
+		sameReport = sameReport && (d.Write.Record.BlockedWhile == "" || d.Write.Record.WaitsUntil.Equal(v.o.Record.WaitsUntil))
 	}
 	if sameReport && !aboutOtherPods(v.o.Record.About, d.Write.Record.About) {
 		d.Write, d.Step = nil, NoStep

@@ -63,20 +63,40 @@ func OpeningText(t time.Time) string {
 
 // WaitsForSchedule says that the status reports a closed window or the hold of the last member.
 func (s Status) WaitsForSchedule() bool {
-	return s.Phase == PhasePending && (s.Reason == ReasonWaitingForWindow || s.Reason == ReasonLastMemberHeld)
+	return s.Phase == PhasePending && s.Reason.isSchedule()
 }
 
 // Scheduled says that the annotations show a wait for a window or before the last member, and that it lasts.
 func (o Observed) Scheduled() bool {
-	current := o.Status.WaitsForSchedule() && o.RecordUnfinished() && o.Record.Target == o.Set.UpdateRevision
-	approved := o.Status.Reason == ReasonLastMemberHeld && o.LastMemberApproved == o.Set.UpdateRevision
-	waived := o.Status.Reason == ReasonWaitingForWindow && o.SkipsWindows()
-	return current && !approved && !waived && (o.Record.WaitsUntil.IsZero() || o.Now.Before(o.Record.WaitsUntil))
+	reason := o.restsFor()
+	approved := reason == ReasonLastMemberHeld && o.LastMemberApproved == o.Set.UpdateRevision
+	waived := reason == ReasonWaitingForWindow && o.SkipsWindows()
+	return reason.isSchedule() && !approved && !waived && (o.Record.WaitsUntil.IsZero() || o.Now.Before(o.Record.WaitsUntil))
 }
 
 // SkipsWindows says that a person has let the present revision pass its windows.
 func (o Observed) SkipsWindows() bool {
 	return o.WindowWaived != "" && o.WindowWaived == o.Set.UpdateRevision
+}
+
+func (r Reason) isSchedule() bool { return r == ReasonWaitingForWindow || r == ReasonLastMemberHeld }
+
+// restsFor names the window or the hold that the annotations show for the present template. It is empty while there is
+// something to look at meanwhile: a trial, or an objection that may end by itself.
+func (o Observed) restsFor() Reason {
+	jobs := o.Record.Jobs
+	trialHasNotPassed := jobs.Early && jobs.Tried.IsZero() && jobs.Untried == ""
+	switch {
+	case !o.recordIsAboutTarget(), jobs.triesEarly():
+		return ""
+	case o.Status.Phase == PhasePending && trialHasNotPassed && (o.Status.Reason == ReasonWaitingForWindow || jobs.failedForGood()):
+		return "" // its Job is gone, and the status does not show the failure yet
+	case o.Status.Phase == PhasePending:
+		return o.Status.Reason
+	case o.Blocked() && o.refused():
+		return o.Record.BlockedWhile
+	}
+	return ""
 }
 
 // lastMemberHeld says whether this pod must wait, and until when; for an approval, the time is zero. The time counts from

@@ -21,6 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -112,7 +113,9 @@ func (sim *simulation) writeHold(r events.Request) {
 	observed.Intent.Hold, observed.Probed = new(roll.Hold(r.Hold)), true
 	for i := range observed.Pods {
 		observed.Pods[i].Ready = true
+		observed.Members = append(observed.Members, guard.Member{Reached: true, Version: "3.6.16"})
 	}
+	observed.Template = guard.Template{Data: guard.Persistent, Grace: time.Minute}
 	sim.mu.Lock()
 	sim.holds[key] = append(sim.holds[key], r.Hold)
 	sim.mu.Unlock()

@@ -30,7 +30,7 @@ export function stateOf({ metadata = {}, spec = {}, status = {} }: StatefulSet):
   if (phase === "Halted" && written("halted-revision") === revision && written("resume") !== written("halt-id")) {
     return { phase: "stopped", text: reason, remedy: `Change the template, or repair the cause and ${command("resume")}` };
   }
-  if (phase === "Blocked" && written("refused-revision") === revision && written("refused-despite") === written("override")) {
+  if (["Blocked", "Paused"].includes(phase) && written("refused-revision") === revision && written("refused-despite") === written("override")) {
     return { phase: "stopped", text: reason, remedy: `The template is refused. Correct or revert it. For more, ${command("status")}` };
   }
   if (phase === "Paused" && !["", "false"].includes(written("paused"))) {

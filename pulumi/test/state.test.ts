@@ -54,6 +54,7 @@ test("a refusal stops the wait until the template or the override changes", () =
   }));
   assert.equal(stateWith({}).phase, "stopped");
   assert.match(stateWith({}).text, /UpgradeSupported/);
+  assert.equal(stateWith({ phase: "Paused", reason: "NotApproved" }).phase, "stopped");
   assert.equal(stateWith({ "refused-revision": "etcd-older" }).phase, "unfinished");
   assert.equal(stateWith({ override: "new" }).phase, "unfinished");
   assert.equal(stateWith({ override: "old", "refused-despite": "old" }).phase, "stopped");

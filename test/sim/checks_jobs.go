@@ -71,7 +71,7 @@ func (w *world) hasPassed(kind roll.JobKind, fits func(*job) bool) bool {
 func (w *world) checkJobsBeforeRestart(f *rollFn) {
 	i := f.decision.Pod
 	rehearses := w.rehearsal && w.set.skipsRehearsal != revisionName(w.set.template)
-	if rehearses && !w.hasPassed(roll.JobRehearsal, func(j *job) bool { return j.PodUID == uidName(f.pods[i].uid) }) {
+	if rehearses && !w.hasPassed(roll.JobRehearsal, func(j *job) bool { return !j.Early && j.PodUID == uidName(f.pods[i].uid) }) {
 		w.violated(jobsComeFirst, "%s is restarted before its rehearsal has passed", podName(i))
 	}
 	if w.beforeHook && !w.hasPassed(roll.JobBefore, func(*job) bool { return true }) {

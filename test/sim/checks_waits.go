@@ -37,8 +37,25 @@ func (w *world) checkWaits(f *rollFn, before *set) {
 			w.violated(restartsWait, "%s is restarted although %s", podName(f.decision.Pod), why)
 		}
 	}
+	w.checkArrival(f)
 	if f.decision.Outcome == roll.Converged {
 		*s = waitState{finished: revisionName(w.set.template)}
+	}
+}
+
+// checkArrival checks that a wait hides no template that gives etcd no time to stop, and starts no Job but the trial before a
+// window.
+func (w *world) checkArrival(f *rollFn) {
+	d, o := f.decision, &f.observed
+	startsJob := d.Effect.Kind == roll.CreateJob && o.Record.Jobs.Current == nil // otherwise a lost call is repeated
+	if startsJob && f.windowClosed && d.Write.Record.Jobs.Current.Kind == roll.JobBefore && !o.OutOfSpace() {
+		w.violated(restartsWait, "hooks.before starts although the window is closed")
+	}
+	isUnsafe := o.Template.Grace == 0 && !w.overridesGates && len(o.Outdated()) > 0
+	status := d.Write.Status
+	reportsWait := d.Reason == status.Reason && (status.Phase == roll.PhasePending || status.Phase == roll.PhasePaused)
+	if isUnsafe && reportsWait && o.Probed && o.ConfigProblem == nil {
+		w.violated(restartsWait, "the status shows %s, and not that the template is unsafe", status.Reason)
 	}
 }
 

@@ -61,7 +61,8 @@
 //   - I15: the record names each Job that exists, and no Job is created again after etcdroll has deleted it. A Job may
 //     stay if a tool has deleted the record, or after five attempts to delete it.
 //   - etcdroll begins no restart of a Ready member that serves while it sees a closed window, a hold, a pause or a
-//     missing approval, except under the alarm NOSPACE. A hint starts no rollout.
+//     missing approval, except under the alarm NOSPACE. A hint starts no rollout. Such a wait hides no unsafe template, and
+//     a trial before the window covers no restart.
 //   - The history of rollouts has the reason of each halt.
 //
 // I4 says that events can be lost or repeated. All walks run under this condition.

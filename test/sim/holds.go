@@ -39,6 +39,7 @@ func (w *world) triggerIntent() roll.Intent {
 func (w *world) rolloutRuns() bool {
 	r, phase := w.record(), w.set.status.Phase
 	standsStill := (phase == roll.PhaseHalted || phase == roll.PhasePaused || phase == roll.PhasePending) && !w.set.unlocked() || r.Hold.WaitsFor != ""
+	standsStill = standsStill || phase == roll.PhaseBlocked && r.BlockedWhile != ""
 	madeAStep := len(r.Pods) > 0 || r.Step != nil && r.Eviction == nil
 	ranAJob := r.Jobs.Begun() && phase != roll.PhaseBlocked
 	return !r.Done && !standsStill && (madeAStep || ranAJob)

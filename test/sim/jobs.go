@@ -86,6 +86,9 @@ func (w *world) runJob(j *job) {
 			template = b
 		}
 	}
+	if j.Early && template == fitsNoNode { // its pod stays on the member's node
+		template = works
+	}
 	switch due := w.tick >= j.endsAt || !w.faultsOn && w.tick >= j.created+quickJob; {
 	case template == noImage, j.stuck && !due:
 		j.state = roll.JobStuck

@@ -50,7 +50,7 @@ func (w *world) observe(f *rollFn) {
 	s := &f.set
 	o := &f.observed
 	*o = roll.Observed{Intent: f.intent, Status: s.status, Paused: s.paused, Approved: s.approved, Release: s.release, ResumeToken: s.resume, OwnsPartitionField: s.claimsPartition}
-	o.Now = w.serverTime(f.readAt)
+	o.Now, o.OverrideDigest = w.serverTime(f.readAt), "none"
 	if s.record != nil {
 		o.Record = w.throughAnnotation(*s.record)
 	}

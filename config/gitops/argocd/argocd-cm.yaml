@@ -41,7 +41,7 @@ data:
         return verdict("Degraded", why)
       end
       -- Waiting cannot help a refused template. A new override may.
-      if phase == "Blocked" and target ~= nil and notes["etcdroll.dev/refused-revision"] == target
+      if (phase == "Blocked" or phase == "Paused") and target ~= nil and notes["etcdroll.dev/refused-revision"] == target
         and (notes["etcdroll.dev/refused-despite"] or "") == (notes["etcdroll.dev/override"] or "") then
         return verdict("Degraded", why)
       end

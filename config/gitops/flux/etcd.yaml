@@ -27,7 +27,7 @@ spec:
       has(metadata.labels) && 'etcdroll.dev/managed' in metadata.labels && metadata.labels['etcdroll.dev/managed'] == 'true' &&
       has(metadata.annotations) && has(status.updateRevision) &&
       'etcdroll.dev/phase' in metadata.annotations &&
-      (metadata.annotations['etcdroll.dev/phase'] == 'Blocked' &&
+      (metadata.annotations['etcdroll.dev/phase'] in ['Blocked', 'Paused'] &&
       'etcdroll.dev/refused-revision' in metadata.annotations &&
       metadata.annotations['etcdroll.dev/refused-revision'] == status.updateRevision &&
       ('etcdroll.dev/refused-despite' in metadata.annotations ? metadata.annotations['etcdroll.dev/refused-despite'] : '') ==

@@ -75,7 +75,8 @@ type nextStep struct {
 
 	CurrentRevision string `json:"currentRevision,omitempty"` // that the step set-current-revision writes into the status
 
-	offer string // the command at the end of Message, with its purpose
+	offer   string // the command at the end of Message, with its purpose
+	refused bool   // etcdroll only waits, for example for a retry, and has refused the template
 }
 
 type configProblem struct {
@@ -198,6 +199,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 	record := cmp.Or(decision.Write, &roll.Write{Record: observed.Record}).Record
 	offer := s.Rejudge(roll.Status{Reason: decision.Reason, Message: p.Next.Message}, record)
 	p.Next.Message, p.Next.offer, p.Next.Remedy = s.Flags.AddTo(offer.Message), s.Flags.AddTo(offer.Text), s.Flags.AddTo(p.Next.Remedy)
+	p.Next.refused = s.Refused && decision.Outcome == roll.Waiting
 	if !observed.Set.Managed {
 		return p
 	}
@@ -306,6 +308,8 @@ func (p Plan) blockingReason() string {
 		return p.Next.Reason
 	case p.Problem != nil:
 		return p.Problem.Reason
+	case p.Next.refused:
+		return "its template is refused"
 	}
 	return ""
 }

@@ -130,7 +130,7 @@ func (d causeFinder) rolloutFault() (string, guard.Advice) {
 		failure, command, _ := strings.Cut(d.Message, "; to see its log, run: ")
 		return safetext.BothEnds(failure, 2*causeWidth), guard.Say("Repair the hook, and then resume.").Run("To see its log", command)
 	}
-	if d.Phase != roll.PhaseBlocked || d.o.Record.Target != d.UpdateRevision {
+	if !d.objects {
 		return "", guard.Advice{}
 	}
 	if found := d.templateFinding(); found != nil {
@@ -171,18 +171,22 @@ func (d causeFinder) waitBeforeRepair() guard.Advice {
 
 // blockedTemplate offers the revert beside the way forward.
 func (d causeFinder) blockedTemplate() (string, guard.Advice) {
-	if d.Phase != roll.PhaseBlocked || d.base() == d.UpdateRevision || d.o.Record.Target != d.UpdateRevision {
+	if !d.objects || d.base() == d.UpdateRevision {
 		return "", guard.Advice{}
 	}
 	cause, advice, found := d.Message, d.cluster.Rollout.Revert, d.templateFinding()
 	switch {
+	case d.Reason == roll.ReasonRehearsalFailed && d.Refused:
+		cause, advice.Text = safetext.BothEnds(cause, 2*causeWidth), "Correct the template. "+advice.Text
 	case d.Reason == roll.ReasonRehearsalFailed:
 		cause, advice.Text = safetext.BothEnds(cause, 2*causeWidth), "If the template is right, supply what it lacks; etcdroll retries. "+advice.Text
-	case found != nil && d.Reason == roll.ReasonGatesFailed && !d.missesFinding:
+	case found != nil && (d.Reason == roll.ReasonGatesFailed || d.Phase == roll.PhasePaused) && !d.missesFinding:
 		d.causeKey = found.Key
 		cause, advice.Text = found.Key+": "+found.What, found.safeWay()+" "+advice.Text
 	case !d.Refused:
 		return "", guard.Advice{}
+	case d.o.Record.RehearsalSays != "" && d.Phase == roll.PhaseBlocked:
+		cause = "the new template does not pass its rehearsal: " + safetext.OneLine(d.o.Record.RehearsalSays, 2*causeWidth) + "; also, " + cause
 	}
 	advice.Text = strings.TrimSpace(advice.Text)
 	return cause, advice

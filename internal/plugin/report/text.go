@@ -59,6 +59,9 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	if s.Job != nil {
 		add("Job", s.Job.Name+", for "+s.Job.For)
 	}
+	if s.checked != "" {
+		add("checked", s.checked)
+	}
 	if len(s.NotChecked) > 0 {
 		add("not rehearsed", terminal.OneLine(strings.Join(s.NotChecked, "; ")))
 	}
@@ -92,6 +95,9 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 func (s Status) ReasonAndCause() string {
 	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted {
 		return string(s.Reason) + ": " + s.Cause
+	}
+	if s.causeKey != "" {
+		return "the new template does not pass: " + s.Cause
 	}
 	return s.Cause
 }

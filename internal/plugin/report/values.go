@@ -93,6 +93,8 @@ type Status struct {
 	mistakes       []check.Finding       // only in the list
 	claims         *check.Finding        // that are being deleted
 	offer          Offer                 // of the function
+	objects        bool                  // the function has reported a block of the present template, maybe under a pause
+	checked        string                // what has passed while the rollout waits
 	showsMessage   bool                  // Message is that of the function
 	deletionFacts  func() deletion.Facts // nil unless the pods were read
 	oneAdvice      string                // Advice and LastResort, for where only one command has room
@@ -142,8 +144,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 	if observed.Record.Target == observed.Set.UpdateRevision { // otherwise the record is about an earlier rollout
 		s.Moves, s.Unplanned = observed.Record.LeaderMoves, observed.Record.UnplannedElections
 	}
-	s.Refused = s.Phase == roll.PhaseBlocked && observed.Set.StatusCurrent() && observed.RecordUnfinished() &&
-		observed.Record.Target == s.UpdateRevision && observed.Record.Refused == stored.OverrideDigest(set.Annotations)
+	s.addVerdict(observed)
 	s.addReason(observed)
 	s.addOffer(observed)
 	s.addRemarks(observed)
@@ -268,7 +269,7 @@ func (s *Status) countPods(observed roll.Observed) {
 // do not pass. If the members were not asked, it only adds the names of the gates that roll-fn has found.
 func (s *Status) addPrediction(observed roll.Observed) {
 	if !observed.Probed {
-		if s.Phase == roll.PhaseBlocked {
+		if s.Phase == roll.PhaseBlocked || s.objects {
 			for _, name := range observed.Record.BlockedBy {
 				s.Gates = append(s.Gates, failedGate{Name: name})
 			}
@@ -280,7 +281,7 @@ func (s *Status) addPrediction(observed roll.Observed) {
 	if movesKnown && len(prediction.Order) > 0 {
 		s.MovesToCome = &prediction.Moves
 	}
-	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted {
+	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted || s.objects {
 		for _, f := range prediction.Verdict.Causes() {
 			s.Gates = append(s.Gates, failedGate{Name: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, CanBeOverridden: f.Kind == guard.Soft})
 		}

@@ -116,6 +116,9 @@ func resumeChanges(s report.Status, o roll.Observed, asked request) (changes map
 	case s.Reason == roll.ReasonRehearsalFailed:
 		changes[events.AnnotationResume] = fmt.Sprint("rehearse-", now.UnixMilli())
 		lines = append(lines, name+" is blocked by its rehearsal. etcdroll runs it again, unless one is running")
+	case o.Record.BlockedWhile != "":
+		changes[events.AnnotationResume] = fmt.Sprint("judge-", now.UnixMilli())
+		lines = append(lines, name+" is blocked by its template while it waits. etcdroll now judges the template again")
 	case s.Reason == roll.ReasonNotApproved:
 		return nil, nil, fmt.Errorf("%s waits for the approval of its template. %s", name, s.Remedy)
 	default:

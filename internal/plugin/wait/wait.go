@@ -137,6 +137,9 @@ func stopped(s report.Status, how string) error {
 	} else if s.HaltID != "" && s.Cause == "" {
 		advice = sentence(advice) + " " + s.ResumeAdvice()
 	}
+	if s.Phase == roll.PhasePaused { // its reason is the pause, and not what is wrong
+		return plugin.Fail(plugin.ExitStop, "%s. The rollout of %s/%s is paused, and %s%s What to do: %s", s.Health, s.Namespace, s.Name, how, why, advice)
+	}
 	return plugin.Fail(plugin.ExitStop, "%s. The rollout of %s/%s %s: %s%s What to do: %s", s.Health, s.Namespace, s.Name, how, s.Reason, why, advice)
 }
 

@@ -40,10 +40,13 @@ type Facts struct {
 	Volumes    []corev1.PersistentVolume // of Pod; nil if they cannot be read
 	ConfigMaps podspec.ConfigMaps
 	Optional   bool // rehearse is merely the default
+	Early      bool // the member stops only in a later window; see early.go
 
 	Earlier         roll.Trial    // from the last Job for this template
 	Patience        time.Duration // how long etcd may take to serve
 	ConfigMapEdited bool          // one of Pod, since it was created
+
+	earlyPlace string // the control has that of the new template
 }
 
 // annotationMustStart names the container that runs etcd, if the member starts it in the same way. If it does not run,
@@ -69,6 +72,7 @@ func (b *builder) skip(what string) {
 // JobSpec returns the Job that tries the template for one member, and what of this template it cannot try.
 func JobSpec(f Facts) (spec batchv1.JobSpec, notChecked []string) {
 	f.Pod = cmp.Or(f.Pod, &corev1.Pod{})
+	f.earlyPlace = f.chooseEarlyPlace()
 	b := build(f)
 	notChecked = b.notChecked
 	if f.TrialIsDue() {
@@ -122,7 +126,11 @@ func build(f Facts) *builder {
 		b.skip("the start of etcd, because " + f.Earlier.LeftOut)
 	}
 	b.noteGrowth(&pod)
-	b.place(&pod)
+	if f.Early {
+		b.placeEarly(&pod)
+	} else {
+		b.place(&pod)
+	}
 	b.skipPodFields()
 	b.pod = pod
 	return b

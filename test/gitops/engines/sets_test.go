@@ -33,6 +33,7 @@ func otherStates(t *testing.T) []state {
 		}),
 		v("halted, with a resume of another halt", "halted", "Degraded", status.FailedStatus, setAnnotation("etcdroll.dev/resume", "other")),
 		v("refused", "blocked", "Degraded", status.FailedStatus, refused()),
+		v("refused under a pause", "blocked", "Degraded", status.FailedStatus, refused(setAnnotation("etcdroll.dev/phase", "Paused"))),
 		v("refused with an older template", "blocked", "Progressing", status.InProgressStatus, refused(setRevision("etcd-other"))),
 		v("refused, with a new override", "blocked", "Progressing", status.InProgressStatus, refused(setAnnotation("etcdroll.dev/override", "x"))),
 		v("refused despite the override", "blocked", "Degraded", status.FailedStatus,

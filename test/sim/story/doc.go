@@ -11,7 +11,8 @@
 //   - P3: no pod is created from a revision that has failed or is below the cluster version, while another member runs
 //     one that works and etcdroll has had time to act. This is not promised under OnDelete, without the permission to
 //     patch the status, or after a resume.
-//   - P4: a rollout that cannot go on does a bounded amount of work in a day, and stays in one phase.
+//   - P4: a rollout that cannot go on does a bounded amount of work in a day, and stays in one phase. Only in its first
+//     day may a rehearsal be retried every few minutes.
 //   - P5: a pod that needs no repair gets the new template from etcdroll only after everything that it must wait for:
 //     pause, approval, other StatefulSets, window, last member, rehearsal and hooks.before. As the manual says, NOSPACE
 //     waits for no other StatefulSet, window or hold. A pod that others delete gets the new template under OnDelete, and
@@ -27,8 +28,10 @@
 //     has the means. A step locks within 30 seconds after its pod is gone, so that the lock policy accepts a revert.
 //   - P10: three members outlive a node pool that is drained at any moment and ends after five minutes, wherever the twin
 //     does, if starts take up to 30 seconds and nothing holds the rollout. pool.go has the pool, and pool_test.go its stories.
+//   - P11: while a healthy cluster waits for its window, a template that crashes is refused by its rehearsal, and then
+//     costs one event in an hour. No hook starts meanwhile, and no Job under a pause or before an approval.
 //
-// oracle.go, oracle_repairs.go and ending.go judge them by the truth of the world: they ask why a pod is down, and know no
+// oracle.go, oracle_repairs.go, oracle_arrival.go and ending.go judge them by the truth of the world: they ask why a pod is down, and know no
 // timeout of etcdroll but that for a pod without a node. [Exceptions] lists where they cannot hold.
 //
 // # Which stories are told

@@ -10,11 +10,15 @@ import (
 // and for one last deadline that changes the phase.
 var mostWork = work{writes: 200, jobs: 30, backups: 1, restarts: 3, phases: 1}
 
+// mostWorkAtFirst is for the day in which a rehearsal that lacks something is retried every ten minutes, with its control.
+var mostWorkAtFirst = work{writes: 1800, jobs: 400, backups: 1, restarts: 3, phases: 1}
+
 // end judges a story that has settled. goOn is as for settle, once all waits have ended.
 func (s *story) end(goOn func() bool) {
 	w := &s.ours
 	w.judgeWayOut()
 	w.watchForADay()
+	w.judgeArrival()
 	w.judgeRevert()
 	s.twin.runUntil(w.now)
 	if s.twin.alarm && s.twin.templates[s.twin.update].quota > s.twin.fullQuota {
@@ -57,26 +61,34 @@ func (w *world) watchForADay() {
 	w.transcript.say(w, "> a day passes")
 	// A rollout that waits for its time hears of some faults only within the hour. One with slow Jobs may still go on.
 	w.runUntil(w.now + pick(w.jobsSlow, 4*hour, hour))
-	w.work = work{}
-	excess := ""
-	for end := w.now + day; w.now < end && excess == ""; {
-		w.runUntil(w.now + hour)
-		switch did := w.work; {
-		case did.restarts > mostWork.restarts:
-			excess = "restarts pods without end"
-		case did.backups > mostWork.backups:
-			excess = "repeats hooks.before"
-		case did.phases > mostWork.phases:
-			excess = "keeps changing its phase"
-		case did.jobs > mostWork.jobs:
-			excess = "creates Jobs without end"
-		case did.writes > mostWork.writes:
-			excess = "writes without end"
-		}
+	excess := w.excessInADay(mostWorkAtFirst)
+	if excess == "" && (w.work.jobs > mostWork.jobs || w.work.writes > mostWork.writes) {
+		excess = w.excessInADay(mostWork)
 	}
 	if excess != "" && !w.converged() {
 		w.violate(boundedWork, nobody, "a rollout that cannot go on "+excess)
 	}
+}
+
+// excessInADay lets a day pass, and says which limit the rollout has passed; "" if none.
+func (w *world) excessInADay(most work) string {
+	w.work = work{}
+	for end := w.now + day; w.now < end; {
+		w.runUntil(w.now + hour)
+		switch did := w.work; {
+		case did.restarts > most.restarts:
+			return "restarts pods without end"
+		case did.backups > most.backups:
+			return "repeats hooks.before"
+		case did.phases > most.phases:
+			return "keeps changing its phase"
+		case did.jobs > most.jobs:
+			return "creates Jobs without end"
+		case did.writes > most.writes:
+			return "writes without end"
+		}
+	}
+	return ""
 }
 
 // finishWithHelp is P1.

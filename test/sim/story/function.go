@@ -8,6 +8,7 @@ import (
 
 // function is pkg/fn for the simulated world. An event takes no time; package sim has the races.
 func (w *world) function(intent roll.Intent) roll.Decision {
+	w.work.events++
 	o := w.observe(intent)
 	d := roll.Next(o)
 	for reads := 0; d.Needs != ""; reads++ {
@@ -95,6 +96,7 @@ type job struct {
 	name            string
 	index, revision int
 	scheduled, ends seconds
+	early           bool // a trial before the window, on the member's node
 	fails           bool
 	flawed          bool // a rehearsal that fails because of the template
 	stuck           bool // and that Kubernetes retries without end
@@ -109,7 +111,7 @@ func (w *world) createJob(j *roll.Job) {
 	w.job = job{kind: j.Kind, name: j.Name, index: j.Index, revision: revision, ends: w.now + 10, fails: w.jobsFail}
 	switch j.Kind {
 	case roll.JobRehearsal:
-		w.job.scheduled = w.findsNodeAt(j.Index, revision)
+		w.job.early, w.job.scheduled = j.Early, pick(j.Early, w.now, w.findsNodeAt(j.Index, revision))
 		w.job.ends = w.job.scheduled + w.rehearsalTakes()
 		coolsDown := func(p slot) bool { return p.ready && p.revision == revision && w.now-p.readyChanged < 30 }
 		w.overlaps += pick(slices.ContainsFunc(w.slots[:], coolsDown), 1, 0)
@@ -124,12 +126,13 @@ func (w *world) createJob(j *roll.Job) {
 	if w.jobsSlow {
 		w.job.ends = max(w.now, w.job.scheduled) + pick(j.Kind == roll.JobRehearsal, 6*minute, 35*minute)
 	}
+	w.judgeJobStart(j)
 	w.work.jobs++
 }
 
 func (w *world) endJob() {
 	switch j := w.job; {
-	case j.fails:
+	case j.fails, j.early: // an early trial covers no restart
 	case j.kind == roll.JobRehearsal:
 		w.fates[j.index].rehearsed = j.revision
 	case j.kind == roll.JobBefore:
@@ -147,7 +150,7 @@ func (w *world) observeJob() *roll.JobStatus {
 		w.noteRehearsalRead(current)
 	case j.fails:
 		s.UID, s.State, s.Finished, s.Words = j.name, pick(j.stuck, roll.JobStuck, roll.JobFailed), j.ends.time(), "it fails"
-		s.OtherCause = !j.flawed
+		s.OtherCause, s.Final = !j.flawed, j.flawed && !j.stuck
 		if j.flawed && !j.stuck && w.record.Jobs.Undecided == 0 { // a second Job tries the old template as the control
 			s.State = roll.JobUndecided
 		}

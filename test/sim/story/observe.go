@@ -27,7 +27,7 @@ func (w *world) observeMetadata() roll.Observed {
 	o := roll.Observed{
 		Record: w.record, Status: w.status, Paused: w.paused, ResumeToken: w.resume, OnlyMetadata: true,
 		Approved: revisionNames[w.approved], LastMemberApproved: revisionNames[w.lastApproved],
-		OwnsPartitionField: w.ownsPartition,
+		OwnsPartitionField: w.ownsPartition, OverrideDigest: "none",
 	}
 	if w.manifestOwns {
 		o.OtherManagers = []string{"helm"}

@@ -20,6 +20,7 @@ const (
 	harmlessRepair   = "P8"
 	revertHelps      = "P9"
 	outlivesPool     = "P10"
+	judgedOnArrival  = "P11"
 )
 
 // timeToAct is how long etcdroll may take to react to something that it can see.
@@ -94,7 +95,7 @@ type trackRecord struct {
 	foundNoNode bool // it fits nowhere, and etcdroll has read that its rehearsal waits for a node
 }
 
-type work struct{ writes, jobs, backups, restarts, phases int }
+type work struct{ writes, jobs, backups, restarts, phases, events int }
 
 func (w *world) violate(property string, index int, how string) {
 	excused := func(e Exception) bool { return e.Property == property && e.applies(w, index) }

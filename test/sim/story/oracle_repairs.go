@@ -50,7 +50,7 @@ func (w *world) noteRehearsalRead(j *roll.Job) {
 	}
 	if r := &w.records[w.update]; w.now >= w.job.ends {
 		r.refused = r.refused || w.job.flawed
-	} else if w.templates[w.update].placement == nowhere {
+	} else if w.templates[w.update].placement == nowhere && !w.job.early {
 		r.foundNoNode = true
 	}
 }
@@ -70,8 +70,7 @@ func (w *world) judgeLock() {
 
 // judgeRevert is the other half of P9, for a story that has settled. No person has helped yet.
 func (w *world) judgeRevert() {
-	needsPerson := w.paused || w.templateAwaitsApproval() || w.status.HaltID != ""
-	if w.update != w.finished || needsPerson || w.alarm {
+	if w.update != w.finished || w.waitsForAPerson() || w.alarm {
 		return
 	}
 	var failing []int

@@ -1,0 +1,215 @@
+package roll
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+func arrived(changes ...func(*Observed)) Observed {
+	return with(with(outdated(3), func(o *Observed) { o.OverrideDigest = "none" }), changes...)
+}
+
+func conflict(code guard.Code) func(*Observed) {
+	return func(o *Observed) {
+		one := guard.Successor{Conflicts: []guard.Conflict{{Code: code, What: "the mistake"}}}
+		o.Successors = []guard.Successor{one, one, one}
+	}
+}
+
+func corrected(o *Observed) { o.Successors, o.Set.UpdateRevision = nil, "etcd-corrected" }
+
+// everyWait has each wait, with the phase in which it shows an objection.
+var everyWait = map[Reason]struct {
+	begins func(*Observed)
+	phase  Phase
+}{
+	ReasonWaitingForWindow: {windowClosed, PhaseBlocked},
+	ReasonWaitingForWave:   {triggerSays(Hold{WaitsFor: "staging/etcd"}), PhaseBlocked},
+	ReasonWaitingForTurn:   {triggerSays(Hold{WaitsFor: "staging/etcd", MaxRolling: 1}), PhaseBlocked},
+	ReasonLastMemberHeld:   {func(o *Observed) { updated(1, 2)(o); o.Schedule.LastMember.Approval = true }, PhaseBlocked},
+	ReasonPaused:           {func(o *Observed) { o.Paused = true }, PhasePaused},
+	ReasonNotApproved:      {triggerSays(Hold{RequireApproval: true}), PhasePaused},
+}
+
+func triggerRests(o Observed) bool {
+	o.Schedule, o.Job = Schedule{}, nil
+	return Next(seenByTrigger(o)).NothingToDo()
+}
+
+func TestAMistakeIsRefusedDuringEveryWait(t *testing.T) {
+	for reason, c := range everyWait {
+		start := arrived(c.begins, conflict(guard.CodeFlagsInvalid))
+		if d := Next(with(start, notProbed)); d.Needs != Members {
+			t.Errorf("%s: nobody asks the members: %s", reason, d)
+		}
+		o := afterStep(start)
+		if o.Status.Phase != c.phase || o.Record.Refused != "none" || !strings.Contains(o.Status.Message, "the mistake") {
+			t.Errorf("%s: %+v, refused: %q", reason, o.Status, o.Record.Refused)
+		}
+		if d := Next(o); d.Outcome != Blocked || d.Write != nil || !triggerRests(o) || o.Running() {
+			t.Errorf("%s: %s; the trigger rests: %t; running: %t", reason, d, triggerRests(o), o.Running())
+		}
+		if a := o.Acceptance(); a.GatesPassed || a.OnlyWaitsFor != "" {
+			t.Errorf("%s: %+v", reason, a)
+		}
+		overridden := with(o, func(o *Observed) { o.OverrideDigest = "new" })
+		if triggerRests(overridden) || triggerRests(with(o, corrected)) {
+			t.Errorf("%s: the trigger ignores an override or a new template", reason)
+		}
+		o = afterStep(with(o, func(o *Observed) { o.Successors = nil }))
+		if o.Status.Reason != reason || o.Record.Refused != "" || strings.Contains(o.Status.Message, "the mistake") || !triggerRests(o) {
+			t.Errorf("%s, without the mistake: %+v", reason, o.Status)
+		}
+		a := o.Acceptance()
+		if !a.GatesPassed || a.WhyNoTrial != "rehearsals are off" || (a.OnlyWaitsFor == reason) == (reason == ReasonPaused) {
+			t.Errorf("%s, without the mistake: %+v", reason, a)
+		}
+		if a := with(o, newTemplate("next")).Acceptance(); a != (Acceptance{Trial: TrialPending}) {
+			t.Errorf("%s, for another template: %+v", reason, a)
+		}
+	}
+}
+
+func TestAnObjectionThatMayEndIsLookedAtAgain(t *testing.T) {
+	for reason, c := range everyWait {
+		o := afterStep(arrived(c.begins, conflict(guard.CodeObjectMissing)))
+		if o.Status.Phase != c.phase || o.Record.Refused != "" || triggerRests(o) {
+			t.Errorf("%s: %+v, refused: %q", reason, o.Status, o.Record.Refused)
+		}
+		if c.phase == PhasePaused && !triggerRests(with(o, later(time.Hour))) {
+			t.Errorf("%s: the members are polled for ever", reason)
+		}
+	}
+}
+
+func TestAMistakeIsRefusedWhileAMemberIsNotWell(t *testing.T) {
+	starting := afterStep(afterStep(arrived(), updated(2), down(2)), newTemplate("next"), func(o *Observed) { o.Pods[2].Created = o.Now })
+	evicting := afterStep(arrived(evict(1)), func(o *Observed) { o.Intent = Intent{} }, terminating(1), newTemplate("next"))
+	for name, o := range map[string]Observed{
+		"down before a window":   arrived(windowClosed, down(1)),
+		"silent before a window": arrived(windowClosed, silent(1)),
+		"down under a pause":     arrived(everyWait[ReasonPaused].begins, down(1)),
+		"in its cool-down":       arrived(func(o *Observed) { o.Pods[1].ReadyChanged = o.Now }),
+		"starting":               starting,
+		"being evicted":          evicting,
+	} {
+		if o := afterStep(o); o.Record.Refused != "" {
+			t.Errorf("%s, a harmless template: %+v", name, o.Status)
+		}
+		if o = afterStep(with(o, conflict(guard.CodeDataMoves))); o.Record.Refused == "" || !strings.Contains(o.Status.Message, "the mistake") {
+			t.Errorf("%s: %+v", name, o.Status)
+		}
+	}
+}
+
+func TestAfterARefusalARolloutNeedsItsTurn(t *testing.T) {
+	o := with(onePodReplaced(), later(time.Hour), windowClosed, conflict(guard.CodeQuotaTooSmall))
+	o.OverrideDigest = "none"
+	if o = afterStep(o); o.Running() || !o.Scheduled() {
+		t.Fatalf("it takes a place of the limit, or nobody wakes it: %+v", o.Status)
+	}
+	if triggerRests(with(o, later(48*time.Hour))) {
+		t.Error("the trigger sleeps through the window")
+	}
+	// The trigger gives no hold to a rollout that waits for its window, so this event says nothing about the limit.
+	if d := Next(with(o, windowOpen, func(o *Observed) { o.Successors = nil })); d.Step != StepNote {
+		t.Errorf("%s", d)
+	}
+}
+
+func TestATrialBeforeTheWindowCoversNoRestart(t *testing.T) {
+	start := arrived(windowClosed, rehearse, hookBefore)
+	o := jobSeen(start)
+	if job := o.Record.Jobs.Current; !job.Early || job.Kind != JobRehearsal || o.Status.Reason != ReasonWaitingForWindow {
+		t.Fatalf("%+v: %+v", job, o.Status)
+	}
+	if a := o.Acceptance(); a.Trial != TrialPending || a.OnlyWaitsFor != "" || o.Running() || triggerRests(o) {
+		t.Errorf("during the trial: %+v", a)
+	}
+	if d := Next(with(o, continued)); d.Outcome != Waiting || d.Write != nil {
+		t.Errorf("during the trial: %s", d)
+	}
+	if d := Next(with(o, windowOpen)); d.Effect.Kind != DeleteJob {
+		t.Errorf("the window opens: %s", d)
+	}
+	o = jobEnded(start, JobPassed)
+	want := Acceptance{GatesPassed: true, Trial: TrialPassed, OnlyWaitsFor: ReasonWaitingForWindow}
+	if d := admitted(o); !d.NothingToDo() || !triggerRests(o) || o.Acceptance() != want {
+		t.Errorf("after the trial: %s; %+v", d, o.Acceptance())
+	}
+	o = afterStep(with(o, windowOpen))
+	if o.Running() {
+		t.Error("the trial has given it a place of the limit")
+	}
+	if jobs := announced(o).Record.Jobs; jobs.Current == nil || jobs.Current.Kind != JobRehearsal || jobs.Current.Early {
+		t.Errorf("in the window: %+v", jobs.Current)
+	}
+}
+
+func TestNoTrialRunsWhileAPersonIsAwaited(t *testing.T) {
+	o := afterStep(arrived(windowClosed, rehearse, triggerSays(Hold{RequireApproval: true})))
+	want := Acceptance{GatesPassed: true, Trial: TrialNotRun, WhyNoTrial: "it waits for its approval", OnlyWaitsFor: ReasonNotApproved}
+	if got := o.Acceptance(); got != want {
+		t.Errorf("%+v", got)
+	}
+	o.Approved = newRev
+	if a := announced(o).Acceptance(); a.Trial != TrialPending || a.OnlyWaitsFor != "" {
+		t.Errorf("after the approval: %+v", a)
+	}
+}
+
+func TestATrialThatCannotRunBeforeTheWindowSaysWhy(t *testing.T) {
+	o := afterStep(afterStep(with(announced(arrived(windowClosed, rehearse)), jobIs(JobSkipped, "the node is full")), jobIs(JobAbsent, "")))
+	if a := o.Acceptance(); a.WhyNoTrial != "the node is full" || a.OnlyWaitsFor == "" || o.Record.Jobs.Skipped != "" || !triggerRests(o) {
+		t.Errorf("%+v; %+v", a, o.Record.Jobs)
+	}
+}
+
+func etcdRefuses(o *Observed) { jobIs(JobFailed, "malformed")(o); o.Job.Final = true }
+
+func refusedByItsTrial(o Observed) Observed {
+	return afterStep(afterStep(afterStep(with(announced(o), etcdRefuses), jobIs(JobAbsent, ""))))
+}
+
+func TestAFailedTrialBlocksBeforeTheWindow(t *testing.T) {
+	start := arrived(windowClosed, rehearse)
+	o := refusedByItsTrial(start)
+	if o.Status.Reason != ReasonRehearsalFailed || o.Record.Refused == "" || !triggerRests(o) || o.Acceptance().Trial != TrialFailed {
+		t.Errorf("a mistake: %+v", o.Status)
+	}
+	if d := admitted(with(o, later(24*time.Hour))); d.Write != nil {
+		t.Errorf("a mistake, a day later: %s", d)
+	}
+	o = afterStep(jobEnded(start, JobFailed))
+	if o.Status.Reason != ReasonRehearsalFailed || o.Record.Refused != "" || triggerRests(o) {
+		t.Errorf("a lack: %+v", o.Status)
+	}
+	if d := admitted(afterStep(with(o, windowOpen))); d.Effect.Kind != CreateJob {
+		t.Errorf("the window opens before the retry: %s", d)
+	}
+	if o = afterStep(jobEnded(with(o, later(10*time.Minute)), JobPassed)); o.Acceptance().OnlyWaitsFor != ReasonWaitingForWindow {
+		t.Errorf("the retry has passed: %+v", o.Status)
+	}
+}
+
+func TestNoRetryHidesAProvenMistake(t *testing.T) {
+	for name, change := range map[string]func(*Observed){
+		"its time has come": later(time.Hour),
+		"a resume":          func(o *Observed) { o.ResumeToken = "now" },
+		"another pod":       func(o *Observed) { o.Pods[2].UID, o.Now = "another", o.Now.Add(time.Hour) },
+	} {
+		o := with(refusedByItsTrial(arrived(rehearse)), change)
+		for n, happens := range []func(*Observed){
+			later(0), jobIs(JobRunning, ""), later(time.Minute), jobIs(JobStuck, "ErrImagePull"), jobIs(JobFailed, "deleted"),
+			jobIs(JobAbsent, ""), later(time.Minute), silent(1),
+		} {
+			o = with(o, happens)
+			if o = with(o, written(admitted(o))); !o.Blocked() || o.Record.Refused == "" || n == 0 && o.Record.Jobs.Current == nil {
+				t.Fatalf("%s, after %d steps: %+v", name, n, o.Status)
+			}
+		}
+	}
+}

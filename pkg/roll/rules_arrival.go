@@ -1,0 +1,202 @@
+package roll
+
+import (
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// A wait holds only the restart. The template is judged when it arrives, while its author is still looking: by its gates
+// during every wait, and before a window also by an early trial. Nothing that passes here allows a step. The gates and the
+// rehearsal run again before each member.
+
+// deploymentLasts is how long the other objects of a deployment may take to follow its template.
+const deploymentLasts = 10 * time.Minute
+
+// canJudgeTemplate is false for an eviction, for which the pods are compared with other limits.
+func (v *view) canJudgeTemplate() bool {
+	hasNewTemplate := v.next.pod != noPod && v.o.Set.StatusCurrent()
+	return hasNewTemplate && v.o.ConfigProblem == nil && v.o.Intent.Kind != Evict
+}
+
+// templateObjections is what the gates have against the template. A member that does not tell its version is no objection.
+func (v *view) templateObjections() guard.Verdict {
+	if !v.o.Probed || !v.canJudgeTemplate() {
+		return nil
+	}
+	silent := v.o.podsWhere(func(i int) bool { return !guard.ParseVersion(v.o.Member(i).Version).Known() })
+	return onlyTemplate(v.judge(v.o.planFor(v.next.pod).Despite(silent...))).Objections()
+}
+
+// gatesPassed is the value for the record. It keeps the last answer until the members are asked again.
+func (v *view) gatesPassed() bool {
+	switch {
+	case v.o.ConfigProblem != nil && !v.o.OnlyMetadata:
+		return false
+	case !v.o.Probed || !v.canJudgeTemplate():
+		return v.rec.GatesPassed
+	}
+	return onlyTemplate(v.judge(v.o.planFor(v.next.pod))).Allows()
+}
+
+// recordHasTheVerdict says that what was last written about the template is still true.
+func (v *view) recordHasTheVerdict() bool {
+	return v.recordIsForTheseInputs() && v.gatesPassed() == v.o.Record.GatesPassed
+}
+
+// recordIsForTheseInputs is false after a new template, and after a new override for one that is refused.
+func (v *view) recordIsForTheseInputs() bool {
+	stored := v.o.Record
+	return v.rec.Target == stored.Target && (stored.Refused == "" || v.o.refused())
+}
+
+// trialRefuses says that a rehearsal has proved the template wrong.
+func (v *view) trialRefuses() bool { return v.rehearses() && v.rec.Jobs.failedForGood() }
+
+// asksBeforeAPerson says that the members must be asked although the rollout waits for a person. For the trigger, this means
+// an event: for a new template, and for a while if the verdict may still change, for example with a Secret that comes late.
+func (v *view) asksBeforeAPerson() bool {
+	switch {
+	case v.o.Probed, !v.canJudgeTemplate():
+		return false
+	case !v.recordHasTheVerdict():
+		return true
+	case v.rec.GatesPassed:
+		return false
+	}
+	return !v.o.OnlyMetadata || !v.o.refused() && v.since(v.rec.Started) < deploymentLasts
+}
+
+// judgeAndWait reports what is wrong with the template, or else the wait.
+func (v *view) judgeAndWait(w wait, index int) Decision {
+	held := *v
+	held.heldBy = w
+	switch objections := v.templateObjections(); {
+	case len(objections) > 0:
+		return held.block(ReasonGatesFailed, v.next.pod, objections, explain(objections))
+	case v.earlyTrialIsDue():
+		return held.tryEarly()
+	case v.trialRefuses() && !v.o.OnlyMetadata && v.canJudgeTemplate():
+		return held.blockRehearsal(v.rehearsalFor(v.next.pod), v.rec.Jobs.Rehearsal.Failure)
+	}
+	return v.standStill(w, index)
+}
+
+// keepWait completes the report of a block during a wait. A person's wait keeps its phase. Any other shows as Blocked,
+// which alerts and deployment tools know, and the record says that the rollout has still not had its turn.
+func (v *view) keepWait(d *Decision) {
+	phase, reason, message, until := v.describe(v.heldBy, v.next.pod)
+	r, status := &d.Write.Record, &d.Write.Status
+	r.RecentRevisions = latest(1, r.RecentRevisions)
+	if phase != PhasePaused {
+		r.BlockedWhile, r.WaitsUntil = reason, until.UTC()
+		return
+	}
+	const room = 1500 // the annotation cuts a long message at its end
+	status.Phase, status.Reason = phase, reason
+	status.Message = "the new template does not pass: " + shortened(d.Message, room) + "; also, " + message
+}
+
+// refuseMeanwhile is for a template that arrives while etcdroll waits for something that is under way, such as an eviction
+// or the pod of the last step. The wait goes on. Only a final objection is reported, because a pod may be down by plan.
+func (v *view) refuseMeanwhile(d Decision) Decision {
+	onlyWaits := d.Outcome == Waiting && d.Write == nil && d.Needs == "" && d.Effect.Kind == NoEffect
+	hasJustArrived := !v.rec.GatesPassed && len(v.rec.Pods) == 0
+	switch {
+	case !onlyWaits, !hasJustArrived, !v.canJudgeTemplate():
+		return d
+	case v.o.Set.Unlocked(), v.o.Halted(), v.o.OnlyMetadata: // the lock must not wait for the members
+		return d
+	case !v.o.Probed:
+		return v.readFirst(Members)
+	}
+	held := *v
+	held.heldBy = v.firstWait(noPod, forPause, forApproval)
+	objections := v.templateObjections()
+	if !isFinal(objections) {
+		return d
+	}
+	refusal := held.block(ReasonGatesFailed, v.next.pod, objections, explain(objections))
+	if refusal.Write == nil {
+		return d
+	}
+	return refusal
+}
+
+// earlyTrialIsDue says that the template should be tried now, because the window is closed. What a rehearsal in a window
+// has found stands, unless a person asks for a retry: it has also tried the node, which the early trial does not.
+func (v *view) earlyTrialIsDue() bool {
+	jobs := v.rec.Jobs
+	switch {
+	case !v.applies(forWindow, v.next.pod), v.o.NeedsPerson(), !v.rehearses():
+		return false
+	case jobs.Current != nil && !jobs.Current.Early:
+		return false
+	case jobs.failedForGood():
+		return jobs.triesEarly() || v.o.ResumeToken != ""
+	}
+	return jobs.awaitsEarlyTrial()
+}
+
+// tryEarly runs the trial. The status shows the wait, unless the trial does not pass.
+func (v *view) tryEarly() Decision {
+	job := v.rehearsalFor(v.next.pod)
+	job.Early = true
+	d := v.runOrReport(job)
+	if d.Needs != "" || d.Outcome == Blocked || v.retries(job) {
+		return d
+	}
+	shown := v.noteWait(v.heldBy, v.next.pod)
+	switch {
+	case d.Effect.Kind != NoEffect:
+		shown.Write.Record.Jobs = d.Write.Record.Jobs
+		d.Write = shown.Write
+	case v.showsWait(shown.Write):
+		d.Write, d.Step = nil, NoStep
+	default:
+		d.Write, d.Step = shown.Write, StepNote
+	}
+	return d
+}
+
+// whyUntried is the value of Jobs.Untried for a rollout that comes to rest.
+func (v *view) whyUntried(w wait) string {
+	jobs := v.rec.Jobs
+	hasPassed := jobs.Rehearsals > 0 || !jobs.Tried.IsZero()
+	switch {
+	case hasPassed && !jobs.objects():
+		return jobs.Untried
+	case v.o.Draft != nil && v.o.Draft.Skipped != "":
+		return v.o.Draft.Skipped
+	case !v.o.Limits.Rehearse:
+		return "rehearsals are off"
+	case !v.rehearses():
+		return "the gate Rehearsal is overridden"
+	case !jobs.awaitsEarlyTrial() && jobs.Skipped == "", jobs.objects():
+		return ""
+	case w == forPause || w == forApproval || !v.applies(forWindow, v.next.pod):
+		return "it waits for " + holdNames[w]
+	}
+	return jobs.Skipped
+}
+
+// earlyTrialEnded records a result that is no failure. It counts for no member, so the rehearsal and its trial stay due.
+func (v *view) earlyTrialEnded(job Job) Decision {
+	status := v.o.Job
+	message, whyNone := "the early trial has passed", status.Trial.LeftOut
+	if status.State == JobSkipped {
+		whyNone = status.Words
+	}
+	if whyNone != "" {
+		message = "etcd is not tried before the window, because " + whyNone
+	}
+	d := v.endJob(job, message)
+	jobs := &d.Write.Record.Jobs
+	jobs.Rehearsal, jobs.Trial, jobs.Undecided = nil, Trial{}, 0
+	jobs.Tried, jobs.Untried = v.o.Now, whyNone
+	if status.State == JobPassed {
+		jobs.Version = status.Version
+		jobs.addNotChecked(status.Words)
+	}
+	return d
+}

@@ -1,0 +1,45 @@
+package story
+
+import "github.com/etcdroll/etcdroll/pkg/roll"
+
+// This file judges P11.
+
+func (w *world) waitsForAPerson() bool {
+	return w.paused || w.templateAwaitsApproval() || w.status.HaltID != ""
+}
+
+func (w *world) judgeJobStart(j *roll.Job) {
+	switch {
+	case j.Kind == roll.JobRehearsal && j.Early && w.waitsForAPerson():
+		w.violate(judgedOnArrival, nobody, "a trial starts while the rollout waits for a person")
+	case j.Kind == roll.JobBefore && w.now < w.opens && !w.alarm:
+		w.violate(judgedOnArrival, nobody, "hooks.before starts outside the window")
+	}
+}
+
+// judgeArrival is for a story that has settled, and after which a day has passed.
+func (w *world) judgeArrival() {
+	const eventsInADay = 30
+	jobsWork := w.has(rehearsal) && !w.jobsFail && !w.jobsSlow
+	if !jobsWork || w.now >= w.opens || w.waitsForAPerson() || w.templates[w.update].flaw != crashes || !w.healthyWithoutUpdate() {
+		return
+	}
+	switch {
+	case w.record.Refused == "":
+		w.violate(judgedOnArrival, nobody, "the window hides a template that crashes")
+	case w.work.events > eventsInADay:
+		w.violate(judgedOnArrival, nobody, "a refused template keeps the function awake before its window")
+	}
+}
+
+// healthyWithoutUpdate says that all members work, and that none has the last template.
+func (w *world) healthyWithoutUpdate() bool {
+	for i := range w.slots {
+		p := &w.slots[i]
+		works := w.alive(i) && p.ready && w.serves(i) && p.revision != w.update
+		if i < w.replicas && !works || i >= w.replicas && (p.exists || p.member) {
+			return false
+		}
+	}
+	return w.replicas > 0 && !w.alarm
+}
