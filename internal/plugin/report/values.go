@@ -44,6 +44,9 @@ type Status struct {
 	WaitsFor        string      `json:"waitsFor,omitempty"`    // NAMESPACE/NAME of the StatefulSet that comes first
 	WaitsUntil      time.Time   `json:"waitsUntil,omitzero"`   // the opening of a window, or the end of the last member's hold
 
+	Accepted *Accepted `json:"accepted,omitempty"`
+	Doubt    string    `json:"-"` // why Accepted is nil, although the function has let the template pass
+
 	Health Health `json:"health"`
 	Cause  string `json:"cause,omitempty"`  // the first thing to look at, if Message does not say it best
 	Advice string `json:"advice,omitempty"` // for Cause
@@ -162,6 +165,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 	s.Health = healthOf(observed, s.Ready)
 	s.addHealth(observed)
 	s.addPrediction(observed)
+	s.addAccepted(observed)
 	return s
 }
 

@@ -25,6 +25,7 @@ type waiter struct {
 	*plugin.CLI
 	timeout time.Duration
 	quiet   bool
+	goal    string // the value of --for
 
 	cluster  *plugin.Cluster
 	compared report.Comparison
@@ -40,12 +41,15 @@ func Command(c *plugin.CLI) *cobra.Command {
 		Long: `Waits until all pods run the latest template and all members are healthy. If the rollout has
 finished and a member is down, the command waits until the member is back.
 
+With --for=accepted, it also succeeds once the template has passed, and only a window, a hold or
+an approval is left. The members then still need their old nodes, Secrets and ConfigMaps.
+
 Exit codes:
-  0  the rollout has finished
+  0  the rollout has finished, or with --for=accepted only has to wait
   1  it has not finished within --timeout, or a member is still down
   2  it has halted, or its template is refused; the error says why and what to do
   3  the command cannot wait, for example because the StatefulSet does not exist`,
-		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m",
+		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m\n  kubectl etcdroll wait etcd -n prod --for=accepted",
 		Args:    plugin.OptionalName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
 			return w.run(command.Context(), strings.Join(args, ""))
@@ -53,6 +57,8 @@ Exit codes:
 	}
 	command.Flags().DurationVar(&w.timeout, "timeout", 30*time.Minute, "how long to wait; 0 checks once")
 	command.Flags().BoolVarP(&w.quiet, "quiet", "q", false, "print nothing but warnings while waiting")
+	command.Flags().StringVar(&w.goal, "for", forConverged, "converged, or accepted: do not wait for a window, a hold or an approval")
+	_ = command.RegisterFlagCompletionFunc("for", cobra.FixedCompletions([]string{forConverged, forAccepted}, cobra.ShellCompDirectiveNoFileComp))
 	c.AddViaFlag(command)
 	return command
 }
@@ -65,6 +71,9 @@ var RereadEvery = 5 * time.Second
 func (w *waiter) run(ctx context.Context, name string) error {
 	if w.timeout < 0 {
 		return fmt.Errorf("--timeout=%s must not be negative: use 0 to check once", w.timeout)
+	}
+	if w.goal != forConverged && w.goal != forAccepted {
+		return fmt.Errorf("--for=%s is unknown: use converged or accepted", w.goal)
 	}
 	cluster, set, err := w.ConnectTo(ctx, name)
 	if err != nil {
@@ -125,6 +134,9 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 		return true, stopped(s, "is refused")
 	case s.Phase == roll.PhaseHalted && !isResumed && !s.AutoResumes:
 		return true, stopped(s, "has halted")
+	case w.goal == forAccepted && s.Accepted != nil:
+		w.printAccepted(s)
+		return true, nil
 	}
 	w.printIfNew(s)
 	return false, nil
@@ -161,10 +173,16 @@ func (w *waiter) timeOver(ctx context.Context) error {
 		return plugin.Fail(plugin.ExitError, "not healthy within %s: %s", w.timeout, s.Line())
 	case s.IsDegraded():
 		return plugin.Fail(plugin.ExitError, "not healthy within %s: %s For more, run: %s", w.timeout, sentence(s.Line()), s.Command("status"))
+	case s.Doubt != "":
+		return plugin.Fail(plugin.ExitError, "not %s within %s: the template of %s/%s had passed, but this command now finds %s For more, run: %s",
+			w.goal, w.timeout, s.Namespace, s.Name, sentence(terminal.OneLine(s.Doubt)), s.Command("plan"))
 	case terminal.HasCommand(s.Line()): // nothing may follow it, so that it can be pasted
-		return plugin.Fail(plugin.ExitError, "not converged within %s: %s", w.timeout, s.Line())
+		return plugin.Fail(plugin.ExitError, "not %s within %s: %s", w.goal, w.timeout, s.Line())
+	case s.Accepted != nil:
+		return plugin.Fail(plugin.ExitError, "not converged within %s: %s The template has passed. If that is enough for a pipeline, add --for=accepted",
+			w.timeout, sentence(s.Line()))
 	}
-	return plugin.Fail(plugin.ExitError, "not converged within %s: %s To see what etcdroll waits for, run: %s", w.timeout, sentence(s.Line()), s.Command("plan"))
+	return plugin.Fail(plugin.ExitError, "not %s within %s: %s To see what etcdroll waits for, run: %s", w.goal, w.timeout, sentence(s.Line()), s.Command("plan"))
 }
 
 // printIfNew writes the status to the error output if it has changed.

@@ -1,0 +1,30 @@
+package wait
+
+import (
+	"fmt"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/report"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+)
+
+// The values of --for.
+const (
+	forConverged = "converged"
+	forAccepted  = "accepted"
+)
+
+// printAccepted says what has not happened yet, because the next step of a pipeline often deletes what the old pods use.
+func (w *waiter) printAccepted(s report.Status) {
+	trial := "Its gates have passed, and etcd has started with it in a trial."
+	if !s.Accepted.TrialPassed {
+		trial = "Its gates have passed. No trial has run, because " + sentence(terminal.OneLine(s.Accepted.WhyNoTrial))
+	}
+	w.Printf("%s/%s has accepted revision %s, but has not rolled it out: %d of %d pods run it", s.Namespace, s.Name, s.UpdateRevision, s.Updated, s.Replicas)
+	for _, line := range []string{
+		trial + " etcdroll checks again before a member stops.",
+		"The members still need their old nodes, Secrets and ConfigMaps. Delete none of them before the rollout has finished.",
+		fmt.Sprintf("%s: %s", s.Reason, s.Message),
+	} {
+		w.PrintLines(w.Style().Wrap("  ", "    ", line))
+	}
+}
