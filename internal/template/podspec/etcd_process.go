@@ -24,6 +24,7 @@ type Process struct {
 	flags               []string           // names of the flags on the command line, without dashes
 	Shadowed            []string           // flags that a variable sets too; etcd then refuses to start
 	settings            map[string]setting // by the name of the flag
+	overruled           map[string]setting // flags and variables beside a configuration file; etcd reads only the file
 	URLsOfOtherCommands []ClientURL        // where etcd listens for clients if the script runs another etcd command
 	otherDataDirs       []string           // data directories that etcd may use instead of its setting data-dir
 	workingDir          string             // of etcd; a relative path or "" if only the image knows it
@@ -186,6 +187,7 @@ func (pod Start) memberSettings(c *corev1.Container, call script.Call, arguments
 		return p
 	}
 	file, text := pod.configFile(p, call, file)
+	p.overruled = p.settings
 	p.settings, p.whySettingsIncomplete = pod.configFileSettings(file, text), ""
 	if len(p.settings) == 0 {
 		p.whySettingsIncomplete = "etcd's configuration file " + file + " cannot be read from here"
@@ -250,6 +252,12 @@ func dataDirMayBeIn(missingConfigMap string) string {
 // value is not known.
 func (p Process) Setting(flag string) (value string, from Origin) {
 	s := p.settings[flag]
+	return s.value, s.from
+}
+
+// Overruled is Setting for the flags and variables that etcd ignores, because it has a configuration file.
+func (p Process) Overruled(flag string) (value string, from Origin) {
+	s := p.overruled[flag]
 	return s.value, s.from
 }
 

@@ -75,17 +75,45 @@ func (c *comparison) otherVersionsSetting(target guard.Version, table etcdflags.
 	}
 }
 
-// mayBeMisspelt says that the setting is new, and that nothing but etcd seems to read it. Start scripts and images have
-// variables of their own that begin with ETCD_.
+// mayBeMisspelt says that the setting is new, and that nothing but etcd seems to read it.
 func (c *comparison) mayBeMisspelt(flag string) bool {
+	isNew := c.old.Value(flag).Text == "" || c.isNewMember
+	return isNew && !c.usesVariable(flag) && c.next.IsExact() && flag != catchUpKey
+}
+
+// usesVariable says that the template itself reads the variable of this flag. Start scripts have variables of their own
+// that begin with ETCD_.
+func (c *comparison) usesVariable(flag string) bool {
 	container := c.next.Etcd.Container
 	texts := slices.Concat(container.Command, container.Args)
 	for _, variable := range container.Env {
 		texts = append(texts, variable.Value)
 	}
-	isUsed := strings.Contains(strings.Join(texts, " "), podspec.VariableOf(flag))
-	isNew := c.old.Value(flag).Text == "" || c.isNewMember
-	return isNew && !isUsed && c.next.IsExact() && flag != catchUpKey
+	return strings.Contains(strings.Join(texts, " "), podspec.VariableOf(flag))
+}
+
+// overruledSettings warns of a flag or a variable that changes beside a configuration file, unless the file agrees. A
+// file that cannot be read may be made from them.
+func (c *comparison) overruledSettings() {
+	if !c.next.IsExact() {
+		return
+	}
+	_, target := c.versions()
+	table, _ := etcdflags.For(target.Major, target.Minor, target.Patch)
+	for _, flag := range table.Flags() {
+		value, from := c.next.Etcd.Overruled(flag)
+		before, _ := c.old.Etcd.Overruled(flag)
+		inFile, _ := c.next.Etcd.Setting(flag)
+		isNew := value != before || c.isNewMember
+		if value == "" || flag == "config-file" || !isNew || value == inFile {
+			continue
+		}
+		name := "--" + flag
+		if from != podspec.FromArgument(flag) {
+			name = podspec.VariableOf(flag)
+		}
+		c.warn("etcd silently ignores %s, because it has a configuration file. Put the setting into that file", name)
+	}
 }
 
 // catchUpKey is the one key of a configuration file that looks like a misspelt flag.

@@ -92,6 +92,9 @@ func TestAKeyOfEtcdsConfigurationFileCanBeIgnoredToo(t *testing.T) {
 	}
 	withFile(etcdOf("3.7.3")).expectWarning("ignores the key experimental-snapshot-catch-up-entries. Use the key snapshot-catchup-entries")
 	withFile(etcdOf("3.6.17")).expectWarning("")
+	withFile(flags("--snapshot-count=5")).expectWarning("ignores --snapshot-count, because it has a configuration file")
+	withFile(variable("ETCD_LOG_LEVEL", "warn")).expectWarning("ignores ETCD_LOG_LEVEL, because")
+	withFile(flags("--listen-client-urls=http://0.0.0.0:2379")).expectWarning("")
 }
 
 func TestARemovedFlagIsRefusedWithItsSuccessor(t *testing.T) {

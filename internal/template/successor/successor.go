@@ -182,6 +182,7 @@ func (c *comparison) remarks() {
 	if c.next.Etcd.Container != nil {
 		c.knownCorruption()
 		c.ignoredSettings()
+		c.overruledSettings()
 		c.snapshotBeforeUpgrade()
 	}
 }
