@@ -19,7 +19,7 @@ spec:
         autoscaling.knative.dev/target-burst-capacity: "-1"
     spec:
       serviceAccountName: etcdroll-roll-fn
-      containerConcurrency: 10 # this many StatefulSets can take a step at the same time
+      containerConcurrency: 10 # this many StatefulSets can take a step at the same time. The function relies on at least 10
       timeoutSeconds: 60 # longest request: max-wait plus ten seconds
       containers:
       - image: roll-fn # config/images adds the registry

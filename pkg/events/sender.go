@@ -24,6 +24,10 @@ import (
 // maxResponse is the largest number of bytes that are read from a response.
 const maxResponse = 64 << 10
 
+// HeaderHandled marks each response of the function. A broker answers with the same status 202 as the function, but
+// before the event has been handled.
+const HeaderHandled = "Etcdroll-Handled"
+
 // Response is what the sink answers to one POST.
 type Response struct {
 	// Status is the HTTP status. Send returns no error for a status such as 500.
@@ -34,6 +38,8 @@ type Response struct {
 	Reply *event.Event
 	// Text is the beginning of a body that is not an event, on one line.
 	Text string
+	// Relayed says that the sink has only accepted the event, as a broker does. It may still be on its way to the function.
+	Relayed bool
 }
 
 // Accepted says that the sink has accepted the event.
@@ -120,6 +126,7 @@ func (s *Sender) request(ctx context.Context, e event.Event, wantReply bool) (*h
 // readResponse reads the event in the response. If there is none, it keeps the beginning of the body for the log.
 func readResponse(resp *http.Response) Response {
 	r := Response{Status: resp.StatusCode, RetryAfter: retryAfter(resp.Header)}
+	r.Relayed = r.Status == http.StatusAccepted && resp.Header.Get(HeaderHandled) == ""
 	raw, err := readLimited(resp.Body, maxResponse)
 	if err != nil {
 		return r

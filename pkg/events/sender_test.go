@@ -38,6 +38,22 @@ func send(t *testing.T, c SinkConfig, handler http.HandlerFunc) (Response, error
 	return sender.Send(context.Background(), NewDiverged(etcd, diverged(), noon), wantReply)
 }
 
+func TestOnlyStatus202OfAnotherProgramThanTheFunctionIsRelayed(t *testing.T) {
+	for _, c := range []struct {
+		status  int
+		handled string
+		want    bool
+	}{{http.StatusAccepted, "", true}, {http.StatusAccepted, "true", false}, {http.StatusOK, "", false}, {http.StatusBadGateway, "", false}} {
+		response, err := send(t, SinkConfig{}, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Etcdroll-Handled", c.handled)
+			w.WriteHeader(c.status)
+		})
+		if err != nil || response.Relayed != c.want {
+			t.Errorf("%+v: %+v, %v", c, response, err)
+		}
+	}
+}
+
 func TestSendIsABinaryModePost(t *testing.T) {
 	var got *http.Request
 	var body []byte

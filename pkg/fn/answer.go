@@ -35,10 +35,13 @@ type Response struct {
 // current sequence number of the rollout leads to another one. So repeated events do not
 // multiply. An eviction and a hint lead to none, and neither does the lock of a StatefulSet that was found
 // unlocked. These happen also while the trigger holds a rollout back, when there is no next step.
+// A request that has given way leads to none either, because a broker would deliver it again at once.
 func (v *Reconciliation) continueEvent(intent roll.Intent, at time.Time, parent *event.Event) *event.Event {
 	wanted := false
 	switch {
 	case intent.Kind == roll.Evict, intent.Kind == roll.Hint, v.Decision.Reason == roll.ReasonFoundUnlocked:
+		return nil
+	case v.gaveWay:
 		return nil
 	case v.hasWritten():
 		wanted = v.Decision.Outcome == roll.Stepped || v.Decision.Outcome == roll.Waiting
@@ -64,9 +67,12 @@ func (v *Reconciliation) mustCheckAgain() bool {
 	return false
 }
 
-// mayHaveWritten reports whether the API server has accepted the write, or has not said so.
-func (v *Reconciliation) mayHaveWritten() bool {
-	return v.hasWritten() || v.Execution.Result == WriteUnknown
+// mayPoll reports whether the request may wait for the next check itself. Only a continue event does, because a broker
+// delivers it before its time. The sender of any other event asks again by itself, so its requests would pile up.
+func (v *Reconciliation) mayPoll(intent roll.Intent) bool {
+	changedMeanwhile := v.Execution.Result == Conflict                     // each change of the StatefulSet or its pods leads to a new event
+	mayHaveWritten := v.hasWritten() || v.Execution.Result == WriteUnknown // another check could take a second step
+	return intent.Kind == roll.Continue && v.mustCheckAgain() && !changedMeanwhile && !mayHaveWritten
 }
 
 // mustResumeLater reports whether the rollout is still halted after the event that resumes it. For example,
@@ -154,6 +160,7 @@ func (r Response) send(ctx context.Context, w http.ResponseWriter) {
 // write writes the status, the headers and the body. The headers always have the length of the body.
 func (r Response) write(ctx context.Context, w http.ResponseWriter) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set(events.HeaderHandled, "true")
 	if r.Event != nil {
 		// etcdroll's own events are valid, so this fails only if the sender hung up. It will send its event again.
 		_ = cehttp.WriteResponseWriter(ctx, binding.ToMessage(r.Event), r.Status, w)

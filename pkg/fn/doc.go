@@ -12,6 +12,6 @@
 // two events: no cache, no connection to a member, no certificate.
 //
 // The files: handler.go reads the event, turns.go handles one event at a time for each
-// StatefulSet, act.go carries out the decision, reconciliation.go, kubeevents.go and log.go
-// report what happened, and answer.go makes the response.
+// StatefulSet and keeps slots free, act.go carries out the decision, reconciliation.go,
+// kubeevents.go and log.go report what happened, and answer.go makes the response.
 package fn

@@ -42,7 +42,7 @@ type Handler struct {
 	Actor      Actor
 	Namespaces Namespaces
 	Senders    AllowedSenders
-	MaxWait    time.Duration // how long a request may poll until the next step is possible
+	MaxWait    time.Duration // how long a continue event may poll until the next step is possible
 	Sink       Poster        // receives the event for the next step; nil: it is in the HTTP response
 	Clock      observe.Clock
 	Log        *slog.Logger
@@ -164,18 +164,17 @@ func toIntent(e *event.Event, r events.Request) roll.Intent {
 }
 
 // handle waits until no other event for the StatefulSet is handled, and then takes one step. If
-// etcdroll must first wait, for example until a pod is Ready, handle checks again and
-// again until MaxWait is over. Other events have their turn between these checks.
+// a continue event must first wait, for example until a pod is Ready, handle checks again and
+// again until MaxWait is over, or until it must give way. Other events have their turn between these checks.
 func (h *Handler) handle(ctx context.Context, target events.Target, intent roll.Intent, start time.Time) *Reconciliation {
 	turn := h.turns.join(target, intent)
 	defer turn.leave()
 	if turn.mustHandle { // even if its sender hangs up
 		ctx = context.WithoutCancel(ctx)
 	}
-	until := start.Add(h.MaxWait + maxTurnWait)
-	err := turn.wait(ctx, until)
-	if errors.Is(err, errNewerEvent) {
-		return &Reconciliation{Decision: roll.Decision{Outcome: roll.Waiting, Message: err.Error()}}
+	err := turn.wait(ctx, start.Add(h.MaxWait+maxTurnWait))
+	if errors.Is(err, errGaveWay) {
+		return &Reconciliation{Decision: roll.Decision{Outcome: roll.Waiting, Message: err.Error()}, gaveWay: true}
 	}
 	if err != nil {
 		return &Reconciliation{Err: fmt.Errorf("wait until no other event of %s is handled: %w", target, err)}
@@ -184,16 +183,11 @@ func (h *Handler) handle(ctx context.Context, target events.Target, intent roll.
 		end := earlier(h.Clock(), start.Add(h.MaxWait)).Add(stepTime) // a step that begins after MaxWait gets less time, so that the response is not too late
 		result := h.step(ctx, target, intent, end)
 		turn.end()
-		if result.Err != nil || !result.mustCheckAgain() {
+		if result.Err != nil || !result.mayPoll(intent) {
 			return result
 		}
-		if result.Execution.Result == Conflict { // each change of the StatefulSet or its pods leads to a new event
-			return result
-		}
-		if result.mayHaveWritten() { // another check could take a second step for the same event
-			return result
-		}
-		if !h.waitForNextCheck(ctx, result.Decision.After, start, turn.newerEvent) || turn.wait(ctx, until) != nil {
+		if err := h.waitForNextCheck(ctx, turn, result.Decision.After, start); err != nil {
+			result.gaveWay = errors.Is(err, errGaveWay)
 			return result
 		}
 	}
@@ -242,21 +236,24 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// waitForNextCheck waits for the given time. It returns false if there must be no next
-// check, for example because the request has no time left.
-func (h *Handler) waitForNextCheck(ctx context.Context, wait time.Duration, start time.Time, newerEvent <-chan struct{}) bool {
+// waitForNextCheck waits for the given time, and then for the event's turn. After an error there must be no next check,
+// for example because the request has no time left.
+func (h *Handler) waitForNextCheck(ctx context.Context, turn *turn, wait time.Duration, start time.Time) error {
 	wait = max(wait, minPause)
 	if h.Clock().Add(wait).After(start.Add(h.MaxWait)) {
-		return false
+		return context.DeadlineExceeded
 	}
+	turn.poll()
 	select {
 	case <-time.After(wait):
-		return true
+		return turn.wait(ctx, start.Add(h.MaxWait+maxTurnWait))
+	case <-turn.givesWay:
+		return errGaveWay
 	case <-ctx.Done():
-	case <-newerEvent:
+		return ctx.Err()
 	case <-h.Stopping:
+		return context.Canceled
 	}
-	return false
 }
 
 // postToSink sends the events of a step to the sink. Errors are only logged, because the

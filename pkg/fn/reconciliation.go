@@ -18,6 +18,8 @@ type Reconciliation struct {
 	Decision    roll.Decision
 	Execution   Execution
 	Err         error // why etcdroll could not observe or write; the sender should try again
+
+	gaveWay bool // the request has ended without a step, to leave its place to another one
 }
 
 // hasWritten reports whether the decision's write was accepted.

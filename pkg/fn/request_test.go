@@ -75,6 +75,8 @@ func sendRequest(t *testing.T, h http.Handler, r *http.Request) checkedResponse 
 		a.event = e
 	}
 	switch {
+	case recorder.Header().Get("Etcdroll-Handled") == "":
+		t.Error("the trigger would take this response for that of a broker")
 	case a.status == http.StatusNotFound:
 		t.Error("status 404, after which a broker would try again")
 	case a.status < 300 && a.text != "" && a.event == nil && (wantsReply(r.Header) || r.Header.Get("Ce-Type") != events.TypeResume):

@@ -3,6 +3,7 @@ package fn
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -10,26 +11,33 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// errNewerEvent says that an event need not wait for its turn, because a newer event will
-// check the same StatefulSet.
-var errNewerEvent = errors.New("a newer event checks the same StatefulSet")
+// crowded is the number of requests above which none of them polls. Knative lets ten requests into the function
+// (containerConcurrency), and keeps all others in a queue that knows no priorities. So a slot must be free before a lock
+// or an eviction needs it. One more is kept for a request that is already being answered.
+const crowded = 8
+
+// errGaveWay says that an event need not wait any more, because a newer event will check the same StatefulSet. It has
+// arrived, or the trigger will send it.
+var errGaveWay = errors.New("a newer event checks the same StatefulSet")
 
 // turns lets etcdroll handle one event at a time for each StatefulSet. Other events
 // for the same StatefulSet wait for their turn.
 //
-// Most events only ask for a check of the StatefulSet (roll.Check). Of these, only the
-// newest must wait: its check finds everything that the older ones would have found. An event about an
+// Most events only ask for a check of the StatefulSet (roll.Check), or for its next step (roll.Continue). Of each of these
+// kinds, only the newest must wait: it finds everything that the older ones would have found. An event about an
 // older state of the StatefulSet counts as the older one even if it arrives later, because it may begin no rollout.
 type turns struct {
-	mu     sync.Mutex
-	queues map[events.Target]*queue
+	mu      sync.Mutex
+	queues  map[events.Target]*queue
+	events  int     // how many are not answered yet, for all StatefulSets
+	polling []*turn // those of them that only wait for their next check, the oldest first
 }
 
 // queue has the events for one StatefulSet that are not answered yet.
 type queue struct {
-	events      int           // how many there are; the queue is deleted with the last one
-	handling    chan struct{} // holds one value while an event has its turn
-	newestCheck *turn         // the newest event that only asks etcdroll to check the StatefulSet, which makes the older ones unnecessary; nil once it is answered
+	events   int                       // how many there are; the queue is deleted with the last one
+	handling chan struct{}             // holds one value while an event has its turn
+	newest   map[roll.IntentKind]*turn // the event of each kind that makes the older ones unnecessary
 }
 
 // turn is the place of one event in the queue of its StatefulSet.
@@ -37,46 +45,66 @@ type turn struct {
 	turns      *turns
 	set        events.Target
 	queue      *queue
-	seen       roll.Seen
-	newerEvent chan struct{} // closed when a newer event makes this one unnecessary; nil if this event asks for more than a check, such as a resume
+	intent     roll.Intent
+	givesWay   chan struct{} // closed when the event need not wait any more; never for a resume or an eviction
+	giveWay    func()        // closes givesWay
 	mustHandle bool          // an older event was dropped for this one, so this one must be handled even if its sender hangs up
 	handling   bool          // this event has its turn now
 }
 
-// join puts an event into the queue of its StatefulSet. If the event only asks for a check, an older one
-// that does so is dropped, because one check is enough. The caller must call leave when the event is
-// answered.
+// join puts an event into the queue of its StatefulSet, and drops an event that is unnecessary then. The caller must call
+// leave when the event is answered.
 func (t *turns) join(set events.Target, intent roll.Intent) *turn {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	q := t.queues[set]
 	if q == nil {
-		q = &queue{handling: make(chan struct{}, 1)}
+		q = &queue{handling: make(chan struct{}, 1), newest: map[roll.IntentKind]*turn{}}
 		if t.queues == nil {
 			t.queues = map[events.Target]*queue{}
 		}
 		t.queues[set] = q
 	}
 	q.events++
-	joined := &turn{turns: t, set: set, queue: q, seen: intent.Seen}
-	if intent.Kind != roll.Check {
+	t.events++
+	t.makeRoom()
+	joined := &turn{turns: t, set: set, queue: q, intent: intent, givesWay: make(chan struct{})}
+	joined.giveWay = sync.OnceFunc(func() { close(joined.givesWay) })
+	if intent.Kind != roll.Check && intent.Kind != roll.Continue {
 		return joined
 	}
-	joined.newerEvent = make(chan struct{})
-	switch other := q.newestCheck; {
+	switch other := q.newest[intent.Kind]; {
 	case other == nil:
-		q.newestCheck = joined
-	case seenEarlier(joined.seen, other.seen):
-		close(joined.newerEvent)
+		q.newest[intent.Kind] = joined
+	case intent.Seq < other.intent.Seq, seenEarlier(intent.Seen, other.intent.Seen):
+		joined.giveWay()
 	default:
-		close(other.newerEvent) // the older event need not wait any more
-		q.newestCheck, joined.mustHandle = joined, true
+		other.giveWay()
+		q.newest[intent.Kind], joined.mustHandle = joined, true
 	}
 	return joined
 }
 
-// wait waits until it is this event's turn. If a newer event makes this one unnecessary meanwhile, wait
-// returns errNewerEvent.
+// makeRoom ends as many requests that only poll as there are too many. The trigger's own events then continue their
+// rollouts. The caller holds the lock.
+func (t *turns) makeRoom() {
+	tooMany := max(0, t.events-crowded)
+	for _, polling := range t.polling[:min(tooMany, len(t.polling))] {
+		polling.giveWay()
+	}
+}
+
+// poll says that the event only waits for its next check from now on, so that it gives way if its slot is needed.
+func (t *turn) poll() {
+	t.turns.mu.Lock()
+	defer t.turns.mu.Unlock()
+	if !slices.Contains(t.turns.polling, t) {
+		t.turns.polling = append(t.turns.polling, t)
+	}
+	t.turns.makeRoom()
+}
+
+// wait waits until it is this event's turn. If the event must give way meanwhile, wait returns errGaveWay.
 func (t *turn) wait(ctx context.Context, until time.Time) error {
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
@@ -84,8 +112,8 @@ func (t *turn) wait(ctx context.Context, until time.Time) error {
 	case t.queue.handling <- struct{}{}:
 		t.handling = true
 		return nil
-	case <-t.newerEvent:
-		return errNewerEvent
+	case <-t.givesWay:
+		return errGaveWay
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -104,9 +132,11 @@ func (t *turn) leave() {
 	t.end()
 	t.turns.mu.Lock()
 	defer t.turns.mu.Unlock()
-	if t.queue.newestCheck == t {
-		t.queue.newestCheck = nil
+	if t.queue.newest[t.intent.Kind] == t {
+		delete(t.queue.newest, t.intent.Kind)
 	}
+	t.turns.polling = slices.DeleteFunc(t.turns.polling, func(other *turn) bool { return other == t })
+	t.turns.events--
 	t.queue.events--
 	if t.queue.events == 0 {
 		delete(t.turns.queues, t.set)

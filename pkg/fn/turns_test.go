@@ -131,8 +131,8 @@ func TestResumeIsCarriedOutAmongAThousandOtherEvents(t *testing.T) {
 	})
 }
 
-// Kubernetes does not replace the pod, so each request polls until MaxWait is over. But the older
-// diverged event is answered as soon as the newer one arrives.
+// Kubernetes does not replace the pod, so a continue event polls until MaxWait is over, or until a copy arrives. Otherwise
+// each copy would begin a chain of its own. No other event polls, because its sender asks again.
 func TestOtherEventsGetTheirTurnWhileARequestPolls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(3).withNewTemplate()
@@ -142,21 +142,46 @@ func TestOtherEventsGetTheirTurnWhileARequestPolls(t *testing.T) {
 		almostMaxWait := h.MaxWait - time.Second // a request ends earlier if its next check would come too late
 		const untilNewerEvent = time.Second
 		began := time.Now()
-		older := sendInBackground(t, h, divergedEvent(), preferReply)
-		continued := sendInBackground(t, h, continueEvent(1), preferReply)
+		older := sendInBackground(t, h, continueEvent(1), preferReply)
 		time.Sleep(untilNewerEvent)
-		newer := sendInBackground(t, h, divergedEvent(), preferReply)
-		if got := <-older; got.status != http.StatusAccepted || time.Since(began) != untilNewerEvent {
-			t.Errorf("older diverged event: status %d after %s, want %s", got.status, time.Since(began), untilNewerEvent)
+		for _, e := range []event.Event{divergedEvent(), continueEvent(0)} {
+			if got := sendEvent(t, h, e, preferReply); got.status >= 300 || got.event != nil || time.Since(began) != untilNewerEvent {
+				t.Errorf("%s: status %d, event %q after %s", e.Type(), got.status, got.eventType(), time.Since(began))
+			}
 		}
-		if got := <-continued; got.eventType() != events.TypeContinue || time.Since(began) < almostMaxWait {
-			t.Errorf("continue event: status %d, event %q after %s", got.status, got.eventType(), time.Since(began))
+		if synctest.Wait(); len(older) > 0 {
+			t.Error("a check, or an event of an earlier step, has ended the polling")
 		}
-		if got := <-newer; got.status != http.StatusAccepted || got.event != nil || time.Since(began) < untilNewerEvent+almostMaxWait {
-			t.Errorf("newer diverged event: status %d, event %q after %s", got.status, got.eventType(), time.Since(began))
+		newer := sendInBackground(t, h, continueEvent(1), preferReply)
+		if got := <-older; got.status != http.StatusAccepted || got.event != nil || time.Since(began) != untilNewerEvent {
+			t.Errorf("older continue event: status %d, event %q after %s", got.status, got.eventType(), time.Since(began))
+		}
+		if got := <-newer; got.eventType() != events.TypeContinue || time.Since(began) < untilNewerEvent+almostMaxWait {
+			t.Errorf("newer continue event: status %d, event %q after %s", got.status, got.eventType(), time.Since(began))
 		}
 		synctest.Wait()
 		wantNoQueues(t, h)
+	})
+}
+
+// The other requests stay in the function, as if their members were slow. With the ninth, only one of ten slots is left.
+func TestARequestThatPollsGivesWayBeforeTheSlotsAreFull(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := newFakeCluster(3).withNewTemplate()
+		sendEvent(t, newHandler(cluster), divergedEvent()) // lets Kubernetes replace etcd-2
+		h := newHandler(cluster)
+		h.MaxWait = 20 * time.Second
+		polling := sendInBackground(t, h, continueEvent(1), preferReply)
+		for requests := 1; requests < 9; requests++ {
+			if synctest.Wait(); len(polling) > 0 {
+				t.Fatalf("the request has given way with %d requests", requests)
+			}
+			defer h.turns.join(events.Target{Namespace: "db", Name: "other"}, roll.Intent{Kind: roll.Evict}).leave()
+		}
+		began := time.Now()
+		if got := <-polling; got.status != http.StatusAccepted || got.event != nil || time.Since(began) > 0 {
+			t.Errorf("status %d, event %q after %s", got.status, got.eventType(), time.Since(began))
+		}
 	})
 }
 
@@ -207,7 +232,7 @@ func TestASlowReconciliationEndsWithinTenSeconds(t *testing.T) {
 }
 
 // An event waits for its turn, and its sender hangs up. A diverged event must be handled all the same,
-// because etcdroll drops the older ones that wait for the same StatefulSet. No event is dropped for a
+// because etcdroll drops the older ones that wait for the same StatefulSet. No diverged event is dropped for a
 // continue event.
 func TestOnlyADivergedEventIsHandledAfterItsSenderHungUp(t *testing.T) {
 	for name, c := range map[string]struct {

@@ -15,6 +15,8 @@
 //   - after a growing delay, if there was no such response: because the StatefulSet is blocked, because a broker answers
 //     for roll-fn, or because the last event could not be delivered.
 //
+// Behind a broker, it also leaves a pause after each event, so that they do not pile up (pace.go).
+//
 // The user can limit how many rollouts run at the same time, and in which order they start (fleet.go). The trigger tells
 // roll-fn for whom a rollout waits, and roll-fn writes this on the StatefulSet. The trigger stores
 // nothing, and may be restarted at any time.

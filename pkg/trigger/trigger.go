@@ -20,8 +20,9 @@ const (
 	// up to maxDelay. A change of the StatefulSet resets it.
 	firstDelay = time.Second
 	maxDelay   = time.Minute
-	// Time alone ends many blocks, such as healthTimeoutSeconds for an unready pod, and no object changes then. So the first
-	// earlyEvents about a blocked StatefulSet, which take about two minutes, are at most maxEarlyDelay apart.
+	// Time alone ends many blocks and waits, such as healthTimeoutSeconds for an unready pod or the cool-down, and no object
+	// changes then. So the first earlyEvents about a blocked or running rollout, which take about two minutes, are at most
+	// maxEarlyDelay apart.
 	earlyEvents   = 18
 	maxEarlyDelay = 8 * time.Second
 	// minInterval is the shortest time between two events about one StatefulSet. Therefore, a burst of changes causes only one
@@ -73,6 +74,7 @@ type setState struct {
 	rollout
 	metrics setMetrics
 	quiet   quiet
+	pace    pace
 	memory  memory
 
 	hasNewSettings bool // see settings.go
@@ -233,6 +235,9 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 	if end := state.quiet.until(state.lastSent); end.After(sendAt) {
 		sendAt = end
 	}
+	if end := state.pace.until(state.lastSent, observed, decision); end.After(sendAt) {
+		sendAt = end
+	}
 	if wait := sendAt.Sub(now); wait > 0 {
 		return nil, wait
 	}
@@ -258,6 +263,7 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 		}, now))
 	}
 	state.changed, state.unseen, state.lastSent = false, false, now
+	state.pace.noteEvent(observed, decision)
 	return e, 0
 }
 
@@ -288,6 +294,7 @@ func (t *Trigger) scheduleNext(key string, sent event.Event, response events.Res
 		t.queueStartable()
 	}
 	now := time.Now()
+	state.pace.relayed = response.Relayed
 	if events.ResultOf(response, err) == events.ResultFailed {
 		state.unseen = true
 		state.dueAt = now.Add(max(t.delay.When(key), min(response.RetryAfter, maxRequestedDelay)))
@@ -302,7 +309,8 @@ func (t *Trigger) scheduleNext(key string, sent event.Event, response events.Res
 		state.continueEvent, state.dueAt = next, now.Add(wait)
 	case state.continueEvent == nil:
 		delay := t.delay.When(key)
-		if state.metrics.blocked && t.delay.NumRequeues(key) <= earlyEvents {
+		waitsForTime := state.metrics.blocked || state.started
+		if waitsForTime && t.delay.NumRequeues(key) <= earlyEvents {
 			delay = min(delay, maxEarlyDelay)
 		}
 		state.dueAt = now.Add(delay)

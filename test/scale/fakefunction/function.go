@@ -148,6 +148,7 @@ func (s *Function) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.events = append(s.events, Event{At: at, Set: request.Target.Name})
 	s.mu.Unlock()
 	a, err := s.step(s.ctx, request)
+	w.Header().Set(events.HeaderHandled, "true")
 	switch {
 	case err != nil:
 		s.addError(err)
