@@ -97,10 +97,20 @@ func (s *testbed) followRunbook() {
 	}
 }
 
-// resume rolls out an image that does not exist, which halts the rollout. After the image is loaded,
-// the rollout stays halted until a person runs the documented command.
+// resume ends a halt with the documented command.
 func (s *testbed) resume() {
-	const lateImage = "registry.local/etcd:v3.7.98"
+	s.haltForLateImage("registry.local/etcd:v3.7.98")
+	s.runDocumented("docs/knative.md", "curl ")
+	s.waitConverged()
+	s.checkReport()
+	if n := len(ofType(s.requests(), events.TypeResume)); n != 1 {
+		s.Errorf("the function received %d resume events, want one", n)
+	}
+}
+
+// haltForLateImage rolls out an image that does not exist, which halts the rollout. After the image is loaded,
+// the rollout stays halted. The nodes keep the image, so each test needs another one.
+func (s *testbed) haltForLateImage(lateImage string) {
 	must(s.T, s.set.MoveLeader(s.ctx, 0))
 	s.startRollout(etcdset.ToImage(lateImage))
 	must(s.T, s.observer.Until(s.ctx, rolloutTimeout, "not halted", func(v observer.View) bool {
@@ -115,12 +125,6 @@ func (s *testbed) resume() {
 	must(s.T, s.observer.Until(s.ctx, startTimeout, "the pod does not start with the loaded image", observer.View.AllUp))
 	if got := s.observer.Set().Annotations[events.AnnotationPhase]; got != string(roll.PhaseHalted) {
 		s.Errorf("the rollout continued without a resume: phase %s", got)
-	}
-	s.runDocumented("docs/knative.md", "curl ")
-	s.waitConverged()
-	s.checkReport()
-	if n := len(ofType(s.requests(), events.TypeResume)); n != 1 {
-		s.Errorf("the function received %d resume events, want one", n)
 	}
 }
 
@@ -149,14 +153,14 @@ func (s *testbed) turnAuthenticationOff() {
 }
 
 // runDocumented runs the block of a document that contains this text, in the namespace of the testbed.
-func (s *testbed) runDocumented(document, contains string) string {
+func (s *testbed) runDocumented(document, contains string, variables ...string) string {
 	s.Helper()
 	root, err := cluster.RepoRoot(s.ctx)
 	must(s.T, err)
 	commands, err := blocks.Find(root, document, contains)
 	must(s.T, err)
 	const inNamespace = `kubectl() { command kubectl --namespace="$NS" "$@"; }`
-	out, err := shared.Shell(s.ctx, "NS="+s.namespace+" SET=etcd\n"+inNamespace+"\n"+commands)
+	out, err := shared.Shell(s.ctx, "NS="+s.namespace+" SET=etcd "+strings.Join(variables, " ")+"\n"+inNamespace+"\n"+commands)
 	s.Logf("%s\n%s", commands, out)
 	must(s.T, err)
 	return out

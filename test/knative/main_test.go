@@ -6,6 +6,7 @@ import (
 	"context"
 	"flag"
 	"os"
+	"runtime"
 	"sync"
 	"testing"
 
@@ -17,7 +18,7 @@ import (
 
 var (
 	keepLogs    = flag.Bool("keep", false, "keep the scratch directory with all logs, also after success")
-	servingOnly = flag.Bool("serving", false, "skip the tests that need Knative Eventing, which takes long to build")
+	servingOnly = flag.Bool("serving", false, "run only the quick tests, which need neither Knative Eventing nor Traefik")
 )
 
 // All tests share one cluster. The first test installs Knative.
@@ -44,8 +45,13 @@ func TestMain(m *testing.M) {
 	if !*servingOnly {
 		programs = append(programs, install.Eventing.Programs()...)
 	}
+	if withTraefik() {
+		programs = append(programs, install.TraefikProgram)
+	}
 	os.Exit(cluster.RunOnNodes(m, os.Stderr, *keepLogs, func(c *cluster.Cluster) { shared = c }, programs...))
 }
+
+func withTraefik() bool { return !*servingOnly && runtime.GOARCH == "amd64" }
 
 // needsServing installs Knative Serving, unless an earlier test did.
 func needsServing(t *testing.T) {

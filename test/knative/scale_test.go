@@ -32,11 +32,16 @@ func TestARolloutStartsAndStopsTheFunction(t *testing.T) {
 	s.waitForNoFunction()
 }
 
+func (s *testbed) functionHasAPod() bool {
+	s.Helper()
+	return strings.TrimSpace(s.kubectl("get", "pods", "--selector="+functionPods, "--output=name")) != ""
+}
+
 // waitForNoFunction waits until there is no pod of the function.
 func (s *testbed) waitForNoFunction() {
 	s.Helper()
 	began := time.Now()
-	for ; strings.TrimSpace(s.kubectl("get", "pods", "--selector="+functionPods, "--output=name")) != ""; time.Sleep(time.Second) {
+	for ; s.functionHasAPod(); time.Sleep(time.Second) {
 		if time.Since(began) > startTimeout {
 			s.Fatal("Knative does not stop the function")
 		}

@@ -1,6 +1,6 @@
 // Package ingress forwards requests to Knative Services. Knative leaves this task to other projects,
-// but those need Envoy, which is not written in Go and cannot be built here. This ingress runs in the
-// process of the tests. It records every request, and tests can disturb requests.
+// such as Traefik. This ingress runs in the process of the tests, so that it can record every request,
+// and tests can disturb requests.
 package ingress
 
 import (
@@ -22,6 +22,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
+
+	"github.com/etcdroll/etcdroll/test/knative/install"
 )
 
 // Request is an event that was sent to a Knative Service.
@@ -29,6 +31,7 @@ type Request struct {
 	At        time.Time
 	Namespace string
 	Type, ID  string // of the event
+	Subject   string
 	Status    int    // of the answer; 0 if there is none yet
 	Reply     string // type of the event in the answer
 	Took      time.Duration
@@ -87,7 +90,7 @@ func (i *Ingress) Handle(namespace string, h Handler) {
 	i.handlers[namespace] = h
 }
 
-// acceptObjects reports each Ingress object as ready, because Knative waits for this. The reports
+// acceptObjects reports each Ingress object as ready, except those of Traefik, because Knative waits for this. The reports
 // contain the address to which Knative directs the DNS name of the Service.
 func (i *Ingress) acceptObjects() {
 	ctx := context.Background()
@@ -97,6 +100,9 @@ func (i *Ingress) acceptObjects() {
 			continue // the next try can succeed
 		}
 		for _, object := range list.Items {
+			if object.GetAnnotations()["networking.knative.dev/ingress.class"] == install.TraefikClass {
+				continue
+			}
 			if seen, _, _ := unstructured.NestedInt64(object.Object, "status", "observedGeneration"); seen != object.GetGeneration() {
 				_, _ = i.objects.Namespace(object.GetNamespace()).Patch(ctx, object.GetName(), types.MergePatchType, i.readyStatus(object.GetGeneration()), metav1.PatchOptions{}, "status")
 			}
@@ -124,7 +130,7 @@ func (i *Ingress) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusNotFound)
 		return
 	}
-	request := &Request{At: time.Now(), Namespace: namespace, Type: r.Header.Get("Ce-Type"), ID: r.Header.Get("Ce-Id")}
+	request := &Request{At: time.Now(), Namespace: namespace, Type: r.Header.Get("Ce-Type"), ID: r.Header.Get("Ce-Id"), Subject: r.Header.Get("Ce-Subject")}
 	i.mu.Lock()
 	i.requests = append(i.requests, request)
 	copied, handle := *request, i.handlers[namespace]
