@@ -178,8 +178,13 @@ test-scale: nodes-programs ## Two hundred StatefulSets: an outage of the API ser
 	$(ON_NODES) ./test/scale/...
 
 .PHONY: bench-scale
-bench-scale: nodes-programs ## What the trigger costs with 100, 1,000 and 10,000 StatefulSets (SIZES='100 1000'; root); writes docs/evidence.md
+bench-scale: nodes-programs ## What the trigger costs with 100, 1,000 and 10,000 StatefulSets (SIZES='100 1000'; root), and bench-broker; writes docs/evidence.md
 	for sets in $(or $(SIZES),100 1000 10000); do go run ./test/scale/cmd/scale -sets $$sets; done
+	$(MAKE) bench-broker
+
+.PHONY: bench-broker
+bench-broker: nodes-programs ## The requests behind a broker while 8 and 80 StatefulSets change together (root); writes docs/evidence.md
+	go run ./test/scale/cmd/pileup
 
 .PHONY: chaos
 chaos: nodes-programs ## Rollouts with injected faults, on real nodes (root; ROUNDS=20 SEED=1 PARALLEL=3 CSV=file); the seed repeats a failed round
@@ -232,7 +237,7 @@ knative-manifests: # the tests read them on the nodes, which have no internet ac
 	cd test/nodes/binaries/eventing && go mod download knative.dev/eventing
 
 .PHONY: test-knative
-test-knative: nodes-programs knative-manifests release-tool ## Rollouts with Knative Serving and Eventing, on real nodes (root; the first build takes 15 CPU minutes)
+test-knative: nodes-programs knative-manifests release-tool ## Rollouts with Knative Serving, Eventing and Traefik, on real nodes (root; the first build takes 15 CPU minutes)
 	go test ./test/knative/install
 	$(ON_NODES) $(E2E_FLAGS) ./test/knative
 

@@ -64,11 +64,7 @@ func (f *Fleet) ReplacePod(ctx context.Context, name string, index int) error {
 	}); err != nil {
 		return err
 	}
-	version := NewVersion
-	if set.Spec.Template.Spec.Containers[0].Image == image(OldVersion) {
-		version = OldVersion
-	}
-	if err := f.createPod(ctx, set, index, version); err != nil {
+	if err := f.createPod(ctx, set, index, versionOf(set)); err != nil {
 		return err
 	}
 	return f.UpdateStatus(ctx, name, func(s *appsv1.StatefulSetStatus) {

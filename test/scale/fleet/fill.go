@@ -21,6 +21,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -159,7 +160,7 @@ func (f *Fleet) annotate(ctx context.Context, set *appsv1.StatefulSet, condition
 func NewRecord(set *appsv1.StatefulSet, seq int64) roll.Record {
 	members := map[int]guard.ID{}
 	for index := range Replicas {
-		members[index] = guard.ID(index + 1)
+		members[index] = observetest.MemberID(index)
 	}
 	return roll.Record{UID: string(set.UID), Seq: seq, Target: set.Status.UpdateRevision, LeaderMoves: 1, Members: members}
 }

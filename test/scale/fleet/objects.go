@@ -106,6 +106,7 @@ func newPod(set *appsv1.StatefulSet, index int, version string) *corev1.Pod {
 func readyStatus() corev1.PodStatus {
 	now := metav1.Now()
 	return corev1.PodStatus{Phase: corev1.PodRunning, StartTime: &now,
+		PodIP: "192.0.2.1", // of all pods, because nothing connects to it
 		Conditions: []corev1.PodCondition{
 			{Type: corev1.PodReady, Status: corev1.ConditionTrue, LastTransitionTime: now},
 			{Type: corev1.ContainersReady, Status: corev1.ConditionTrue, LastTransitionTime: now},
