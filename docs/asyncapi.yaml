@@ -121,5 +121,6 @@ components:
         partitionkey: {type: string, description: the same as subject}
         sequence: {type: string, pattern: "^[0-9]{19}$", description: number of the last step}
         notbefore: {type: string, format: date-time, description: the earliest time at which the function should get the event}
+        expirytime: {type: string, format: date-time, description: the time after which a busy function may skip the check}
         traceparent: {type: string, description: W3C trace context}
         tracestate: {type: string, description: W3C trace context}

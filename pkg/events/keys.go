@@ -132,6 +132,8 @@ const (
 	ExtSequence = "sequence"
 	// ExtNotBefore is an RFC 3339 time in UTC before which the event should not be delivered.
 	ExtNotBefore = "notbefore"
+	// ExtExpiryTime is an RFC 3339 time in UTC after which a busy function may skip the check, because the trigger repeats it.
+	ExtExpiryTime = "expirytime"
 	// ExtTraceParent and ExtTraceState carry the W3C trace context.
 	ExtTraceParent = "traceparent"
 	ExtTraceState  = "tracestate"

@@ -77,7 +77,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	intent := toIntent(parent, request)
-	result := h.handle(r.Context(), request.Target, intent, start)
+	result := skipped()
+	if !h.isSurplus(parent, intent) {
+		result = h.handle(r.Context(), request.Target, intent, start)
+	}
 	detached := context.WithoutCancel(r.Context()) // the step is reported even if the sender has hung up
 	var kubeEventsWritten sync.WaitGroup
 	withText := !wantsReply(r.Header)
@@ -174,7 +177,7 @@ func (h *Handler) handle(ctx context.Context, target events.Target, intent roll.
 	}
 	err := turn.wait(ctx, start.Add(h.MaxWait+maxTurnWait))
 	if errors.Is(err, errGaveWay) {
-		return &Reconciliation{Decision: roll.Decision{Outcome: roll.Waiting, Message: err.Error()}, gaveWay: true}
+		return skipped()
 	}
 	if err != nil {
 		return &Reconciliation{Err: fmt.Errorf("wait until no other event of %s is handled: %w", target, err)}

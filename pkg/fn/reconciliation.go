@@ -22,6 +22,11 @@ type Reconciliation struct {
 	gaveWay bool // the request has ended without a step, to leave its place to another one
 }
 
+// skipped is the result of an event that has given way before its first check.
+func skipped() *Reconciliation {
+	return &Reconciliation{Decision: roll.Decision{Outcome: roll.Waiting, Message: errGaveWay.Error()}, gaveWay: true}
+}
+
 // hasWritten reports whether the decision's write was accepted.
 func (v *Reconciliation) hasWritten() bool {
 	return v.Execution.Result == Written && v.Decision.Write != nil

@@ -94,6 +94,13 @@ func (t *turns) makeRoom() {
 	}
 }
 
+// working is how many requests do more than poll.
+func (t *turns) working() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.events - len(t.polling)
+}
+
 // poll says that the event only waits for its next check from now on, so that it gives way if its slot is needed.
 func (t *turn) poll() {
 	t.turns.mu.Lock()

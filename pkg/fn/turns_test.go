@@ -185,6 +185,33 @@ func TestARequestThatPollsGivesWayBeforeTheSlotsAreFull(t *testing.T) {
 	})
 }
 
+func TestOnlyABusyFunctionSkipsOnlyAnExpiredCheck(t *testing.T) {
+	eviction := events.NewDiverged(target, events.Diverged{Eviction: &events.Eviction{PodUID: "gone", Request: "drain"}}, noon)
+	for name, c := range map[string]struct {
+		event   event.Event
+		expiry  time.Duration
+		others  int
+		handled bool
+	}{
+		"an expired check":    {divergedEvent(), -time.Minute, 9, false},
+		"slots are free":      {divergedEvent(), -time.Minute, 5, true},
+		"a check in time":     {divergedEvent(), time.Minute, 9, true},
+		"an expired eviction": {eviction, -time.Minute, 9, true},
+		"an expired resume":   {events.NewResume(target, "halt-7", noon), -time.Minute, 9, true},
+	} {
+		cluster := newFakeCluster(3)
+		h := newHandler(cluster)
+		for range c.others {
+			h.turns.join(events.Target{Namespace: "db", Name: "other"}, roll.Intent{Kind: roll.Evict})
+		}
+		c.event.SetExtension("expirytime", h.Clock().Add(c.expiry).Format(time.RFC3339))
+		got := sendEvent(t, h, c.event, preferReply)
+		if handled := cluster.Count("get statefulset") > 0; handled != c.handled || got.status >= 300 {
+			t.Errorf("%s: handled is %t, with status %d", name, handled, got.status)
+		}
+	}
+}
+
 func TestEventsForDifferentStatefulSetsDoNotWaitForEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, finishReconciliation := startReconciliation(t, newFakeCluster(3))

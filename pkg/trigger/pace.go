@@ -3,6 +3,9 @@ package trigger
 import (
 	"time"
 
+	"github.com/cloudevents/sdk-go/v2/event"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -31,11 +34,22 @@ func (p *pace) noteEvent(o roll.Observed, d roll.Decision) {
 	}
 }
 
+func (p *pace) isNewLock(o roll.Observed, d roll.Decision) bool {
+	return d.Step == roll.StepLock && p.lockAskedFor != o.Set.Generation
+}
+
+// setExpiry lets a busy roll-fn skip a new event that arrives after its pause. This is only for a check that the trigger
+// repeats until something comes of it. The first event for a lock stays valid, however late it is.
+func (p *pace) setExpiry(e *event.Event, o roll.Observed, d roll.Decision) {
+	if p.relayed && !d.NothingToDo() && !p.isNewLock(o, d) {
+		e.SetExtension(events.ExtExpiryTime, e.Time().Add(relayPause).UTC().Format(time.RFC3339Nano))
+	}
+}
+
 // until is the earliest time for the next event.
 func (p *pace) until(lastSent time.Time, o roll.Observed, d roll.Decision) time.Time {
-	newLock := d.Step == roll.StepLock && p.lockAskedFor != o.Set.Generation
 	mayStartNow := p.tooEarly && o.Set.StatusCurrent()
-	if !p.relayed || newLock || mayStartNow {
+	if !p.relayed || p.isNewLock(o, d) || mayStartNow {
 		return time.Time{}
 	}
 	return lastSent.Add(relayPause)

@@ -2,6 +2,7 @@ package trigger
 
 import (
 	"net/http"
+	"slices"
 	"testing"
 	"time"
 
@@ -45,6 +46,25 @@ func TestBehindABrokerALockIsAskedForAtOnceAndRepeatedAfterThePause(t *testing.T
 		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) { set.Status.ObservedGeneration++ })
 		time.Sleep(6 * time.Second)
 		sim.wantSendTimes(t, etcdSet, seconds(0, 1, 6)...)
+	})
+}
+
+func TestBehindABrokerACheckExpiresAndALockDoesNot(t *testing.T) {
+	behindABroker(t, func(t *testing.T, sim *simulation) {
+		var expiries []string
+		sim.answer = func(_ events.Request, e event.Event) (events.Response, error) {
+			expiry, _ := events.Extension(e, "expirytime")
+			expiries = append(expiries, expiry)
+			return events.Response{Status: http.StatusAccepted, Relayed: true}, nil
+		}
+		sim.changeByUser(etcdSet, changeTemplate)
+		time.Sleep(6 * time.Second)
+		sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) { *set.Spec.UpdateStrategy.RollingUpdate.Partition = 0 })
+		sim.wantSendTimes(t, etcdSet, seconds(0, 5, 6)...)
+		// Before the first answer, the trigger does not know that there is a broker.
+		if want := []string{"", "2000-01-01T00:00:10Z", ""}; !slices.Equal(expiries, want) {
+			t.Errorf("the events expire at %q, want %q", expiries, want)
+		}
 	})
 }
 

@@ -40,7 +40,7 @@ func TestPropertyEventsDoNotPileUpBehindABroker(t *testing.T) {
 	}{{sets: 1}, {sets: 8}, {sets: 20}, {sets: 10, loss: 0.3}, {sets: 10, unpaced: true}} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				crowd := newCrowd(t, uint64(seed), c.sets)
+				crowd := newCrowd(t, uint64(seed), c.sets, 400*time.Millisecond)
 				crowd.unpaced = c.unpaced
 				crowd.broker.Loses = func(e event.Event) bool { return !isEviction(e) && crowd.sets[e.Subject()].draw() < c.loss }
 				var requests []measure.Request
@@ -72,6 +72,23 @@ func TestPropertyEventsDoNotPileUpBehindABroker(t *testing.T) {
 	}
 }
 
+// A check takes up to six seconds, so the function can make only about half as many as the trigger asks for.
+// Case KN-04 in test/cases.
+func TestTheQueueOfAnOverloadedFunctionStaysShort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		crowd := newCrowd(t, 1, 30, 6*time.Second)
+		var requests []measure.Request
+		for _, d := range crowd.rollOut() {
+			requests = append(requests, d.Request)
+		}
+		load := measure.LoadOf(requests)
+		t.Logf("%d requests: %+v", len(requests), load)
+		if load.Longest > time.Minute {
+			t.Errorf("a request took %s, and the broker gives up after a minute", load.Longest)
+		}
+	})
+}
+
 func isEviction(e event.Event) bool {
 	request, _ := events.Parse(e)
 	return request.Eviction.PodUID != ""
@@ -94,14 +111,14 @@ type crowdSet struct {
 	longestUntilLock time.Duration
 }
 
-func newCrowd(t *testing.T, seed uint64, sets int) *crowd {
+func newCrowd(t *testing.T, seed uint64, sets int, slowestCheck time.Duration) *crowd {
 	c := &crowd{t: t, sets: map[string]*crowdSet{}}
 	for i := range sets {
 		own := &fleet{t: t, random: rand.New(rand.NewPCG(seed, uint64(i))), limit: 1}
 		s := &crowdSet{fleetSet: newFleetSet(own, fmt.Sprint("team", i), 0)}
 		own.sets = []*fleetSet{s.fleetSet}
 		s.ConfigMaps["settings"].Data["config.yaml"] = fmt.Sprintf("{cooldownSeconds: %d, rehearse: false}", 5+own.random.IntN(30))
-		s.Before["get statefulset"] = func() { time.Sleep(time.Duration(s.draw() * float64(400*time.Millisecond))) }
+		s.Before["get statefulset"] = func() { time.Sleep(time.Duration(s.draw() * float64(slowestCheck))) }
 		c.sets[s.target.String()], c.API = s, s
 	}
 	quiet := slog.New(slog.DiscardHandler)
@@ -150,7 +167,7 @@ func (c *crowd) runKubernetes(s *crowdSet) {
 		if finished {
 			return
 		}
-		if time.Since(began) > 10*time.Minute {
+		if time.Since(began) > 30*time.Minute {
 			c.t.Errorf("the rollout of %s does not end: %s", key, message)
 			return
 		}

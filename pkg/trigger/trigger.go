@@ -261,6 +261,7 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 			Reason: decision.Rule, Seq: observed.Record.Seq, Hold: events.Hold(hold),
 			Dropped: payloadOf(observed.Intent.Dropped),
 		}, now))
+		state.pace.setExpiry(e, observed, decision)
 	}
 	state.changed, state.unseen, state.lastSent = false, false, now
 	state.pace.noteEvent(observed, decision)

@@ -74,7 +74,7 @@ func measureAll(ctx context.Context, c *cluster.Cluster) (results []result, err 
 		if err != nil {
 			return nil, fmt.Errorf("%d StatefulSets: %w", sets, errors.Join(err, context.Cause(ctx)))
 		}
-		fmt.Fprintf(os.Stderr, "%+v\n", r)
+		fmt.Fprintf(os.Stderr, "%d sets: the rollouts took %s\n", sets, r.took.Round(time.Second))
 		results, first = append(results, r), first+sets
 	}
 	return results, nil
