@@ -198,6 +198,19 @@ func manyWaits(p *profile) {
 	}
 }
 
+// waitsAndMistakes adds more templates that a gate refuses.
+func waitsAndMistakes(p *profile) {
+	manyWaits(p)
+	p.rates[changeCondition] = 0.1
+}
+
+// judgeLate takes every template for safe while the window is closed.
+func judgeLate(o *roll.Observed) {
+	if !o.Schedule.Opens.IsZero() {
+		o.Template.Grace = time.Minute
+	}
+}
+
 // manyJobs makes walks with every kind of Job, in which the function is often paused and the template changes often.
 func manyJobs(p *profile) {
 	p.noFaults, p.functions, p.limits.RevisionsPerHour = false, 3, 100
@@ -275,6 +288,8 @@ var brokenProducts = []brokenProduct{
 		product: changeDecision(forgetHistory), violates: []string{haltsInHistory}, walks: 100},
 	{name: "ignores the window",
 		product: overlooking(manyWaits, func(o *roll.Observed) { o.Schedule.Opens = time.Time{} }), violates: []string{restartsWait}, walks: 100},
+	{name: "judges the template only in its window",
+		product: overlooking(waitsAndMistakes, judgeLate), violates: []string{restartsWait}, walks: 150},
 	{name: "does not hold the last member",
 		product: overlooking(manyWaits, func(o *roll.Observed) { o.Schedule.LastMember = roll.LastMemberHold{} }), violates: []string{restartsWait}, walks: 200},
 	{name: "ignores the hold in an event",
