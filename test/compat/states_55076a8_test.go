@@ -16,8 +16,9 @@ func TestTheStatesOf55076a8AreReadWhole(t *testing.T) {
 		"converged":       atRest("Converged", "Converged", ""),
 		"converged-again": atRest("Converged", "Converged", ""),
 		"halted":          atRest("Halted", "PodBroken", ""),
-		"paused":          atRest("Paused", "Paused", ""),
-		"rolling":         podIsStarting,
+		// The template of this state names no data directory, and a pause does not hide that.
+		"paused":  always("Paused", "", roll.Blocked, "GatesFailed"),
+		"rolling": podIsStarting,
 	}, translate55076a8)
 }
 
