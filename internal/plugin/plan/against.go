@@ -102,6 +102,7 @@ func (s sides) judge(ctx context.Context, flags plugin.ClusterFlags, one pair, a
 		})
 	}
 	s.warnOfDroppedObjects(&p, one.newer)
+	s.warnOfBrokenServices(&p, one)
 	if p.Unguarded {
 		p.Notes = append(p.Notes, "without the label "+events.LabelManaged+", nothing guards its rollout, unless you have adopted it in the cluster")
 	}
@@ -137,13 +138,21 @@ func (s sides) compare(ctx context.Context, flags plugin.ClusterFlags, one pair)
 	for _, text := range observed.NotChecked() {
 		p.Notes = append(p.Notes, "not checked: "+text)
 	}
+	var open []string
 	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool {
 		isUnproven := observed.RestsOnGap(guard.Finding{Gate: f.Gate, Code: f.Code, Key: f.Key, Measured: f.What, Final: f.Final})
-		if isUnproven {
+		switch {
+		case !isUnproven:
+		case f.Gate == guard.ChangeSafe && len(observed.NotChecked()) > 0: // its words would state etcd's defaults as facts
+			open = append(open, f.Key)
+		default:
 			p.Notes = append(p.Notes, "not checked: "+unprovenText(f, observed))
 		}
 		return isUnproven
 	})
+	if len(open) > 0 {
+		p.Notes = append(p.Notes, "not checked: without these objects, the files cannot rule out "+strings.Join(open, ", "))
+	}
 	return p, nil
 }
 

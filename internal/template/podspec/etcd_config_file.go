@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
 // configFileSettings returns the settings in the text of etcd's configuration file, by the
@@ -20,6 +21,18 @@ func (pod Start) configFileSettings(file, text string) map[string]setting {
 		return nil
 	}
 	return pod.flatSettings(file, "", document)
+}
+
+// yamlSyntaxError is "" for the errors that etcd would not have too, such as an alias or a text that could not be read.
+func yamlSyntaxError(text string) string {
+	err := safetext.ParseYAML(text, new(any))
+	if err == nil || script.IsUnknown(text) {
+		return ""
+	}
+	if _, where, hasLine := strings.Cut(err.Error(), "yaml: line "); hasLine {
+		return "line " + where
+	}
+	return ""
 }
 
 // flatSettings returns the settings in a part of etcd's configuration file, by the names of the

@@ -30,6 +30,9 @@ type Process struct {
 	workingDir          string             // of etcd; a relative path or "" if only the image knows it
 	starts              []script.Call      // each command that may start etcd; the settings are those of the first
 
+	// ConfigFileError is set if a volume gives etcd a configuration file that is no YAML.
+	ConfigFileError string
+
 	whySettingsIncomplete string // why etcd may have settings that etcdroll cannot see; "" if it sees them all
 }
 
@@ -189,7 +192,11 @@ func (pod Start) memberSettings(c *corev1.Container, call script.Call, arguments
 	file, text := pod.configFile(p, call, file)
 	p.overruled = p.settings
 	p.settings, p.whySettingsIncomplete = pod.configFileSettings(file, text), ""
-	if len(p.settings) == 0 {
+	mounted, _ := pod.mountedFile(c, file)
+	if why := yamlSyntaxError(text); why != "" && text == mounted {
+		p.ConfigFileError = "its configuration file " + file + " is not valid YAML: " + why
+		p.whySettingsIncomplete = "etcd's configuration file " + file + " is not valid YAML"
+	} else if len(p.settings) == 0 {
 		p.whySettingsIncomplete = "etcd's configuration file " + file + " cannot be read from here"
 		for i := range pod.spec.InitContainers { // one of them may write the file
 			if why := pod.whyStartUnread(&pod.spec.InitContainers[i]); why != "" {

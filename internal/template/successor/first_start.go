@@ -6,6 +6,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -30,6 +31,9 @@ func (c *Cluster) CheckFirstStart(results []guard.Successor) {
 		}
 		for _, f := range newFlaws(probeFlaws(next, false), probeFlaws(next, c.HasInjected)) {
 			result.Warnings = append(result.Warnings, "the "+f.kind+" can pass only if the image or admission adds a listener: "+f.what)
+		}
+		if why := bootstrapFlaw(next); why != "" {
+			result.Warnings = append(result.Warnings, safetext.OneLine(c.Set.PodName(i)+" cannot start without existing data: "+why, 300))
 		}
 		result.NotChecked = append(result.NotChecked, found.NotChecked...)
 	}

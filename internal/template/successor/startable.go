@@ -31,6 +31,9 @@ func (c *comparison) startable() {
 	for _, f := range newFlaws(settingFlaws(c.next, table), settingFlaws(old, oldTable)) {
 		if covers {
 			c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
+			if meant := lookup.Closest(f.kind, table.Flags()); meant != "" && !table.Has(f.kind) {
+				c.latest().SafeWay = "remove that argument, or write --" + meant + " if you have meant that"
+			}
 		} else {
 			c.unreadable(false, "", "", "whether this version of etcd accepts --"+f.kind)
 		}

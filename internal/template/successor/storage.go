@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -44,6 +47,10 @@ func (c *comparison) quota() {
 	quota, err := podspec.ParseQuota(text)
 	if err != nil {
 		c.conflict(guard.CodeQuotaTooSmall, "", "etcd would not start in the new %s, because --%s=%s is no whole number of bytes", c.pod(), quotaFlag, text)
+		c.latest().SafeWay = "write the quota in bytes, with digits only"
+		if size, err := resource.ParseQuantity(strings.TrimSuffix(text, "B")); err == nil {
+			c.latest().SafeWay = fmt.Sprintf("write the quota in bytes: %d", size.Value())
+		}
 		return
 	}
 	quota = cmp.Or(quota, guard.DefaultQuota)
@@ -57,7 +64,7 @@ func (c *comparison) quota() {
 		}
 	}
 	if quota < c.presentQuota() && float64(size) >= c.Limits.QuotaStop*float64(quota) {
-		c.conflict(guard.CodeQuotaTooSmall, "", "the new %s would have a quota of %d bytes (--%s), and its database has %d; the alarm NOSPACE would stop all writes",
+		c.conflict(guard.CodeQuotaTooSmall, "", "the new %s would have a quota of %d bytes (--%s), and its database has at least %d; the alarm NOSPACE would stop all writes",
 			c.pod(), quota, quotaFlag, size)
 	}
 }

@@ -156,6 +156,12 @@ func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Star
 		one.unreadable(old.Etcd.Container != next.Etcd.Container, guard.CodeValueUnknown, "container", "the container that runs etcd")
 		return one.result
 	}
+	if why := next.Etcd.ConfigFileError; why != "" && old.Etcd.ConfigFileError == "" && old.IsExact() {
+		// Each other check would only report that its setting is gone.
+		one.conflict(guard.CodeFlagsInvalid, "config-file", "etcd would not start in the new %s: %s", one.pod(), why)
+		one.latest().SafeWay = "correct that file"
+		return one.result
+	}
 	one.files()
 	one.name()
 	one.peerURLs()
@@ -181,6 +187,7 @@ func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Star
 func (c *comparison) remarks() {
 	if c.next.Etcd.Container != nil {
 		c.knownCorruption()
+		c.hopelessMemory()
 		c.ignoredSettings()
 		c.overruledSettings()
 		c.snapshotBeforeUpgrade()

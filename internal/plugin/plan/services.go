@@ -1,0 +1,28 @@
+package plan
+
+import (
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+)
+
+// warnOfBrokenServices is for a change of the Service itself. That takes effect at once, so no gate could hold it back.
+func (s sides) warnOfBrokenServices(p *proposal, one pair) {
+	exposure := func(set *appsv1.StatefulSet) podspec.Exposure {
+		return podspec.MemberOf(set, 0, podspec.NoConfigMaps).Exposure()
+	}
+	oldPod, newPod := exposure(one.older), exposure(one.newer)
+	older, _ := s.older.Services(one.older.Namespace) // describe has named the faulty ones
+	newer, _ := s.newer.Services(one.newer.Namespace)
+	for _, before := range older {
+		after := lookup.Find(newer, func(other *corev1.Service) bool { return other.Name == before.Name })
+		if after == nil || !oldPod.IsServedBy(before) {
+			continue
+		}
+		if !oldPod.IsServedBy(*after) && !newPod.IsServedBy(*after) {
+			p.warn("Service " + before.Name + " would lead to no member as soon as it is applied. Check its selector and its ports")
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package kubectl
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+func TestFilesWarnOfWhatCannotWork(t *testing.T) {
+	const mounts, variables = "        volumeMounts:", "        env:\n"
+	resources := func(text string) []string { return []string{mounts, "        resources: " + text + "\n" + mounts} }
+	goLimit := func(text string) []string {
+		return []string{variables, variables + "        - {name: GOMEMLIMIT, value: " + text + "}\n"}
+	}
+	for name, c := range map[string]struct {
+		edit    []string
+		isNew   bool
+		warning string
+	}{
+		"a wrong selector of the Service":   {[]string{"  selector: {app: etcd}", "  selector: {app: etdc}"}, false, "lead to no member"},
+		"half a byte of memory":             {resources("{limits: {memory: 512m}}"), false, "Check its unit"},
+		"a request above the limit":         {resources("{limits: {memory: 1Gi}, requests: {memory: 2Gi}}"), false, "above the limit"},
+		"a usual limit":                     {resources("{limits: {memory: 512M}, requests: {memory: 512M}}"), false, ""},
+		"Kubernetes' unit for Go":           {goLimit("400Mi"), false, "GOMEMLIMIT=400Mi"},
+		"Go's unit":                         {goLimit("400MiB"), false, ""},
+		"a first start":                     {nil, true, ""},
+		"a name that the list lacks":        {[]string{"--name=$(POD_NAME)", "--name=etcd"}, true, "no member with its name"},
+		"more replicas than the list has":   {[]string{"replicas: 3", "replicas: 5"}, true, "etcd-4 cannot start"},
+		"another URL than the list has":     {[]string{"$(POD_NAME).etcd.db.svc:2380", "$(POD_NAME).etcd.prod.svc:2380"}, true, "it advertises"},
+		"a longer form of the list's URL":   {[]string{"$(POD_NAME).etcd.db.svc:2380", "$(POD_NAME).etcd.db.svc.cluster.local:2380"}, true, ""},
+		"a name from an undefined variable": {[]string{"--name=$(POD_NAME)", "--name=$(HOSTNAME)"}, true, "does not define"},
+		"a stale list beside existing data": {[]string{",etcd-2=http://etcd-2.etcd.db.svc:2380", ""}, false, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			older := exampleWith(t)
+			if c.isNew {
+				older = ""
+			}
+			got := against(t, exampleWith(t, c.edit...), older)
+			warnings := strings.Join(got.proposals[0].Warnings, "\n")
+			if len(got.keys()) > 0 || (warnings == "") != (c.warning == "") || !strings.Contains(warnings, c.warning) {
+				t.Errorf("findings %q, warnings %q", got.keys(), warnings)
+			}
+		})
+	}
+}
+
+func TestAConfigurationFileThatIsNoYAMLHidesTheSettingsThatItLoses(t *testing.T) {
+	set := exampleWith(t, "        - --name=$(POD_NAME)\n", "        - --config-file=/conf/etcd.yaml\n",
+		"        volumeMounts:\n", "        volumeMounts:\n        - {name: conf, mountPath: /conf}\n",
+		"      containers:\n", "      volumes: [{name: conf, configMap: {name: conf}}]\n      containers:\n")
+	file := func(text string) string {
+		return document(corev1.ConfigMap{
+			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}, ObjectMeta: metav1.ObjectMeta{Name: "conf", Namespace: "db"},
+			Data: map[string]string{"etcd.yaml": "name: one\n" + text + "data-dir: /var/lib/etcd/data\nlisten-client-urls: http://0.0.0.0:2379\n"},
+		})
+	}
+	restarted := strings.Replace(set, "v3.6.16", "v3.6.17", 1)
+	keys := against(t, restarted+file(" "), set+file("")).keys()
+	if !slices.Contains(keys, "FlagsInvalid/config-file") || slices.Contains(keys, "NameChanges") {
+		t.Errorf("findings %q", keys)
+	}
+	if keys := against(t, restarted+file("a: &x 1\nb: *x\n"), set+file("")).keys(); slices.Contains(keys, "FlagsInvalid/config-file") {
+		t.Errorf("etcd reads an alias, but the findings are %q", keys)
+	}
+}
