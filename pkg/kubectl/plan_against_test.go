@@ -138,7 +138,8 @@ func TestEachPairOfFilesGetsItsVerdict(t *testing.T) {
 	fromConfigMap := with(dataDir, "", beforeEnv, "        envFrom: [{configMapRef: {name: env}}]\n"+beforeEnv)
 	ephemeral := []string{"--data-dir=/var/lib/etcd/data", "--data-dir=/tmp/data"}
 	checksData := []string{beforeEnv, beforeEnv + "        - {name: ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME, value: 1h}\n"}
-	second := with(setName, "kind: StatefulSet\nmetadata: {name: second, namespace: db")
+	second := with(setName, "kind: StatefulSet\nmetadata: {name: second, namespace: db", "etcd-0=", "second-0=", "etcd-1=", "second-1=", "etcd-2=", "second-2=",
+		"//etcd-", "//second-")
 	fromServer := with(setName, setName+", uid: u, annotations: {etcdroll.dev/phase: Halted}", "command: [etcd]",
 		"command: [etcd]\n        imagePullPolicy: IfNotPresent\n        terminationMessagePolicy: File",
 		"accessModes:", "volumeMode: Filesystem\n      accessModes:")
