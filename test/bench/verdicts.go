@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os/exec"
@@ -10,6 +11,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	appsclient "k8s.io/client-go/kubernetes/typed/apps/v1"
 
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -95,13 +99,16 @@ func (b *bench) timeToVerdict(ctx context.Context, plugin string, set *etcdset.S
 	if code, out := b.wait(ctx, plugin, set, 4*time.Minute); code != waitSucceeds {
 		return 0, false, fmt.Errorf("before the mistake, wait exits with %d: %s", code, out)
 	}
-	var good *corev1.PodTemplateSpec
+	sets := b.Client.AppsV1().StatefulSets(namespace)
+	live, err := sets.Get(ctx, set.Name, metav1.GetOptions{})
+	if err != nil {
+		return 0, false, err
+	}
+	good, bad := &live.Spec.Template, live.Spec.Template.DeepCopy()
+	etcdset.WithEnv("RUN", strconv.Itoa(number))(bad) // a revision that no earlier run has had
+	v.change(bad)
 	began := time.Now()
-	if err := set.Edit(ctx, func(t *corev1.PodTemplateSpec) {
-		good = t.DeepCopy()
-		etcdset.WithEnv("RUN", strconv.Itoa(number))(t) // a revision that no earlier run has had
-		v.change(t)
-	}); err != nil {
+	if err := replaceTemplate(ctx, sets, set.Name, bad); err != nil {
 		return 0, false, err
 	}
 	code, out := b.wait(ctx, plugin, set, verdictTimeout)
@@ -110,7 +117,17 @@ func (b *bench) timeToVerdict(ctx context.Context, plugin string, set *etcdset.S
 	if code != waitFails && code != waitTimesOut {
 		return 0, false, fmt.Errorf("wait exits with %d", code)
 	}
-	return took, code == waitTimesOut, set.Edit(ctx, func(t *corev1.PodTemplateSpec) { *t = *good })
+	return took, code == waitTimesOut, replaceTemplate(ctx, sets, set.Name, good)
+}
+
+// replaceTemplate is no merge. A merge would keep the variables of the mistake, and the revert would be a rollout.
+func replaceTemplate(ctx context.Context, sets appsclient.StatefulSetInterface, name string, template *corev1.PodTemplateSpec) error {
+	patch, err := json.Marshal([]map[string]any{{"op": "replace", "path": "/spec/template", "value": template}})
+	if err != nil {
+		return err
+	}
+	_, err = sets.Patch(ctx, name, types.JSONPatchType, patch, metav1.PatchOptions{FieldManager: "editor"})
+	return err
 }
 
 // wait returns -1 if the plugin does not run at all.
