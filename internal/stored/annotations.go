@@ -136,7 +136,9 @@ func cutShort(texts []string) (short []string) {
 func withShortTexts(jobs roll.Jobs) roll.Jobs {
 	const length = 80
 	jobs.NotChecked = nil
-	for _, text := range []*string{&jobs.Trial.Failure, &jobs.Trial.LeftOut, &jobs.Skipped, &jobs.Problem, &jobs.Untried} {
+	for _, text := range []*string{
+		&jobs.Trial.Failure, &jobs.Trial.LeftOut, &jobs.Trial.Refusal, &jobs.Skipped, &jobs.Dropped, &jobs.Problem, &jobs.Untried,
+	} {
 		*text = safetext.OneLine(*text, length)
 	}
 	if jobs.Current != nil {

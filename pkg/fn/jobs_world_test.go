@@ -43,6 +43,7 @@ type jobCluster struct {
 	claimError  error
 	claim       *corev1.PersistentVolumeClaim
 	oldPolicy   bool // allows only etcd --version
+	policy      func(*batchv1.Job) error
 
 	checkpoint Checkpoint
 }
@@ -119,6 +120,9 @@ func (c *jobCluster) TryCreateJob(ctx context.Context, job *batchv1.Job) error {
 	}
 	if c.oldPolicy && startsEtcd(job) {
 		return apierrors.NewForbidden(batchv1.Resource("jobs"), job.Name, errors.New("a rehearsal has no probe"))
+	}
+	if c.policy != nil {
+		return c.policy(job)
 	}
 	return c.StartCall(ctx, "try job")
 }

@@ -70,6 +70,9 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	if why := newlySkipped(v.Observation.Record, decision.Write.Record); why != "" {
 		note := "the rollout goes on without a rehearsal, so a bad template can stop a member: " + why
 		texts = append(texts, kubeEventText{"RehearsalSkipped", "CreateJob", note, warning})
+	} else if why := newlyDropped(v.Observation.Record, decision.Write.Record); why != "" {
+		note := "the rehearsal does not start etcd, so a bad setting can stop a member: " + why
+		texts = append(texts, kubeEventText{"RehearsalSkipped", "CreateJob", note, warning})
 	}
 	if text, isNew := newRemarks(v.Observation.Record, decision.Write.Record); isNew {
 		texts = append(texts, text)
@@ -135,6 +138,14 @@ func newRemarks(before, after roll.Record) (text kubeEventText, isNew bool) {
 		text.reason, text.warning = "TemplateWarning", true
 	}
 	return text, after.Remarked && !(isSameRollout && before.Remarked)
+}
+
+// newlyDropped does the same for a rehearsal without its trial.
+func newlyDropped(before, after roll.Record) string {
+	if before.Target == after.Target && before.Jobs.Dropped != "" {
+		return ""
+	}
+	return after.Jobs.Dropped
 }
 
 // nameOfWrite is part of the name of an Event, so that the same change is not reported twice. The sequence number alone

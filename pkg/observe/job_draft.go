@@ -22,7 +22,8 @@ const jobTTLSeconds = 24 * 3600
 // draftJob builds the Job, and asks the API server whether it would accept it.
 func (o *Observer) draftJob(ctx context.Context, s *Observation, wanted roll.Job) error {
 	earlier := cmp.Or(s.Draft, &roll.JobDraft{})
-	s.Draft = &roll.JobDraft{Name: wanted.Name, Early: wanted.Early, NotChecked: earlier.NotChecked, Skipped: earlier.Skipped}
+	s.Draft = &roll.JobDraft{Name: wanted.Name, Early: wanted.Early,
+		NotChecked: earlier.NotChecked, Skipped: earlier.Skipped, Dropped: earlier.Dropped}
 	var err error
 	api, readsJobs := o.API.(JobReader)
 	switch {

@@ -30,9 +30,13 @@ func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observa
 	err = s.tryRehearsal(ctx, api, facts, wanted)
 	if isRefusal(err) && rehearsal.HasTrial(&s.NewJob.Spec.Template) {
 		why := "admission refuses it, as the policy of an older installation does (" + refusalWords(err, wanted) + ")"
-		err = s.tryRehearsal(ctx, api, facts.WithoutTrial(why), wanted)
+		facts = facts.WithoutTrial(why)
+		err = s.tryRehearsal(ctx, api, facts, wanted)
 	}
 	if err == nil {
+		if !wanted.Early { // otherwise the trial is due again in the window
+			s.Draft.Dropped = safetext.OneLine(facts.Dropped(), maxWords)
+		}
 		return nil
 	}
 	s.Draft.NotChecked = nil
@@ -48,15 +52,36 @@ func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observa
 	return nil
 }
 
+// tryRehearsal notes a failure in the draft, and returns no error, if a policy refuses the Job only for the new template.
 func (s *Observation) tryRehearsal(ctx context.Context, api JobReader, facts rehearsal.Facts, wanted roll.Job) error {
 	spec, notChecked := rehearsal.JobSpec(facts)
 	s.Draft.NotChecked = nil
 	for _, text := range notChecked {
 		s.Draft.NotChecked = append(s.Draft.NotChecked, safetext.OneLine(text, maxWords))
 	}
+	err := s.tryJob(ctx, api, s.rehearsalJob(spec), wanted)
+	// The policy of the installation is about rehearsals, and never sees the member's pod.
+	if !isRefusal(err) || !rehearsal.ByPolicy(err.Error()) || strings.Contains(err.Error(), "'etcdroll-jobs-") {
+		return err
+	}
+	old, isComparable := rehearsal.OldJobSpec(facts)
+	if !isComparable {
+		return err
+	}
+	switch errOfOld := api.TryCreateJob(ctx, s.asOwnJob(s.rehearsalJob(old), wanted)); {
+	case errOfOld == nil:
+		s.Draft.Failure, s.Draft.NotChecked = rehearsal.OnlyNewIsRefused(refusalWords(err, wanted)), nil
+		return nil
+	case !isRefusal(errOfOld):
+		return errOfOld
+	}
+	return err
+}
+
+func (s *Observation) rehearsalJob(spec batchv1.JobSpec) *batchv1.Job {
 	// The rules give a stuck rehearsal up earlier. This ends one that etcdroll can no longer delete, so that its TTL begins.
 	spec.ActiveDeadlineSeconds = new(int64((s.Limits.ReadyTimeout + 2*time.Hour).Seconds()))
-	return s.tryJob(ctx, api, &batchv1.Job{Spec: spec}, wanted)
+	return &batchv1.Job{Spec: spec}
 }
 
 // rehearsalFacts also notes in the draft a failure that needs no Job.

@@ -58,6 +58,7 @@ type Jobs struct {
 	Trial     Trial  `json:"trial,omitzero"`
 	Undecided int    `json:"undecided,omitempty"` // Jobs of a rehearsal since its last verdict
 	Skipped   string `json:"skipped,omitempty"`   // why the rollout went on without a rehearsal
+	Dropped   string `json:"dropped,omitempty"`   // why a rehearsal went without the start of etcd
 	Problem   string `json:"problem,omitempty"`   // JobDraft.Problem, while the status reports it
 
 	Early   bool      `json:"early,omitempty"`   // the last Job was an early trial, with which a rollout has not begun
@@ -79,6 +80,11 @@ type Trial struct {
 	// Where the pod runs, after the node of the member with this pod has turned it away.
 	Place  string `json:"place,omitempty"`
 	PodUID string `json:"podUID,omitempty"`
+
+	// What admission has said about the pod.
+	Bounds  string `json:"bounds,omitempty"`  // of LimitRanges and quotas
+	Roomy   bool   `json:"roomy,omitempty"`   // a limit that was cut to fit them has been too low
+	Refusal string `json:"refusal,omitempty"` // of a policy, until it has been asked about the old template
 }
 
 // Begun says that the rollout runs a Job, or has run one.
@@ -231,6 +237,7 @@ type JobDraft struct {
 	Problem    string // empty if it can
 	Failure    string // of a rehearsal, if it is known without a Job
 	Skipped    string // for Jobs.Skipped
+	Dropped    string // for Jobs.Dropped
 	NotChecked []string
 }
 

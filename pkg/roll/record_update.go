@@ -49,6 +49,7 @@ func (r Record) updated(o Observed) Record {
 	if o.Draft != nil && (!o.Draft.Early || o.Draft.Skipped == "") { // the rehearsal in the window may still take place
 		r.Jobs.addNotChecked(o.Draft.NotChecked...)
 		r.Jobs.Skipped = cmp.Or(r.Jobs.Skipped, o.Draft.Skipped)
+		r.Jobs.Dropped = cmp.Or(r.Jobs.Dropped, o.Draft.Dropped)
 	}
 	r.noteOwedHooks(o)
 	r.noteRefusal(o)

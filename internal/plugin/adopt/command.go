@@ -107,7 +107,8 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 		return err
 	}
 	nodes := report.CheckNodes(ctx, cluster, facts.observed.Observed)
-	facts.notes = slices.Concat(claimed, facts.notes, nodes, optionalParts(ctx, facts))
+	rehearsal := facts.installation.RehearsalNotes(ctx, cluster, set, facts.observed.Settings)
+	facts.notes = slices.Concat(claimed, facts.notes, nodes, rehearsal, optionalParts(ctx, facts))
 	answer := newReport(facts)
 	notAdopted := notReadyError(answer)
 	if notAdopted == nil {

@@ -69,7 +69,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 	}
 	for _, set := range e.managed {
 		report("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
-		report("Rehearsal", checkRehearsal(set), "")
+		report("Rehearsal", e.checkRehearsal(ctx, set), "")
 		report("Nodes", e.checkNodes(ctx, set), "")
 		report("Claims", e.checkClaims(ctx, set), "")
 	}

@@ -1,32 +1,58 @@
 package doctor
 
 import (
+	"context"
+
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// checkRehearsal reports that the latest rollout with Jobs has gone on without its rehearsal. Only the function can try
-// whether the next one would.
-func checkRehearsal(set *appsv1.StatefulSet) []check.Finding {
+// checkRehearsal reports what the next rehearsal would lack, and what the last one has lacked. A dry run does not show
+// every cause, such as full nodes.
+func (e *examination) checkRehearsal(ctx context.Context, set *appsv1.StatefulSet) []check.Finding {
+	c, text := e.In(set.Namespace), ""
+	if name := set.Annotations[events.AnnotationConfig]; name != "" {
+		config, err := c.API.ConfigMap(ctx, set.Namespace, name)
+		if err != nil { // the check of the settings reports this
+			return lastRehearsal(set)
+		}
+		text = config.Data[settings.ConfigKey]
+	}
+	s, problem := settings.Configure(set, text, c.ConfigMapsOf(ctx, set))
+	if problem != nil {
+		return lastRehearsal(set)
+	}
+	return append(e.installations[set.Namespace].RehearsalNotes(ctx, c, set, s), lastRehearsal(set)...)
+}
+
+// lastRehearsal reports that the latest rollout with Jobs has gone on without its rehearsal, or without its trial.
+func lastRehearsal(set *appsv1.StatefulSet) []check.Finding {
 	// An annotation that is unreadable shows no rehearsal.
 	record, _ := stored.ParseRecord(set.Annotations[events.AnnotationRollout])
 	history, _ := stored.ParseHistory(set.Annotations[events.AnnotationHistory])
-	why := ""
+	var last roll.Jobs
 	for _, rollout := range append(history, record.Summary()) {
 		if rollout.Jobs.Begun() {
-			why = rollout.Jobs.Skipped
+			last = rollout.Jobs
 		}
 	}
-	if why == "" {
+	var what string
+	switch {
+	case last.Skipped != "":
+		what = "was skipped, because " + terminal.OneLine(last.Skipped)
+	case last.Dropped != "" && last.Trial.Stage != rehearsal.StageServed:
+		what = "has not started etcd, because " + terminal.OneLine(last.Dropped)
+	default:
 		return nil
 	}
-	return []check.Finding{{Severity: check.Note, Code: "RehearsalSkipped",
-		What: "a rehearsal of " + set.Namespace + "/" + set.Name + " was skipped, because " + terminal.OneLine(why) +
-			". While that lasts, a bad template can stop a member",
-		Remedy: "leave room for one more pod, or exempt the label " + events.LabelJob + "=rehearsal from your policy. " +
-			"If a policy adds labels or annotations to the pods of Jobs, list their keys in the chart value rehearsalKeys"}}
+	return []check.Finding{{Severity: check.Note, Code: "RehearsalSkipped", Remedy: install.AdmitRehearsals,
+		What: "a rehearsal of " + set.Namespace + "/" + set.Name + " " + what + ". While that lasts, a bad template can stop a member"}}
 }

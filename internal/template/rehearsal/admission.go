@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
 // The pod leaves out fields that Pod Security forbids, such as hostPath. Only admission knows the level of the namespace.
@@ -15,14 +17,14 @@ import (
 const (
 	annotationStandsFor = "etcdroll.dev/stands-for" // the fields that the stand-in replaces
 	annotationOptional  = "etcdroll.dev/optional"   // nobody has asked for this rehearsal
+	// annotationComparable says that the old template gives a pod of the same kind, which can show what a policy objects to.
+	annotationComparable  = "etcdroll.dev/comparable"
+	annotationOldTemplate = "etcdroll.dev/old-template" // this is that pod
 )
 
 var (
-	standIn = regexp.MustCompile(`(seccompProfile|allowPrivilegeEscalation != false) \([^)]*\)`)
-	// noRoomInNamespace matches the refusals of a ResourceQuota or LimitRange that this pod gets because it is one
-	// more, or because of its lowered requests. They say nothing about the successor.
-	noRoomInNamespace = regexp.MustCompile(`exceeded quota: |minimum \S+ usage per |max limit to request ratio per |maximum \S+ usage per Pod`)
-	byPolicy          = regexp.MustCompile(`admission webhook |AdmissionPolicy `)
+	standIn  = regexp.MustCompile(`(seccompProfile|allowPrivilegeEscalation != false) \([^)]*\)`)
+	byPolicy = regexp.MustCompile(`admission webhook |AdmissionPolicy `)
 	// outOfOrder matches the answers that any pod would get at present, also one of the old template.
 	outOfOrder = regexp.MustCompile(`failed calling webhook |Internal error|Timeout: |status unknown for quota`)
 )
@@ -72,21 +74,77 @@ func PolicyMayRefuse(pod *corev1.PodTemplateSpec) bool {
 	return pod.Annotations[annotationOptional]+pod.Annotations[annotationStandsFor] != ""
 }
 
-// judgeRefusal says whether the successor would be refused too.
+// ByPolicy says that a webhook or an admission policy has given this answer, and is not merely down.
+func ByPolicy(refusal string) bool {
+	return byPolicy.MatchString(refusal) && !outOfOrder.MatchString(refusal)
+}
+
+// judgeRefusal says whether the successor would be refused too, or which Job can tell.
 func judgeRefusal(pod *corev1.PodTemplateSpec, refusal string) Result {
 	namesImage := slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Image != "" && strings.Contains(refusal, c.Image) })
-	mayBeOurs := (PolicyMayRefuse(pod) || HasTrial(pod)) && !namesImage
+	byQuota, byLimitRange := strings.Contains(refusal, exceededQuota), len(breachesIn(refusal)) > 0
+	mayBeOurs := (PolicyMayRefuse(pod) || HasTrial(pod)) && !namesImage || byQuota || byLimitRange
 	switch fields := pod.Annotations[annotationStandsFor]; {
 	case outOfOrder.MatchString(refusal):
 		return Result{State: Stuck, Words: "no pod can be created: " + refusal}
 	case beyondQuota(pod, refusal) != "":
 		return Result{State: Stuck, Words: beyondQuota(pod, refusal)}
-	case noRoomInNamespace.MatchString(refusal), byPolicy.MatchString(refusal) && mayBeOurs:
-		return Result{State: Skipped, Words: "the namespace does not admit the extra pod (" + refusal + ")"}
-	case HasTrial(pod) && strings.Contains(refusal, "maximum ephemeral-storage"): // withRoomForData has raised it
-		return Result{State: Skipped, Words: "a LimitRange leaves no room for scratch data (" + refusal + ")"}
+	case ByPolicy(refusal) && mayBeOurs && pod.Annotations[annotationComparable] != "":
+		words := "a policy refuses the pod, so it is tried for the old template (" + refusal + ")"
+		return Result{State: Undecided, Words: words, refusal: refusal}
+	case ByPolicy(refusal) && mayBeOurs:
+		return notAdmitted(refusal)
+	case byQuota:
+		return tryWithin(pod, roomIn(refusal), refusal)
+	case byLimitRange:
+		return judgeLimitRange(pod, refusal)
 	case fields != "" && strings.Contains(refusal, "violates PodSecurity"):
 		return flaw(Stuck, standIn.ReplaceAllLiteralString(refusal, fields))
 	}
 	return flaw(Stuck, refusal)
+}
+
+// isComparableWith is false if a policy could tell the two pods apart by more than their templates.
+func (b *builder) isComparableWith(old *builder) bool {
+	kindOfStandIn := func(of *builder) int {
+		baseline, restricted := of.forbiddenFields()
+		switch {
+		case len(baseline) > 0:
+			return 1
+		case len(restricted) > 0:
+			return 2
+		}
+		return 0
+	}
+	hasNewStandIn := kindOfStandIn(b) != 0 && kindOfStandIn(b) != kindOfStandIn(old)
+	return len(old.pod.Spec.Containers) > 0 && b.startsEtcd() == old.startsEtcd() && !hasNewStandIn
+}
+
+// OnlyNewIsRefused is the verdict if a policy admits the same pod for the old template.
+func OnlyNewIsRefused(refusal string) string {
+	return "a policy admits the old template and refuses the new one: " + refusal
+}
+
+func (r *reading) triesOldTemplate() bool {
+	return r.template().Annotations[annotationOldTemplate] != ""
+}
+
+// judgeAdmission also notes what the next Job must know. Only for the old template is an empty refusal a result.
+func (r *reading) judgeAdmission(refusal string) Result {
+	if !r.triesOldTemplate() {
+		result := judgeRefusal(r.template(), refusal)
+		r.Earlier.Bounds = cmp.Or(result.bounds, r.Earlier.Bounds)
+		r.Earlier.Refusal = safetext.OneLine(result.refusal, maxWords)
+		return result
+	}
+	ofNew := r.Earlier.Refusal
+	r.Earlier.Refusal = ""
+	// Kubernetes asks the quota last, after all policies.
+	switch reachedQuota := strings.Contains(refusal, exceededQuota) && !ByPolicy(refusal); {
+	case refusal == "", reachedQuota:
+		return flaw(Failed, OnlyNewIsRefused(ofNew))
+	case outOfOrder.MatchString(refusal):
+		return judgeRefusal(r.template(), refusal)
+	}
+	return notAdmitted(ofNew)
 }

@@ -48,11 +48,11 @@ func TestARefusalOfThePodIsAVerdictOnlyIfTheSuccessorWouldGetItToo(t *testing.T)
 		words    string
 	}{
 		"a policy, on request":    {plain, false, webhook, Stuck, "a label is missing"},
-		"a webhook, by default":   {plain, true, webhook, Skipped, "a label is missing)"},
-		"a policy, by default":    {plain, true, `ValidatingAdmissionPolicy 'p' with binding 'b' denied request: no probe`, Skipped, "no probe)"},
+		"a webhook, by default":   {plain, true, webhook, Undecided, "a label is missing)"},
+		"a policy, by default":    {plain, true, `ValidatingAdmissionPolicy 'p' with binding 'b' denied request: no probe`, Undecided, "no probe)"},
 		"the image, by default":   {plain, true, `admission webhook p.example denied the request: a.example/etcd:v3.6.16 is foreign`, Stuck, "is foreign"},
 		"the account, by default": {plain, true, `serviceaccount nobody not found`, Stuck, "not found"},
-		"a policy, the stand-in":  {hostPath, false, webhook, Skipped, "a label is missing)"},
+		"a policy, the stand-in":  {hostPath, false, webhook, Undecided, "a label is missing)"},
 		"Pod Security":            {hostPath, true, `violates PodSecurity baseline: seccompProfile (container etcd must not)`, Stuck, "baseline: hostPath volume logs"},
 	} {
 		t.Run(name, func(t *testing.T) {

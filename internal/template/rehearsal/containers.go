@@ -47,6 +47,8 @@ func (b *builder) pullOnly(c corev1.Container, volumes []corev1.Volume) corev1.C
 	return tried
 }
 
+func runsCode(c *corev1.Container) bool { return !slices.Equal(c.Command, []string{PullOnly}) }
+
 func hasHostPort(c corev1.Container) bool {
 	return slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return p.HostPort != 0 })
 }
@@ -77,6 +79,7 @@ func (b *builder) tryFlags(pod *corev1.PodTemplateSpec) {
 		}
 	}
 	b.askVersion(&c)
+	b.flags, b.main = c.Name, c.Name
 	pod.Spec.Containers = append(pod.Spec.Containers, c)
 }
 
@@ -85,7 +88,7 @@ func (b *builder) tryFlags(pod *corev1.PodTemplateSpec) {
 func runner(pod *corev1.PodTemplateSpec, name string, of *corev1.Container, command podspec.Command) corev1.Container {
 	c := corev1.Container{
 		Name: name, Image: of.Image, ImagePullPolicy: of.ImagePullPolicy, Command: []string{literal(command.Program)},
-		SecurityContext: of.SecurityContext.DeepCopy(), Resources: lowered(of.Resources),
+		SecurityContext: of.SecurityContext.DeepCopy(), Resources: *of.Resources.DeepCopy(),
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 	}
 	for n := 2; slices.ContainsFunc(pod.Spec.Containers, func(o corev1.Container) bool { return o.Name == c.Name }); n++ {

@@ -10,8 +10,9 @@
 //  2. If the trial fails, the next Job makes it for the template that runs. If this control passes, the change is refused.
 //  3. If the control fails too, or admission refuses the trial, the next Job goes without it, and a note says so.
 //
-// A Job is also repeated if others end its pod, if the member's node turns it away (scheduling.go), or if it
-// waits for a place that was chosen for an earlier pod of the member (nodeless.go).
+// A Job is also repeated if others end its pod, if the member's node turns it away (scheduling.go), if it waits for a
+// place that was chosen for an earlier pod of the member (nodeless.go), or if a LimitRange or a quota calls for other
+// resources (fit.go). If a policy refuses the pod, the next Job shows whether it admits the old template (admission.go).
 package rehearsal
 
 import (
@@ -61,6 +62,9 @@ type builder struct {
 	pod        corev1.PodTemplateSpec
 	trial      trial
 	notChecked []string
+
+	successor   *corev1.PodSpec // the template with the defaults of the namespace
+	flags, main string          // the container that runs etcd --version, and the one with etcd's resources
 }
 
 func (b *builder) skip(what string) {
@@ -71,27 +75,50 @@ func (b *builder) skip(what string) {
 
 // JobSpec returns the Job that tries the template for one member, and what of this template it cannot try.
 func JobSpec(f Facts) (spec batchv1.JobSpec, notChecked []string) {
+	b, old := f.both()
+	notChecked = b.notChecked
+	for i, c := range b.trial.Checks {
+		b.trial.Checks[i].HasControl = old.trial.named(c.Name) != nil
+	}
+	switch {
+	case f.Earlier.Stage == stageControl && old.trial.named(f.Earlier.Check) != nil:
+		b = old
+	case b.isComparableWith(old) && f.Earlier.Refusal != "":
+		old.trial = b.trial // no check is read, but a refusal of both pods drops the trial
+		old.pod.Annotations[annotationOldTemplate] = "yes"
+		b = old
+	case b.isComparableWith(old):
+		b.pod.Annotations[annotationComparable] = "yes"
+	}
+	return b.jobSpec(), notChecked
+}
+
+// OldJobSpec returns the same Job for the template that runs, for a dry run. It is false if that would prove nothing.
+func OldJobSpec(f Facts) (batchv1.JobSpec, bool) {
+	b, old := f.both()
+	return old.jobSpec(), b.isComparableWith(old)
+}
+
+// both builds the pods for the new template and for the one that runs.
+func (f Facts) both() (next, old *builder) {
 	f.Pod = cmp.Or(f.Pod, &corev1.Pod{})
 	f.earlyPlace = f.chooseEarlyPlace()
-	b := build(f)
-	notChecked = b.notChecked
-	if f.TrialIsDue() {
-		control := f.control()
-		for i, c := range b.trial.Checks {
-			b.trial.Checks[i].HasControl = control.trial.named(c.Name) != nil
-		}
-		if f.Earlier.Stage == stageControl && control.trial.named(f.Earlier.Check) != nil {
-			b = control
-		}
-	}
+	next, old = build(f), f.control()
+	next.fit()
+	old.fit()
+	return next, old
+}
+
+func (b *builder) jobSpec() batchv1.JobSpec {
 	b.trial.writeInto(&b.pod)
-	return batchv1.JobSpec{BackoffLimit: new(int32(0)), Template: b.pod}, notChecked
+	return batchv1.JobSpec{BackoffLimit: new(int32(0)), Template: b.pod}
 }
 
 func build(f Facts) *builder {
 	t := f.Set.Spec.Template.Spec.DeepCopy()
 	t.Volumes = podspec.WithoutClaimTemplates(f.Set, t.Volumes)
 	b := &builder{Facts: f, member: podspec.MemberOf(f.Set, f.Index, f.ConfigMaps), template: t}
+	b.successor = withNamespaceDefaults(t, f.Pod)
 	pod := corev1.PodTemplateSpec{
 		ObjectMeta: metav1.ObjectMeta{Annotations: annotations(f.Set.Spec.Template.Annotations)},
 		Spec: corev1.PodSpec{
@@ -126,6 +153,7 @@ func build(f Facts) *builder {
 		b.skip("the start of etcd, because " + f.Earlier.LeftOut)
 	}
 	b.noteGrowth(&pod)
+	b.noteDeclared(&pod)
 	if f.Early {
 		b.placeEarly(&pod)
 	} else {

@@ -61,6 +61,8 @@ type Result struct {
 
 	check *check // of the trial, if that has failed
 	place string // for the next Job, if this one has found none
+
+	bounds, refusal string // for the fields of Trial with these names
 }
 
 func flaw(state State, words string) Result { return Result{State: state, Words: words, Flaw: true} }
@@ -94,6 +96,10 @@ func (r *reading) judgeJob() Result {
 	if r.pod == nil {
 		return r.judgeWithoutPod()
 	}
+	if r.triesOldTemplate() {
+		return r.judgeAdmission("")
+	}
+	r.Earlier.Refusal = ""
 	result := r.judgePod()
 	if result.State == Passed && len(r.trial.Checks) > 0 {
 		result = r.judgeTrial()
@@ -101,7 +107,7 @@ func (r *reading) judgeJob() Result {
 	if why := disturbance(r.pod); why != "" && result.State != Passed {
 		return Result{State: Undecided, Words: "the pod was stopped before it had a result: " + why}
 	}
-	return r.forPresentMember(result)
+	return r.forPresentMember(r.unlessStarved(result))
 }
 
 // disturbance says how others have ended the pod; "" if they have not.
@@ -127,7 +133,11 @@ func (r *reading) judgeWithoutPod() Result {
 	if refusal == "" || r.Job.Status.Active > 0 {
 		return Result{State: Running, Words: "the pod is not created yet"}
 	}
-	return judgeRefusal(r.template(), refusal)
+	created := r.Job.CreationTimestamp
+	if strings.Contains(refusal, exceededQuota) && !created.IsZero() && r.Now.Sub(created.Time) < quotaSettles {
+		return Result{State: Running, Words: "the pod waits for room in a ResourceQuota"}
+	}
+	return r.judgeAdmission(refusal)
 }
 
 // refusedByKubelet has the reasons with which a kubelet turns away each pod of a template.
@@ -146,6 +156,10 @@ func (r *reading) judgePod() Result {
 		if result := r.judgeContainer(&c); found[result.State].Words == "" {
 			found[result.State] = result
 		}
+	}
+	if start := r.trial.named(string(checkStart)); len(found) == 0 && start != nil {
+		result := r.judgeCreation(start.Container)
+		found[result.State] = result
 	}
 	status := r.pod.Status
 	switch _, passed := found[Passed]; {
@@ -166,6 +180,16 @@ func (r *reading) judgePod() Result {
 	return r.judgeSandbox()
 }
 
+// judgeCreation is for a pod that has only the trial. It says whether the kubelet has got as far as the program.
+func (r *reading) judgeCreation(container string) Result {
+	state := statusOf(r.pod, container).State
+	isLost := state.Terminated != nil && state.Terminated.Reason == "ContainerStatusUnknown"
+	if end := r.endOf(container); isLost || state.Running == nil && (end.State == Running || end.State == Stuck) {
+		return end
+	}
+	return Result{State: Passed}
+}
+
 var noSuchProgram = regexp.MustCompile(`executable file .*not found|no such file or directory`)
 
 const doesNotStart = "etcd does not start: "
@@ -177,7 +201,7 @@ func (r *reading) judgeContainer(c *corev1.Container) Result {
 	switch {
 	case end.State != Failed, end.Final:
 		return end
-	case slices.Equal(c.Command, []string{PullOnly}), versionIn(c, state) != "":
+	case !runsCode(c), versionIn(c, state) != "":
 		return Result{State: Passed}
 	case badFlag, r.template().Annotations[annotationMustStart] == c.Name:
 		lasting := badFlag && r.Origins.blamesTemplate(end.Words, false) || noSuchProgram.MatchString(end.Words) && !r.Editable

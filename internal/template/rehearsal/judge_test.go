@@ -117,7 +117,7 @@ func TestAJobWithoutItsPodShowsWhy(t *testing.T) {
 	checkJudge(t, job, nil, refused("2", "violates PodSecurity")+refused("1", "no account"), Stuck, "violates PodSecurity")
 	checkJudge(t, job, nil, refused("1", "failed quota: q: must specify cpu"), Stuck, "must specify cpu")
 	checkJudge(t, job, nil, refused("1", "exceeded quota: q"), Skipped, "(exceeded quota: q)")
-	checkJudge(t, job, nil, refused("1", "minimum cpu usage per Container is 1"), Skipped, "is 1)")
+	checkJudge(t, job, nil, refused("1", "minimum cpu usage per Container is 1"), Undecided, "is 1)")
 	checkJudge(t, job, nil, refused("1", "maximum cpu usage per Container is 1"), Stuck, "is 1")
 	job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue}}
 	checkJudge(t, job, nil, "", Undecided, "before its result was read")

@@ -87,11 +87,8 @@ func TestThePodAsksOnlyForWhatTheMemberDoesNotHold(t *testing.T) {
 			if stays := c.nodes == "[own]" && name != "new anti-affinity"; stays != (pod.Affinity.PodAntiAffinity == nil) {
 				t.Errorf("the anti-affinity is %v", pod.Affinity.PodAntiAffinity)
 			}
-			if r := pod.Containers[0].Resources; r.Limits.Memory().String() != "4Gi" || len(r.Requests) < 2 {
-				t.Errorf("a ResourceQuota would miss a limit or request in %v", r)
-			}
-			if limit := pod.Containers[2].Resources.Limits.Memory(); limit.String() != "256Mi" {
-				t.Errorf("etcd --version takes %s of a ResourceQuota", limit)
+			if limits := limitsOf(pod); limits.Memory().String() != "4Gi" {
+				t.Errorf("takes %s of a ResourceQuota", limits.Memory())
 			}
 			checkNotChecked(t, notChecked, c.notChecked)
 		})

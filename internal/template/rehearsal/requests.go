@@ -20,12 +20,13 @@ func requestsOf(spec *corev1.PodSpec) corev1.ResourceList {
 	return resources.PodRequests(pod, resources.PodResourcesOptions{ExcludeOverhead: true})
 }
 
+func limitsOf(spec *corev1.PodSpec) corev1.ResourceList {
+	return resources.PodLimits(&corev1.Pod{Spec: *spec}, resources.PodResourcesOptions{ExcludeOverhead: true})
+}
+
 // withDefaults returns the requests as a pod gets them: a limit is also the request, unless there is one.
 func withDefaults(r corev1.ResourceRequirements) corev1.ResourceList {
-	requests := corev1.ResourceList{}
-	maps.Copy(requests, r.Limits)
-	maps.Copy(requests, r.Requests)
-	return requests
+	return merged(r.Limits, r.Requests)
 }
 
 // beyond returns the amounts by which a exceeds b.
@@ -75,18 +76,14 @@ func takeFrom(left corev1.ResourceList, wanted corev1.ResourceRequirements) core
 	return got
 }
 
-// lowered has the resources for a container that does next to nothing, so that it takes little of a ResourceQuota.
-func lowered(of corev1.ResourceRequirements) corev1.ResourceRequirements {
-	enough := corev1.ResourceList{
-		corev1.ResourceCPU: resource.MustParse("500m"), corev1.ResourceMemory: resource.MustParse("256Mi"),
-	}
-	r := *of.DeepCopy()
-	for _, list := range []corev1.ResourceList{r.Limits, r.Requests} {
-		for name := range beyond(list, enough) {
-			if amount, has := enough[name]; has {
-				list[name] = amount
-			}
-		}
-	}
-	return r
+// merged has the amounts of both lists. Where they differ, the second counts.
+func merged(a, b corev1.ResourceList) corev1.ResourceList {
+	both := corev1.ResourceList{}
+	maps.Copy(both, a)
+	maps.Copy(both, b)
+	return both
+}
+
+func put(list *corev1.ResourceList, name corev1.ResourceName, amount resource.Quantity) {
+	*list = merged(*list, corev1.ResourceList{name: amount})
 }

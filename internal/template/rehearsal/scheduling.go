@@ -54,10 +54,12 @@ func (r *reading) judgeUnscheduled() Result {
 	words := obstacle(r.template(), c.Message)
 	lacksSlot, lacksResources := strings.Contains(words, "Too many pods"), strings.Contains(words, "Insufficient ")
 	onOwnNode := place == placeStays || place == placeMayStay
+	// The member needs less of its node than this pod does.
+	needsLess := place == placeStays || onOwnNode && r.template().Annotations[annotationPadded] != ""
 	switch {
 	case r.placeIsOutdated():
 		return placeOutdated()
-	case place == placeStays && lacksResources, onOwnNode && lacksSlot && !lacksResources:
+	case needsLess && lacksResources, onOwnNode && lacksSlot && !lacksResources:
 		return ownNodeIsFull()
 	case onOwnNode:
 		return Result{State: Undecided, Words: "the new pod does not fit on the member's node", place: placeMoves}

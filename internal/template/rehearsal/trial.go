@@ -89,6 +89,14 @@ func (f Facts) WithoutTrial(why string) Facts {
 	return f
 }
 
+// Dropped says why the rehearsal goes without its trial; "" if it does not.
+func (f Facts) Dropped() string {
+	if f.Earlier.Stage != stageLeftOut {
+		return ""
+	}
+	return f.Earlier.LeftOut
+}
+
 // control builds the same pod for the template that runs. It has no checks if the member has read its settings from a
 // ConfigMap that was edited since, because it would then fail for the very mistake that is being rolled out. A
 // pod that never had a node has read no ConfigMap, so its age does not rule that out.
@@ -152,9 +160,7 @@ func (b *builder) tryStart(pod *corev1.PodTemplateSpec, s *scratch) {
 			Items: []corev1.DownwardAPIVolumeFile{{Path: path.Base(scratchFile),
 				FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.annotations['" + annotationConfig + "']"}}}}})
 	}
-	// A ResourceQuota is not to count etcd's limits twice.
-	pulls := lookup.Find(pod.Spec.Containers, func(other corev1.Container) bool { return other.Name == s.etcd.Name })
-	pulls.Resources = lowered(pulls.Resources)
+	b.main = c.Name
 	pod.Spec.Containers = append(pod.Spec.Containers, c)
 
 	b.trial.Checks = append(b.trial.Checks, check{Kind: checkStart, Name: string(checkStart), Container: c.Name})

@@ -58,13 +58,20 @@ func (r *reading) judgeShell(c check) Result {
 
 func (r *reading) patience() time.Duration { return time.Duration(r.trial.Patience) * time.Second }
 
+func hasStarted(ended *corev1.ContainerStateTerminated) bool {
+	return ended.StartedAt.Unix() > 0 && ended.Reason != "StartError"
+}
+
+func (r *reading) hasTimedOut(ended *corev1.ContainerStateTerminated) bool {
+	const rounding = 2 * time.Second
+	return len(r.trial.Checks) > 0 && hasStarted(ended) && ended.FinishedAt.Sub(ended.StartedAt.Time) >= r.patience()-rounding
+}
+
 func (r *reading) judgeStart(c check) Result {
 	status := statusOf(r.pod, c.Container)
 	ended := ptr.Deref(status.State.Terminated, corev1.ContainerStateTerminated{})
-	hasRun := ended.StartedAt.Unix() > 0 && ended.Reason != "StartError"
+	hasRun, timedOut := hasStarted(&ended), r.hasTimedOut(&ended)
 	outOfMemory := ended.Reason == "OOMKilled"
-	const rounding = 2 * time.Second
-	timedOut := hasRun && ended.FinishedAt.Sub(ended.StartedAt.Time) >= r.patience()-rounding
 	switch end := r.endOf(c.Container); {
 	case status.State.Running != nil && ptr.Deref(status.Started, false):
 		return Result{State: Passed}
@@ -140,13 +147,16 @@ func (r *reading) conclude(result Result) Result {
 	case result.State != Undecided:
 		next.Place, next.PodUID = "", ""
 	}
+	if result.State == Failed || result.State == Skipped { // the namespace may have more room by the next attempt
+		result.Trial.Bounds, result.Trial.Roomy = "", false
+	}
 	return result
 }
 
 func (r *reading) concludeTrial(result Result) Result {
 	switch next := &result.Trial; {
 	case result.State == Passed:
-		*next = roll.Trial{Stage: stagePassed}
+		*next = roll.Trial{Stage: stagePassed, Bounds: next.Bounds}
 		if r.trial.named(string(checkStart)) != nil {
 			next.Stage = StageServed
 		}
