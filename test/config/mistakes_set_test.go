@@ -55,6 +55,8 @@ func (s *trialSet) create(before mistakes.Edit) {
 		before(s.T, &set.Spec.Template)
 	}
 	s.base = set.Spec.Template
+	s.restrictNamespace()
+	meetPodSecurity(&set.Spec.Template)
 	s.createCertificates()
 	_, err = shared.Kubectl(s.ctx, []byte(others), "create", "-n", s.namespace, "-f", "-")
 	must(s.T, err)
@@ -103,6 +105,8 @@ func (s *trialSet) remove(t *testing.T) {
 func (s *trialSet) apply(edit mistakes.Edit) {
 	template := s.base.DeepCopy()
 	edit(s.T, template)
+	meetPodSecurity(template)
+	s.leaveRoomForOneMember(template)
 	patch, err := json.Marshal([]map[string]any{{"op": "replace", "path": "/spec/template", "value": template}})
 	must(s.T, err)
 	_, err = shared.Client.AppsV1().StatefulSets(s.namespace).Patch(s.ctx, "etcd", types.JSONPatchType, patch, metav1.PatchOptions{})
