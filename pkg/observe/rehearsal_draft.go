@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -91,6 +92,9 @@ func (o *Observer) rehearsalFacts(ctx context.Context, api JobReader, s *Observa
 		Running: guard.ParseVersion(s.Member(index).Version), Optional: !s.Settings.IsConfigured("rehearse"),
 		Earlier: s.trialSoFar(), Patience: s.Limits.HealthTimeout,
 	}
+	if !s.forPerson { // the plugin shows only the notes, and has other permissions
+		facts.Keys = o.keyReader(ctx, s.Target.Namespace)
+	}
 	for _, name := range facts.Claims() {
 		claim, err := api.Claim(ctx, s.Target.Namespace, name)
 		if apierrors.IsNotFound(err) || err == nil && claim.DeletionTimestamp != nil {
@@ -131,6 +135,15 @@ func (s *Observation) trialSoFar() roll.Trial {
 		return roll.Trial{}
 	}
 	return jobs.Trial
+}
+
+// keyReader takes an error for an object that may not be read. The rehearsal then lets the kubelet look for it.
+func (o *Observer) keyReader(ctx context.Context, namespace string) func(kind, name string) ([]string, bool) {
+	find := o.newObjectCache(o.API).finder(ctx, namespace)
+	return func(kind, name string) ([]string, bool) {
+		object := find(kind, name)
+		return slices.Collect(maps.Keys(object.Data)), object.Exists == guard.Yes
+	}
 }
 
 // nodeIfAny returns nil for the empty name, which a pod has until it is scheduled.

@@ -79,7 +79,7 @@ func (b *builder) tryFlags(pod *corev1.PodTemplateSpec) {
 		}
 	}
 	b.askVersion(&c)
-	b.flags, b.main = c.Name, c.Name
+	b.flags, b.main, pod.Annotations[annotationEtcd] = c.Name, c.Name, b.member.Etcd.Container.Name
 	pod.Spec.Containers = append(pod.Spec.Containers, c)
 }
 

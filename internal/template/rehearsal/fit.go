@@ -28,10 +28,11 @@ const (
 )
 
 // fit comes last, when the pod has its containers and its place.
-func (b *builder) fit() {
+func (b *builder) fit(removeNeedless func()) {
 	pod := &b.pod
 	reserved := requestsOf(&corev1.PodSpec{Containers: pod.Spec.Containers})
 	helpers := b.declareOnce()
+	removeNeedless()
 	bounds := amountsIn(b.Earlier.Bounds)
 	if len(bounds) == 0 || len(pod.Spec.Containers) == 0 {
 		return

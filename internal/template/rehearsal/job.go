@@ -5,8 +5,9 @@
 // out. It has no labels, so no Service or budget of the StatefulSet selects it. It has no volume that holds data, and
 // runs no script. One rehearsal can take several Jobs, one after the other:
 //
-//  1. The pod pulls all images, and runs etcd --version with the flags. Until that has passed once for the template, it
-//     also has the trial: etcd starts as a cluster of one on scratch data, and must serve and pass its probes.
+//  1. The pod runs etcd --version with the flags, and pulls the images that nothing else proves (proven.go). Until that
+//     has passed once for the template, it also has the trial: etcd starts as a cluster of one on scratch data, and
+//     must serve and pass its probes.
 //  2. If the trial fails, the next Job makes it for the template that runs. If this control passes, the change is refused.
 //  3. If the control fails too, or admission refuses the trial, the next Job goes without it, and a note says so.
 //
@@ -43,6 +44,9 @@ type Facts struct {
 	Optional   bool // rehearse is merely the default
 	Early      bool // the member stops only in a later window; see early.go
 
+	// Keys reads a Secret or a ConfigMap. It is false for one that is missing or may not be read, and so is a nil function.
+	Keys func(kind, name string) (keys []string, exists bool)
+
 	Earlier         roll.Trial    // from the last Job for this template
 	Patience        time.Duration // how long etcd may take to serve
 	ConfigMapEdited bool          // one of Pod, since it was created
@@ -53,6 +57,9 @@ type Facts struct {
 // annotationMustStart names the container that runs etcd, if the member starts it in the same way. If it does not run,
 // the member will not either. Otherwise a script may prepare something that etcd needs.
 const annotationMustStart = "etcdroll.dev/must-start"
+
+// annotationEtcd has the name of etcd's container in the template.
+const annotationEtcd = "etcdroll.dev/etcd-container"
 
 // builder makes the pod, and collects what it leaves out.
 type builder struct {
@@ -104,8 +111,8 @@ func (f Facts) both() (next, old *builder) {
 	f.Pod = cmp.Or(f.Pod, &corev1.Pod{})
 	f.earlyPlace = f.chooseEarlyPlace()
 	next, old = build(f), f.control()
-	next.fit()
-	old.fit()
+	next.fit(next.removeProven)
+	old.fit(func() { old.removeAsIn(next) })
 	return next, old
 }
 

@@ -3,6 +3,7 @@ package rehearsal
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -235,8 +236,19 @@ func (r *reading) endOf(container string) Result {
 	case waits.Reason == "InvalidImageName":
 		return flaw(Failed, waits.Reason+": "+waits.Message).finalIf(true)
 	default:
-		return flaw(Stuck, fmt.Sprintf("container %s: %s: %s", container, waits.Reason, waits.Message))
+		return flaw(Stuck, fmt.Sprintf("container %s: %s: %s", r.nameInTemplate(container), waits.Reason, waits.Message))
 	}
+}
+
+// nameInTemplate names etcd's container for those that run etcd. People do not know the containers of a rehearsal.
+func (r *reading) nameInTemplate(container string) string {
+	runsEtcd := slices.ContainsFunc(r.template().Spec.Containers, func(c corev1.Container) bool {
+		return c.Name == container && len(c.Command) > 0 && path.Base(c.Command[0]) == "etcd"
+	})
+	if !runsEtcd {
+		return container
+	}
+	return cmp.Or(r.template().Annotations[annotationEtcd], container)
 }
 
 // ofTheNode matches the kubelet's words for a fault of its node's network, or of its way to the API server. Any other

@@ -12,8 +12,11 @@ import (
 )
 
 const (
-	direct   = `{containers: [{name: etcd, command: [etcd]}]}`
-	byScript = `{containers: [{name: etcd, command: [sh, -c, etcd]}]}`
+	// Only a container that cannot start shows whether this Secret exists.
+	needsSecret = `envFrom: [{secretRef: {name: hidden}}]`
+
+	direct   = `{containers: [{name: etcd, command: [etcd], ` + needsSecret + `}]}`
+	byScript = `{containers: [{name: etcd, command: [sh, -c, etcd], ` + needsSecret + `}]}`
 	withCaps = `{containers: [{name: etcd, command: [etcd], securityContext: {capabilities: {add: [IPC_LOCK]}}}]}`
 	pulled   = `{terminated: {reason: StartError, exitCode: 128}}`
 	creating = `{waiting: {reason: ContainerCreating}}`
@@ -64,6 +67,7 @@ func TestThePodShowsTheResult(t *testing.T) {
 		"CRI-O":                   {direct, statuses(`{waiting: {reason: CreateContainerError, message: "executable file x not found"}}`, accepted), "", Passed, ""},
 		"no status yet":           {direct, "", "", Running, "own"},
 		"one image is missing":    {direct, statuses(noPull, accepted), "", Stuck, "ImagePullBackOff: not found"},
+		"etcd's image is missing": {direct, statuses(pulled, noPull), "", Stuck, "container etcd: ImagePullBackOff: not found"},
 		"one image is on its way": {direct, statuses(creating, accepted), "", Running, "own"},
 		"a bad flag":              {byScript, statuses(noPull, rejected), "", Failed, "not defined: -x"},
 		"a wrong command":         {direct, statuses(pulled, missing), "", Failed, "executable file not found"},
@@ -144,7 +148,7 @@ func TestRealEtcdRejectsFlagsInItsOwnWords(t *testing.T) {
 		} {
 			t.Run(version+" "+flags, func(t *testing.T) {
 				job := jobOf(factsOf(t, `{containers: [{name: etcd, command: [sh, -c, "etcd `+flags+`"]}]}`))
-				etcd := exec.CommandContext(t.Context(), program, job.Spec.Template.Spec.Containers[1].Args...)
+				etcd := exec.CommandContext(t.Context(), program, job.Spec.Template.Spec.Containers[0].Args...)
 				etcd.Dir = t.TempDir()
 				log, err := etcd.CombinedOutput()
 				if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {

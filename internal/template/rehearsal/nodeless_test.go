@@ -133,7 +133,7 @@ func TestAStuckPodGivesUpRoomThatTheMemberCouldUse(t *testing.T) {
 	} {
 		f := inZoneA(t)
 		c.member(&f)
-		pods := podWith(t, "any", statuses(`{waiting: {reason: ImagePullBackOff}}`, creating))
+		pods := podWith(t, "any", statuses(creating, `{waiting: {reason: ImagePullBackOff}}`))
 		result := Judge(Evidence{Job: jobOf(f), Pods: pods, Member: f.Pod, Node: c.node})
 		if result.State != c.want || !result.Flaw || result.Final {
 			t.Errorf("%s: %+v, want %s", name, result, c.want)

@@ -163,7 +163,7 @@ func TestTheScratchEtcdKnowsNoPeerAndNoPortOfTheMember(t *testing.T) {
 		f := firstFactsOf(t, `{containers: [{name: etcd, `+container+`}], volumes: [{name: c, configMap: {name: c}}]}`)
 		f.ConfigMaps = podspec.ConfigMaps{"c": {"file": strings.ReplaceAll(file, "\t", " ")}}
 		pod := jobOf(f).Spec.Template
-		gets := pod.Spec.Containers[2].String() + pod.Annotations[annotationConfig]
+		gets := pod.Spec.Containers[len(pod.Spec.Containers)-1].String() + pod.Annotations[annotationConfig]
 		if strings.Contains(gets, "real") || strings.Contains(gets, ":2379") || !strings.Contains(gets, "8589934592") {
 			t.Errorf("the scratch etcd gets %s", gets)
 		}
@@ -194,7 +194,7 @@ func TestARelativeLogIsLeftOutIfTheImageWorksOnTheDataVolume(t *testing.T) {
 func TestAShortHealthTimeoutStillLetsEtcdStart(t *testing.T) {
 	f := changed(t, "")
 	f.Patience = time.Second
-	if p := jobOf(f).Spec.Template.Spec.Containers[2].StartupProbe; p.FailureThreshold*p.PeriodSeconds != 20 {
+	if p := jobOf(f).Spec.Template.Spec.Containers[1].StartupProbe; p.FailureThreshold*p.PeriodSeconds != 20 {
 		t.Error(p)
 	}
 }
