@@ -32,6 +32,7 @@ const (
 	refusesOtherPrograms = "etcd$"
 	refusesSecrets       = "secretKeyRef"
 	refusesPrivileges    = "privileged"
+	refusesProfiles      = "seccompProfile"
 	refusesUnlisted      = "params != null"
 	refusesOtherSets     = "name.trim()"
 	refusesOtherSpecs    = "variables.want.template.spec"
@@ -207,6 +208,19 @@ func TestTheFunctionCreatesOnlyHarmlessRehearsals(t *testing.T) {
 		{with("FIRST/volumeMounts", "[{name: certs, mountPath: /certs}]"), refusesSecrets},
 		{with("FIRST/securityContext", "{privileged: true}"), refusesPrivileges},
 		{with("FIRST/securityContext", "{capabilities: {add: [SYS_ADMIN]}}"), refusesPrivileges},
+		{with("/spec/podFailurePolicy", "{rules: [{action: Ignore, onExitCodes: {operator: NotIn, values: [0]}}]}"), refusesManyPods},
+		{with("FIRST/securityContext", "{seccompProfile: {type: Unconfined}}"), refusesProfiles},
+		{with("FIRST/securityContext", "{appArmorProfile: {type: Unconfined}}"), refusesProfiles},
+		{with("FIRST/securityContext", "{seLinuxOptions: {type: spc_t}}"), refusesProfiles},
+		{with("POD/securityContext", "{seccompProfile: {type: Unconfined}}"), refusesProfiles},
+		{with("POD/securityContext", "{appArmorProfile: {type: Unconfined}}"), refusesProfiles},
+		{with("POD/securityContext", "{seLinuxOptions: {type: spc_t}}") + "," +
+			with("FIRST/securityContext", "{seLinuxOptions: {level: s0}}"), refusesProfiles},
+		{with("/spec/template/metadata/annotations", "{container.apparmor.security.beta.kubernetes.io/etcd: unconfined}"), refusesProfiles},
+		{with("/spec/template/metadata/annotations", "{container.apparmor.security.beta.kubernetes.io/twin: unconfined}"), ""},
+		{with("SECOND/securityContext", "{seccompProfile: {type: Unconfined}, seLinuxOptions: {type: spc_t}}"), ""},
+		{with("POD/securityContext", "{seccompProfile: {type: Unconfined}}") + "," +
+			with("FIRST/securityContext", "{seccompProfile: {type: RuntimeDefault}, seLinuxOptions: {type: container_t}}"), ""},
 	})
 }
 
@@ -218,6 +232,7 @@ metadata:
   annotations: {linkerd.io/inject: enabled, example.com/inject: a, openshift.io/required-scc: privileged}
 spec:
   hostNetwork: true
+  securityContext: {appArmorProfile: {type: Unconfined}, seLinuxOptions: {type: spc_t}}
   priorityClassName: system-node-critical
   initContainers: [{name: init, image: a, command: [sh, -c, a], restartPolicy: Always}]
   containers:
@@ -228,7 +243,7 @@ spec:
     envFrom: [{secretRef: {name: auth}}]
     ports: [{containerPort: 2379}]
     livenessProbe: {tcpSocket: {port: 2379}}
-    securityContext: {privileged: true, capabilities: {add: [SYS_NICE]}}
+    securityContext: {privileged: true, capabilities: {add: [SYS_NICE]}, seccompProfile: {type: Unconfined}}
     volumeMounts: [{name: data, mountPath: /data, subPathExpr: $(A)}, {name: certs, mountPath: /certs}]
   volumes:
   - {name: data, hostPath: {path: /var/lib/etcd}}

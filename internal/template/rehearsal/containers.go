@@ -100,6 +100,7 @@ func runner(pod *corev1.PodTemplateSpec, name string, of *corev1.Container, comm
 		}
 	}
 	if s := c.SecurityContext; s != nil {
+		takeUnconfined(s)
 		s.ProcMount = nil
 		if s.Privileged != nil {
 			s.Privileged = new(false)

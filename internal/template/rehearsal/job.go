@@ -152,6 +152,7 @@ func build(f Facts) *builder {
 	if f.Optional {
 		pod.Annotations[annotationOptional] = "true"
 	}
+	handDownProfiles(&pod)
 	b.addStandIn(&pod)
 	b.tryFlags(&pod)
 	if f.TrialIsDue() {

@@ -20,7 +20,8 @@ import (
 // successor will get. So the pod must not ask for them a second time, or a full cluster would block a sound change.
 // nodeless.go is about a member that holds nothing.
 //
-// The pod has no PriorityClass, with which it could preempt a member.
+// The pod names no PriorityClass, with which it could preempt a member. It still gets the cluster's default one.
+// Admission refuses a pod whose preemptionPolicy differs from that of its class, so it cannot opt out.
 func (b *builder) place(t *corev1.PodTemplateSpec) {
 	pod := &t.Spec
 	affinity := ptr.Deref(b.template.Affinity, corev1.Affinity{})

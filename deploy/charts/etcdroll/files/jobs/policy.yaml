@@ -54,9 +54,12 @@ spec:
       !has(variables.job.metadata.finalizers)
     message: a Job of etcdroll has no manual selector and no finalizer
     reason: Forbidden
+  # A podFailurePolicy can ignore each failure, and a container's own restartPolicy overrides that of the pod.
   - expression: >-
       !variables.isNewRehearsal || variables.job.spec.parallelism == 1 && variables.job.spec.?completions.orValue(1) == 1 &&
-      variables.job.spec.backoffLimit == 0 && variables.pod.restartPolicy == 'Never'
+      variables.job.spec.backoffLimit == 0 && variables.pod.restartPolicy == 'Never' &&
+      !variables.job.spec.exists(field, field in ['podFailurePolicy', 'backoffLimitPerIndex']) &&
+      !variables.pod.containers.exists(c, c.exists(field, field in ['restartPolicy', 'restartPolicyRules']))
     message: a rehearsal runs one pod, once
     reason: Forbidden
   - expression: >-
@@ -110,6 +113,16 @@ spec:
       !variables.isNewRehearsal || variables.running.all(c, !c.?securityContext.?privileged.orValue(false) &&
       !c.?securityContext.?capabilities.?add.hasValue() && c.?securityContext.?procMount.orValue('Default') == 'Default')
     message: a container that runs in a rehearsal is not privileged and adds no capability
+    reason: Forbidden
+  # A container inherits each profile that it does not name. One that runs nothing may be unconfined: that is how a
+  # rehearsal asks Pod Security about a template with host access.
+  - expression: >-
+      !variables.isNewRehearsal || variables.running.all(c,
+      ['seccompProfile', 'appArmorProfile', 'seLinuxOptions'].all(profile,
+      !(c.?securityContext[?profile].?type.orValue(variables.pod.?securityContext[?profile].?type.orValue('')) in
+      ['Unconfined', 'spc_t', 'unconfined_t', 'super_t', 'control_t'])) &&
+      variables.job.spec.template.metadata.?annotations[?('container.apparmor.security.beta.kubernetes.io/' + c.name)].orValue('') != 'unconfined')
+    message: a container that runs in a rehearsal does not switch off seccomp, AppArmor or SELinux
     reason: Forbidden
   # Code could plant a link in a shared volume, for the runtime to follow when it mounts a Secret for another container.
   - expression: >-
