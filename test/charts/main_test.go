@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdroll/etcdroll/test/e2e/child"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
@@ -33,16 +32,9 @@ func prepare(t *testing.T) {
 	must(t, product.LoadImages(t.Context(), shared))
 	_, err := product.Build(t.Context(), bin(), "kubectl-etcdroll")
 	must(t, err)
-	bitnami := filepath.Join(bin(), "bitnami")
-	must(t, child.Run(t.Context(), child.Command{Name: "building bitnami", Path: "go", Args: []string{"build", "-o", bitnami, "./bitnami"},
-		Env: []string{"CGO_ENABLED=0"}, Log: filepath.Join(shared.Dir, "build-bitnami.log")}))
+	must(t, shared.LoadBitnamiImages(t.Context(), "docker.io/bitnami/etcd:3.6.16-debian-12-r0", "docker.io/bitnamilegacy/etcd:3.6.16-debian-12-r0"))
 	oldEtcd, newEtcd := etcdFile(t, "v3.6.16"), etcdFile(t, "v3.7.3")
-	// The program bitnami does the work of both scripts, too. The name with which it is started says which.
-	bitnamiFiles := strings.Join([]string{bitnami,
-		"/opt/bitnami/scripts/etcd/healthcheck.sh:" + bitnami, "/opt/bitnami/scripts/etcd/prestop.sh:" + bitnami, oldEtcd}, ",")
 	must(t, shared.NodesCommand(t.Context(), "load",
-		"docker.io/bitnami/etcd:3.6.16-debian-12-r0="+bitnamiFiles,
-		"docker.io/bitnamilegacy/etcd:3.6.16-debian-12-r0="+bitnamiFiles,
 		"registry.example/etcd:v3.6.16="+oldEtcd+scripts(t),
 		"registry.example/etcd:v3.7.3="+newEtcd+scripts(t)))
 }

@@ -22,7 +22,7 @@ const containerdSocket = "/run/containerd/containerd.sock"
 
 // writeImage makes an image from programs, in the format of `docker save`. Each program is
 // a path on this machine, or NAME=PATH. A name without a directory goes to /usr/local/bin.
-// The first program is the entry point. It runs as this user, or as root if user is empty.
+// configOf says how it starts. A user that is not empty replaces that of the image.
 func (s settings) writeImage(name, user string, programs ...string) (string, error) {
 	var layer bytes.Buffer
 	t := tar.NewWriter(&layer)
@@ -49,13 +49,19 @@ func (s settings) writeImage(name, user string, programs ...string) (string, err
 			entry = target
 		}
 	}
+	starts := configOf(name, user, entry)
+	for _, dir := range starts.groupWritable {
+		if err := t.WriteHeader(&tar.Header{Name: dir, Typeflag: tar.TypeDir, Mode: 0o775}); err != nil {
+			return "", err
+		}
+	}
 	if err := t.Close(); err != nil {
 		return "", err
 	}
 	sum := sha256.Sum256(layer.Bytes())
 	config, err := json.Marshal(map[string]any{
 		"architecture": runtime.GOARCH, "os": "linux",
-		"config": map[string]any{"Entrypoint": []string{entry}, "User": user, "Env": []string{"PATH=/usr/local/bin"}},
+		"config": starts,
 		"rootfs": map[string]any{"type": "layers", "diff_ids": []string{"sha256:" + hex.EncodeToString(sum[:])}},
 	})
 	if err != nil {

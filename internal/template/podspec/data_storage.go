@@ -29,6 +29,9 @@ func dataStorage(set *appsv1.StatefulSet, etcd Process) (kind guard.Storage, whe
 		return guard.StorageUnknown, etcd.whySettingsIncomplete
 	}
 	kind, where = storageOf(set, etcd, dir)
+	if kind != guard.Persistent && dir == bitnamiDataDir && runsBitnamiScript(etcd.Container) {
+		where += "; Bitnami's image keeps the data there whatever ETCD_DATA_DIR says, so it needs a claim at " + path.Dir(dir)
+	}
 	wal, _ := etcd.Setting("wal-dir")
 	for _, other := range slices.Concat(etcd.otherDataDirs, []string{wal}) {
 		if other != "" && kind == guard.Persistent {

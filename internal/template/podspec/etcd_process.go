@@ -289,10 +289,13 @@ func (pod Start) startedByImage(c *corev1.Container) Process {
 	p.addSimilarVariables(env)
 	whyUnknown := cmp.Or(pod.whyStartUnread(c), pod.whyVariablesUnknown(c))
 	p.whySettingsIncomplete = cmp.Or(whyUnknown, p.whySettingsIncomplete)
+	if runsBitnamiScript(c) {
+		pod.useDataDirOfBitnami(&p)
+	}
 	switch {
 	case whyUnknown != "": // an unknown variable may set another directory
 	case bitnamiImage.MatchString(c.Image):
-		p.add("data-dir", "/bitnami/etcd/data", "default of the image")
+		p.add("data-dir", bitnamiDataDir, "default of the image")
 	case cloudOperatorImage.MatchString(c.Image):
 		p.add("data-dir", "/var/lib/etcd", "default of the image")
 	}
@@ -372,7 +375,7 @@ func (pod Start) ShowsAllSettings(etcd Process) bool {
 	}
 	line := commandLine(c)
 	if len(line) == 0 && bitnamiImage.MatchString(c.Image) { // this image reads only variables and one file
-		_, _, mayHaveFile := mountOf(c, "/opt/bitnami/etcd/conf/etcd.yaml")
+		_, _, mayHaveFile := mountOf(c, bitnamiConfigFile)
 		file, _ := etcd.Setting("config-file")
 		return !mayHaveFile && file == "" && pod.whyVariablesUnknown(c) == ""
 	}

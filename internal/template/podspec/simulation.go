@@ -127,6 +127,9 @@ func (pod Start) simulate(c *corev1.Container, line []string) simulated {
 	for i := range line {
 		words[i] = expandWithin(line[i][:min(len(line[i]), 2*script.MaxSize)], host.Env, &room) // still over the limit
 	}
+	if slices.Equal(line, commandLine(c)) { // hooks and probes do not pass through the entry point
+		addVariablesOfEntryPoint(c, host.Env)
+	}
 	result.Result = scriptCache.Read(host, words, allowed)
 	if result.OverLimit && allowed == workOfShortLine {
 		result.Calls = append(slices.DeleteFunc(slices.Clone(result.Calls), func(call script.Call) bool { return call.Unread != "" }), notRead)

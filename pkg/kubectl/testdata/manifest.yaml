@@ -65,10 +65,10 @@ items:
         - name: etcd
           image: bitnami/etcd:3.6.4
           env:
-          - {name: ETCD_DATA_DIR, value: /data}
+          - {name: ETCD_DATA_DIR, value: /bitnami/etcd/data}
           livenessProbe: {exec: {command: [etcdctl, endpoint, health]}}
           volumeMounts:
-          - {name: data, mountPath: /data}
+          - {name: data, mountPath: /bitnami/etcd}
     volumeClaimTemplates:
     - metadata: {name: data}
 - apiVersion: apps/v1 # not possible: the data is lost with the pod

@@ -1,7 +1,7 @@
 // Command bitnami imitates the scripts in bitnami's image of etcd. It has none of their
-// code. It does what matters for a rollout: the entry point turns authentication on,
-// healthcheck.sh needs a quorum, and prestop.sh removes the member from the cluster. At the
-// next start, the entry point adds the member again.
+// code. It does what matters for a rollout: each script overwrites ETCD_DATA_DIR, the entry point
+// runs its arguments, run.sh turns authentication on, healthcheck.sh needs a quorum, and prestop.sh
+// removes the member from the cluster. At the next start, run.sh adds the member again.
 package main
 
 import (
@@ -29,14 +29,19 @@ func main() {
 	}
 }
 
-// run does what the script with this name does in bitnami's image. Any other name is the entry point.
-// It enables authentication in the background, because that is possible only after etcd has started.
+// run does what the script with this name does in bitnami's image. Any other name is run.sh.
+// That enables authentication in the background, because that is possible only after etcd has started.
 func run(name string) error {
+	if err := os.Setenv("ETCD_DATA_DIR", "/bitnami/etcd/data"); err != nil {
+		return err
+	}
 	password, err := rootPassword()
 	if err != nil {
 		return err
 	}
 	switch name {
+	case "entrypoint.sh":
+		return become(os.Args[1:]...)
 	case "healthcheck.sh":
 		return healthy(password)
 	case "prestop.sh":
@@ -55,7 +60,19 @@ func run(name string) error {
 	if err := addMemberAgain(); err != nil {
 		return err
 	}
-	return syscall.Exec("/usr/local/bin/etcd", []string{"etcd"}, os.Environ())
+	return become(append([]string{"etcd"}, os.Args[1:]...)...)
+}
+
+// become replaces this process by the command, as exec does in a shell.
+func become(command ...string) error {
+	if len(command) == 0 {
+		return nil
+	}
+	program, err := exec.LookPath(command[0])
+	if err != nil {
+		return err
+	}
+	return syscall.Exec(program, command, os.Environ())
 }
 
 func rootPassword() (string, error) {

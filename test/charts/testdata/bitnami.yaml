@@ -26,6 +26,7 @@ spec:
   template:
     metadata: {labels: {app: etcd}}
     spec:
+      securityContext: {fsGroup: 1001}
       containers:
       - name: etcd
         image: docker.io/bitnami/etcd:3.6.16-debian-12-r0

@@ -1,0 +1,85 @@
+package podspec
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// This file has what the Dockerfiles and scripts of well-known images say, and no pod spec shows.
+
+const (
+	bitnamiScripts    = "/opt/bitnami/scripts/"
+	bitnamiWorkingDir = "/opt/bitnami/etcd"
+	bitnamiConfigFile = "/opt/bitnami/etcd/conf/etcd.yaml"
+	bitnamiDataDir    = "/bitnami/etcd/data"
+)
+
+// bitnamiTag finds a copy of the image in another registry, such as registry.example/etcd:3.6.4-debian-12-r3.
+var bitnamiTag = regexp.MustCompile(`etcd:[\d.]+-debian-\d+-r\d+(@|$)`)
+
+func isOfBitnami(image string) bool {
+	return bitnamiImage.MatchString(image) || bitnamiTag.MatchString(image)
+}
+
+// runsBitnamiScript says that a script of Bitnami's image comes before etcd. A command replaces the entry point, and
+// arguments alone do not.
+func runsBitnamiScript(c *corev1.Container) bool {
+	line := strings.Join(commandLine(c), " ")
+	namesIt := func(name string) bool { return strings.Contains(line, bitnamiScripts+"etcd/"+name) }
+	return isOfBitnami(c.Image) && len(c.Command) == 0 || namesIt("entrypoint.sh") || namesIt("run.sh")
+}
+
+// addVariablesOfEntryPoint sets what the entry point overwrites before it runs the arguments of the container.
+func addVariablesOfEntryPoint(c *corev1.Container, env map[string]string) {
+	if runsBitnamiScript(c) {
+		env["ETCD_DATA_DIR"] = bitnamiDataDir
+	}
+}
+
+// useDataDirOfBitnami replaces the guesses about the data directory. The script overwrites ETCD_DATA_DIR, so only a
+// configuration file leads etcd elsewhere. If that file cannot be read, each guess may still be right.
+func (pod Start) useDataDirOfBitnami(p *Process) {
+	c, env := p.Container, pod.Environment(p.Container)
+	p.workingDir = cmp.Or(p.workingDir, bitnamiWorkingDir)
+	file, _ := p.absolutePath(cmp.Or(env["ETCD_CONFIG_FILE"], bitnamiConfigFile))
+	text, isMounted := pod.mountedFile(c, file)
+	text = cmp.Or(text, pod.fileFromInitContainer(c, file))
+	dir := setting{bitnamiDataDir, "the script of the image"}
+	switch inFile := pod.configFileSettings(file, text); {
+	case env["ETCD_CFG_DATA_DIR"] != "": // the script writes it into the file
+		dir = setting{env["ETCD_CFG_DATA_DIR"], "environment ETCD_CFG_DATA_DIR"}
+	case len(inFile) > 0:
+		dir = cmp.Or(inFile["data-dir"], setting{cmp.Or(inFile["name"].value, "default") + ".etcd", "default of etcd"})
+	case isMounted, env["ETCD_CONFIG_FILE"] != "":
+		return
+	}
+	p.settings["data-dir"], p.otherDataDirs = dir, nil
+}
+
+// UserOfImage returns the ID under which a well-known image runs if the pod names none; nil for any other image.
+func (m Member) UserOfImage() *int64 {
+	switch image := m.Etcd.Container.Image; {
+	case officialImage.MatchString(image):
+		return new(int64(0))
+	case isOfBitnami(image):
+		return new(int64(1001))
+	}
+	return nil
+}
+
+// StartsWithFlag says that the container names no program, and leaves it to the entry point of its image to take flags.
+func StartsWithFlag(c *corev1.Container) bool {
+	return len(c.Command) == 0 && len(c.Args) > 0 && strings.HasPrefix(c.Args[0], "-")
+}
+
+// RunsFirstArgument says that the image is known to take its first argument for the program. etcd's own has only a CMD
+// since version 3, and the entry point of Bitnami's runs its arguments.
+func RunsFirstArgument(image string) bool {
+	isOfEtcd2 := guard.ParseVersion(imageVersion(image)).Major == 2
+	return officialImage.MatchString(image) && !isOfEtcd2 || isOfBitnami(image)
+}
