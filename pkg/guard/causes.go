@@ -37,6 +37,8 @@ const (
 	CodeServiceLosesPod        Code = "ServiceLosesPod"
 	CodeClientURLInvalid       Code = "ClientURLInvalid"
 	CodeMemoryTooLow           Code = "MemoryTooLow"
+	CodeFileMissing            Code = "FileMissing"
+	CodeCommandCannotRun       Code = "CommandCannotRun"
 )
 
 // finalCauses rest on the template and the stored state. The others can end while a deployment is still under way: with
@@ -44,6 +46,7 @@ const (
 var finalCauses = []Code{
 	CodeRestartRisk, CodeFlagRemoved, CodeDataMoves, CodeDataNotWritable, CodeNameChanges, CodePeerURLMismatch, CodeQuotaTooSmall,
 	CodeDangerousFlag, CodeFlagsInvalid, CodeProbeCannotPass, CodeElectionsLikely, CodeV2Entries, CodeVersionUnknown, CodeClientURLInvalid,
+	CodeFileMissing, CodeCommandCannotRun,
 }
 
 // CauseInfo explains one cause of a gate that has several. docs/gates.md shows its texts.
@@ -92,6 +95,10 @@ var causeTable = []CauseInfo{
 		"remove the flag, or save a snapshot and override this finding"},
 	{ChangeSafe, CodeFlagsInvalid, "etcd lacks a flag, rejects a value, or refuses this combination of settings", "correct the settings that the message names"},
 	{ChangeSafe, CodeProbeCannotPass, "a probe has the wrong scheme for its port, a port that nothing serves, or one that demands a client certificate", "correct the probe, or the listener of etcd"},
+	{ChangeSafe, CodeFileMissing, "a file that etcd, a command or a probe needs would not be mounted at its path",
+		"mount the file at that path, or change the path wherever it is used"},
+	{ChangeSafe, CodeCommandCannotRun, "a mounted command is not executable, or a container has flags and no program",
+		"give the volume defaultMode: 0555, or the container a command"},
 	{ChangeSafe, CodeElectionsLikely, "old and new members would not get each other's heartbeats in time",
 		"use two rollouts. For longer times, raise --election-timeout first. For shorter times, lower --heartbeat-interval first"},
 	{ChangeSafe, CodeObjectMissing, "the pod needs a ServiceAccount, ConfigMap or Secret that does not exist",

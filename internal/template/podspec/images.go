@@ -3,10 +3,13 @@ package podspec
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -82,4 +85,13 @@ func StartsWithFlag(c *corev1.Container) bool {
 func RunsFirstArgument(image string) bool {
 	isOfEtcd2 := guard.ParseVersion(imageVersion(image)).Major == 2
 	return officialImage.MatchString(image) && !isOfEtcd2 || isOfBitnami(image)
+}
+
+// StatusOf returns what the runtime reports of a container or init container; it is empty if the pod is nil or lacks it.
+func StatusOf(pod *corev1.Pod, container string) corev1.ContainerStatus {
+	if pod == nil {
+		return corev1.ContainerStatus{}
+	}
+	isIt := func(s corev1.ContainerStatus) bool { return s.Name == container }
+	return ptr.Deref(lookup.Find(slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses), isIt), corev1.ContainerStatus{})
 }

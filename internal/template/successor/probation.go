@@ -4,36 +4,51 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 
-	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // probation is how long a new pod must be Ready until its unproven liveness probes would have killed it. Being Ready
 // proves its startup and readiness probes, and so each liveness probe that asks the same. The old pod proves a probe
-// only if the listener that answers it stays the same too.
-func probation(running, successor podspec.Member) (longest time.Duration) {
-	old, next := running.Spec(), successor.Spec()
-	for _, c := range slices.Concat(next.Containers, next.InitContainers) {
-		p := c.LivenessProbe
-		before := lookup.Find(slices.Concat(old.Containers, old.InitContainers), func(o corev1.Container) bool { return o.Name == c.Name })
+// only if the listener that answers it stays the same too, and so does all that its command may use.
+func probation(running, successor podspec.Member, pods []*corev1.Pod) (longest time.Duration) {
+	for _, c := range successor.Containers() {
+		p, before := c.LivenessProbe, running.Container(c.Name)
 		proves := func(other *corev1.Probe) bool {
 			return other != nil && equality.Semantic.DeepEqual(other.ProbeHandler, p.ProbeHandler) && max(1, other.TimeoutSeconds) <= max(1, p.TimeoutSeconds)
 		}
 		if p == nil || proves(c.ReadinessProbe) || proves(c.StartupProbe) {
 			continue
 		}
-		if before != nil && proves(before.LivenessProbe) && slices.Equal(answerer(running, before), answerer(successor, &c)) {
+		isSameProbe := before != nil && proves(before.LivenessProbe) && slices.Equal(answerer(running, before), answerer(successor, c))
+		if isSameProbe && p.Exec != nil {
+			hasSameSurroundings := slices.Equal(running.Surroundings(before, p.Exec.Command), successor.Surroundings(c, p.Exec.Command))
+			isSameProbe = hasSameSurroundings && !hasMovedTag(pods, c.Name)
+		}
+		if isSameProbe {
 			continue
 		}
 		each := time.Duration(max(cmp.Or(p.PeriodSeconds, 10), p.TimeoutSeconds))
 		longest = max(longest, (time.Duration(p.InitialDelaySeconds)+each*time.Duration(cmp.Or(p.FailureThreshold, 3)+1))*time.Second)
 	}
 	return longest
+}
+
+// hasMovedTag says that the pods run different images in this container, whatever their specs say. The first new pod
+// shows that in time for the second.
+func hasMovedTag(pods []*corev1.Pod, container string) bool {
+	digests := map[string]bool{}
+	for _, pod := range pods {
+		if _, digest, isPulled := strings.Cut(podspec.StatusOf(pod, container).ImageID, "@"); isPulled {
+			digests[digest] = true
+		}
+	}
+	return len(digests) > 1
 }
 
 // answerer lists the settings that decide whether the liveness probe of the container gets through. A command or a

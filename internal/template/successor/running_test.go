@@ -142,7 +142,7 @@ func TestAnUnchangedProbeIsNotProvenIfItsListenerChanges(t *testing.T) {
 		"or may not trust a new one":     {command, secretAt("/tls", "new"), "", true},
 		"another version of TLS":         {https, flags("--tls-min-version=TLS1.3"), "", true},
 		"another listener changes":       {metrics, mutual, "", false},
-		"no listener changes":            {command, all(flags("--log-level=warn"), image("x/etcd:v3.6.17")), "", false},
+		"no listener changes":            {command, flags("--log-level=warn"), "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			probe := container(func(c *corev1.Container) { c.LivenessProbe = new(parsed[corev1.Probe](t, test.probe)) })

@@ -47,7 +47,7 @@ func (c *comparison) startable() {
 	for _, f := range newFlaws(probeFlaws(c.next, c.HasInjected), probeFlaws(old, c.HasInjected)) {
 		c.conflict(guard.CodeProbeCannotPass, f.kind, "the %s of the new %s could not pass: %s", f.kind, c.pod(), f.what)
 	}
-	c.result.Probation = probation(old, c.next)
+	c.result.Probation = probation(old, c.next, c.PodObjects)
 }
 
 // dropsAdvertisedURLs asks the old pod too, because an image or a script may supply the setting.

@@ -77,8 +77,10 @@ func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) 
 	}
 	best := c.compare(index, own, successor, c.recorded(index))
 	if goesBack := revision == c.Base || revision == c.Set.CurrentRevision; goesBack && revision != c.Pod(index).Revision {
-		// The clients have lived with what that revision advertises.
-		best.Conflicts = slices.DeleteFunc(best.Conflicts, func(f guard.Conflict) bool { return f.Code == guard.CodeClientURLInvalid })
+		// The clients have lived with what that revision advertises, and its commands with the files of its image.
+		best.Conflicts = slices.DeleteFunc(best.Conflicts, func(f guard.Conflict) bool {
+			return f.Code == guard.CodeClientURLInvalid || f.Code == guard.CodeFileMissing && !f.MayEnd
+		})
 	}
 	if edited := c.EditedConfigMap(index); edited != "" {
 		for i := range best.Conflicts {
@@ -172,6 +174,7 @@ func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Star
 	one.shadowedFlags()
 	one.heartbeat()
 	one.startable()
+	one.commands()
 	one.services()
 	one.advertisedURLs()
 	one.memory()

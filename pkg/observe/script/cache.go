@@ -96,6 +96,9 @@ func (e cacheEntry) bytes() int {
 	}
 	add(e.result.Scripts...)
 	addMap(e.result.Files)
+	for _, need := range e.result.Needs {
+		add(need.Path)
+	}
 	for _, call := range e.result.Calls {
 		add(call.Dir, call.Unread)
 		add(call.Words...)

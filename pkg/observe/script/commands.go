@@ -215,6 +215,7 @@ func cp(sim *simulation, s *shell, args []string) exitStatus {
 	if strings.HasSuffix(to, "/") {
 		to += path.Base(from)
 	}
+	sim.need(s, from, false)
 	if text, known := sim.file(s, from); known {
 		s.files.put(absolute(s.dir, to), text)
 	}
@@ -282,6 +283,7 @@ func source(sim *simulation, s *shell, args []string) exitStatus {
 	if len(args) == 0 {
 		return failure
 	}
+	sim.need(s, args[0], false)
 	text, known := sim.file(s, args[0])
 	if !known {
 		text = UnknownValue("source")
@@ -328,6 +330,9 @@ func (sim *simulation) file(s *shell, name string) (text string, known bool) {
 // contentOf returns the text of a file. If etcdroll does not know the text, the result is $(cat): the
 // unknown output of the program cat.
 func (sim *simulation) contentOf(s *shell, name string) string {
+	if !strings.HasPrefix(name, "-") {
+		sim.need(s, name, false)
+	}
 	if text, known := sim.file(s, name); known {
 		sim.handle(min(len(text), MaxValue) / 4)
 		return text

@@ -55,6 +55,7 @@ type Result struct {
 	Calls     []Call
 	Files     map[string]string // that it writes
 	Scripts   []string          // the texts that it runs as shell scripts, sorted
+	Needs     []Need            // without the files that etcd reads, because its settings show them
 	Work      Work
 	OverLimit bool // the allowed work did not suffice
 }
@@ -89,7 +90,7 @@ func simulate(h Host, line []string, allowed Work) (Result, map[question]answer)
 	})
 	sim.withinLimits(true, sim.runTrapHandlers)
 	files, scripts := maps.Collect(s.files.all()), slices.Sorted(maps.Keys(sim.parsed))
-	return Result{Calls: sim.calls, Files: files, Scripts: scripts, Work: sim.work, OverLimit: sim.overLimit}, sim.answers
+	return Result{Calls: sim.calls, Files: files, Scripts: scripts, Needs: sim.needs, Work: sim.work, OverLimit: sim.overLimit}, sim.answers
 }
 
 // EtcdArguments returns the arguments of etcd, if the call starts a member.

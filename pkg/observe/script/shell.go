@@ -30,6 +30,9 @@ type simulation struct {
 	etcdStarts int             // how many of the calls start etcd
 	outputs    map[string]bool // the unknown values that stand for what the calls print
 
+	needs    []Need
+	forgives bool // the script goes on if the present command fails
+
 	work, allowed Work
 	overLimit     bool
 	calculates    bool // the word that is about to be expanded has a calculation
@@ -179,12 +182,17 @@ var editsInPlace = regexp.MustCompile(`^(--in-?place|-[a-zA-Z]*i)`)
 // start simulates the start of a program. If the program is a script with a known text, start simulates
 // the commands in it. Otherwise it records the call, because the program may be etcd.
 func (sim *simulation) start(s *shell, words []string) exitStatus {
+	sim.needProgram(s, words)
 	wrapped := words
 	words = sim.unwrap(s, words)
 	if len(words) == 0 {
 		return success
 	}
-	if text, file, arguments, found := sim.scriptOf(s, wrapped[:len(wrapped)-len(words)], words); found {
+	text, file, arguments, found := sim.scriptOf(s, wrapped[:len(wrapped)-len(words)], words)
+	if file != "" && slices.Contains(shells, path.Base(words[0])) {
+		sim.need(s, file, false)
+	}
+	if found {
 		inner := s.copy()
 		inner.name, inner.arguments, inner.functions = arguments[0], arguments[1:], table[*syntax.Stmt]{}
 		inner.exitOnError = len(words) > 1 && exitOnError.MatchString(words[1]) // sh -ec
@@ -213,6 +221,8 @@ func (sim *simulation) start(s *shell, words []string) exitStatus {
 	if startsEtcd {
 		sim.etcdStarts++
 		s.skips = restOfScript // the script waits for etcd, unless etcd runs in the background
+	} else {
+		sim.needInputs(s, call)
 	}
 	output := UnknownValue(path.Base(words[0]))
 	sim.outputs[output] = true
@@ -501,7 +511,8 @@ func (sim *simulation) ifClause(s *shell, c *syntax.IfClause) exitStatus {
 	case len(c.Cond) == 0: // else
 		return sim.statements(s, c.Then)
 	}
-	condition := sim.condition(s, func() exitStatus { return sim.statements(s, c.Cond) })
+	test := func() exitStatus { return sim.statements(s, c.Cond) }
+	condition := sim.condition(s, func() exitStatus { return sim.forgiving(test) })
 	return sim.branch(s, condition,
 		func(s *shell) exitStatus { return sim.statements(s, c.Then) },
 		func(s *shell) exitStatus { return sim.ifClause(s, c.Else) })
@@ -515,7 +526,11 @@ func (sim *simulation) binaryCommand(s *shell, c *syntax.BinaryCmd) exitStatus {
 	case syntax.AndStmt:
 		return sim.branch(s, sim.condition(s, left), right, func(*shell) exitStatus { return failure })
 	case syntax.OrStmt:
-		return sim.branch(s, sim.condition(s, left), func(*shell) exitStatus { return success }, right)
+		first := left
+		if !givesUp(c.Y) {
+			first = func() exitStatus { return sim.forgiving(left) }
+		}
+		return sim.branch(s, sim.condition(s, first), func(*shell) exitStatus { return success }, right)
 	}
 	startsBefore := sim.etcdStarts
 	writer := s.copy() // the left side of a pipe

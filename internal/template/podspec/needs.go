@@ -1,0 +1,187 @@
+package podspec
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/pkg/observe/script"
+)
+
+// Need is a file without which a part of a container fails.
+type Need struct {
+	script.Need
+	By string // the field of the container, such as livenessProbe, or a flag of etcd
+}
+
+// Containers lists the init containers too.
+func (m Member) Containers() (all []*corev1.Container) {
+	for _, list := range [][]corev1.Container{m.Spec().Containers, m.Spec().InitContainers} {
+		for i := range list {
+			all = append(all, &list[i])
+		}
+	}
+	return all
+}
+
+// Container returns the container or init container with this name, or nil.
+func (m Member) Container(name string) *corev1.Container {
+	isIt := func(c corev1.Container) bool { return c.Name == name }
+	return cmp.Or(lookup.Find(m.Spec().Containers, isIt), lookup.Find(m.Spec().InitContainers, isIt))
+}
+
+// Needs lists the files that the command, the hooks and the probes of a container name, and those of etcd's clients.
+func (m Member) Needs(c *corev1.Container) (needs []Need) {
+	add := func(field string, exec *corev1.ExecAction) {
+		if exec == nil {
+			return
+		}
+		for _, need := range m.Pod.simulate(c, exec.Command).Needs {
+			need.Optional = need.Optional || field == "preStop" // the container stops without it too
+			needs = append(needs, Need{need, field})
+		}
+	}
+	add("command", &corev1.ExecAction{Command: commandLine(c)})
+	if c == m.Etcd.Container {
+		needs = append(needs, m.Etcd.filesForClients()...)
+	}
+	hooks := ptr.Deref(c.Lifecycle, corev1.Lifecycle{})
+	add("postStart", ptr.Deref(hooks.PostStart, corev1.LifecycleHandler{}).Exec)
+	add("startupProbe", ptr.Deref(c.StartupProbe, corev1.Probe{}).Exec)
+	add("livenessProbe", ptr.Deref(c.LivenessProbe, corev1.Probe{}).Exec)
+	add("readinessProbe", ptr.Deref(c.ReadinessProbe, corev1.Probe{}).Exec)
+	add("preStop", ptr.Deref(hooks.PreStop, corev1.LifecycleHandler{}).Exec)
+	return slices.DeleteFunc(needs, func(need Need) bool { // the runtime creates the directories above a mount
+		return slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool {
+			return strings.HasPrefix(path.Clean(m.MountPath), need.Path+"/")
+		})
+	})
+}
+
+// filesForClients knows that etcd opens no certificate for a listener without TLS.
+func (p Process) filesForClients() (needs []Need) {
+	add := func(flag, file string) {
+		if path.IsAbs(file) && !script.IsUnknown(file) {
+			needs = append(needs, Need{script.Need{Path: path.Clean(file)}, flag})
+		}
+	}
+	if slices.ContainsFunc(p.ClientURLs(), ClientURL.UsesTLS) {
+		for _, flag := range []string{"cert-file", "key-file", "trusted-ca-file"} {
+			add(flag, p.settings[flag].value)
+		}
+	}
+	if options := strings.Split(p.settings["auth-token"].value, ","); options[0] == "jwt" {
+		for _, option := range options {
+			if name, file, _ := strings.Cut(option, "="); name == "priv-key" || name == "pub-key" {
+				add("auth-token", file)
+			}
+		}
+	}
+	return needs
+}
+
+// Supply says from where a container gets a file.
+type Supply struct {
+	Volume string // "" if the file could only come from the image
+	Key    KeyRef // zero unless exactly this key must exist
+
+	IsFilled      bool // the volume gets files from outside the container
+	IsLeftOut     bool // the items of the volume do not list the file
+	NotExecutable bool
+	Mode          int32 // only with a Key
+}
+
+// SupplyOf finds the volume behind a path of the container.
+func (m Member) SupplyOf(c *corev1.Container, file string) Supply {
+	mount, rest, isMounted := mountOf(c, file)
+	if !isMounted {
+		return Supply{}
+	}
+	volume := volumeNamed(m.Spec(), mount.Name)
+	isShared := slices.ContainsFunc(m.Containers(), func(other *corev1.Container) bool {
+		return other.Name != c.Name && Mounts(*other, mount.Name)
+	})
+	s := Supply{Volume: mount.Name, IsFilled: volume == nil || volume.EmptyDir == nil || isShared}
+
+	inVolume := strings.Trim(path.Join(mount.SubPath, rest), "/")
+	isOfKubelet := strings.HasPrefix(inVolume, "..") // such as ..data
+	sources := projections(volume)
+	if len(sources) == 0 || inVolume == "" || isOfKubelet || mount.SubPathExpr != "" {
+		return s
+	}
+	var mode *int32
+	for _, source := range sources {
+		for _, item := range source.items {
+			if strings.HasPrefix(path.Clean(item.Path), inVolume+"/") { // the file is a directory
+				return s
+			}
+			if path.Clean(item.Path) == inVolume {
+				s.Key, mode = KeyRef{source.kind, source.name, item.Key}, item.Mode
+			}
+		}
+	}
+	hasOneSource := volume.Projected == nil || len(volume.Projected.Sources) == 1
+	if s.Key == (KeyRef{}) && hasOneSource {
+		if key, has := keyOf(sources[0].items, inVolume); has {
+			s.Key = KeyRef{sources[0].kind, sources[0].name, key}
+		} else {
+			s.IsLeftOut = true
+		}
+	}
+	if s.Key != (KeyRef{}) {
+		s.Mode = ptr.Deref(cmp.Or(mode, defaultModeOf(volume)), corev1.ConfigMapVolumeSourceDefaultMode)
+		s.NotExecutable = !m.mayExecute(c, s.Mode)
+	}
+	return s
+}
+
+func defaultModeOf(v *corev1.Volume) *int32 {
+	switch {
+	case v.Secret != nil:
+		return v.Secret.DefaultMode
+	case v.ConfigMap != nil:
+		return v.ConfigMap.DefaultMode
+	}
+	return v.Projected.DefaultMode
+}
+
+// mayExecute is for a file of a Secret or ConfigMap, which belongs to root. An fsGroup adds only the right to read it.
+func (m Member) mayExecute(c *corev1.Container, mode int32) bool {
+	const byOwner, byOthers = 0o100, 0o011
+	mayBeRoot := ptr.Deref(m.userOf(c), 0) == 0
+	return mode&byOthers != 0 || mayBeRoot && mode&byOwner != 0
+}
+
+// createsFiles matches the commands that put files into a directory, with their arguments.
+var createsFiles = regexp.MustCompile(`(\b(cp|mv|ln|install|mkdir|tar|tee|openssl|cfssljson)\s|>)[^\n;&|]*`)
+
+// MayCreate says that the start script of the container may put the file there itself, for example as a copy.
+func (m Member) MayCreate(c *corev1.Container, file string) bool {
+	result := m.Pod.simulate(c, commandLine(c))
+	if _, isWritten := result.Files[file]; isWritten {
+		return true
+	}
+	isNear := func(word string) bool {
+		word = path.Clean(word)
+		return word == file || word == path.Dir(file) || path.Dir(word) == path.Dir(file)
+	}
+	commands := createsFiles.FindAllString(strings.Join(result.Scripts, "\n"), -1)
+	return slices.ContainsFunc(strings.FieldsFunc(strings.ReplaceAll(strings.Join(commands, " "), ">", " "), isSeparator), isNear)
+}
+
+// ShowsItsStart says that no program runs before the container's own of which etcdroll cannot know what it does.
+func (m Member) ShowsItsStart(c *corev1.Container) bool {
+	isUnread := func(call script.Call) bool { return call.UnreadProgram() != "" }
+	return len(c.Command) > 0 && !slices.ContainsFunc(m.Pod.calls(c, commandLine(c)), isUnread)
+}
+
+// ComesWithImage says that a well-known image has this file, so a volume at its path only replaces it.
+func ComesWithImage(c *corev1.Container, file string) bool {
+	return isOfBitnami(c.Image) && strings.HasPrefix(file, bitnamiScripts)
+}

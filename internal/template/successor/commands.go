@@ -1,0 +1,162 @@
+package successor
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// This file checks what the user's own commands need. No rehearsal runs them, and a liveness probe may fail only when
+// its pod has been Ready for minutes.
+
+// obstacle is why a command could not use a file.
+type obstacle struct {
+	code    guard.Code
+	what    string // continues "needs FILE, "
+	safeWay string
+	doubt   string // why the command may work all the same
+	mayEnd  bool
+}
+
+func (c *comparison) commands() {
+	for _, next := range c.next.Containers() {
+		old := c.old.Container(next.Name)
+		c.program(old, next)
+		reported := map[string]bool{}
+		for _, need := range c.next.Needs(next) {
+			found := c.obstacleTo(need, old, next)
+			if found.what == "" {
+				continue
+			}
+			if need.Optional {
+				found.doubt = "it may do without that file"
+			}
+			if key := need.By + found.doubt; !reported[key] {
+				reported[key] = true
+				c.report(found, need, next)
+			}
+		}
+	}
+}
+
+func (c *comparison) report(found obstacle, need podspec.Need, in *corev1.Container) {
+	what := fmt.Sprintf("in the new %s, the %s of container %s needs %s, %s", c.pod(), need.By, in.Name, need.Path, found.what)
+	if found.doubt != "" {
+		c.warn("%s, but %s", what, found.doubt)
+		return
+	}
+	c.conflict(found.code, need.By, "%s", what)
+	c.latest().SafeWay, c.latest().MayEnd = found.safeWay, found.mayEnd
+}
+
+// program checks a container that has flags and no command. The rehearsal cannot, because it runs no entry point.
+func (c *comparison) program(old, next *corev1.Container) {
+	if !podspec.StartsWithFlag(next) {
+		return
+	}
+	worksAlready := old != nil && podspec.StartsWithFlag(old) && podspec.RunsFirstArgument(old.Image) == podspec.RunsFirstArgument(next.Image)
+	switch {
+	case worksAlready:
+	case podspec.RunsFirstArgument(next.Image):
+		flag, _, _ := strings.Cut(next.Args[0], "=")
+		c.conflict(guard.CodeCommandCannotRun, "args",
+			"container %s of the new %s has no command, and its image would take %s for the program", next.Name, c.pod(), flag)
+		c.latest().SafeWay = "give the container command: [etcd]"
+	case old != nil && len(old.Command) > 0:
+		c.warn("container %s loses its command, so it starts only if its image has an ENTRYPOINT that takes these flags", next.Name)
+	}
+}
+
+// obstacleTo is empty unless the change brings the obstacle. One that the running pod has too is evidently none.
+func (c *comparison) obstacleTo(need podspec.Need, old, next *corev1.Container) obstacle {
+	supply := c.next.SupplyOf(next, need.Path)
+	if supply.Volume == "" {
+		return c.lostMount(need, old, next)
+	}
+	if old == nil || !slices.Contains(c.old.Needs(old), need) {
+		return faultOf(supply, need, c.Future)
+	}
+	before := c.old.SupplyOf(old, need.Path)
+	if before == supply && supply.Key.Kind == "Secret" { // etcdroll reads no Secret without a reason
+		return obstacle{}
+	}
+	if found := faultOf(supply, need, c.Future); found.code != faultOf(before, need, c.Present).code {
+		return found
+	}
+	return obstacle{}
+}
+
+// faultOf is for a path on a volume, which hides whatever the image has there.
+func faultOf(supply podspec.Supply, need podspec.Need, objects Objects) obstacle {
+	if supply.IsLeftOut {
+		return obstacle{code: guard.CodeFileMissing, what: "and volume " + supply.Volume + " has no such file"}
+	}
+	if supply.Key == (podspec.KeyRef{}) {
+		return obstacle{}
+	}
+	object := objects.Get(supply.Key.Kind, supply.Key.Name)
+	switch _, hasKey := object.Data[supply.Key.Key]; {
+	case object.Exists == guard.Yes && !hasKey:
+		return obstacle{code: guard.CodeFileMissing, mayEnd: true,
+			what: fmt.Sprintf("and %s does not exist", supply.Key), safeWay: "add that key, or correct the path"}
+	case need.Runs && supply.NotExecutable:
+		return obstacle{code: guard.CodeCommandCannotRun,
+			what:    fmt.Sprintf("which its user cannot execute with the mode %#o", supply.Mode),
+			safeWay: "give volume " + supply.Volume + " defaultMode: 0555, or start the file with a shell"}
+	}
+	return obstacle{}
+}
+
+// lostMount is for a path on no volume of the new container.
+func (c *comparison) lostMount(need podspec.Need, old, next *corev1.Container) obstacle {
+	if old == nil || podspec.IsOfServiceAccount(need.Path) || podspec.ComesWithImage(next, need.Path) {
+		return obstacle{}
+	}
+	found, volume := obstacle{code: guard.CodeFileMissing}, ""
+	if before := c.old.SupplyOf(old, need.Path); before.IsFilled && !before.IsLeftOut {
+		volume = before.Volume
+	} else if volume = c.volumeOfNamesake(need, old, next); volume == "" {
+		return obstacle{}
+	} else if !c.next.ShowsItsStart(next) {
+		found.doubt = "a program of the image may create it"
+	}
+	found.what = "which would be on no volume: volume " + volume + " is no longer mounted"
+	if i := slices.IndexFunc(next.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == volume }); i >= 0 {
+		found.what = "which would be on no volume: volume " + volume + " is mounted at " + next.VolumeMounts[i].MountPath
+	}
+	switch {
+	case !isSameImage(old.Image, next.Image):
+		found.doubt = "the new image may have that file"
+	case c.next.MayCreate(next, need.Path):
+		found.doubt = "its start script may create it"
+	}
+	return found
+}
+
+// volumeOfNamesake is for a path that is new, and misses the mount. It returns the volume from which the running
+// container has a file of the same name, if the new one still mounts that volume.
+func (c *comparison) volumeOfNamesake(need podspec.Need, old, next *corev1.Container) string {
+	had := c.old.Needs(old)
+	if slices.ContainsFunc(had, func(n podspec.Need) bool { return n.Path == need.Path }) {
+		return ""
+	}
+	for _, n := range had {
+		before := c.old.SupplyOf(old, n.Path)
+		isNamesake := path.Base(n.Path) == path.Base(need.Path) && before.Key != podspec.KeyRef{}
+		if isNamesake && podspec.Mounts(*next, before.Volume) {
+			return before.Volume
+		}
+	}
+	return ""
+}
+
+// isSameImage knows that an admission webhook may have added the digest to the image of a pod.
+func isSameImage(ofPod, ofTemplate string) bool {
+	return ofPod == ofTemplate || strings.HasPrefix(ofPod, ofTemplate+"@")
+}
