@@ -31,7 +31,7 @@ func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, presen
 	if s.Record.UID == s.Set.UID {
 		c.Recorded, c.OldEntries, c.Base = s.Record.Starts, s.Record.OldEntries, s.Record.Base
 		if s.Record.Target == s.Set.UpdateRevision {
-			c.Reported = s.Record.Findings
+			c.Reported, c.RehearsedUser = s.Record.Findings, s.Record.Jobs.Trial.User
 		}
 	}
 	if !slices.ContainsFunc(s.Pods, func(p guard.Pod) bool { return p.Exists }) {

@@ -85,6 +85,9 @@ type Trial struct {
 	Bounds  string `json:"bounds,omitempty"`  // of LimitRanges and quotas
 	Roomy   bool   `json:"roomy,omitempty"`   // a limit that was cut to fit them has been too low
 	Refusal string `json:"refusal,omitempty"` // of a policy, until it has been asked about the old template
+
+	// User is the ID under which the new image of etcd runs, if the template names none and the runtime has told.
+	User string `json:"user,omitempty"`
 }
 
 // Begun says that the rollout runs a Job, or has run one.

@@ -31,10 +31,7 @@ func (m Member) HasUserFromTemplate() bool {
 	return spec.below("f:securityContext").has("runAsUser") || etcd.below("f:securityContext").has("runAsUser")
 }
 
-// HasRootImage says that the image is known to run as root, unless the pod names a user.
-func (m Member) HasRootImage() bool { return officialImage.MatchString(m.Etcd.Container.Image) }
-
-// MayOpenAnyFile reports whether etcd may be able to ignore the owner of its files.
+// MayOpenAnyFile reports whether etcd, if it runs as root, may be able to ignore the owner of its files.
 func (m Member) MayOpenAnyFile() bool { return m.mayHave(m.Etcd.Container, "DAC_OVERRIDE") }
 
 // mayHave is for a capability that root has by default. No other user gets one, even if the container adds it.

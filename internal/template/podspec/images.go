@@ -87,6 +87,15 @@ func RunsFirstArgument(image string) bool {
 	return officialImage.MatchString(image) && !isOfEtcd2 || isOfBitnami(image)
 }
 
+// Repository is the name of an image without its tag and digest.
+func Repository(image string) string {
+	image, _, _ = strings.Cut(image, "@")
+	if tagAt := strings.LastIndexByte(image, ':'); tagAt > strings.LastIndexByte(image, '/') {
+		return image[:tagAt]
+	}
+	return image
+}
+
 // StatusOf returns what the runtime reports of a container or init container; it is empty if the pod is nil or lacks it.
 func StatusOf(pod *corev1.Pod, container string) corev1.ContainerStatus {
 	if pod == nil {

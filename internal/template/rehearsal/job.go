@@ -155,6 +155,7 @@ func build(f Facts) *builder {
 	handDownProfiles(&pod)
 	b.addStandIn(&pod)
 	b.tryFlags(&pod)
+	b.askUser(&pod)
 	if f.TrialIsDue() {
 		b.addTrial(&pod)
 	} else if f.Earlier.Stage == stageLeftOut {

@@ -90,7 +90,7 @@ func Judge(e Evidence) Result {
 	r := &reading{Evidence: e, pod: podOf(e.Job, e.Pods), trial: trialIn(&e.Job.Spec.Template)}
 	result := r.judgeJob()
 	result.Words = safetext.OneLine(result.Words, maxWords)
-	return r.forEarlyTrial(r.conclude(result))
+	return r.withUser(r.forEarlyTrial(r.conclude(result)))
 }
 
 func (r *reading) judgeJob() Result {

@@ -111,6 +111,7 @@ func (f Facts) control() *builder {
 	}
 	b := build(f)
 	b.trial.IsControl = true
+	b.useRunningImages()
 	if !holdsNode(f.Pod) { // and so may the room for its requests
 		limitRequests(&b.pod.Spec, b.template, requestsOf(next))
 	}

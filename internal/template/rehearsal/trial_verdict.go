@@ -183,7 +183,7 @@ func (r *reading) concludeControl(result Result) Result {
 		return refusal(earlier, "")
 	case result.check != nil:
 		earlier.Check, earlier.Failure, earlier.Final = "", "", false
-		return withoutTrial(earlier, "the old template fails this trial too ("+result.Words+")")
+		return withoutTrial(earlier, "the old template fails this trial too ("+result.Words+")"+r.doubtAboutTag(result.check))
 	default:
 		earlier.Final = false
 		return refusal(earlier, " (the old template could not be tried: "+result.Words+")")

@@ -126,7 +126,7 @@ func TestALabelThatAnotherProgramHasSetIsNotLost(t *testing.T) {
 }
 
 func TestServicesAreListedOnceAndOnlyIfThePodLosesSomething(t *testing.T) {
-	c := newChange(t, nil, image("x/etcd:v3.6.17"))
+	c := newChange(t, nil, image("registry.example/etcd:v3.6.17"))
 	c.StatefulSet.Spec.Template.Labels["team"] = "platform"
 	c.expectNote("")
 	c.withService("clients", byLabel).expect("ServiceLosesPod/clients")

@@ -5,6 +5,10 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 const (
@@ -57,4 +61,49 @@ func TestTheDataIsWhereBitnamisScriptPutsIt(t *testing.T) {
 	t.Run("the variable changes, and the data stays", func(t *testing.T) {
 		newChange(t, all(base, claimForImage), variable("ETCD_DATA_DIR", "/bitnami/etcd/other")).expect()
 	})
+}
+
+// Case ET-45 in test/cases.
+func TestTheUserOfANewImageMustBeAbleToOpenTheFiles(t *testing.T) {
+	group := func(s *corev1.PodSpec) { s.SecurityContext = &corev1.PodSecurityContext{FSGroup: new(int64(1))} }
+	const hardened, hostPath, local = "x/hardened:v3.6.16", "hostPath: {path: /d}", "local: {path: /d}"
+	for name, test := range map[string]struct {
+		before, after     edit
+		volume, rehearsed string
+		refused           bool
+		words             string // of the refusal or the note
+	}{
+		"the rehearsal finds another user": {image(official), image(hardened), local, "65532", true, "runAsUser: 0"},
+		"the runtime tells of both":        {nil, image(hardened), local, "65532", true, "user 65532, that of its image"},
+		"the tag has moved":                {nil, nil, local, "65532", true, "65532"},
+		"the volume ignores fsGroup":       {nil, all(image(hardened), group), hostPath, "65532", true, "ignores fsGroup"},
+		"both images are known":            {image(official), image(bitnami), local, "", true, "user 1001"},
+
+		"nobody tells":               {image(official), image(hardened), local, "", false, "the user of the new image"},
+		"the same user":              {image(official), image(hardened), local, "0", false, ""},
+		"the volume applies fsGroup": {nil, all(image(hardened), group), local, "65532", false, ""},
+		"an upgrade of etcd's image": {image(official), image("quay.io/coreos/etcd:v3.6.17"), hostPath, "", false, ""},
+		"a script may leave root":    {inScript(""), image(hardened), local, "65532", false, "the user of the new image"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newChange(t, test.before, test.after)
+			c.Volumes = map[string]corev1.PersistentVolumeSpec{}
+			for name, pod := range c.Pods {
+				c.Volumes["data-"+name] = parsed[corev1.PersistentVolumeSpec](t, test.volume)
+				pod.Status.ContainerStatuses[0].User = &corev1.ContainerUser{Linux: &corev1.LinuxContainerUser{}}
+			}
+			record, err := stored.EncodeRecord(roll.Record{
+				UID: string(c.StatefulSet.UID), Target: c.StatefulSet.Status.UpdateRevision, Jobs: roll.Jobs{Trial: roll.Trial{User: test.rehearsed}},
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			c.StatefulSet.Annotations[events.AnnotationRollout] = record
+			if !test.refused {
+				c.expectNote(test.words)
+			} else if d := c.expect("DataNotWritable/runAsUser"); !strings.Contains(d.Message, test.words) {
+				t.Error(d.Message)
+			}
+		})
+	}
 }

@@ -74,21 +74,23 @@ func TestARemedyForAnotherUserCountsOnlyWhereItWorks(t *testing.T) {
 		refused       bool
 		words         string // of the refusal or the note
 	}{
-		"fsGroup on hostPath":       {hostPath, first, withGroup, true, "ignores fsGroup on hostPath"},
-		"fsGroup on NFS":            {"nfs: {path: /d}", first, withGroup, true, "ignores fsGroup on NFS"},
-		"the image ran as root":     {hostPath, image("quay.io/coreos/etcd:v3.6.16"), withGroup, true, "hostPath"},
-		"no fsGroup on hostPath":    {hostPath, first, second, true, "chown"},
-		"no fsGroup on a disk":      {disk, first, second, true, "set securityContext.fsGroup"},
-		"a policy that skips files": {local, first, security("runAsUser: 2, fsGroup: 1, fsGroupChangePolicy: OnRootMismatch"), true, "OnRootMismatch"},
-		"chown without root":        {hostPath, first, all(second, chown("")), true, "as root"},
-		"root without capabilities": {hostPath, first, all(security("runAsUser: 0"), powerless), true, "user 0"},
+		"fsGroup on hostPath":        {hostPath, first, withGroup, true, "ignores fsGroup on hostPath"},
+		"fsGroup on NFS":             {"nfs: {path: /d}", first, withGroup, true, "ignores fsGroup on NFS"},
+		"the image ran as root":      {hostPath, image("quay.io/coreos/etcd:v3.6.16"), withGroup, true, "hostPath"},
+		"an image that is not known": {hostPath, nil, withGroup, true, "ignores fsGroup on hostPath"},
+		"no fsGroup on hostPath":     {hostPath, first, second, true, "chown"},
+		"no fsGroup on a disk":       {disk, first, second, true, "set securityContext.fsGroup"},
+		"a policy that skips files":  {local, first, security("runAsUser: 2, fsGroup: 1, fsGroupChangePolicy: OnRootMismatch"), true, "OnRootMismatch"},
+		"chown without root":         {hostPath, first, all(second, chown("")), true, "as root"},
+		"root without capabilities":  {hostPath, first, all(security("runAsUser: 0"), powerless), true, "user 0"},
 
 		"fsGroup on a local volume":    {local, first, withGroup, false, ""},
 		"fsGroup on an unknown volume": {"", first, withGroup, false, "applies fsGroup"},
 		"that policy with a new group": {disk, first, security("runAsUser: 2, fsGroup: 2, fsGroupChangePolicy: OnRootMismatch"), false, ""},
 		"chown as root":                {hostPath, first, all(second, chown("securityContext: {runAsUser: 0}")), false, ""},
 		"root":                         {hostPath, first, security("runAsUser: 0"), false, ""},
-		"maybe the user of the image":  {hostPath, nil, withGroup, false, "user of the running image"},
+		"the user of Bitnami's image":  {hostPath, image(bitnami), security("runAsUser: 1001"), false, ""},
+		"maybe the user of the image":  {local, nil, withGroup, false, "user of the running image"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newChange(t, test.before, test.after)

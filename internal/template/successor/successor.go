@@ -43,6 +43,8 @@ type Cluster struct {
 	Base       string        // the revision from which the rollout has begun
 	Reported   []string      // the keys of the findings that have last blocked this template
 
+	RehearsedUser string // the ID under which the image of Template runs; "" unless a rehearsal has found it
+
 	// These cost requests, so a check calls them only for a change that needs them. A second call costs nothing.
 	Services    func() (list []Service, isComplete bool)
 	VolumeOf    func(claim string) corev1.PersistentVolumeSpec // empty if it cannot be read

@@ -1,68 +1,110 @@
 package successor
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-const byChown = "keep the user, or let an init container that runs as root chown the data directory"
-
 // user checks that etcd can open its files, which it creates for their owner alone.
 func (c *comparison) user() {
-	owner, user := c.owner(), c.next.User()
-	if user == nil && c.next.HasRootImage() && c.old.HasUserFromTemplate() {
-		user = new(int64(0))
+	isOfImage := c.next.User() == nil
+	if isOfImage && c.old.User() != nil && !c.old.HasUserFromTemplate() { // admission will choose it again
+		return
 	}
+	owner, user := c.owner(), cmp.Or(c.next.User(), c.userOfNewImage())
 	switch {
-	case user == nil, *user == ptr.Deref(owner, 0):
-		return
-	case c.next.MayOpenAnyFile(), c.next.MayChangeOwner():
+	case c.next.MayChangeOwner():
+	case user != nil && *user == 0 && c.next.MayOpenAnyFile():
+	case isOfImage && (user == nil || owner == nil):
+		c.userUnknown()
+	case *user != ptr.Deref(owner, 0):
+		c.otherUser(owner, *user)
+	}
+}
+
+// userUnknown notes that the image decides, unless the volume serves any user. Another tag of the same repository seldom
+// has another user, so that is left to the rehearsal and its own note.
+func (c *comparison) userUnknown() {
+	if c.old.User() == nil && podspec.Repository(c.old.Etcd.Container.Image) == podspec.Repository(c.next.Etcd.Container.Image) {
 		return
 	}
+	if c.next.PodSecurity().FSGroup != nil && !c.skipsFiles() {
+		if applies, _ := c.appliesFSGroup(); applies == guard.Yes {
+			return
+		}
+	}
+	c.unreadable(false, "", "", "whether the user of the new image may open the data directory")
+}
+
+// otherUser looks for what gives the files to the new user. owner is nil if only the running image knows it.
+func (c *comparison) otherUser(owner *int64, user int64) {
+	who, keep := fmt.Sprintf("user %d", user), "keep the user"
+	if c.next.User() == nil {
+		who, keep = who+", that of its image", fmt.Sprintf("set securityContext.runAsUser: %d", *owner)
+	}
+	byChown := keep + ", or let an init container that runs as root chown the data directory"
 	refuse := func(detail, safeWay string) {
 		c.conflict(guard.CodeDataNotWritable, "runAsUser",
-			"the new %s would run as user %d, and only the present user may open its data directory%s", c.pod(), *user, detail)
+			"the new %s would run as %s, and only the present user may open its data directory%s", c.pod(), who, detail)
 		c.latest().SafeWay = safeWay
 	}
-	before, after := c.old.PodSecurity(), c.next.PodSecurity()
-	onlyOnMismatch := ptr.Deref(after.FSGroupChangePolicy, "") == corev1.FSGroupChangeOnRootMismatch
+	hasGroup := c.next.PodSecurity().FSGroup != nil
 	switch applies, kind := c.appliesFSGroup(); {
-	case after.FSGroup == nil && applies == guard.Yes:
+	case !hasGroup && applies == guard.Yes:
 		refuse("", "set securityContext.fsGroup, "+byChown)
-	case after.FSGroup == nil:
+	case !hasGroup:
 		refuse("", byChown)
-	case owner == nil: // the template may only spell out the user of the image
-		c.unreadable(false, "", "", "whether runAsUser is the user of the running image")
 	case applies == guard.No:
 		refuse("; Kubernetes ignores fsGroup on "+kind+" volumes", byChown)
-	case onlyOnMismatch && ptr.Equal(before.FSGroup, after.FSGroup):
+	case owner == nil: // the template may only spell out the user of the image
+		c.unreadable(false, "", "", "whether runAsUser is the user of the running image")
+	case c.skipsFiles():
 		refuse("; with the same fsGroup, fsGroupChangePolicy: OnRootMismatch leaves the files as they are", byChown)
 	case applies == guard.Unknown:
 		c.unreadable(false, "", "", "whether the data volume applies fsGroup, which the new user needs")
 	}
 }
 
+// skipsFiles says that the kubelet would find the volume in order, and not look at the files that etcd has created since.
+func (c *comparison) skipsFiles() bool {
+	before, after := c.old.PodSecurity(), c.next.PodSecurity()
+	return ptr.Deref(after.FSGroupChangePolicy, "") == corev1.FSGroupChangeOnRootMismatch && ptr.Equal(before.FSGroup, after.FSGroup)
+}
+
+// userOfNewImage prefers what a rehearsal has seen to what the name of the image suggests; nil if neither tells.
+func (c *comparison) userOfNewImage() *int64 {
+	isRehearsed := c.next.Set == c.Template && c.old.Set != c.Template
+	if user, err := strconv.ParseInt(c.RehearsedUser, 10, 64); err == nil && isRehearsed {
+		return &user
+	}
+	if c.old.User() == nil && isSameImage(c.old.Etcd.Container.Image, c.next.Etcd.Container.Image) {
+		return c.owner()
+	}
+	return c.next.UserOfImage()
+}
+
 // owner returns the user of the running member; nil if only its image knows it.
 func (c *comparison) owner() *int64 {
-	switch {
-	case c.old.User() != nil:
-		return c.old.User()
-	case c.old.HasRootImage():
-		return new(int64(0))
-	case c.old.Set != c.Running[c.index]: // another pod stands in for this one
-		return nil
+	if user := c.old.User(); user != nil {
+		return user
 	}
-	for _, s := range c.PodObjects[c.index].Status.ContainerStatuses {
-		// Root proves nothing, because the entry point of an image may switch to another user.
-		if user := ptr.Deref(s.User, corev1.ContainerUser{}).Linux; s.Name == c.old.Etcd.Container.Name && user != nil && user.UID != 0 {
+	if c.old.Set == c.Running[c.index] { // otherwise another pod stands in for this one
+		status := podspec.StatusOf(c.PodObjects[c.index], c.old.Etcd.Container.Name)
+		// Root proves little, because a script or an entry point may switch to another user.
+		user := ptr.Deref(status.User, corev1.ContainerUser{}).Linux
+		if user != nil && (user.UID != 0 || c.old.Command(&corev1.Pod{}).Direct) {
 			return &user.UID
 		}
 	}
-	return nil
+	return c.old.UserOfImage()
 }
 
 // appliesFSGroup says whether the kubelet gives all files of the member to the fsGroup. If not, it names the kind of volume.
