@@ -59,7 +59,7 @@ type CauseInfo struct {
 
 var causeTable = []CauseInfo{
 	{TemplateSafe, CodeDataNotPersistent, "the data directory is not known to be on a persistent volume",
-		"save a snapshot, and restore it into a new StatefulSet with a volumeClaimTemplate"},
+		"if only the new template has this flaw, drop the change. Otherwise save a snapshot, and restore it into a new StatefulSet with a volumeClaimTemplate"},
 	{TemplateSafe, CodeGraceTooShort, "etcd has too little time to stop", "raise terminationGracePeriodSeconds"},
 	{TemplateSafe, CodeRestartRisk, "a script or a setting may remove the member, or delete its data, at a restart",
 		"follow the steps in the message"},

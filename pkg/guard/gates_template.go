@@ -30,6 +30,9 @@ func TemplateFindings(s Snapshot) (causes Verdict) {
 		remedy, setting := "if etcd runs already, do not edit this StatefulSet, because the members would restart without their data. "+
 			"Save a snapshot, and restore it into a new StatefulSet. There, put the data directory (--data-dir or ETCD_DATA_DIR, "+
 			"and --wal-dir if you set it) at a fixed path on a volume of volumeClaimTemplates", Setting{}
+		if t.DataWasPersistent {
+			remedy = "drop this change, because the running members have their data on a persistent volume"
+		}
 		if t.Data == StorageUnknown {
 			if slices.ContainsFunc(t.Risks, func(r Risk) bool { return r.Code == CodeScriptUnreadable }) {
 				remedy = "make the start script readable, because it may name the directory"

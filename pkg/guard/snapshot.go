@@ -190,6 +190,8 @@ type Template struct {
 	Placement   string   // digest of the fields that say on which nodes the pod can run
 	Editable    bool     // a fault may lie in a ConfigMap, where it can be corrected without a new revision
 	OwnFlags    []string // if Editable: those of Flags that are in the template itself
+
+	DataWasPersistent bool // pods of an earlier revision have their data on a volume; only set if the template has a flaw
 }
 
 // Baseline is what etcdroll remembers about the cluster from the beginning of the rollout. No pod is replaced if

@@ -216,6 +216,9 @@ func (o *Observer) checkOldHooks(ctx context.Context, s *Observation) error {
 			_, err := readConfigMaps(ctx, cmp.Or(o.Present, o.API), s.Object.Namespace, &spec, s.presentMaps)
 			errs = append(errs, err)
 		}
+	}
+	podspec.BlameChange(&s.Template, s.Object, s.PodObjects, s.presentMaps)
+	for _, pod := range s.PodObjects {
 		for _, risk := range podspec.RiskOfPod(pod, s.presentMaps) {
 			s.Template.SetRisk(risk)
 		}

@@ -102,5 +102,6 @@ func StatusOf(pod *corev1.Pod, container string) corev1.ContainerStatus {
 		return corev1.ContainerStatus{}
 	}
 	isIt := func(s corev1.ContainerStatus) bool { return s.Name == container }
-	return ptr.Deref(lookup.Find(slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses), isIt), corev1.ContainerStatus{})
+	all := slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses)
+	return ptr.Deref(lookup.Find(all, isIt), corev1.ContainerStatus{})
 }

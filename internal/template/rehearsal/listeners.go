@@ -7,6 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -44,6 +47,26 @@ func (s *scratch) moveListeners() {
 	if !dropped {
 		s.own["advertise-client-urls"] = fmt.Sprintf("http://127.0.0.1:%d", servingPort)
 	}
+}
+
+// servingHost is the name under which the kubelet asks whether etcd serves, if etcd answers only to some names.
+const servingHost = "etcdroll-rehearsal"
+
+// admitKubelet adds to --host-whitelist, and does not replace it, so that it still turns away a probe of the template.
+func (s *scratch) admitKubelet() {
+	const flag = "host-whitelist"
+	if list := s.Settings[flag]; list != "" && s.keeps(flag) {
+		s.own[flag] = list + "," + servingHost
+	}
+}
+
+// servingRequest is answered once etcd has committed an entry.
+func (s *scratch) servingRequest() *corev1.HTTPGetAction {
+	get := &corev1.HTTPGetAction{Path: "/health", Port: intstr.FromInt32(servingPort)}
+	if s.own["host-whitelist"] != "" {
+		get.HTTPHeaders = []corev1.HTTPHeader{{Name: "Host", Value: servingHost}}
+	}
+	return get
 }
 
 // movedURLs gives the same port to the same port, so two listeners that collide still do.

@@ -52,6 +52,7 @@ func newScratch(launch podspec.Launch, etcd *corev1.Container, empty []corev1.Vo
 	s.moveListeners()
 	s.standInForCertificates()
 	s.leaveOutUntriable()
+	s.admitKubelet()
 	return s
 }
 

@@ -10,7 +10,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -148,8 +147,7 @@ func (b *builder) tryStart(pod *corev1.PodTemplateSpec, s *scratch) {
 	c.Args, c.Env, c.Resources = s.arguments(), env, withRoomForData(s.etcd.Resources, pod)
 	// etcd answers clients only once it has committed an entry. If it does not in time, the kubelet stops it, which puts
 	// the end of its log into the pod's status.
-	c.StartupProbe = &corev1.Probe{PeriodSeconds: 1, FailureThreshold: b.trial.Patience, ProbeHandler: corev1.ProbeHandler{
-		HTTPGet: &corev1.HTTPGetAction{Path: "/health", Port: intstr.FromInt32(servingPort)}}}
+	c.StartupProbe = &corev1.Probe{PeriodSeconds: 1, FailureThreshold: b.trial.Patience, ProbeHandler: corev1.ProbeHandler{HTTPGet: s.servingRequest()}}
 	c.VolumeMounts = configMapMounts(s.etcd, pod.Spec.Volumes)
 	mount(pod, &c, scratchDir, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	for _, m := range s.empty {

@@ -48,6 +48,7 @@ func TestRealEtcdServesOnScratchDataOrSaysWhyNot(t *testing.T) {
 			"--listen-client-urls=https://$(IP):2379,https://127.0.0.1:2379", ` + advertised + `, --cert-file=/a, --key-file=/b]`, ""},
 		"a port for HTTP": {member + `args: ["--listen-client-urls=http://0.0.0.0:2379",
 			"--listen-client-http-urls=http://0.0.0.0:2382", ` + advertised + `]`, ""},
+		"a list of hosts":  {member + `args: [--host-whitelist=etcd.invalid]`, ""},
 		"hidden variables": {member + `envFrom: [{secretRef: {name: a}}], args: [--discovery-srv=a.invalid, --heartbeat-interval=500]`, ""},
 		"a file":           {`command: [etcd, --config-file=/c/good], readinessProbe: ` + byHTTPS, ""},
 
@@ -136,6 +137,11 @@ func passes(ctx context.Context, probe *corev1.Probe) bool {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return false
+	}
+	for _, header := range probe.HTTPGet.HTTPHeaders {
+		if header.Name == "Host" {
+			request.Host = header.Value
+		}
 	}
 	likeKubelet := &tls.Config{InsecureSkipVerify: true} // a probe verifies no certificate
 	client := http.Client{Timeout: time.Second, Transport: &http.Transport{TLSClientConfig: likeKubelet, DisableKeepAlives: true}}

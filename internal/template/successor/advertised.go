@@ -36,13 +36,11 @@ func (c *comparison) whyNoAddress(m podspec.Member) string {
 	if value.Known && len(urls) > 0 && !slices.ContainsFunc(urls, isRemote) {
 		return urls[0].Host + " leads each client to its own host"
 	}
-	ownName := c.pod() + "." + m.Set.Spec.ServiceName + "." + m.Set.Namespace + ".svc"
 	for _, u := range urls {
-		isOwn := strings.HasPrefix(u.Host+".", ownName+".") || u.Host != c.pod() && strings.HasPrefix(ownName, u.Host+".")
 		mayBeAService := u.Host == c.pod()+"."+m.Set.Namespace // one for each pod, which may have any port
 		switch {
 		case mayBeAService:
-		case isOwn, u.Host == script.UnknownValue("status.podIP"):
+		case c.isOwnName(m, u.Host), u.Host == script.UnknownValue("status.podIP"):
 			if c.nothingServes(m, u) {
 				return fmt.Sprintf("etcd does not serve clients with %s on port %d of the pod", u.Scheme, u.Port)
 			}
@@ -50,10 +48,19 @@ func (c *comparison) whyNoAddress(m podspec.Member) string {
 		case !hostName.MatchString(u.Host):
 			return fmt.Sprintf("%q is no host name; a variable may be misspelt", u.Host)
 		case c.isMeantForClusterDNS(u.Host):
-			return fmt.Sprintf("the name of the pod in the cluster's DNS is %s, not %s", ownName, u.Host)
+			return fmt.Sprintf("the name of the pod in the cluster's DNS is %s, not %s", c.ownName(m), u.Host)
 		}
 	}
 	return ""
+}
+
+func (c *comparison) ownName(m podspec.Member) string {
+	return c.pod() + "." + m.Set.Spec.ServiceName + "." + m.Set.Namespace + ".svc"
+}
+
+// isOwnName is true for the name of the pod with any domain of the cluster, or in a form that the search path completes.
+func (c *comparison) isOwnName(m podspec.Member, host string) bool {
+	return strings.HasPrefix(host+".", c.ownName(m)+".") || host != c.pod() && strings.HasPrefix(c.ownName(m), host+".")
 }
 
 // isMeantForClusterDNS says that the name has the form POD.SERVICE[.NAMESPACE[.svc]], and cannot well be a domain outside.

@@ -38,13 +38,27 @@ func (c *comparison) peerURLs() {
 	}
 	text, changed, known := c.value(advertiseFlag)
 	advertised := podspec.ParseClientURLs(text)
-	if known && changed && slices.ContainsFunc(listed, func(u podspec.ClientURL) bool { return !slices.Contains(advertised, u) }) {
+	dropped := slices.DeleteFunc(slices.Clone(listed), func(u podspec.ClientURL) bool { return slices.Contains(advertised, u) })
+	isLost := func(u podspec.ClientURL) bool {
+		return !slices.ContainsFunc(advertised, func(other podspec.ClientURL) bool { return c.isSameAddress(u, other) })
+	}
+	switch {
+	case !known, !changed, len(dropped) == 0:
+	case slices.ContainsFunc(dropped, isLost):
 		c.conflict(guard.CodePeerURLMismatch, "", "the member list has the peer URL %s for %s, and the new pod would advertise %s",
 			entry.URLs, c.pod(), cmp.Or(text, defaultPeers))
+	default:
+		c.warn("the member list keeps the peer URL %s for %s, because a restart does not change it; %s is another name of the same pod",
+			entry.URLs, c.pod(), text)
 	}
 	if c.old.Spec().HostNetwork != c.next.Spec().HostNetwork && net.ParseIP(listed[0].Host) != nil {
 		c.conflict(guard.CodePeerURLMismatch, "", "the others dial %s at the peer URL %s, and hostNetwork would change its address", c.pod(), entry.URLs)
 	}
+}
+
+// isSameAddress is true for two forms of the pod's name in the cluster's DNS, such as with and without .cluster.local.
+func (c *comparison) isSameAddress(a, b podspec.ClientURL) bool {
+	return a.Scheme == b.Scheme && a.Port == b.Port && c.isOwnName(c.next, a.Host) && c.isOwnName(c.next, b.Host)
 }
 
 // serves is false if the new pod would lose the listener at which the others reach the member.

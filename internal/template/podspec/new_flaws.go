@@ -1,0 +1,67 @@
+package podspec
+
+import (
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+const dropChange = "drop this change, which no pod has yet"
+
+// BlameChange gives other remedies to the flaws that only the template has. The usual ones are for members that run with
+// the flaw, and take a restore or a rollout by hand. pods may have nil for a missing one.
+func BlameChange(t *guard.Template, set *appsv1.StatefulSet, pods []*corev1.Pod, maps ConfigMaps) {
+	if t.Data == guard.Persistent && len(t.Risks) == 0 {
+		return
+	}
+	running := map[string]guard.Template{} // by revision
+	for _, pod := range pods {
+		if pod == nil {
+			continue
+		}
+		revision := pod.Labels[appsv1.StatefulSetRevisionLabel]
+		if revision == set.Status.UpdateRevision {
+			running[revision] = *t
+		} else if _, isRead := running[revision]; !isRead {
+			running[revision] = Template(AsTemplate(set, pod), maps)
+		}
+	}
+	if len(running) == 0 {
+		return
+	}
+	var present []guard.Risk
+	for _, other := range running {
+		present = append(present, other.Risks...)
+		t.DataWasPersistent = t.DataWasPersistent || other.Data == guard.Persistent
+	}
+	risks := t.Risks
+	t.Risks, t.Risk, t.RestartRisk = nil, guard.Risk{}, ""
+	for _, r := range risks {
+		if !slices.ContainsFunc(present, func(other guard.Risk) bool { return isLike(r, other) }) {
+			r.Remedy = remedyOfNewRisk(r)
+		}
+		t.SetRisk(r)
+	}
+}
+
+// isLike counts all risks at a stop as one, because a pod that has any of them must not be replaced by a rolling update.
+func isLike(r, other guard.Risk) bool {
+	return isAtStop(r) && isAtStop(other) || r.Kind == other.Kind && r.Script == other.Script
+}
+
+func isAtStop(r guard.Risk) bool {
+	return r.Kind == kindStop || r.Script != "" && r.Code != guard.CodeScriptUnreadable
+}
+
+func remedyOfNewRisk(r guard.Risk) string {
+	switch {
+	case r.Kind == kindStop:
+		return dropChange
+	case isAtStop(r):
+		return "find out what it does. If it removes the member or deletes its data, " + dropChange
+	}
+	return dropChange + ", or " + r.Remedy
+}
