@@ -31,6 +31,7 @@ type LiveSet struct {
 	Pods       map[string]*corev1.Pod // by name
 	Answer     membersAnswer
 	evidence   Evidence
+	restarts   []restart
 	watchErr   error
 	notRunning bool           // the last result of checkInstallation
 	obstacle   *check.Finding // the last result of checkWrites
@@ -64,6 +65,8 @@ func (s *Status) LookCloser(ctx context.Context, c *plugin.Cluster, set *appsv1.
 	in, _ := install.Find(ctx, c, nil) // without it, only the permission for Jobs is not checked
 	s.Health, s.Cause, s.Advice, s.mistakes = live.Health, live.Cause, live.Advice, in.Mistakes(ctx, c, set)
 	s.Message, s.LastResort = live.Message, live.LastResort
+	s.Restarts = live.Restarts
+	s.warnOfRestarts()
 	if s.SharedNode = live.SharedNode; s.SharedNode != nil && s.SharedNode.Severity == check.Warn {
 		s.mistakes = append(s.mistakes, *s.SharedNode)
 	}
@@ -91,6 +94,7 @@ func (v *LiveSet) readPods(ctx context.Context) error {
 		return err
 	}
 	v.evidence = ReadEvidence(ctx, v.Cluster, v.Set, slices.Collect(maps.Values(v.Pods)))
+	v.restarts = readRestarts(ctx, v.Cluster, v.Pods)
 	return nil
 }
 
@@ -156,6 +160,7 @@ func (v *LiveSet) Status() Status {
 	evidence.hashes = v.Answer.hashes
 	s.Diagnose(v.Set, observed, evidence)
 	s.addSharedNode(observed, evidence)
+	s.Restarts = v.restarts
 	if s.notRunning = v.notRunning && s.awaitsEtcdroll && s.Cause == ""; s.notRunning {
 		s.Cause, s.Advice = NotRunning(v.Cluster)
 	}

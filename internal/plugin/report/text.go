@@ -50,6 +50,9 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	if s.IsDegraded() {
 		add("down", strings.Join(s.Down, "; "))
 	}
+	for _, text := range s.restartTexts(wide) {
+		add("restarted", text)
+	}
 	if r := s.DrainRefused; r != nil {
 		add("drain", "refused "+ShortDuration(max(0, s.now.Sub(r.At).Seconds()))+" ago: "+r.Why)
 	}

@@ -58,6 +58,8 @@ type Status struct {
 	Healthy bool     `json:"healthy,omitempty"` // all pods are Ready, all members have answered with a leader, and etcd has no alarm
 	Down    []string `json:"down,omitempty"`    // each member that is down now, and why
 
+	Restarts []restart `json:"restarts,omitempty"` // of containers, within the last hour
+
 	DrainRefused *stored.Refusal `json:"drainRefused,omitempty"` // within the last five minutes
 
 	Replicas  int    `json:"replicas"`
