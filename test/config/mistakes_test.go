@@ -21,9 +21,14 @@ var mistakeSets = flag.Int("mistakes", 0, "run TestMistakes with this many State
 // To try single changes, use for example -run 'TestMistakes/(wal-dir-added|label-added)'.
 func TestMistakesStopNoMemberAndHarmlessChangesFinish(t *testing.T) {
 	base, _ := mistakes.Manifests(t, "any")
-	for _, c := range slices.Concat(mistakes.Harmful, mistakes.Incidents, mistakes.Harmless) {
-		changed := base.Spec.Template.DeepCopy()
-		if c.Edit(t, changed); reflect.DeepEqual(*changed, base.Spec.Template) {
+	further := slices.Concat(mistakes.OfImages, mistakes.ScriptedHarmful, mistakes.ScriptedHarmless)
+	for _, c := range slices.Concat(mistakes.Harmful, mistakes.Incidents, mistakes.Harmless, further) {
+		before := base.Spec.Template.DeepCopy()
+		if c.Before != nil {
+			c.Before(t, before)
+		}
+		changed := before.DeepCopy()
+		if c.Edit(t, changed); reflect.DeepEqual(changed, before) {
 			t.Fatalf("%s changes nothing", c.Name)
 		}
 	}
@@ -32,6 +37,7 @@ func TestMistakesStopNoMemberAndHarmlessChangesFinish(t *testing.T) {
 	}
 	must(t, product.LoadImages(t.Context(), shared))
 	loadImage(t, mistakes.ShellImage, "/bin/sh:/bin/sh", "/bin/sleep", "/bin/chown", "/bin/chmod")
+	loadImagesForScripts(t)
 	owner := newUser(t)
 	lists := []*scoredList{
 		{title: "mistakes stopped no member", changes: mistakes.Harmful, try: tryMistake},
@@ -39,6 +45,7 @@ func TestMistakesStopNoMemberAndHarmlessChangesFinish(t *testing.T) {
 		// These come last, because each one leaves its template to the next. A revert would double the rollouts.
 		{title: "harmless changes finished", changes: mistakes.Harmless, try: tryHarmless},
 	}
+	lists = slices.Insert(lists, len(lists)-1, scriptedLists(t)...)
 	// Unlike t.Parallel, this keeps the order of the lists.
 	free := make(chan *trialSet, *mistakeSets)
 	for range *mistakeSets {

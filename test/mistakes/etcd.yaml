@@ -94,3 +94,24 @@ data:
     healthTimeoutSeconds: 40
     steps: {revisionsPerHour: 40}
     gates: {noRecentElection: {quietSeconds: 5}, othersReachable: {reconnectSeconds: 3}}
+---
+# For scripted.go.
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: scripts}
+data:
+  start.sh: |
+    #!/bin/sh
+    set -e
+    domain=etcd.NAMESPACE.svc
+    exec etcd --name="$POD" --data-dir="$DATA/data" \
+      --listen-client-urls=https://0.0.0.0:2379 --advertise-client-urls="https://$POD.$domain:2379" \
+      --listen-peer-urls=https://0.0.0.0:2380 --initial-advertise-peer-urls="https://$POD.$domain${PEER_SUFFIX}:2380" \
+      --initial-cluster="etcd-0=https://etcd-0.$domain:2380,etcd-1=https://etcd-1.$domain:2380,etcd-2=https://etcd-2.$domain:2380" \
+      --cert-file="$CERTS/tls.crt" --key-file="$CERTS/tls.key" --trusted-ca-file="$CERTS/ca.crt" --client-cert-auth \
+      --peer-cert-file="$CERTS/tls.crt" --peer-key-file="$CERTS/tls.key" --peer-trusted-ca-file="$CERTS/ca.crt" --peer-client-cert-auth \
+      "$@"
+  ready.sh: |
+    #!/bin/sh
+    etcdctl --endpoints="https://$POD.etcd.NAMESPACE.svc:2379" \
+      --cacert="$CERTS/ca.crt" --cert="$CERTS/tls.crt" --key="$CERTS/tls.key" get --consistency=s health

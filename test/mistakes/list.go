@@ -27,6 +27,7 @@ type Change struct {
 	Before     Edit   // of the template that runs
 	Megabytes  int    // of data that etcd gets first
 	StaysAfter bool   // no revert is possible
+	NeedsUser  bool   // it costs one member if the container runtime does not report users
 }
 
 //go:embed etcd.yaml
