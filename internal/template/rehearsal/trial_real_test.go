@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +18,9 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
+
+// lateMistake ends etcd only after it has logged much.
+const lateMistake = "--cipher-suites=TLS_NOPE"
 
 const realConfig = `
 name: etcd-1
@@ -59,6 +63,7 @@ func TestRealEtcdServesOnScratchDataOrSaysWhyNot(t *testing.T) {
 		"a log for people":      {member + `args: [--log-format=console, --auto-compaction-retention=1d]`, "unknown unit"},
 		"the node's address": {member + `args: ["--listen-metrics-urls=http://$(NODE):2381"],
 			env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}]`, "cannot assign requested address"},
+		"a large pod":           {member + `args: [` + lateMistake + `]`, "TLS_NOPE"},
 		"a bad level":           {member + `args: [--log-level=loud]`, `unrecognized level: "loud"`},
 		"a log without a place": {member + `args: [--log-outputs=/proc/none/etcd.log]`, "/proc/none/etcd.log: no such file"},
 		"TLS without a key":     {member + `args: ["--listen-client-urls=https://0.0.0.0:2379", ` + advertised + `]`, "0.0.0.0:2379"},
@@ -118,8 +123,13 @@ func runUntilReady(t *testing.T, program string, c corev1.Container, file string
 	for {
 		select {
 		case <-ended:
-			const keptByKubelet = 2048
-			return &corev1.ContainerStateTerminated{ExitCode: 1, Message: log.String()[max(0, log.Len()-keptByKubelet):]}
+			// The kubelet takes the end of the log, and in a pod with seven containers only the first part of that.
+			const keptByKubelet, inLargePod = 2048, 12 * 1024 / 7
+			end := log.String()[max(0, log.Len()-keptByKubelet):]
+			if slices.Contains(c.Args, lateMistake) {
+				end = end[:min(len(end), inLargePod)]
+			}
+			return &corev1.ContainerStateTerminated{ExitCode: 1, Message: end}
 		case <-time.After(300 * time.Millisecond):
 			if passes(ctx, c.StartupProbe) && passes(ctx, c.ReadinessProbe) {
 				return nil

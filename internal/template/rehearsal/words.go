@@ -17,6 +17,8 @@ var (
 	flagError = regexp.MustCompile(`flag provided but not defined|flag needs an argument|bad flag syntax` +
 		`|invalid (boolean )?(value|flag)|is not a valid flag`)
 	crash = regexp.MustCompile(`^(panic|fatal error): `)
+	// cutShort matches a line of JSON with an error, whose end the kubelet has cut off. All containers of a pod share 12 KiB.
+	cutShort = regexp.MustCompile(`^\{"level":.*?"msg":"((?:[^"\\]|\\.)*)".*?"error":"((?:[^"\\]|\\.)+)`)
 	// onConsole matches a line with an error under --log-format=console, and has what follows the caller.
 	onConsole = regexp.MustCompile(`^\S+\t\w+\t\S+\t(.*"error": .*)`)
 )
@@ -33,6 +35,13 @@ func errorIn(log string) string {
 			if entry.Error != "" || entry.Level == "fatal" || entry.Level == "panic" {
 				logged = strings.TrimSuffix(entry.Msg+": "+entry.Error, ": ")
 			}
+		case cutShort.MatchString(line):
+			parts := cutShort.FindStringSubmatch(line)
+			logged = parts[1] + ": " + parts[2]
+			if plain, err := strconv.Unquote(`"` + logged + `"`); err == nil {
+				logged = plain
+			}
+		case strings.HasPrefix(line, `{"level":`): // it was cut before it said anything
 		case onConsole.MatchString(line):
 			logged = onConsole.FindStringSubmatch(line)[1]
 		case flagError.MatchString(line), crash.MatchString(line):
