@@ -192,7 +192,7 @@ func (v *view) earlyTrialEnded(job Job) Decision {
 	}
 	d := v.endJob(job, message)
 	jobs := &d.Write.Record.Jobs
-	jobs.Rehearsal, jobs.Trial, jobs.Undecided = nil, Trial{}, 0
+	jobs.Rehearsal, jobs.Trial, jobs.Undecided = nil, Trial{User: status.Trial.User}, 0
 	jobs.Tried, jobs.Untried = v.o.Now, whyNone
 	if status.State == JobPassed {
 		jobs.Version = status.Version
