@@ -50,8 +50,13 @@ func (o Observed) AtStake() Dropped {
 		d.Halt, d.Paused = "", true
 	}
 	failsAGate := slices.ContainsFunc(templateGates, func(gate guard.Gate) bool { return slices.Contains(record.BlockedBy, string(gate)) })
-	if failsAGate || record.Jobs.rehearsalRefused() || slices.Contains(haltsAboutTheTemplate, d.Halt) {
-		d.Refusal = status.Reason
+	switch {
+	case failsAGate:
+		d.Refusal = ReasonGatesFailed
+	case record.Jobs.rehearsalRefused():
+		d.Refusal = ReasonRehearsalFailed
+	case slices.Contains(haltsAboutTheTemplate, d.Halt):
+		d.Refusal = d.Halt
 	}
 	return d
 }
