@@ -231,6 +231,7 @@ func TestAWaiverSetsAsideOnlyWhatItNames(t *testing.T) {
 	}
 }
 
+// Case ET-45 in test/cases.
 func TestPlanAndAdoptShareTheChecksForAFirstStart(t *testing.T) {
 	for key, edit := range map[string][]string{
 		"QuotaTooSmall":                    {"4294967296", "8Gi"},

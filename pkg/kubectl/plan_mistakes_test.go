@@ -54,6 +54,7 @@ var refusedWithoutSecrets = []string{
 	"metrics-flag-dropped", "port-renamed-under-service", "label-of-service-dropped",
 }
 
+// Case ET-45 in test/cases.
 func TestFilesAloneShowMistakesThatTheFunctionRefusesToo(t *testing.T) {
 	own, other := newAuthority(t, "own"), newAuthority(t, "other")
 	secrets := []*corev1.Secret{

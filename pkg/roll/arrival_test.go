@@ -39,6 +39,7 @@ func triggerRests(o Observed) bool {
 	return Next(seenByTrigger(o)).NothingToDo()
 }
 
+// Case SS-40 in test/cases.
 func TestAMistakeIsRefusedDuringEveryWait(t *testing.T) {
 	for reason, c := range everyWait {
 		start := arrived(c.begins, conflict(guard.CodeFlagsInvalid))
@@ -105,6 +106,7 @@ func TestAMistakeIsRefusedWhileAMemberIsNotWell(t *testing.T) {
 	}
 }
 
+// Case SS-40 in test/cases.
 func TestAfterARefusalARolloutNeedsItsTurn(t *testing.T) {
 	o := with(onePodReplaced(), later(time.Hour), windowClosed, conflict(guard.CodeQuotaTooSmall))
 	o.OverrideDigest = "none"
@@ -120,6 +122,7 @@ func TestAfterARefusalARolloutNeedsItsTurn(t *testing.T) {
 	}
 }
 
+// Case SS-40 in test/cases.
 func TestATrialBeforeTheWindowCoversNoRestart(t *testing.T) {
 	start := arrived(windowClosed, rehearse, hookBefore)
 	o := jobSeen(start)

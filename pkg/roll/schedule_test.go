@@ -172,6 +172,7 @@ func TestTheLastMemberOnTheOldTemplateIsHeldAfterASecondChange(t *testing.T) {
 	}
 }
 
+// Case SS-40 in test/cases.
 func TestOnlyTheWaivedRevisionPassesItsWindow(t *testing.T) {
 	waiting := with(outdated(3), windowClosed)
 	waiting = with(waiting, written(Next(waiting)))
