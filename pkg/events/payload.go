@@ -38,6 +38,9 @@ type Dropped struct {
 	Target  string `json:"target,omitempty"`
 	// Base is the revision that the pods ran before.
 	Base string `json:"base,omitempty"`
+	// Finding is the first one behind Refusal, and FailedJob the Job of the hook behind Halt.
+	Finding   string `json:"finding,omitempty"`
+	FailedJob string `json:"failedJob,omitempty"`
 }
 
 // Hold is what only the trigger knows about a rollout. It can forbid steps, and never allows one.

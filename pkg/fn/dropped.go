@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/cloudevents/sdk-go/v2/event"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -26,8 +27,12 @@ func droppedIn(e *event.Event) roll.Dropped {
 		return roll.Reason(reason)
 	}
 	told := data.Dropped
+	if len(validation.IsDNS1123Subdomain(told.FailedJob)) > 0 { // it becomes part of a printed command
+		told.FailedJob = ""
+	}
 	return roll.Dropped{
 		ID: short(told.ID), UID: short(told.UID), Target: short(told.Target), Base: short(told.Base),
+		Finding: short(told.Finding), FailedJob: short(told.FailedJob),
 		Unknown: told.Unknown, Paused: told.Paused, OwesHook: told.OwesHook,
 		Halt: known(told.Halt, roll.ReasonRecordLost), Refusal: known(told.Refusal, roll.ReasonGatesFailed),
 	}

@@ -54,7 +54,7 @@ func TestWhoMayReadOnlyTheStatefulSetSeesTheWarningsOfItsTemplate(t *testing.T) 
 func TestWaitWarnsIfARestoreHasStartedARefusedTemplate(t *testing.T) {
 	cluster := newTestCluster(newStatefulSet(markConverged, func(s *appsv1.StatefulSet) {
 		record := s.Annotations[events.AnnotationRollout]
-		s.Annotations[events.AnnotationRollout] = `{"startedRefused":{"reason":"GatesFailed","base":"etcd-1"},` + record[1:]
+		s.Annotations[events.AnnotationRollout] = `{"startedRefused":{"cause":"DataMoves","base":"etcd-1"},` + record[1:]
 	}))
 	if code, _ := runWait(t, cluster); code != plugin.ExitDone || !strings.Contains(cluster.errOut.String(), "had refused") {
 		t.Errorf("exit code %d: %s", code, cluster.errOut.String())

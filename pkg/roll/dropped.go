@@ -1,6 +1,9 @@
 package roll
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -26,6 +29,9 @@ type Dropped struct {
 	Refusal Reason `json:"refusal,omitempty"`
 	Target  string `json:"target,omitempty"`
 	Base    string `json:"base,omitempty"`
+
+	Finding   string `json:"finding,omitempty"`   // the first one behind Refusal
+	FailedJob string `json:"failedJob,omitempty"` // of the hook behind Halt
 }
 
 // Matters says that there is something to deal with.
@@ -46,6 +52,9 @@ func (o Observed) AtStake() Dropped {
 	if status.HaltID != "" && status.HaltedRevision == record.Target {
 		d.Halt = status.Reason
 	}
+	if job := record.Jobs.Current; job != nil && d.Halt == ReasonHookFailed {
+		d.FailedJob = job.Name
+	}
 	if d.Halt == ReasonRecordLost { // this halt stands in for a pause
 		d.Halt, d.Paused = "", true
 	}
@@ -53,6 +62,9 @@ func (o Observed) AtStake() Dropped {
 	switch {
 	case failsAGate:
 		d.Refusal = ReasonGatesFailed
+		if len(record.Findings) > 0 {
+			d.Finding = record.Findings[0]
+		}
 	case record.Jobs.rehearsalRefused():
 		d.Refusal = ReasonRehearsalFailed
 	case slices.Contains(haltsAboutTheTemplate, d.Halt):
@@ -99,6 +111,15 @@ func (d Dropped) stillAtStake(o Observed) Dropped {
 	return d
 }
 
+// haltSuffix tells the halts of this record from those of a dropped one, which has used the same sequence numbers.
+func (d Dropped) haltSuffix() string {
+	if d.ID == "" {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(d.ID))
+	return fmt.Sprintf("-%x", sum[:3])
+}
+
 // hooksAreForgotten says that a pod on the new revision may not have passed hooks.afterEach, and that no record tells.
 func (r *Record) hooksAreForgotten(o Observed) bool {
 	halfDone := len(o.Outdated()) > 0
@@ -114,17 +135,20 @@ func droppedAnnotations(v *view) (Decision, bool) {
 		return Decision{}, false
 	}
 	const dropped = "another tool has dropped the annotations of etcdroll"
-	resume := "; to continue, run: " + v.pluginCommand("resume")
 	var d Decision
 	switch {
 	case lost.Refusal != "":
-		started := StartedRefused{Reason: lost.Refusal, Base: lost.Base}
+		started := StartedRefused{Cause: cmp.Or(lost.Finding, string(lost.Refusal)), Base: lost.Base}
 		d = v.noteLoss(started.Warning())
 		d.Write.Record.StartedRefused = &started
 	case lost.Paused && len(v.o.Outdated()) > 0:
-		d = v.halt(ReasonRecordLost, noPod, dropped+", and with them the pause, so the rollout is halted instead"+resume)
+		d = v.halt(ReasonRecordLost, noPod, dropped+", and with them the pause, so the rollout is halted instead")
 	case lost.Halt != "" && !v.rec.Done:
-		d = v.halt(lost.Halt, v.o.lowestUnusable(), dropped+", but the template is the same, so the rollout stays halted")
+		message := dropped + ", but the template is the same, so the rollout stays halted"
+		if lost.FailedJob != "" {
+			message += fmt.Sprintf("; to see why its hook has failed, run: kubectl -n %s logs job/%s", v.o.Set.Namespace, lost.FailedJob)
+		}
+		d = v.halt(lost.Halt, v.o.lowestUnusable(), message)
 	case lost.Paused:
 		d = v.noteLoss(dropped + ", and with them the pause; to pause again, run: " + v.pluginCommand("pause"))
 	case lost.Unknown:
@@ -143,8 +167,8 @@ func (v *view) noteLoss(message string) Decision {
 // StartedRefused says that all pods were created from the present template, although etcdroll had refused it for the
 // StatefulSet of which this one is a copy.
 type StartedRefused struct {
-	Reason Reason `json:"reason"`
-	Base   string `json:"base,omitempty"` // the revision that the members ran before
+	Cause string `json:"cause"`
+	Base  string `json:"base,omitempty"` // the revision that the members ran before
 }
 
 // Warning says what has happened, and how to get back.
@@ -154,6 +178,6 @@ func (s StartedRefused) Warning() string {
 		earlier += " (revision " + s.Base + ")"
 	}
 	return "the StatefulSet was created again without its pods, so all members start on a template that etcdroll had refused (" +
-		string(s.Reason) + "). Check that etcd has your data. To get back to " + earlier + ", follow " +
+		s.Cause + "). Check that etcd has your data. To get back to " + earlier + ", follow " +
 		"https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#a-restore-has-started-a-refused-template"
 }

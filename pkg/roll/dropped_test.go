@@ -76,6 +76,25 @@ func TestDroppedAnnotationsEndNoStopInSilence(t *testing.T) {
 	}
 }
 
+func TestNoHaltHasTheIDOfOneInADroppedRecord(t *testing.T) {
+	o, ids := afterStep(newPodNotReady()), map[string]bool{}
+	for _, loss := range []string{"17", "18", "19"} {
+		if ids[o.Status.HaltID] || !o.Halted() {
+			t.Fatalf("%+v after %v", o.Status, ids)
+		}
+		ids[o.Status.HaltID] = true
+		o = afterStep(with(o, replacedByATool, func(o *Observed) { o.Intent.Dropped.ID = loss }))
+	}
+}
+
+func TestARestoredStatefulSetHasNoRolloutWithoutARevisionInItsHistory(t *testing.T) {
+	o := with(outdated(3), newTemplate(""))
+	o.Record = Record{UID: o.Set.UID, Seq: 1, Stops: []Stop{{Phase: PhaseBlocked, From: noon}}}
+	if history := afterStep(with(o, newTemplate(newRev))).Record.History; len(history) > 0 {
+		t.Errorf("history %+v", history)
+	}
+}
+
 func TestALateEventDoesNotRepeatAHaltThatWasResumed(t *testing.T) {
 	told := with(afterStep(with(outdated(3), func(o *Observed) { o.Paused = true })), replacedByATool)
 	o := afterStep(told)
@@ -115,7 +134,7 @@ func TestARestoreWithoutPodsWarnsOfARefusedTemplate(t *testing.T) {
 	refused := afterStep(with(outdated(3), func(o *Observed) { o.Template.Data = guard.Ephemeral }))
 	allStart := func(o *Observed) { updated(0, 1, 2)(o); newRevisionIsCurrent(o); o.Template.Data = guard.Persistent }
 	o, warnings := settled(with(refused, restoredFromABackup, allStart))
-	if len(warnings) != 1 || !strings.Contains(warnings[0], "had refused") || !strings.Contains(warnings[0], "revision "+oldRev) {
+	if len(warnings) != 1 || !strings.Contains(warnings[0], "had refused (DataNotPersistent)") || !strings.Contains(warnings[0], "revision "+oldRev) {
 		t.Errorf("warnings %q", warnings)
 	}
 	if o = afterStep(o); !o.Converged() || o.Record.StartedRefused == nil {

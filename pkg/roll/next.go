@@ -122,7 +122,7 @@ func (v *view) finish(d Decision) Decision {
 	}
 	if d.Write.Status.Phase == PhaseHalted && d.Outcome == Halted { // a new halt; an earlier one keeps its id
 		// With the sequence number in it, a late request to resume cannot end a newer halt.
-		d.Write.Status.HaltID = fmt.Sprintf("%s-%d", d.Write.Status.HaltedRevision, r.Seq)
+		d.Write.Status.HaltID = fmt.Sprintf("%s-%d%s", d.Write.Status.HaltedRevision, r.Seq, r.Dropped.haltSuffix())
 	}
 	if !r.Done { // a pause or halt after the end is no part of the rollout
 		r.noteStop(v.o.Now, d.Write.Status)

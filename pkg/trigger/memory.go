@@ -55,8 +55,9 @@ func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) roll.Dropped {
 	return *m.dropped
 }
 
+// ifItMatters also counts any unfinished rollout, because its earlier halts have had IDs that must not come again.
 func ifItMatters(d roll.Dropped) *roll.Dropped {
-	if !d.Matters() {
+	if !d.Matters() && d.Target == "" {
 		return nil
 	}
 	return &d
@@ -100,5 +101,6 @@ func payloadOf(d roll.Dropped) events.Dropped {
 	return events.Dropped{
 		ID: d.ID, UID: d.UID, Unknown: d.Unknown, Paused: d.Paused, OwesHook: d.OwesHook,
 		Halt: string(d.Halt), Refusal: string(d.Refusal), Target: d.Target, Base: d.Base,
+		Finding: d.Finding, FailedJob: d.FailedJob,
 	}
 }

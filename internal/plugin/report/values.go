@@ -211,9 +211,17 @@ func phaseOf(observed roll.Observed) roll.Phase {
 		return roll.PhasePending
 	case observed.Paused && phase != roll.PhaseConverged:
 		return roll.PhasePaused
+	case phase == roll.PhaseBlocked && refusesAnotherTemplate(observed):
+		return roll.PhasePending
 	default:
 		return phase
 	}
+}
+
+// refusesAnotherTemplate says that the message in the annotations would accuse the fix or the revert that has just arrived.
+func refusesAnotherTemplate(observed roll.Observed) bool {
+	isAnother := observed.Record.Target != observed.Set.UpdateRevision
+	return observed.AtStake().Refusal != "" && (isAnother || !observed.Set.StatusCurrent())
 }
 
 // addReason adds why the StatefulSet is in its phase, and what to do about it. If etcdroll has not acted on a
@@ -241,6 +249,9 @@ func (s *Status) addReason(observed roll.Observed) {
 		s.Message, s.awaitsEtcdroll = "etcdroll waits until all members are healthy and the cool-down is over", true
 	default:
 		s.Reason, s.showsMessage = observed.Status.Reason, true
+		if s.Phase == roll.PhasePaused && refusesAnotherTemplate(observed) {
+			s.Message, s.showsMessage = "the StatefulSet has changed, and etcdroll has not judged it yet", false
+		}
 		if observed.Blocked() || s.HaltID != "" && !s.AutoResumes || s.Reason == roll.ReasonNotApproved {
 			s.Remedy = s.Flags.AddTo(observed.Advice(s.Reason).String())
 		}

@@ -151,6 +151,10 @@ func predictNext(ctx context.Context, c *plugin.Cluster, name string, changes ma
 		return "etcdroll waits until all members are healthy. All pods run the latest template already"
 	case o.NeedsApproval():
 		return "etcdroll waits until the annotation " + events.AnnotationApproved + " names revision " + o.Set.UpdateRevision
+	case o.Halted() && o.Status.Reason == roll.ReasonHookFailed:
+		return "etcdroll runs the hook again, and halts again if it fails"
+	case o.AtStake().Refusal == roll.ReasonRehearsalFailed:
+		return "etcdroll rehearses the template again. Its last rehearsal has failed, and no member restarts until one passes"
 	case prediction.Waits != "":
 		return prediction.Waits
 	case membersUnknown:
