@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"fmt"
+
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
@@ -22,7 +24,7 @@ func (s sides) warnOfBrokenServices(p *proposal, one pair) {
 			continue
 		}
 		if !oldPod.IsServedBy(*after) && !newPod.IsServedBy(*after) {
-			p.warn("Service " + before.Name + " would lead to no member as soon as it is applied. Check its selector and its ports")
+			p.warn(fmt.Sprintf("Service %s would lead to no member as soon as it is applied. Check its selector and its ports", before.Name))
 		}
 	}
 }
