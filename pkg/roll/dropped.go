@@ -5,8 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
-
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // A tool that replaces the StatefulSet, or creates it again, drops the annotations of etcdroll. To the function, the
@@ -58,9 +56,8 @@ func (o Observed) AtStake() Dropped {
 	if d.Halt == ReasonRecordLost { // this halt stands in for a pause
 		d.Halt, d.Paused = "", true
 	}
-	failsAGate := slices.ContainsFunc(templateGates, func(gate guard.Gate) bool { return slices.Contains(record.BlockedBy, string(gate)) })
 	switch {
-	case failsAGate:
+	case record.blockedByTemplate():
 		d.Refusal = ReasonGatesFailed
 		if len(record.Findings) > 0 {
 			d.Finding = record.Findings[0]

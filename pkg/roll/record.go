@@ -275,6 +275,11 @@ func (r Record) clone() Record {
 // showsObjection says that gates or a rehearsal stand behind the message of the status, which may be that of a pause.
 func (r Record) showsObjection() bool { return len(r.BlockedBy) > 0 || r.Refused != "" }
 
+// blockedByTemplate says that a gate about the template is among those that fail.
+func (r Record) blockedByTemplate() bool {
+	return slices.ContainsFunc(templateGates, func(g guard.Gate) bool { return slices.Contains(r.BlockedBy, string(g)) })
+}
+
 // forgetBlock removes what the record says about the last block.
 func (r *Record) forgetBlock() {
 	r.BlockedBy, r.Findings, r.Command, r.Refused = nil, nil, "", ""

@@ -2,7 +2,6 @@ package roll
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -74,9 +73,7 @@ func waitsForItsTurn(v *view) (Decision, bool) {
 
 // blockedInItsTurn says that the status shows a block from a time when nothing held the rollout, for the same template.
 func (v *view) blockedInItsTurn() bool {
-	stored := v.o.Record
-	namesTemplate := slices.ContainsFunc(templateGates, func(g guard.Gate) bool { return slices.Contains(stored.BlockedBy, string(g)) })
-	sameVerdict := v.o.OnlyMetadata || namesTemplate == (len(v.templateObjections()) > 0)
+	sameVerdict := v.o.OnlyMetadata || v.o.Record.blockedByTemplate() == (len(v.templateObjections()) > 0)
 	return v.o.Blocked() && !v.o.blockedWhileWaiting() && v.recordIsForTheseInputs() && sameVerdict
 }
 

@@ -30,8 +30,7 @@ type memory struct {
 // deletedSet is the memory of a StatefulSet that has left the cache.
 type deletedSet struct {
 	memory
-	uid string
-	at  time.Time
+	at time.Time
 }
 
 // update returns what the function has still to be told.
@@ -69,7 +68,7 @@ func (t *Trigger) rememberDeleted(key string, state *setState) {
 		return
 	}
 	maps.DeleteFunc(t.deleted, func(_ string, set deletedSet) bool { return time.Since(set.at) > recreatedWithin })
-	t.deleted[key] = deletedSet{memory: state.memory, uid: state.memory.atStake.UID, at: time.Now()}
+	t.deleted[key] = deletedSet{memory: state.memory, at: time.Now()}
 }
 
 // firstMemory is for a StatefulSet that has entered the cache. The caller holds the lock.
@@ -77,7 +76,7 @@ func (t *Trigger) firstMemory(key string, o roll.Observed) memory {
 	earlier, wasThere := t.deleted[key]
 	delete(t.deleted, key)
 	// If it is the same StatefulSet, a person has removed etcdroll from it and has adopted it again.
-	if wasThere && earlier.uid != o.Set.UID && time.Since(earlier.at) <= recreatedWithin {
+	if wasThere && earlier.atStake.UID != o.Set.UID && time.Since(earlier.at) <= recreatedWithin {
 		return earlier.memory
 	}
 	if o.Record.UID == "" && len(o.Outdated()) > 0 && t.beginsToWatch(key) {
