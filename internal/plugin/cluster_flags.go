@@ -3,6 +3,8 @@ package plugin
 import (
 	"fmt"
 	"strings"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // ClusterFlags are the flags that chose the cluster, such as " --context='prod'". Every
@@ -22,25 +24,48 @@ func (c *CLI) ClusterFlags() ClusterFlags {
 	return given("kubeconfig", f.KubeConfig) + given("context", f.Context) + given("cluster", f.ClusterName) + given("server", f.APIServer)
 }
 
-// AddTo adds the user's flags, such as --context, to every kubectl command in the text. So a pasted command
-// goes to the same cluster. The flags of a plugin must come after its name.
-func (f ClusterFlags) AddTo(text string) string {
-	return strings.NewReplacer("kubectl etcdroll ", "kubectl etcdroll"+string(f)+" ", "kubectl ", "kubectl"+string(f)+" ").Replace(text)
+// AddTo is InMessage.
+func (f ClusterFlags) AddTo(text string) string { return f.InMessage(text) }
+
+// Command adds the flags to a command line, which may join several commands with &&. The flags of a plugin must come
+// after its name.
+func (f ClusterFlags) Command(line string) string {
+	commands := strings.Split(line, " && ")
+	for i, command := range commands {
+		for _, program := range []string{"kubectl etcdroll", "kubectl"} {
+			if arguments, runsIt := strings.CutPrefix(command, program+" "); runsIt {
+				commands[i] = program + string(f) + " " + arguments
+				break
+			}
+		}
+	}
+	return strings.Join(commands, " && ")
+}
+
+// Advice returns the advice as text, with the flags in its command.
+func (f ClusterFlags) Advice(a guard.Advice) string {
+	a.Command = f.Command(a.Command)
+	return a.String()
+}
+
+// InMessage is for a message of the function, which knows no flags, and stores its commands as part of the text.
+func (f ClusterFlags) InMessage(message string) string {
+	return strings.NewReplacer("kubectl etcdroll ", "kubectl etcdroll"+string(f)+" ", "kubectl ", "kubectl"+string(f)+" ").Replace(message)
 }
 
 // Kubectl returns a kubectl command for a namespace.
 func (f ClusterFlags) Kubectl(namespace, format string, args ...any) string {
-	return f.AddTo("kubectl -n ") + namespace + " " + fmt.Sprintf(format, args...)
+	return "kubectl" + string(f) + " -n " + namespace + " " + fmt.Sprintf(format, args...)
 }
 
 // PluginCommand returns a command of this plugin for one StatefulSet.
 func (f ClusterFlags) PluginCommand(verb, namespace, name string) string {
-	return f.AddTo(fmt.Sprintf("kubectl etcdroll %s %s -n %s", verb, name, namespace))
+	return fmt.Sprintf("kubectl etcdroll%s %s %s -n %s", f, verb, name, namespace)
 }
 
 // DoctorCommand returns the command that checks the installation of etcdroll for a namespace.
 func (f ClusterFlags) DoctorCommand(namespace string) string {
-	return f.AddTo("kubectl etcdroll doctor -n ") + namespace
+	return f.Command("kubectl etcdroll doctor -n " + namespace)
 }
 
 // ForHelm returns the flags with the names that Helm gives them. Helm has no flag --cluster.
