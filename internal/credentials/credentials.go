@@ -248,9 +248,14 @@ func (r objectReader) findSigner(cert podspec.KeyRef, pair tls.Certificate, now 
 	return nil, podspec.KeyRef{}, Invalid("%s %s does not contain the CA that signed its key %s: give tls.caFile in %s", cert.Kind, cert.Name, cert.Key, settings.ConfigKey).SolvedBy("tls.caFile", "PATH")
 }
 
-// IsSignedBy reports whether one of the CAs signed the certificate, directly or through
-// intermediate certificates.
+// IsSignedBy reports whether Verify passes.
 func IsSignedBy(pair tls.Certificate, cas *x509.CertPool, now time.Time) bool {
+	return Verify(pair, cas, now) == nil
+}
+
+// Verify checks that one of the CAs signed the certificate, directly or through intermediate certificates, and that all
+// of them are valid. safetext.Verification puts the error into words.
+func Verify(pair tls.Certificate, cas *x509.CertPool, now time.Time) error {
 	intermediates := x509.NewCertPool()
 	for _, der := range pair.Certificate[1:] {
 		if c, err := x509.ParseCertificate(der); err == nil {
@@ -258,7 +263,7 @@ func IsSignedBy(pair tls.Certificate, cas *x509.CertPool, now time.Time) bool {
 		}
 	}
 	_, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: cas, Intermediates: intermediates, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
-	return err == nil
+	return err
 }
 
 // defaultUser is the etcd user that Helm charts create. The Secrets of these charts

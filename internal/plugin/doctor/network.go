@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/netpolicy"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
@@ -32,13 +33,13 @@ func (e *examination) checkNetwork(ctx context.Context) (list []check.Finding) {
 	if !e.installation.KnowsAccount() {
 		return nil
 	}
-	home := e.readNamespace(ctx, e.installation.Namespace)
+	home, _ := netpolicy.ReadNamespace(ctx, e.Client, e.installation.Namespace)
 	function := e.readProgram(ctx, home, install.FunctionName)
 	if e.installation.Knative == nil { // otherwise the events come through pods of Knative
 		trigger := e.readProgram(ctx, home, install.TriggerName)
-		list = connection{from: trigger, to: function, port: functionPort}.findings("the trigger", "the function")
+		list = findingsOf(netpolicy.Connection{From: trigger, To: function, Port: functionPort}, "the trigger", "the function")
 	}
-	members := e.readNamespace(ctx, e.Namespace)
+	members, _ := netpolicy.ReadNamespace(ctx, e.Client, e.Namespace)
 	for _, set := range e.managed {
 		if set.Namespace == e.Namespace {
 			list = append(list, e.withReportOf(set, e.checkWayToMembers(ctx, function, members, set))...)
@@ -48,7 +49,7 @@ func (e *examination) checkNetwork(ctx context.Context) (list []check.Finding) {
 }
 
 // checkWayToMembers reports the first member that the function may not reach.
-func (e *examination) checkWayToMembers(ctx context.Context, function, member party, set *appsv1.StatefulSet) []check.Finding {
+func (e *examination) checkWayToMembers(ctx context.Context, function, member netpolicy.Party, set *appsv1.StatefulSet) []check.Finding {
 	port, isKnown := e.clientPort(ctx, set)
 	if !isKnown {
 		return nil
@@ -59,9 +60,9 @@ func (e *examination) checkWayToMembers(ctx context.Context, function, member pa
 		if err != nil {
 			continue
 		}
-		member.pod = *pod
-		way := connection{from: function, to: member, port: port}
-		if found := way.findings("the function", "pod "+pod.Name); found != nil {
+		member.Pod = *pod
+		way := netpolicy.Connection{From: function, To: member, Port: port}
+		if found := findingsOf(way, "the function", "pod "+pod.Name); found != nil {
 			return found
 		}
 	}
@@ -87,50 +88,38 @@ func (e *examination) withReportOf(set *appsv1.StatefulSet, closed []check.Findi
 	return closed
 }
 
-// findings has one finding for each end whose policies forbid the connection.
-func (c connection) findings(sender, receiver string) (list []check.Finding) {
+// findingsOf has one finding for each end whose policies forbid the connection.
+func findingsOf(c netpolicy.Connection, sender, receiver string) (list []check.Finding) {
 	add := func(namespace string, policies []string, allow string) {
 		if len(policies) == 0 {
 			return
 		}
 		list = append(list, check.Finding{Severity: check.Warn, Code: "NetworkPolicyForbids",
 			What: fmt.Sprintf("the NetworkPolicies of namespace %s (%s) do not let %s reach port %d of %s",
-				namespace, strings.Join(policies, ", "), sender, c.port, receiver),
+				namespace, strings.Join(policies, ", "), sender, c.Port, receiver),
 			Remedy: "allow " + allow + ": " + networkGuide})
 	}
-	senders := fmt.Sprintf("the pods %s=%s of namespace %s", programLabel, c.from.pod.Labels[programLabel], c.from.pod.Namespace)
-	if c.from.pod.Spec.HostNetwork {
+	senders := fmt.Sprintf("the pods %s=%s of namespace %s", programLabel, c.From.Pod.Labels[programLabel], c.From.Pod.Namespace)
+	if c.From.Pod.Spec.HostNetwork {
 		senders = "all addresses, because no selector matches " + sender + " in the network of its node"
 	}
-	add(c.from.pod.Namespace, c.closedBy(networkingv1.PolicyTypeEgress), "egress to that port for "+senders)
-	add(c.to.pod.Namespace, c.closedBy(networkingv1.PolicyTypeIngress), "ingress to that port from "+senders)
+	add(c.From.Pod.Namespace, c.ClosedBy(networkingv1.PolicyTypeEgress), "egress to that port for "+senders)
+	add(c.To.Pod.Namespace, c.ClosedBy(networkingv1.PolicyTypeIngress), "ingress to that port from "+senders)
 	return list
 }
 
-// readNamespace returns a party that still lacks its pod.
-func (e *examination) readNamespace(ctx context.Context, name string) (p party) {
-	p.pod.Namespace = name
-	if namespace, err := e.Client.CoreV1().Namespaces().Get(ctx, name, metav1.GetOptions{}); err == nil {
-		p.namespaceLabels = namespace.Labels
-	}
-	if policies, err := e.Client.NetworkingV1().NetworkPolicies(name).List(ctx, metav1.ListOptions{}); err == nil {
-		p.policies = policies.Items
-	}
-	return p
-}
-
 // readProgram adds a pod of the trigger or the function to the party. Without one, only the label with its name is known.
-func (e *examination) readProgram(ctx context.Context, p party, name string) party {
+func (e *examination) readProgram(ctx context.Context, p netpolicy.Party, name string) netpolicy.Party {
 	own := labels.Set{programLabel: name}
-	if pods, err := e.Client.CoreV1().Pods(p.pod.Namespace).List(ctx, metav1.ListOptions{LabelSelector: own.String()}); err == nil {
+	if pods, err := e.Client.CoreV1().Pods(p.Pod.Namespace).List(ctx, metav1.ListOptions{LabelSelector: own.String()}); err == nil {
 		for _, pod := range pods.Items {
 			if pod.Status.Phase == corev1.PodRunning && pod.DeletionTimestamp == nil {
-				p.pod = pod
+				p.Pod = pod
 				return p
 			}
 		}
 	}
-	p.pod.Labels, p.podIsUnknown = own, true
+	p.Pod.Labels, p.PodIsUnknown = own, true
 	return p
 }
 

@@ -1,4 +1,4 @@
-package doctor
+package netpolicy
 
 import (
 	"testing"
@@ -14,15 +14,15 @@ func TestAConnectionIsClosedOnlyIfNoRuleMayAllowIt(t *testing.T) {
 		inTeam       = "namespaceSelector: {matchLabels: {team: data}}"
 		clients      = "podSelector: {matchLabels: {role: client}}"
 	)
-	hideNamespace := func(c *connection) { c.from.namespaceLabels = nil }
-	hidePod := func(c *connection) { c.from.podIsUnknown, c.from.pod.Status.PodIP = true, "" }
+	hideNamespace := func(c *Connection) { c.From.NamespaceLabels = nil }
+	hidePod := func(c *Connection) { c.From.PodIsUnknown, c.From.Pod.Status.PodIP = true, "" }
 	for _, c := range []struct {
 		rules  string
-		change func(*connection)
+		change func(*Connection)
 		want   bool
 	}{
 		{"ingress: []", nil, closed},
-		{"ingress: []", func(c *connection) { c.to.pod.Spec.HostNetwork = true }, open},
+		{"ingress: []", func(c *Connection) { c.To.Pod.Spec.HostNetwork = true }, open},
 		{"ingress: [{}]", nil, open},
 		{"ingress: [{}], podSelector: {matchLabels: {app: web}}", nil, closed},
 
@@ -35,8 +35,8 @@ func TestAConnectionIsClosedOnlyIfNoRuleMayAllowIt(t *testing.T) {
 		{"ingress: [{ports: [{port: peer}]}]", nil, closed},
 
 		{"ingress: [{from: [{podSelector: {}}]}]", nil, closed},
-		{"ingress: [{from: [{podSelector: {}}]}]", func(c *connection) { c.from.pod.Namespace = "db" }, open},
-		{"ingress: [{from: [{podSelector: {}}]}]", func(c *connection) { c.from.pod.Spec.HostNetwork = true }, open},
+		{"ingress: [{from: [{podSelector: {}}]}]", func(c *Connection) { c.From.Pod.Namespace = "db" }, open},
+		{"ingress: [{from: [{podSelector: {}}]}]", func(c *Connection) { c.From.Pod.Spec.HostNetwork = true }, open},
 		{"ingress: [{from: [{" + inHome + "}]}]", nil, open},
 		{"ingress: [{from: [{" + inHome + "}], ports: [{port: 2380}]}]", nil, closed},
 		{"ingress: [{from: [{" + inHome + ", " + clients + "}]}]", nil, closed},
@@ -55,24 +55,24 @@ func TestAConnectionIsClosedOnlyIfNoRuleMayAllowIt(t *testing.T) {
 		{"egress: [{to: [{" + inHome + "}]}]", nil, closed},
 		{"egress: [{to: [{" + inTeam + "}], ports: [{port: client}]}]", nil, open},
 	} {
-		way := connection{port: 2379}
-		way.from.namespaceLabels, way.to.namespaceLabels = map[string]string{"team": "ops"}, map[string]string{"team": "data"}
-		parse(t, "{metadata: {namespace: home, labels: {app: fn}}, status: {podIP: 10.1.0.1}}", &way.from.pod)
+		way := Connection{Port: 2379}
+		way.From.NamespaceLabels, way.To.NamespaceLabels = map[string]string{"team": "ops"}, map[string]string{"team": "data"}
+		parse(t, "{metadata: {namespace: home, labels: {app: fn}}, status: {podIP: 10.1.0.1}}", &way.From.Pod)
 		parse(t, "{metadata: {namespace: db, labels: {app: etcd}}, spec: {containers: [{ports: "+
-			"[{name: client, containerPort: 2379}, {name: peer, containerPort: 2380}]}]}}", &way.to.pod)
+			"[{name: client, containerPort: 2379}, {name: peer, containerPort: 2380}]}]}}", &way.To.Pod)
 		var policy networkingv1.NetworkPolicy
 		parse(t, "{"+c.rules+"}", &policy.Spec)
-		direction, subject := networkingv1.PolicyTypeIngress, &way.to
+		direction, subject := networkingv1.PolicyTypeIngress, &way.To
 		if policy.Spec.Egress != nil {
-			direction, subject = networkingv1.PolicyTypeEgress, &way.from
+			direction, subject = networkingv1.PolicyTypeEgress, &way.From
 		}
-		policy.Namespace, policy.Spec.PolicyTypes = subject.pod.Namespace, []networkingv1.PolicyType{direction}
+		policy.Namespace, policy.Spec.PolicyTypes = subject.Pod.Namespace, []networkingv1.PolicyType{direction}
 		denyAll := networkingv1.NetworkPolicy{Spec: networkingv1.NetworkPolicySpec{PolicyTypes: policy.Spec.PolicyTypes}}
-		subject.policies = []networkingv1.NetworkPolicy{denyAll, policy}
+		subject.Policies = []networkingv1.NetworkPolicy{denyAll, policy}
 		if c.change != nil {
 			c.change(&way)
 		}
-		if got := way.closedBy(direction) != nil; got != c.want {
+		if got := way.ClosedBy(direction) != nil; got != c.want {
 			t.Errorf("%s (with a change: %t): closed is %t, want %t", c.rules, c.change != nil, got, c.want)
 		}
 	}
