@@ -2,6 +2,7 @@ package plugin
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -24,33 +25,35 @@ func (c *CLI) ClusterFlags() ClusterFlags {
 	return given("kubeconfig", f.KubeConfig) + given("context", f.Context) + given("cluster", f.ClusterName) + given("server", f.APIServer)
 }
 
-// AddTo is InMessage.
-func (f ClusterFlags) AddTo(text string) string { return f.InMessage(text) }
+// AddTo adds the flags after each word kubectl.
+func (f ClusterFlags) AddTo(text string) string {
+	return strings.NewReplacer("kubectl etcdroll ", "kubectl etcdroll"+string(f)+" ", "kubectl ", "kubectl"+string(f)+" ").Replace(text)
+}
 
-// Command adds the flags to a command line, which may join several commands with &&. The flags of a plugin must come
-// after its name.
+// oneCommand matches up to the next && that the shell takes as such. One in quotes is part of a user's text.
+var oneCommand = regexp.MustCompile(`(?s)(?:'[^']*'|"[^"]*"|\\.|.)+?(?: && |$)`)
+
+// Command adds the flags to each kubectl command of a line that lacks them. The flags of a plugin must come after its
+// name.
 func (f ClusterFlags) Command(line string) string {
-	commands := strings.Split(line, " && ")
-	for i, command := range commands {
+	return oneCommand.ReplaceAllStringFunc(line, func(command string) string {
 		for _, program := range []string{"kubectl etcdroll", "kubectl"} {
-			if arguments, runsIt := strings.CutPrefix(command, program+" "); runsIt {
-				commands[i] = program + string(f) + " " + arguments
+			withFlags := program + string(f) + " "
+			if strings.HasPrefix(command, withFlags) {
 				break
 			}
+			if arguments, runsIt := strings.CutPrefix(command, program+" "); runsIt {
+				return withFlags + arguments
+			}
 		}
-	}
-	return strings.Join(commands, " && ")
+		return command
+	})
 }
 
 // Advice returns the advice as text, with the flags in its command.
 func (f ClusterFlags) Advice(a guard.Advice) string {
 	a.Command = f.Command(a.Command)
 	return a.String()
-}
-
-// InMessage is for a message of the function, which knows no flags, and stores its commands as part of the text.
-func (f ClusterFlags) InMessage(message string) string {
-	return strings.NewReplacer("kubectl etcdroll ", "kubectl etcdroll"+string(f)+" ", "kubectl ", "kubectl"+string(f)+" ").Replace(message)
 }
 
 // Kubectl returns a kubectl command for a namespace.

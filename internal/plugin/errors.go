@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"strings"
 
 	"github.com/hashicorp/go-multierror"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -45,20 +46,34 @@ func Fail(code int, format string, args ...any) error {
 
 func (f *Failure) Unwrap() error { return f.error }
 
-// ErrorText returns one line, or a list if there are several errors.
+// ErrorText returns one line, the lines of a Problem, or a list if there are several errors.
 func ErrorText(err error) string {
 	var several *multierror.Error
 	if !errors.As(err, &several) {
-		return terminal.OneLine(err.Error())
+		return textOf(err)
 	}
 	if several.Len() == 1 {
-		return terminal.OneLine(several.Errors[0].Error())
+		return textOf(several.Errors[0])
 	}
 	text := fmt.Sprintf("%d problems", several.Len())
 	for _, err := range several.Errors {
-		text += "\n  - " + terminal.OneLine(err.Error())
+		text += "\n  - " + strings.ReplaceAll(textOf(err), "\n", "\n    ")
 	}
 	return text
+}
+
+// textOf keeps the lines of a Problem, with the words that other errors have put around it.
+func textOf(err error) string {
+	var problem Problem
+	if !errors.As(err, &problem) {
+		return terminal.OneLine(err.Error())
+	}
+	lines := strings.Split(err.Error(), "\n")
+	for i, line := range lines {
+		words := strings.TrimLeft(line, " ")
+		lines[i] = line[:len(line)-len(words)] + terminal.OneLine(words)
+	}
+	return strings.Join(lines, "\n")
 }
 
 // WithRemedy adds to an error of the API server which action failed, and what the user can

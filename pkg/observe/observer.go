@@ -53,6 +53,8 @@ type Observer struct {
 	Unauthenticated bool
 	// Rehearse is the default of the setting rehearse.
 	Rehearse bool
+	// AsIfManaged reads a StatefulSet without the label like one that has it. Nobody may act on such a decision.
+	AsIfManaged bool
 }
 
 // Observation has everything that etcdroll has read about one StatefulSet, and the
@@ -146,6 +148,7 @@ func (o *Observer) readSetAndPods(ctx context.Context, target events.Target, int
 		return nil, fmt.Errorf("get statefulset %s: %w", target, err)
 	}
 	s.Object, s.Set = set, toSet(set)
+	s.Set.Managed = s.Set.Managed || o.AsIfManaged
 	if !s.Set.Managed || s.Set.Deleting {
 		return s, nil
 	}

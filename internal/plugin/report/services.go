@@ -14,6 +14,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -33,8 +34,10 @@ func (s *Status) addServices(services clientServices) {
 	case len(services.dead) > 0:
 		s.Health.Detail += ", but not through Service " + strings.Join(services.dead, " or ")
 		for _, name := range services.dead {
-			s.Notes = append(s.Notes, "Service "+name+" has no endpoint at which etcd serves clients. To compare its selector and its "+
-				"targetPort with the pods, run: "+s.Flags.Kubectl(s.Namespace, "describe service %s", name))
+			note := guard.Say("Service "+name+" has no endpoint at which etcd serves clients.").
+				Run("To compare its selector and its targetPort with the pods", s.Flags.Kubectl(s.Namespace, "describe service %s", name))
+			s.Notes = append(s.Notes, note.String())
+			s.deadServices = append(s.deadServices, note.String())
 		}
 	}
 }

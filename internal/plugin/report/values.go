@@ -92,6 +92,8 @@ type Status struct {
 	SharedNode *check.Finding `json:"sharedNode,omitempty"` // one node holds the quorum
 	gathered   bool           // the last rollout has brought that about
 
+	observed       roll.Observed
+	deadServices   []string
 	now            time.Time
 	age            time.Duration
 	remarks        guard.Remarks
@@ -131,7 +133,8 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		CurrentRevision: observed.Set.CurrentRevision, UpdateRevision: observed.Set.UpdateRevision, Release: observed.Release,
 		Sequence: observed.Record.Seq, Notes: notes,
 		Updated: int(set.Status.UpdatedReplicas), Ready: int(set.Status.ReadyReplicas),
-		now: observed.Now, age: observed.Now.Sub(set.CreationTimestamp.Time), Flags: flags, DrainRefused: plugin.RefusedDrain(set, observed.Now),
+		observed: observed,
+		now:      observed.Now, age: observed.Now.Sub(set.CreationTimestamp.Time), Flags: flags, DrainRefused: plugin.RefusedDrain(set, observed.Now),
 	}
 	if s.Standing = s.Phase; s.Phase == phaseNew {
 		s.Standing = "Unmarked"

@@ -142,6 +142,20 @@ func (s Style) Wrap(first, rest, text string) []string {
 	if i >= 0 {
 		words = append(words[:i], strings.Join(words[i:], " ")) // the command counts as one word
 	}
+	return s.fill(first, rest, words)
+}
+
+// WrapCommand is Wrap with a command after the text. That stays in one line, because half of a pasted command could do
+// something else.
+func (s Style) WrapCommand(first, rest, text, command string) []string {
+	words := strings.Fields(text)
+	if command != "" {
+		words = append(words, command)
+	}
+	return s.fill(first, rest, words)
+}
+
+func (s Style) fill(first, rest string, words []string) []string {
 	lines := []string{first}
 	for i, word := range words {
 		switch last := len(lines) - 1; {

@@ -1,0 +1,95 @@
+package plugin
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// Problem is the shape that a failure has in every command: what is wrong, the evidence, the state of etcd, and what to
+// do. All parts come from one observation. Empty ones are left out.
+type Problem struct {
+	// What names its subject, as in "the rollout of db/etcd has halted".
+	What string
+	// Code is a word that the command explain knows.
+	Code string
+	// Evidence has one fact in each element, the root cause first.
+	Evidence []string
+	// Etcd is what its clients have now.
+	Etcd string
+	// Advice is in the order in which to try it. Its commands have no placeholders.
+	Advice []guard.Advice
+	// LastResorts have a risk, and are for when Advice does not help.
+	LastResorts []guard.Advice
+	Runbook     string
+	Flags       ClusterFlags
+}
+
+// Fail returns an error with which the program prints the problem, and ends with this exit code.
+func (p Problem) Fail(code int) error { return &Failure{code, p} }
+
+// Error has a line for each part. They are not wrapped, because most of them end up in the log of a pipeline.
+func (p Problem) Error() string {
+	return strings.Join(append([]string{p.headline()}, p.details(terminal.Style{})...), "\n")
+}
+
+// Lines shows the problem below the title of a report.
+func (p Problem) Lines(style terminal.Style) []string {
+	label := indent + style.Paint(terminal.Bad, "problem") + ": "
+	return append(style.Wrap(label, deeper, p.headline()), p.details(style)...)
+}
+
+const indent, deeper = "  ", "    "
+
+func (p Problem) headline() string {
+	if p.Code == "" {
+		return terminal.OneLine(p.What)
+	}
+	return terminal.OneLine(p.What + " (" + p.Code + ")")
+}
+
+func (p Problem) details(style terminal.Style) (lines []string) {
+	label := "cause: "
+	for i, fact := range p.Evidence {
+		if fact != "" && !slices.Contains(p.Evidence[:i], fact) {
+			lines = append(lines, style.Wrap(indent+label, deeper, terminal.OneLine(fact))...)
+			label = "also: "
+		}
+	}
+	if p.Etcd != "" {
+		lines = append(lines, style.Wrap(indent+"etcd: ", deeper, terminal.OneLine(p.Etcd))...)
+	}
+	return append(lines, p.WhatToDo(style)...)
+}
+
+// WhatToDo shows the advice, the last resorts and the runbook. Of several pieces with one command, the first counts.
+func (p Problem) WhatToDo(style terminal.Style) (lines []string) {
+	shown := map[string]bool{"": true}
+	add := func(first string, list []guard.Advice) {
+		for _, a := range list {
+			a.Command = p.Flags.Command(a.Command)
+			if key := cmp.Or(a.Command, a.Text); !shown[key] {
+				lines = append(lines, AdviceLines(style, first, deeper, a)...)
+				shown[key], first = true, deeper
+			}
+		}
+	}
+	add(indent+"what to do: ", p.Advice)
+	add(indent+"last resort: ", p.LastResorts)
+	if p.Runbook != "" {
+		lines = append(lines, indent+"runbook: "+p.Runbook)
+	}
+	return lines
+}
+
+// AdviceLines wraps the advice, and keeps its command whole.
+func AdviceLines(style terminal.Style, first, rest string, a guard.Advice) []string {
+	text := a.Text
+	if a.Command != "" {
+		text += " " + a.Purpose + ", run:"
+	}
+	return style.WrapCommand(first, rest, terminal.OneLine(text), terminal.OneLine(a.Command))
+}
