@@ -95,7 +95,7 @@ func EncodeRecord(r roll.Record) (string, error) {
 	}
 	shorten := []func(){
 		func() {}, // the whole record
-		func() { r.Stops, r.Overrides = nil, nil },
+		func() { r.Stops, r.Overrides, r.Elections, r.Replaced = nil, nil, nil, nil },
 		func() { r.Purpose = "" },
 		func() { r.Remarks.Warnings, r.Remarks.Notes = cutShort(r.Remarks.Warnings), cutShort(r.Remarks.Notes) },
 		func() { r.Jobs = withShortTexts(r.Jobs) },

@@ -149,6 +149,9 @@ type Summary struct {
 	Unguarded []UnguardedRestart `json:"unguarded,omitempty"`
 	Jobs      Jobs               `json:"jobs,omitzero"`
 
+	Elections []Election       `json:"elections,omitempty"`
+	Replaced  []ReplacedMember `json:"replaced,omitempty"`
+
 	QuorumOn string `json:"quorumOn,omitempty"` // the node on which this rollout has put a majority of the members
 }
 
@@ -250,6 +253,10 @@ type Record struct {
 	Dropped        Dropped         `json:"dropped,omitzero"`
 	StartedRefused *StartedRefused `json:"startedRefused,omitempty"`
 
+	// These lists are only for people, and only replaced as a whole.
+	Elections []Election       `json:"elections,omitempty"`
+	Replaced  []ReplacedMember `json:"replaced,omitempty"`
+
 	// History has the summaries of earlier rollouts, the oldest first. It is stored in an
 	// annotation of its own, because the trigger does not need it.
 	History []Summary `json:"-"`
@@ -307,6 +314,7 @@ func (r Record) Summary() Summary {
 		Target: r.Target, Started: r.Started, Steps: r.Seq - r.FirstSeq, LeaderMoves: r.LeaderMoves, UnplannedElections: r.UnplannedElections,
 		FirstTerm: r.FirstTerm, LastTerm: r.Term, WorstLag: r.WorstLag,
 		Stops: r.Stops, Attempts: r.Attempts, Pods: r.Pods, Overrides: r.Overrides, Unguarded: r.Unguarded, Jobs: r.Jobs.summary(),
+		Elections: r.Elections, Replaced: r.Replaced,
 	}
 }
 
@@ -333,7 +341,9 @@ func (r *Record) addToHistory(ended Summary) {
 }
 
 // replacedNothing says that a newer template came before the first pod was replaced.
-func (r Summary) replacedNothing() bool { return r.Superseded && len(r.Pods)+len(r.Unguarded) == 0 }
+func (r Summary) replacedNothing() bool {
+	return r.Superseded && len(r.Pods)+len(r.Unguarded)+len(r.Replaced) == 0
+}
 
 // noteStop records when the rollout stops, and when it goes on. s is the new status.
 func (r *Record) noteStop(now time.Time, s Status) {

@@ -7,6 +7,23 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
+// Election is a change of the raft term during a rollout. No decision depends on it.
+type Election struct {
+	// At is the start of a planned move. etcd does not tell the time of another election; see electionTime.
+	At      time.Time `json:"at"`
+	Planned bool      `json:"planned,omitempty"`
+	// From and To are the indexes of the pods of the old and the new leader, or -1 if they are unknown.
+	From int `json:"from"`
+	To   int `json:"to"`
+}
+
+// mostElections is how many the record has room for.
+const mostElections = 10
+
+func (r *Record) noteElection(e Election) {
+	r.Elections = latest(mostElections, append(slices.Clone(r.Elections), e))
+}
+
 // countElections counts the elections that etcdroll did not plan, because it waits after each of them. Every
 // election raises the raft term by one. So each term that no leader move of etcdroll explains is an unplanned
 // election.
@@ -26,6 +43,7 @@ func (r *Record) countElections(s guard.Snapshot) {
 	if term > r.Term {
 		r.UnplannedElections += int(term - r.Term)
 		r.UnplannedAt, r.Term = r.electionTime(s), term
+		r.noteElection(Election{At: r.UnplannedAt, From: noPod, To: s.LeaderIndex()})
 	}
 	if term > 0 {
 		r.UnwatchedSince = time.Time{}
@@ -70,7 +88,7 @@ func (r *Record) endMove(s guard.Snapshot, term uint64) {
 	notVisibleYet := unknown || term == r.Term && (leader == step.From || leader == step.To)
 	switch {
 	case !unknown && leader == step.To && term > r.Term:
-		r.countMove(step.Started)
+		r.countMove(s, r.openMove())
 	case notVisibleYet && s.Now.Sub(step.Started) < s.Limits.CallWindow:
 		return // the call may still be under way
 	default: // the move has failed, as far as the members show it now
@@ -90,7 +108,7 @@ func (r *Record) confirmMove(s guard.Snapshot, term uint64) bool {
 	targetAnswers := slices.ContainsFunc(s.Members, func(m guard.Member) bool { return m.Reached && m.ID == move.To })
 	switch {
 	case term > r.Term && leader == move.To:
-		r.countMove(move.Started)
+		r.countMove(s, move)
 		if r.MoveTries[move.To.String()]--; r.MoveTries[move.To.String()] <= 0 {
 			delete(r.MoveTries, move.To.String())
 		}
@@ -112,8 +130,9 @@ func (r Record) openMove() UnconfirmedMove {
 	return UnconfirmedMove{}
 }
 
-func (r *Record) countMove(started time.Time) {
+func (r *Record) countMove(s guard.Snapshot, move UnconfirmedMove) {
+	r.noteElection(Election{At: move.Started, Planned: true, From: indexOf(s, move.From), To: indexOf(s, move.To)})
 	r.LeaderMoves++
 	r.Term++ // a move is one election; countElections counts all others as unplanned
-	r.MovedAt, r.UnconfirmedMove = started, nil
+	r.MovedAt, r.UnconfirmedMove = move.Started, nil
 }

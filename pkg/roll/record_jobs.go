@@ -51,6 +51,9 @@ type Jobs struct {
 	Owed       []int      `json:"owed,omitempty"`       // pods that were outdated, and have not passed hooks.afterEach since
 	Reported   time.Time  `json:"reported,omitzero"`    // when the status last got new words about a Job
 
+	// FirstPassed is when the first rehearsal of this rollout has passed.
+	FirstPassed time.Time `json:"firstPassed,omitzero"`
+
 	NoNode    bool      `json:"noNode,omitempty"`   // a rehearsal has found no node, and none has passed since
 	RefusedAt time.Time `json:"refusedAt,omitzero"` // the start of the last Job that has set Refused or NoNode
 	Retried   time.Time `json:"retried,omitzero"`   // when the rehearsal was last tried again for a pod that is down

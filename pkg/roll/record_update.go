@@ -92,7 +92,7 @@ func (r Record) newRollout(o Observed) Record {
 	next.Jobs.Current = r.Jobs.Current // it must still be deleted
 	next.Revisions, next.FoundUnlockedAt, next.Promotion = r.lastRevisions(), r.FoundUnlockedAt, r.Promotion
 	if !r.Done {
-		somethingHappened := len(r.Pods)+len(r.Stops)+len(r.Unguarded) > 0
+		somethingHappened := len(r.Pods)+len(r.Stops)+len(r.Unguarded)+len(r.Replaced) > 0
 		if somethingHappened && r.Target != "" { // a new StatefulSet has no revision until it has a status
 			summary := r.Summary()
 			summary.Ended, summary.Superseded = o.Now, true

@@ -127,6 +127,7 @@ func (v *view) jobPassed(job Job) Decision {
 		v.noteVerdict(&r.Jobs, &Rehearsal{PodUID: job.PodUID, At: v.o.Now})
 		r.Jobs.Version, r.Jobs.Untried = v.o.Job.Version, ""
 		r.Jobs.Rehearsals++
+		r.Jobs.FirstPassed = cmp.Or(r.Jobs.FirstPassed, v.o.Now)
 		r.Jobs.addNotChecked(v.o.Job.Words)
 		if len(r.Jobs.NotChecked) > 0 {
 			d.Message += "; not checked: " + strings.Join(r.Jobs.NotChecked, "; ")

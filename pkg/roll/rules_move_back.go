@@ -17,7 +17,7 @@ import (
 // The rule comes before those for evictions, halts and pauses, because it only undoes etcdroll's own step.
 func strandedFollower(v *view) (Decision, bool) {
 	move := v.rec.openMove()
-	from, to := v.indexOf(move.From), v.indexOf(move.To)
+	from, to := indexOf(v.o.Snapshot, move.From), indexOf(v.o.Snapshot, move.To)
 	follows := func(i int) bool {
 		return i >= 0 && v.o.Member(i).Leader == move.To && v.o.Member(i).Term == v.rec.Term+1
 	}
@@ -36,8 +36,8 @@ func strandedFollower(v *view) (Decision, bool) {
 }
 
 // indexOf is the index of the pod in which this member answers; -1 when there is none.
-func (v *view) indexOf(id guard.ID) int {
-	return slices.IndexFunc(v.o.Members, func(m guard.Member) bool { return m.Reached && m.ID == id && id != 0 })
+func indexOf(s guard.Snapshot, id guard.ID) int {
+	return slices.IndexFunc(s.Members, func(m guard.Member) bool { return m.Reached && m.ID == id && id != 0 })
 }
 
 // moveBack undoes the move, and halts a rollout.
@@ -49,7 +49,7 @@ func (v *view) moveBack(move UnconfirmedMove, from, to, stranded int) Decision {
 		d = v.withSameStatus(v.step(StepNote, ReasonLeaderMoveFailed, from, message))
 	}
 	r := &d.Write.Record
-	r.countMove(move.Started)
+	r.countMove(v.o.Snapshot, move)
 	r.Step, r.UnconfirmedMove = nil, &UnconfirmedMove{To: move.From, Started: v.o.Now} // without From, this move is never undone
 	r.BrokenLink = &BrokenLink{Between: [2]int{stranded, to}, Seen: v.o.Now}
 	d.Effect = Effect{Kind: MoveLeader, Index: to, From: move.To, To: move.From}

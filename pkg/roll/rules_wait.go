@@ -66,7 +66,7 @@ func (v *view) markConverged() Decision {
 	}
 	last := r.Last()
 	alreadyInHistory := last != nil && !last.Superseded && last.Target == r.Target
-	somethingHappened := len(r.Pods)+len(r.Stops) > 0 || len(r.Unguarded) > 0 && !r.Done // not if only the annotation etcdroll.dev/release has changed
+	somethingHappened := len(r.Pods)+len(r.Stops)+len(r.Replaced) > 0 || len(r.Unguarded) > 0 && !r.Done // not if only the annotation etcdroll.dev/release has changed
 	if !alreadyInHistory || somethingHappened {
 		summary := r.Summary()
 		summary.Ended, summary.QuorumOn = v.o.Now, r.gatheredOn(v.o)
@@ -77,7 +77,7 @@ func (v *view) markConverged() Decision {
 	r.Step, r.RecentRevisions, r.UnconfirmedMove, r.Spread = nil, nil, nil, false
 	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
 	r.Promotion, r.Recovery, r.PassingHalt, r.Revisions, r.FoundUnlockedAt = nil, nil, false, nil, time.Time{}
-	r.PromotedForNode = false
+	r.PromotedForNode, r.Elections, r.Replaced = false, nil, nil
 	if r.Base != "" && r.Base != r.Target {
 		r.BeforeBase = r.Base
 	}
