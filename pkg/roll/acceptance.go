@@ -30,7 +30,7 @@ type Acceptance struct {
 // Acceptance reads only the StatefulSet's status and annotations. What these say about another template does not count.
 // It is about a rollout that has not ended, so ask Converged first.
 func (o Observed) Acceptance() Acceptance {
-	if !o.Set.StatusCurrent() || !o.recordIsAboutTarget() {
+	if !o.Set.StatusCurrent() || !o.recordIsAboutTarget() || o.Record.VerdictIsDue {
 		return Acceptance{Trial: TrialPending}
 	}
 	a := Acceptance{GatesPassed: o.Record.GatesPassed}

@@ -74,6 +74,40 @@ func TestAMistakeIsRefusedDuringEveryWait(t *testing.T) {
 	}
 }
 
+// untilTheTriggerRests lets the function decide for as long as the trigger sends events.
+func untilTheTriggerRests(t *testing.T, o Observed) Observed {
+	t.Helper()
+	for range 10 {
+		if triggerRests(o) {
+			return o
+		}
+		o = afterStep(o)
+	}
+	t.Fatalf("the trigger never rests: %+v", o.Status)
+	return o
+}
+
+func TestTheJobOfTheTemplateBeforeHidesNoVerdict(t *testing.T) {
+	jobIsLeft := func(o *Observed) {
+		o.Record.Jobs.Current = &Job{Kind: JobRehearsal, Name: "last", Target: o.Record.Target, Seen: true, Over: true}
+		jobIs(JobAbsent, "")(o)
+	}
+	mistake := conflict(guard.CodeFlagsInvalid)
+	for reason, c := range everyWait {
+		if reason == ReasonLastMemberHeld { // a new template begins with the other members
+			continue
+		}
+		o := untilTheTriggerRests(t, afterStep(arrived(c.begins), jobIsLeft, newTemplate("next"), mistake))
+		if o.Status.Phase != c.phase || o.Record.Refused == "" || !strings.Contains(o.Status.Message, "the mistake") {
+			t.Errorf("%s, a mistake: %+v", reason, o.Status)
+		}
+		o = untilTheTriggerRests(t, with(o, jobIsLeft, corrected))
+		if o.Status.Reason != reason || strings.Contains(o.Status.Message, "the mistake") || !o.Acceptance().GatesPassed {
+			t.Errorf("%s, its correction: %+v", reason, o.Status)
+		}
+	}
+}
+
 func TestAnObjectionThatMayEndIsLookedAtAgain(t *testing.T) {
 	for reason, c := range everyWait {
 		o := afterStep(arrived(c.begins, conflict(guard.CodeObjectMissing)))

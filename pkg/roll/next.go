@@ -105,6 +105,7 @@ func (v *view) finish(d Decision) Decision {
 	d.Write.ClearResume = d.Write.ClearResume || v.forgetsMismatch()
 	r := &d.Write.Record
 	r.GatesPassed = v.gatesPassed()
+	r.VerdictIsDue = r.VerdictIsDue && d.Write.Status.Phase == v.o.Status.Phase
 	if phase := d.Write.Status.Phase; phase != PhaseBlocked && phase != PhasePaused { // a pause can show a refusal
 		r.forgetBlock()
 	}

@@ -244,6 +244,10 @@ type Record struct {
 	GatesPassed  bool   `json:"gatesPassed,omitempty"`  // those about the template, when etcdroll last asked the members
 	BlockedWhile Reason `json:"blockedWhile,omitempty"` // the window or the hold that lasts behind a block of the template
 
+	// VerdictIsDue says that the status shows a wait, but that Target has not been judged. A write that keeps the status
+	// has brought the record to Target, or the Job of an earlier template has stood in the way of a trial.
+	VerdictIsDue bool `json:"verdictIsDue,omitempty"`
+
 	Spread   bool     `json:"spread,omitempty"` // see beginsSpread
 	Mismatch Mismatch `json:"mismatch,omitzero"`
 

@@ -89,6 +89,9 @@ type Trial struct {
 	Roomy   bool   `json:"roomy,omitempty"`   // a limit that was cut to fit them has been too low
 	Refusal string `json:"refusal,omitempty"` // of a policy, until it has been asked about the old template
 
+	// Admitted says that a pod with all containers of the template has been created, also those that need no rehearsal.
+	Admitted bool `json:"admitted,omitempty"`
+
 	// User is the ID under which the new image of etcd runs, if the template names none and the runtime has told.
 	User string `json:"user,omitempty"`
 }

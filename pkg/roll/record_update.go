@@ -88,6 +88,7 @@ func (r Record) newRollout(o Observed) Record {
 	if next.Base == "" && o.Set.CurrentRevision != target {
 		next.Base = o.Set.CurrentRevision
 	}
+	next.VerdictIsDue = r.Target != target && (o.StandsStill() || r.VerdictIsDue)
 	next.Spread = r.beginsSpread(o)
 	next.Jobs.Current = r.Jobs.Current // it must still be deleted
 	next.Revisions, next.FoundUnlockedAt, next.Promotion = r.lastRevisions(), r.FoundUnlockedAt, r.Promotion

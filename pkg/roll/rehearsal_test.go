@@ -45,7 +45,7 @@ func TestAJobWithoutAVerdictIsFollowedByAnotherButNotForEver(t *testing.T) {
 			o = jobEnded(o, JobUndecided)
 			o.ResumeToken = ""
 		}
-		if d := admitted(o); jobs != 6 || d.Reason != ReasonRehearsalFailed {
+		if d := admitted(o); jobs != 7 || d.Reason != ReasonRehearsalFailed {
 			t.Errorf("%s: %d Jobs, then %s", name, jobs, d)
 		}
 	}

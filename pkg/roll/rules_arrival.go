@@ -46,8 +46,12 @@ func (v *view) recordHasTheVerdict() bool {
 
 // recordIsForTheseInputs is false after a new template, and after a new override for one that is refused.
 func (v *view) recordIsForTheseInputs() bool {
-	stored := v.o.Record
-	return v.rec.Target == stored.Target && (stored.Refused == "" || v.o.refused())
+	return v.statusIsAboutTarget() && (v.o.Record.Refused == "" || v.o.refused())
+}
+
+// statusIsAboutTarget is false from the arrival of a template until a wait or a block has been written for it.
+func (v *view) statusIsAboutTarget() bool {
+	return v.rec.Target == v.o.Record.Target && !v.o.Record.VerdictIsDue
 }
 
 // trialRefuses says that a rehearsal has proved the template wrong.

@@ -14,7 +14,7 @@ import (
 const maxJobDeletes = 5
 
 // maxUndecided ends a rehearsal whose pods are evicted again and again. Without such a fault, it needs fewer Jobs.
-const maxUndecided = 5
+const maxUndecided = 6
 
 // watchJob records what has become of the Job, and deletes it when it is over. It comes before the rules for halts and
 // pauses, so that these leave no Job behind. It applies only when it has something to write, so it delays no repair.
@@ -109,12 +109,15 @@ func (v *view) endJob(job Job, message string) Decision {
 	return d
 }
 
-// noteJob writes the Job into the record. The status stays, unless it is about an earlier template.
+// noteJob writes the Job into the record. The status stays, unless it is about an earlier template and shows no wait.
 func (v *view) noteJob(job *Job, message string) Decision {
 	d := v.step(StepNote, v.rec.Jobs.Current.reason(), noPod, message)
 	d.Outcome, d.Write.Record.Jobs.Current = Waiting, job
 	if v.rec.Target == v.o.Record.Target || v.o.StandsStill() && v.o.Status.Phase != PhaseHalted {
 		d.Write.Status = v.o.Status
+	}
+	if v.rec.Jobs.Current.Target != v.target() && v.o.StandsStill() {
+		d.Write.Record.VerdictIsDue = true
 	}
 	return d
 }

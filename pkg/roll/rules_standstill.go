@@ -155,6 +155,7 @@ func (v *view) noteWait(w wait, index int) Decision {
 	d.Outcome, d.After, d.Write.Status.Phase = Done, 0, phase
 	r := &d.Write.Record
 	r.forgetBlock()
+	r.VerdictIsDue = false
 	r.WaitsUntil, r.About = until.UTC(), nil
 	r.RecentRevisions = latest(1, r.RecentRevisions) // templates that come and go now restart no member
 	return d
@@ -164,7 +165,7 @@ func (v *view) noteWait(w wait, index int) Decision {
 // for it the verdict stands.
 func (v *view) showsWait(w *Write) bool {
 	r, stored := &w.Record, v.o.Record
-	sameWait := r.WaitsUntil.Equal(stored.WaitsUntil) && r.Hold == stored.Hold && r.Target == stored.Target
+	sameWait := r.WaitsUntil.Equal(stored.WaitsUntil) && r.Hold == stored.Hold && v.statusIsAboutTarget()
 	if !sameWait && w.Status.Phase != PhasePaused || !w.Status.equalExceptMessage(v.o.Status) {
 		return false
 	}

@@ -131,6 +131,7 @@ func (v *view) report(r Reason, index int, verdict guard.Verdict, message string
 	rec := &d.Write.Record
 	d.Write.Status.Phase, rec.About = PhaseBlocked, v.about(r, index, verdict)
 	rec.forgetBlock()
+	rec.VerdictIsDue = false
 	for _, f := range verdict.Objections() {
 		rec.BlockedBy = append(rec.BlockedBy, string(f.Gate))
 	}
@@ -169,7 +170,7 @@ func (v *view) withSameStatus(d Decision) Decision {
 func (v *view) unlessReported(d Decision) Decision {
 	sameReport := d.Write.Status.equalExceptMessage(v.o.Status) && slices.Equal(d.Write.Record.BlockedBy, v.o.Record.BlockedBy)
 	if d.Outcome == Blocked { // the message names the cause, and with a new template also new values
-		sameReport = sameReport && slices.Equal(d.Write.Record.Findings, v.o.Record.Findings) && v.rec.Target == v.o.Record.Target &&
+		sameReport = sameReport && slices.Equal(d.Write.Record.Findings, v.o.Record.Findings) && v.statusIsAboutTarget() &&
 			d.Write.Record.Command == v.o.Record.Command && d.Write.Record.Refused == v.o.Record.Refused
 		sameReport = sameReport && d.Write.Record.AlsoWaits == v.o.Record.AlsoWaits && d.Write.Record.Losses == v.o.Record.Losses
 		sameReport = sameReport && (d.Write.Record.RehearsalSays == "") == (v.o.Record.RehearsalSays == "")

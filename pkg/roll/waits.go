@@ -87,7 +87,7 @@ func (o Observed) restsFor() Reason {
 	jobs := o.Record.Jobs
 	trialHasNotPassed := jobs.Early && jobs.Tried.IsZero() && jobs.Untried == ""
 	switch {
-	case !o.recordIsAboutTarget(), jobs.triesEarly():
+	case !o.recordIsAboutTarget(), o.Record.VerdictIsDue, jobs.triesEarly():
 		return ""
 	case o.Status.Phase == PhasePending && trialHasNotPassed && (o.Status.Reason == ReasonWaitingForWindow || jobs.failedForGood()):
 		return "" // its Job is gone, and the status does not show the failure yet

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -24,6 +25,21 @@ func TestATemplateIsTriedBeforeItsWindow(t *testing.T) {
 		}
 		if len(s.ours.violations) > 0 {
 			t.Errorf("%q in STORY='%s'", s.ours.violations, line)
+		}
+	}
+}
+
+func TestAMistakeIsRefusedAtEachMomentOfTheTrialBefore(t *testing.T) {
+	for _, waits := range []string{"window", "window wave", "window limit"} {
+		for after := range 30 {
+			line := fmt.Sprintf("rolling parallel punctual rehearsal %s: apply-good +%ds apply-crashing", waits, after)
+			s, err := replay(line, nil)
+			if err != nil {
+				t.Fatalf("%s: %v", line, err)
+			}
+			if len(s.ours.violations) > 0 {
+				t.Errorf("%q in STORY='%s'", s.ours.violations, line)
+			}
 		}
 	}
 }

@@ -28,8 +28,9 @@
 //     has the means. A step locks within 30 seconds after its pod is gone, so that the lock policy accepts a revert.
 //   - P10: three members outlive a node pool that is drained at any moment and ends after five minutes, wherever the twin
 //     does, if starts take up to 30 seconds and nothing holds the rollout. pool.go has the pool, and pool_test.go its stories.
-//   - P11: while a healthy cluster waits for its window, a template that crashes is refused by its rehearsal, and then
-//     costs one event in an hour. No hook starts meanwhile, and no Job under a pause or before an approval.
+//   - P11: while a healthy cluster waits for its window, a template that crashes is refused by its rehearsal before the
+//     trigger rests, and then costs one event in an hour. No hook starts meanwhile, and no Job under a pause or before
+//     an approval.
 //
 // oracle.go, oracle_repairs.go, oracle_arrival.go and ending.go judge them by the truth of the world: they ask why a pod is down, and know no
 // timeout of etcdroll but that for a pod without a node. [Exceptions] lists where they cannot hold.

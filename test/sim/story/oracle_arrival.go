@@ -20,16 +20,29 @@ func (w *world) judgeJobStart(j *roll.Job) {
 // judgeArrival is for a story that has settled, and after which a day has passed.
 func (w *world) judgeArrival() {
 	const eventsInADay = 30
-	jobsWork := w.has(rehearsal) && !w.jobsFail && !w.jobsSlow
-	if !jobsWork || w.now >= w.opens || w.waitsForAPerson() || w.templates[w.update].flaw != crashes || !w.healthyWithoutUpdate() {
-		return
-	}
 	switch {
+	case !w.owesARefusal():
 	case w.record.Refused == "":
 		w.violate(judgedOnArrival, nobody, "the window hides a template that crashes")
 	case w.work.events > eventsInADay:
 		w.violate(judgedOnArrival, nobody, "a refused template keeps the function awake before its window")
 	}
+}
+
+// judgeRest is for the moment in which the trigger sees nothing to do. The one event that it may still send can be lost,
+// and that of the next hour would bring the verdict too late.
+func (w *world) judgeRest() {
+	if w.record.Refused == "" && w.owesARefusal() {
+		w.violate(judgedOnArrival, nobody, "the trigger rests before a template that crashes is refused")
+	}
+}
+
+// owesARefusal says that a template that crashes waits for its window, and that nothing keeps a trial from showing this.
+func (w *world) owesARefusal() bool {
+	jobsWork := w.has(rehearsal) && !w.jobsFail && !w.jobsSlow
+	onlyTheWindow := w.now < w.opens && !w.waitsForAPerson()
+	wouldCrash := w.templates[w.update].flaw == crashes && w.healthyWithoutUpdate()
+	return jobsWork && onlyTheWindow && wouldCrash
 }
 
 // healthyWithoutUpdate says that all members work, and that none has the last template.

@@ -49,6 +49,9 @@ func (w *world) runTrigger() {
 	needsEvent := func(hold roll.Hold) bool {
 		o.Intent.Hold = &hold
 		d := roll.Next(o)
+		if d.NothingToDo() {
+			w.judgeRest()
+		}
 		return !d.NothingToDo() || d.WatchesPods && w.unseen
 	}
 	hold := roll.Hold{RequireApproval: w.has(approval)}
