@@ -14,6 +14,7 @@
 // A Job is also repeated if others end its pod, if the member's node turns it away (scheduling.go), if it waits for a
 // place that was chosen for an earlier pod of the member (nodeless.go), or if a LimitRange or a quota calls for other
 // resources (fit.go). If a policy refuses the pod, the next Job shows whether it admits the old template (admission.go).
+// For a sidecar that needs no container, a first Job asks only admission (gated.go).
 package rehearsal
 
 import (
@@ -111,8 +112,9 @@ func (f Facts) both() (next, old *builder) {
 	f.Pod = cmp.Or(f.Pod, &corev1.Pod{})
 	f.earlyPlace = f.chooseEarlyPlace()
 	next, old = build(f), f.control()
-	next.fit(next.removeProven)
+	next.fit(next.removeProvenOrGate)
 	old.fit(func() { old.removeAsIn(next) })
+	old.pod.Spec.SchedulingGates = next.pod.Spec.SchedulingGates
 	return next, old
 }
 

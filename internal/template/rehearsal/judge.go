@@ -101,6 +101,9 @@ func (r *reading) judgeJob() Result {
 		return r.judgeAdmission("")
 	}
 	r.Earlier.Refusal = ""
+	if isGated(r.template()) {
+		return r.judgeGated()
+	}
 	result := r.judgePod()
 	if result.State == Passed && len(r.trial.Checks) > 0 {
 		result = r.judgeTrial()

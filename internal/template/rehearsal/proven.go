@@ -16,17 +16,14 @@ import (
 // what nothing else proves. The other witnesses are the container that runs etcd --version, the member's present pod,
 // and the API server. If one of them finds a fault, the container stays too, and the kubelet puts that into words.
 
-// removeProven needs the pod after declareOnce.
-func (b *builder) removeProven() {
-	var proven []string
+// provenContainers needs the pod after declareOnce.
+func (b *builder) provenContainers() (proven []string) {
 	for _, c := range b.pod.Spec.Containers {
 		if !runsCode(&c) && b.flags != "" && b.isProven(&c) {
 			proven = append(proven, c.Name)
 		}
 	}
-	for _, name := range proven {
-		b.remove(name)
-	}
+	return proven
 }
 
 // removeAsIn gives the pod of the old template no container that cannot start, unless the new one has it too.

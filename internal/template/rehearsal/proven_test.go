@@ -50,6 +50,7 @@ func TestOnlyWhatNothingElseProvesGetsAContainerThatCannotStart(t *testing.T) {
 			f := firstFactsOf(t, `{containers: [{name: etcd, image: main, command: [etcd], `+c.etcd+`}, `+c.other+`],
 				volumes: [{name: tls, secret: {secretName: readable}}, {name: tools, image: {reference: tools}}]}`)
 			f.Keys = func(kind, name string) ([]string, bool) { return []string{"key"}, kind+" "+name == "Secret readable" }
+			f.Earlier.Admitted = true
 			if c.change != nil {
 				c.change(&f)
 			}
