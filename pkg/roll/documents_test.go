@@ -17,9 +17,9 @@ import (
 // These lines are around the generated part of a document.
 const beginOfTable, endOfTable = "<!-- table: written by `make generate`, do not edit -->\n\n", "\n<!-- end of table -->\n"
 
-// The tables in docs/gates.md, docs/reasons.md and docs/concepts.md must match the lists in the code.
+// The tables in docs/gates.md, docs/reasons.md and docs/repairs.md must match the lists in the code.
 func TestDocumentsAreGeneratedFromTheLists(t *testing.T) {
-	for name, table := range map[string]string{"gates.md": gatesTable(), "reasons.md": reasonsTables(), "concepts.md": waitsTable() + revisionsTable()} {
+	for name, table := range map[string]string{"gates.md": gatesTable(), "reasons.md": reasonsTables(), "repairs.md": waitsTable() + revisionsTable()} {
 		path := filepath.Join("..", "..", "docs", name)
 		old, err := os.ReadFile(path)
 		if err != nil {

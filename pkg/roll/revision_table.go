@@ -26,7 +26,7 @@ const (
 	useWorking // see workingRevision
 )
 
-// revisionTable is read from the top, and the first row that applies decides. docs/concepts.md prints it.
+// revisionTable is read from the top, and the first row that applies decides. docs/repairs.md prints it.
 var revisionTable = []struct {
 	when    string
 	applies func(*view) bool

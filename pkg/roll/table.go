@@ -37,7 +37,7 @@ const (
 	forFailure         // narrower than forHalt: the rollout has halted after a pod tried the template
 )
 
-// table says which cause waits for what. docs/concepts.md prints it.
+// table says which cause waits for what. docs/repairs.md prints it.
 //
 //   - A repair skips the waits that protect a healthy member, because its member is down already.
 //   - An upgrade may be impossible to undo, so such a repair keeps to the schedule, even under NOSPACE. It still skips
