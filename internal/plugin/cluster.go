@@ -113,8 +113,14 @@ var errUnmanaged = errors.New("not managed by etcdroll")
 func (c *Cluster) ManagedStatefulSet(ctx context.Context, name string) (*appsv1.StatefulSet, error) {
 	set, err := c.StatefulSet(ctx, name)
 	if err == nil && !events.IsManaged(set.Labels) {
-		err = fmt.Errorf("StatefulSet %s/%s is %w, because it does not have the label %s=true. To let etcdroll manage it, run: %s",
-			c.Namespace, name, errUnmanaged, events.LabelManaged, c.Flags.PluginCommand("adopt", c.Namespace, name))
+		advice := guard.Say("The commands status and replace-member work without it.").
+			Run("To let etcdroll manage it", c.Flags.PluginCommand("adopt", c.Namespace, name))
+		if operator := OperatorOf(set); operator != "" {
+			advice = guard.Say("Leave it to its operator ("+operator+").").
+				Run("To see its members", c.Flags.PluginCommand("status", c.Namespace, name))
+		}
+		err = fmt.Errorf("StatefulSet %s/%s is %w, because it does not have the label %s=true. %s",
+			c.Namespace, name, errUnmanaged, events.LabelManaged, advice)
 	}
 	return set, err
 }

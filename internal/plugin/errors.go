@@ -68,12 +68,8 @@ func textOf(err error) string {
 	if !errors.As(err, &problem) {
 		return terminal.OneLine(err.Error())
 	}
-	lines := strings.Split(err.Error(), "\n")
-	for i, line := range lines {
-		words := strings.TrimLeft(line, " ")
-		lines[i] = line[:len(line)-len(words)] + terminal.OneLine(words)
-	}
-	return strings.Join(lines, "\n")
+	before, after, _ := strings.Cut(err.Error(), problem.Error())
+	return strings.TrimSpace(terminal.OneLine(before) + " " + problem.Error() + "\n  " + terminal.OneLine(after))
 }
 
 // WithRemedy adds to an error of the API server which action failed, and what the user can

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -91,5 +92,13 @@ func AdviceLines(style terminal.Style, first, rest string, a guard.Advice) []str
 	if a.Command != "" {
 		text += " " + a.Purpose + ", run:"
 	}
-	return style.WrapCommand(first, rest, terminal.OneLine(text), terminal.OneLine(a.Command))
+	return style.WrapCommand(first, rest, terminal.OneLine(text), strings.Map(withoutControl, a.Command))
+}
+
+// withoutControl is for commands, in whose quoted words OneLine would also change the spaces.
+func withoutControl(r rune) rune {
+	if unicode.IsControl(r) {
+		return ' '
+	}
+	return r
 }

@@ -38,6 +38,9 @@ func StoredAdvice(words, command string) guard.Advice {
 	if before, isAlternative := strings.CutSuffix(purpose, ", or"); isAlternative {
 		purpose = before + ". Otherwise"
 	}
+	if firstWord, _, _ := strings.Cut(purpose, " "); strings.Contains(firstWord, "-") { // the name of a pod keeps its case
+		return guard.Say("").Run(purpose, command)
+	}
 	first, size := utf8.DecodeRuneInString(purpose)
 	return guard.Say("").Run(string(unicode.ToUpper(first))+purpose[size:], command)
 }

@@ -73,11 +73,13 @@ func TestAConvergedStatefulSetWithADeadMemberIsNotHealthy(t *testing.T) {
 func TestWaitEndsWhenTheDeadMemberIsBack(t *testing.T) {
 	defer func(old time.Duration) { wait.RereadEvery = old }(wait.RereadEvery)
 	wait.RereadEvery = 10 * time.Millisecond
-	cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
+	cluster := newTestCluster(newStatefulSet(markConverged), newPod(0, oldRevision), newPod(2, oldRevision))
 	lists := 0
 	cluster.client.PrependReactor("list", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
-		lists++
-		return lists <= 5, &corev1.PodList{Items: []corev1.Pod{*newPod(0, oldRevision), *newPod(2, oldRevision)}}, nil
+		if lists++; lists == 6 {
+			return false, nil, cluster.client.Tracker().Add(newPod(1, oldRevision))
+		}
+		return false, nil, nil
 	})
 	if code, says := runWait(t, cluster, "--timeout=20s"); code != plugin.ExitDone || strings.Count(cluster.errOut.String(), "etcd-1 does not exist") != 1 {
 		t.Errorf("exit code %d: %s\n%s", code, says, cluster.errOut.String())

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -19,7 +18,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
-	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -64,16 +62,6 @@ func TestTheHealthAndTheFirstCommandFitTheState(t *testing.T) {
 		s := exampleStatefulSet{set: test.set, pods: test.pods, changeMembers: test.members}.status()
 		if s.Health.State != test.health || !strings.Contains(s.Advice, test.advice) || test.advice == "" && s.Advice != "" {
 			t.Errorf("%s: %s; %s; %s", name, s.Health, s.Cause, s.Advice)
-		}
-	}
-}
-
-func TestThePrintedOverrideNeedsAReason(t *testing.T) {
-	lines := report.OverrideLines(terminal.Style{}, []report.Finding{{Override: "echo 'reason=checked by hand'"}})
-	for reason, want := range map[string]string{"": "", "it's $(fine)": "reason=it's $(fine)\n"} {
-		t.Setenv("REASON", reason)
-		if out, _ := exec.CommandContext(t.Context(), "sh", "-c", lines[1]).Output(); string(out) != want {
-			t.Errorf("with %q: %q", reason, out)
 		}
 	}
 }

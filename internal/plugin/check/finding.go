@@ -46,7 +46,8 @@ func (f Finding) Lines(style terminal.Style) []string {
 	const indent = "           "
 	lines := style.Wrap("  "+style.Paint(colours[f.Severity], label)+strings.Repeat(" ", len(indent)-len("  ")-len(label)), indent, terminal.OneLine(f.What))
 	if f.Remedy != "" {
-		lines = append(lines, style.Wrap(indent+"What to do: ", indent, terminal.OneLine(f.Remedy))...)
+		// A remedy can hold a command or a piece of YAML. If only the terminal breaks the line, these can be pasted.
+		lines = append(lines, indent+"What to do: "+terminal.OneLine(f.Remedy))
 	}
 	return lines
 }

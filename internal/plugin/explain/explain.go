@@ -15,6 +15,7 @@ import (
 )
 
 // glossary has a line with the kind, the name and the meaning of each word that no table of the code explains.
+// An underscore in a name stands for a space. What to do may follow after a bar.
 //
 //go:embed glossary.txt
 var glossary string
@@ -23,16 +24,22 @@ var glossary string
 type explanation struct {
 	Name    string `json:"name"`
 	Word    string `json:"word"` // Name as format version 1 has it
-	Kind    string `json:"kind"` // reason, gate, finding, phase, alert or code
+	Kind    string `json:"kind"` // reason, gate, finding, or one of the glossary
 	Meaning string `json:"meaning"`
 	Remedy  string `json:"remedy,omitempty"`
+
+	advice guard.Advice
+}
+
+func newExplanation(kind, name, meaning string, advice guard.Advice) explanation {
+	return explanation{Name: name, Word: name, Kind: kind, Meaning: meaning, Remedy: advice.String(), advice: advice}
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
 	command := &cobra.Command{
 		Use: "explain [WORD]", Short: "Explain a word from a message, such as Unschedulable",
-		Long: `Explains a reason, a gate, a finding, a phase, an alert, or a code of adopt and doctor. Without
-an argument, the command lists all of them.
+		Long: `Explains a reason, a gate, a finding, a phase, an alert, a code of adopt and doctor, or a name in
+the output of status. Without an argument, the command lists all of them.
 
 Exit codes: 0 explained, 1 unknown name.`,
 		Example: "  kubectl etcdroll explain Unschedulable",
@@ -67,7 +74,7 @@ func explain(c *plugin.CLI, args []string) error {
 	for _, e := range list {
 		c.PrintLines(c.Style().Wrap("", "  ", e.Name+" ("+e.Kind+"): "+e.Meaning))
 		if e.Remedy != "" && len(args) > 0 {
-			c.PrintLines(c.Style().Wrap("What to do: ", "  ", e.Remedy))
+			c.PrintLines(plugin.AdviceLines(c.Style(), "What to do: ", "  ", e.advice))
 		}
 	}
 	return nil
@@ -78,32 +85,38 @@ func explain(c *plugin.CLI, args []string) error {
 func explanations() []explanation {
 	var list []explanation
 	for _, r := range roll.Reasons {
-		list = append(list, explanation{string(r.Reason), string(r.Reason), "reason", r.Meaning, r.Remedy})
+		list = append(list, newExplanation("reason", string(r.Reason), r.Meaning, r.Advice))
 	}
 	for _, g := range guard.Gates() {
-		remedy := g.Remedy
+		advice := g.Advice
 		if g.Kind == guard.Soft {
-			advice := g.Advice
 			advice.Text += " In an emergency, you can override this gate: https://github.com/etcdroll/etcdroll/blob/main/docs/gates.md#override-a-gate"
-			remedy = advice.String()
 		}
-		list = append(list, explanation{string(g.Gate), string(g.Gate), "gate", "passes when " + g.Passes + ".", remedy})
+		list = append(list, newExplanation("gate", string(g.Gate), "passes when "+g.Passes+".", advice))
 	}
-	rehearsal := string(roll.RehearsalGate) // an override names it like a gate
-	list = append(list, explanation{rehearsal, rehearsal, "gate", "passes when a Job has tried the next pod, if the setting rehearse asks for this.",
-		roll.Explain(roll.ReasonRehearsalFailed).Remedy})
+	// An override names the rehearsal like a gate.
+	list = append(list, newExplanation("gate", string(roll.RehearsalGate),
+		"passes when a Job has tried the next pod, if the setting rehearse asks for this.", roll.Explain(roll.ReasonRehearsalFailed).Advice))
 	for _, c := range guard.Causes() {
-		list = append(list, explanation{string(c.Code), string(c.Code), "finding", c.Meaning + " (gate " + string(c.Gate) + ").", c.SafeWay + "."})
+		list = append(list, newExplanation("finding", string(c.Code), c.Meaning+" (gate "+string(c.Gate)+").", guard.Say(c.SafeWay+".")))
 	}
 	for line := range strings.Lines(glossary) {
-		parts := strings.SplitN(strings.TrimSpace(line), " ", 3)
-		e := explanation{Name: parts[1], Word: parts[1], Kind: parts[0], Meaning: parts[2]}
-		if e.Kind == "alert" {
-			e.Remedy = "Follow https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#" + strings.ToLower(e.Name)
-		}
-		list = append(list, e)
+		list = append(list, parseEntry(line))
 	}
 	return list
+}
+
+func parseEntry(line string) explanation {
+	entry, remedy, _ := strings.Cut(strings.TrimSpace(line), " | ")
+	parts := strings.SplitN(entry, " ", 3)
+	kind, name, advice := parts[0], strings.ReplaceAll(parts[1], "_", " "), guard.Say(remedy)
+	switch kind {
+	case "alert":
+		advice.Text = "Follow https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#" + strings.ToLower(name)
+	case "cause":
+		advice = advice.Run("For the next step in your cluster", "kubectl etcdroll status NAME")
+	}
+	return newExplanation(kind, name, parts[2], advice)
 }
 
 // unknownName returns an error that suggests similar names. cobra can find similar names, but
@@ -112,6 +125,9 @@ func unknownName(name string) error {
 	wrongLetters := max(2, len(name)/3)
 	commands := &cobra.Command{SuggestionsMinimumDistance: wrongLetters}
 	for _, e := range explanations() {
+		if strings.Contains(e.Name, " ") { // cobra would suggest its first word
+			continue
+		}
 		command := &cobra.Command{Use: e.Name, Run: func(*cobra.Command, []string) {}} // cobra ignores commands without Run
 		isPart := strings.Contains(strings.ToLower(e.Name), strings.ToLower(name))
 		if isPart && len(name) >= 3 {

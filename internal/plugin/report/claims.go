@@ -2,7 +2,6 @@ package report
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -39,12 +38,13 @@ func (found faults) claimsComeFirst() bool {
 }
 
 // savesClaims also names the other faults, because a person who only sees the claims would not know why members are down.
-func (d causeFinder) savesClaims() (string, guard.Advice) {
+func (d causeFinder) savesClaims() cause {
 	if !d.claimsComeFirst() {
-		return "", guard.Advice{}
+		return cause{}
 	}
-	cause, _ := describe(slices.Concat(d.ofData, d.troubles))
-	return strings.TrimSuffix(describeClaims(d.faults.claims)+"; "+cause, "; "), d.faults.claims[0].Remedy.Advice
+	c := describe("is about to lose data", slices.Concat(d.faults.claims[:1], d.ofData, d.troubles))
+	c.evidence[0] = describeClaims(d.faults.claims)
+	return c
 }
 
 // describeClaims gives the reason once, and then only names the pods.
@@ -107,8 +107,11 @@ func BeforeGoingOn(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulS
 		why = "Unless etcdroll may read claims, which this command cannot check, its rollout would delete such a pod"
 	}
 	if warning.What += ". " + why; slices.ContainsFunc(list, isUnsaved) {
-		return nil, fmt.Errorf("nothing was changed: %s. For the way out, run: %s", warning.What,
-			c.Flags.PluginCommand("status", set.Namespace, set.Name))
+		return nil, plugin.Problem{
+			What: "the rollout of " + set.Namespace + "/" + set.Name + " must not go on, so nothing was changed",
+			Code: string(warning.Code), Evidence: []string{warning.What},
+			Advice: []guard.Advice{guard.Say("").Run("For the way out", c.Flags.PluginCommand("status", set.Namespace, set.Name))},
+		}
 	}
 	return warning, nil
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/safetext"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -33,31 +32,42 @@ type causeFinder struct {
 
 // Diagnose adds the changes, the cause and the advice. If there is no better cause than etcdroll's message, it adds none.
 func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) {
-	if !o.Set.Managed || o.Set.Deleting {
+	if !s.runsEtcd || o.Set.Deleting {
 		return
 	}
 	cluster := e.Join(set, o)
 	d := causeFinder{s, e, set, o, cluster, e.faultsOf(cluster)}
+	if !o.Set.Managed {
+		d.withoutEtcdroll(set, cluster)
+	}
 	if len(o.Pods) > 0 {
 		s.deletionFacts = cluster.DeletionFacts
 		s.addOffer(o)
 	}
 	s.addFaults(cluster, d.faults)
 	s.addServices(e.services)
-	s.claims = claimsWarning(d.faults.claims, s.Command("status"))
-	s.Changes = e.templates.Between(d.base(), s.UpdateRevision)
-	for _, find := range []func() (string, guard.Advice){
-		d.savesClaims, d.dataFault, d.alarm, d.membersDown, d.leftOvers, d.blockedTemplate, d.invalidSettings,
-	} {
-		if cause, advice := find(); cause != "" {
-			s.Cause, s.Advice = cause, s.Flags.AddTo(advice.For(guard.Subject{Set: o.Set}).String())
-			break
-		}
+	s.claims, s.restarting = claimsWarning(d.faults.claims, s.Command("status")), cluster.Rollout.Replaces
+	// Under OnDelete, Kubernetes leaves the current revision behind for good.
+	if o.Set.Managed || s.Updated < s.Replicas {
+		s.Changes = e.templates.Between(d.base(), s.UpdateRevision)
 	}
+	found := d.firstCause()
 	// Whatever the cause is, nobody may decide on a pod without knowing that its data would go.
 	if len(d.faults.claims) > 0 && !d.claimsComeFirst() {
-		s.Cause += "; " + describeClaims(d.faults.claims)
+		found.evidence = append(found.evidence, describeClaims(d.faults.claims))
 	}
+	s.setCause(found)
+}
+
+func (d causeFinder) firstCause() cause {
+	for _, find := range []func() cause{
+		d.savesClaims, d.dataFault, d.alarm, d.membersDown, d.leftOvers, d.blockedTemplate, d.invalidSettings,
+	} {
+		if found := find(); found.exists() {
+			return found
+		}
+	}
+	return cause{}
 }
 
 func (d causeFinder) base() string { return baseOf(d.o) }
@@ -65,70 +75,77 @@ func (d causeFinder) base() string { return baseOf(d.o) }
 // baseOf is the revision from which the rollout has begun.
 func baseOf(o roll.Observed) string { return cmp.Or(o.Record.Base, o.Set.CurrentRevision) }
 
-// alarm is for a converged StatefulSet, at which the function does not look.
-func (d causeFinder) alarm() (string, guard.Advice) {
-	if !d.Converged || !d.o.OutOfSpace() {
-		return "", guard.Advice{}
+// alarm is for a converged or unmanaged StatefulSet, at which the function does not look.
+func (d causeFinder) alarm() cause {
+	if functionLooks := d.o.Set.Managed && !d.Converged; functionLooks || !d.o.OutOfSpace() {
+		return cause{}
 	}
 	advice := spaceAdvice(d.o)
-	if advice.Command == "" {
+	if !d.o.Set.Managed {
+		advice = d.spaceAdviceByHand()
+	} else if advice.Command == "" {
 		advice = guard.Say(advice.Text+" After that rollout, disarm the alarm ("+manual+"runbooks.md#etcd-is-out-of-space).").
 			Run("To change the flag without your deployment tool", "kubectl edit statefulset NAME")
 	}
 	largest := slices.MaxFunc(d.o.Members, func(a, b guard.Member) int { return cmp.Compare(a.DBSize, b.DBSize) })
-	return fmt.Sprintf("a database has reached its quota; the largest has %d bytes, %d of them in use", largest.DBSize, largest.DBInUse), advice
+	fact := fmt.Sprintf("a database has reached its quota; the largest has %d bytes, %d of them in use", largest.DBSize, largest.DBInUse)
+	return cause{predicate: "is out of space", code: "NOSPACE", evidence: []string{fact}, advice: advice}
 }
 
 // membersDown names every pod that is down, and advises on the first.
-func (d causeFinder) membersDown() (string, guard.Advice) {
-	cause, advice := describe(d.troubles)
-	if cause == "" {
-		return "", advice
+func (d causeFinder) membersDown() cause {
+	c := describe(isNotHealthy, d.troubles)
+	if !c.exists() {
+		return c
 	}
 	first := d.troubles[0]
 	if d.Reason == roll.ReasonPodNotRecreated && first.Remedy.Action == diagnosis.Investigate {
-		cause += "; " + safetext.BothEnds(d.Message, 2*causeWidth) // the function has read the Events
+		c.evidence = append(c.evidence, d.wordsOfFunction()) // it has read the Events
 	}
 	ofOffer := cmp.Or(lookup.Find(d.troubles, func(f diagnosis.Finding) bool { return f.Subject == d.offer.pod }), &first)
 	mayHelp := d.offer.Text != "" && !ofOffer.Cause.OutlastsTemplate()
 	if mayHelp && !d.offer.isRisky {
-		return cause, guard.Say(d.offer.Text)
+		c.advice = d.offer.advice
+		return c
 	}
 	// For a stranded pod, the new template is the cure. So the thing to deal with is what keeps that from it.
 	isStranded, wait := d.cluster.Deletion.Pod(first.Subject).Stranded && first.Cause == diagnosis.NoNode, d.waitBeforeRepair()
 	switch fault, cure := d.rolloutFault(); {
 	case fault != "" && isStranded:
-		cause, advice = fault+"; "+cause, cure
+		c.evidence, c.advice = slices.Insert(c.evidence, 0, fault), cure
 	case fault != "" && d.HaltID != "": // the reason of the halt stands before it
-		cause = fault + "; " + cause
+		c.evidence = slices.Insert(c.evidence, 0, fault)
 	case fault != "":
-		cause += "; " + fault
+		c.evidence = append(c.evidence, fault)
 	case isStranded && wait.Command != "":
-		advice = guard.Advice{}
+		c.advice = guard.Advice{}
 	}
 	if d.Health.State == noQuorum {
-		advice.Text = strings.TrimSpace("Do not restart a member that answers. " + advice.Text)
+		c.advice.Text = strings.TrimSpace("Do not restart a member that answers. " + c.advice.Text)
 	}
 	switch {
-	case mayHelp && !strings.HasSuffix(d.offer.Text, ": "+advice.Command):
-		d.LastResort = d.Flags.AddTo(d.offer.Text)
-	case wait.Command != "" && advice.Command == "" && first.Remedy.Action != diagnosis.RevertTemplate:
-		return cause, guard.Say(strings.TrimSpace(advice.Text+" "+wait.Text)).Run(wait.Purpose, wait.Command)
-	case wait.Command != "":
-		d.LastResort = d.Flags.AddTo(wait.For(guard.Subject{Set: d.o.Set}).String())
+	case mayHelp && d.offer.advice.Command != c.advice.Command:
+		c.lastResort = d.offer.advice
+	case wait.Command != "" && c.advice.Command == "" && first.Remedy.Action != diagnosis.RevertTemplate:
+		c.advice = guard.Say(strings.TrimSpace(c.advice.Text+" "+wait.Text)).Run(wait.Purpose, wait.Command)
+	default:
+		c.lastResort = wait
 	}
-	if d.LastResort != "" && first.Remedy.Risk == diagnosis.Harmless { // its command cures nothing
-		d.oneAdvice = strings.TrimSpace(advice.Text + " Last resort: " + d.LastResort)
-	}
-	return cause, advice
+	return c
+}
+
+// wordsOfFunction is its message without the command.
+func (d causeFinder) wordsOfFunction() string { return safetext.EachCause(d.offer.fact, 2*causeWidth) }
+
+func (d causeFinder) failedRehearsal() string {
+	return "the new template does not pass its rehearsal: " + safetext.EachCause(d.o.Record.RehearsalSays, 2*causeWidth)
 }
 
 // rolloutFault is what would stop the rollout even if all members were up. Its advice has no revert, which would not help
 // a pod that needs the new template.
 func (d causeFinder) rolloutFault() (string, guard.Advice) {
 	if d.HaltID != "" && d.Reason == roll.ReasonHookFailed {
-		failure, command, _ := strings.Cut(d.Message, "; to see its log, run: ")
-		return safetext.BothEnds(failure, 2*causeWidth), guard.Say("Repair the hook, and then resume.").Run("To see its log", command)
+		return d.wordsOfFunction(), guard.Say("Repair the hook.").Run(d.offer.advice.Purpose, d.offer.advice.Command)
 	}
 	if !d.objects {
 		return "", guard.Advice{}
@@ -136,9 +153,8 @@ func (d causeFinder) rolloutFault() (string, guard.Advice) {
 	if found := d.templateFinding(); found != nil {
 		return "the new template is refused: " + found.Key + ": " + found.What, guard.Say(found.safeWay())
 	}
-	if words := d.o.Record.RehearsalSays; words != "" {
-		return "the new template does not pass its rehearsal: " + safetext.OneLine(words, 2*causeWidth),
-			guard.Say("Correct the template. If it is right, supply what it lacks; etcdroll retries.")
+	if d.o.Record.RehearsalSays != "" {
+		return d.failedRehearsal(), guard.Say("Correct the template. If it is right, supply what it lacks; etcdroll retries.")
 	}
 	return "", guard.Advice{}
 }
@@ -170,34 +186,34 @@ func (d causeFinder) waitBeforeRepair() guard.Advice {
 }
 
 // blockedTemplate offers the revert beside the way forward.
-func (d causeFinder) blockedTemplate() (string, guard.Advice) {
+func (d causeFinder) blockedTemplate() cause {
 	if !d.objects || d.base() == d.UpdateRevision {
-		return "", guard.Advice{}
+		return cause{}
 	}
-	cause, advice, found := d.Message, d.cluster.Rollout.Revert, d.templateFinding()
-	switch {
+	c := cause{predicate: "has a new template that does not pass", evidence: []string{d.offer.fact}, advice: d.cluster.Rollout.Revert}
+	byGates := d.Reason == roll.ReasonGatesFailed || d.Phase == roll.PhasePaused
+	forward := ""
+	switch found := d.templateFinding(); {
 	case d.Reason == roll.ReasonRehearsalFailed && d.Refused:
-		cause, advice.Text = safetext.BothEnds(cause, 2*causeWidth), "Correct the template. "+advice.Text
+		c.evidence, forward = []string{d.wordsOfFunction()}, "Correct the template."
 	case d.Reason == roll.ReasonRehearsalFailed:
-		cause, advice.Text = safetext.BothEnds(cause, 2*causeWidth), "If the template is right, supply what it lacks; etcdroll retries. "+advice.Text
-	case found != nil && (d.Reason == roll.ReasonGatesFailed || d.Phase == roll.PhasePaused) && !d.missesFinding:
-		d.causeKey = found.Key
-		cause, advice.Text = found.Key+": "+found.What, found.safeWay()+" "+advice.Text
+		c.evidence, forward = []string{d.wordsOfFunction()}, "If the template is right, supply what it lacks; etcdroll retries."
+	case found != nil && byGates && !d.missesFinding:
+		c.key, c.evidence, forward = found.Key, []string{found.What}, found.safeWay()
 	case !d.Refused:
-		return "", guard.Advice{}
+		return cause{}
 	case d.o.Record.RehearsalSays != "" && d.Phase == roll.PhaseBlocked:
-		cause = "the new template does not pass its rehearsal: " + safetext.OneLine(d.o.Record.RehearsalSays, 2*causeWidth) + "; also, " + cause
+		c.evidence = []string{d.failedRehearsal(), d.offer.fact}
 	}
-	advice.Text = strings.TrimSpace(advice.Text)
-	return cause, advice
+	c.advice.Text = strings.TrimSpace(forward + " " + c.advice.Text)
+	return c
 }
 
-func (d causeFinder) invalidSettings() (string, guard.Advice) {
-	name := d.set.Annotations[events.AnnotationConfig]
+func (d causeFinder) invalidSettings() cause {
 	if d.Reason != roll.ReasonConfigInvalid || !d.settingsFail {
-		return "", guard.Advice{}
+		return cause{}
 	}
-	return d.Message, guard.Say("").Run("To correct the settings", "kubectl edit configmap "+name+" -n "+d.Namespace)
+	return cause{predicate: cannotRollOut, code: string(d.Reason), evidence: []string{d.offer.fact}, advice: editSettings(d.set)}
 }
 
 // Explains says that a gate fails only because of the members that Cause names.

@@ -60,7 +60,8 @@ func ReadEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 	if set.Annotations[events.AnnotationConvergedRevision] != set.Status.UpdateRevision {
 		e.templates, _ = e.allTemplates()
 	}
-	e.memberOn, e.settingsFail = e.membersOn(ctx, c, set), settingsFail(ctx, c, set)
+	e.memberOn = e.membersOn(ctx, c, set)
+	e.settingsFail = set.Annotations[events.AnnotationReason] == string(roll.ReasonConfigInvalid) && settingsFail(ctx, c, set)
 	e.services = readServices(ctx, c, set, pods)
 	e.deleted = readDeletedClaims(ctx, c, set, pods)
 	owned := map[string]bool{}
@@ -113,7 +114,7 @@ func (e *Evidence) membersOn(ctx context.Context, c *plugin.Cluster, set *appsv1
 
 func settingsFail(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) bool {
 	name := set.Annotations[events.AnnotationConfig]
-	if set.Annotations[events.AnnotationReason] != string(roll.ReasonConfigInvalid) || !guard.IsPlainName(name) {
+	if !guard.IsPlainName(name) {
 		return false
 	}
 	config, err := c.API.ConfigMap(ctx, set.Namespace, name)
@@ -222,6 +223,9 @@ func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Clus
 	if IsRolling(o) && phaseOf(o) == roll.PhaseRolling {
 		rollout.Replaces = cmp.Or(newStepStatus(o), &stepStatus{}).Pod
 		rollout.Prepares = slices.Contains([]roll.Reason{roll.ReasonRehearsing, roll.ReasonRunningHook, roll.ReasonCurrentRevisionSet}, o.Status.Reason)
+	}
+	if !o.Set.Managed {
+		rollout.Replaces = replacedByKubernetes(o)
 	}
 	c := diagnosis.Join(diagnosis.Facts{
 		Snapshot: o.Snapshot, Failures: e.failures, Claims: e.claims, Hashes: e.hashes, Signs: e.signs, Runs: e.runsOf(o),

@@ -63,7 +63,7 @@ func (s *Status) addFaults(c diagnosis.Cluster, found faults) {
 	for _, f := range all {
 		advice := f.Remedy.For(guard.Subject{Set: c.Set})
 		s.Faults = append(s.Faults, fault{
-			f.Subject, f.Cause, f.Evidence, s.Flags.AddTo(advice.String()), s.Flags.AddTo(advice.Command),
+			f.Subject, f.Cause, f.Evidence, s.Flags.Advice(advice), s.Flags.Command(advice.Command),
 			f.Remedy.Risk, f.Remedy.Action,
 		})
 	}
@@ -88,20 +88,8 @@ func (e *Evidence) newMemberFails(c diagnosis.Cluster, f diagnosis.Finding) bool
 func isAboutData(f diagnosis.Finding) bool { return f.Cause != diagnosis.Stray }
 
 // dataFault comes before all other causes, because their remedies restart members.
-func (d causeFinder) dataFault() (string, guard.Advice) {
-	return describe(d.ofData[:min(1, len(d.ofData))])
+func (d causeFinder) dataFault() cause {
+	return describe(isNotHealthy, d.ofData[:min(1, len(d.ofData))])
 }
 
-func (d causeFinder) leftOvers() (string, guard.Advice) { return describe(d.leftOver) }
-
-// describe names every finding, and advises on the first.
-func describe(list []diagnosis.Finding) (string, guard.Advice) {
-	if len(list) == 0 {
-		return "", guard.Advice{}
-	}
-	var causes []string
-	for _, f := range list {
-		causes = append(causes, f.String())
-	}
-	return strings.Join(causes, "; "), list[0].Remedy.Advice
-}
+func (d causeFinder) leftOvers() cause { return describe(needsAttention, d.leftOver) }

@@ -24,6 +24,9 @@ type Finding struct {
 	Setting guard.Setting `json:"setting,omitzero"`
 	// Override is the command that waives this finding and no other.
 	Override string `json:"override,omitempty"`
+
+	// overrideByPerson is Override with the shell variable REASON, without which it fails.
+	overrideByPerson string
 }
 
 func (f Finding) safeWay() string { return "The safe way: " + strings.TrimSuffix(f.Remedy, ".") + "." }
@@ -40,10 +43,10 @@ func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.F
 		if f.Temporary {
 			continue
 		}
-		found := Finding{Gate: f.Gate, Code: f.Code, Key: cmp.Or(f.Key, string(f.Gate)), What: f.Measured, Remedy: flags.AddTo(f.Advice.String()), Setting: f.Setting}
+		found := Finding{Gate: f.Gate, Code: f.Code, Key: cmp.Or(f.Key, string(f.Gate)), What: f.Measured, Remedy: flags.Advice(f.Advice), Setting: f.Setting}
 		needsDisarm := f.Gate == guard.NoAlarms && observed.Blocked() && observed.Status.Reason == roll.ReasonOutOfSpace // an override would not help
 		if f.Kind == guard.Soft && f.Key != "" && f.Setting.Key == "" && !needsDisarm {
-			found.Override = overrideCommand(flags, observed, f)
+			found.Override, found.overrideByPerson = overrideCommands(flags, observed, f)
 		}
 		list = append(list, found)
 	}
@@ -56,24 +59,32 @@ func overrideEnds(observed roll.Observed) time.Time {
 	return slices.MaxFunc(ends, time.Time.Compare).Truncate(time.Hour)
 }
 
-// overrideCommand keeps the overrides that are in force, because the annotation has them all.
-func overrideCommand(flags plugin.ClusterFlags, observed roll.Observed, f guard.Finding) string {
+// overrideCommands keeps the overrides that are in force, because the annotation has them all.
+func overrideCommands(flags plugin.ClusterFlags, observed roll.Observed, f guard.Finding) (forPrograms, forPeople string) {
 	overrides := slices.DeleteFunc(slices.Clone(observed.Overrides), func(o guard.Override) bool { return !o.ValidFor(observed.Snapshot) })
 	overrides = append(overrides, guard.Override{
-		Gate: f.Gate, Finding: f.Key, Revision: observed.Set.UpdateRevision, Until: overrideEnds(observed), Reason: defaultReason,
+		Gate: f.Gate, Finding: f.Key, Revision: observed.Set.UpdateRevision, Until: overrideEnds(observed),
 	})
-	return flags.Kubectl(observed.Set.Namespace, "annotate statefulset %s %s --overwrite %s=%s",
-		observed.Set.Name, plugin.FieldManagerFlag, events.AnnotationOverride, plugin.ShellQuoted(stored.FormatOverrides(overrides)))
+	command := flags.Kubectl(observed.Set.Namespace, "annotate statefulset %s %s --overwrite %s=",
+		observed.Set.Name, plugin.FieldManagerFlag, events.AnnotationOverride)
+	// In both formats of the annotation, the reason comes last. Only JSON has to be closed after it.
+	value := stored.FormatOverrides(overrides)
+	before := strings.TrimSuffix(value, `"}]`)
+	after := value[len(before):]
+	return command + plugin.ShellQuoted(before+defaultReason+after),
+		command + plugin.ShellQuoted(before) + `"${REASON:?}"` + plugin.ShellQuoted(after)
+}
+
+func overridesOf(findings []Finding) (list []guard.Advice) {
+	for _, f := range findings {
+		if f.Override != "" {
+			list = append(list, guard.Say("If "+f.Key+" does no harm, set REASON to why.").Run("Then", f.overrideByPerson))
+		}
+	}
+	return list
 }
 
 // OverrideLines shows the commands that waive the findings.
-func OverrideLines(style terminal.Style, findings []Finding) (lines []string) {
-	for _, f := range findings {
-		if f.Override != "" {
-			lines = append(lines, style.Wrap("  ", "    ", "Last resort: if "+f.Key+" does no harm, set REASON to why, and run:")...)
-			at := strings.LastIndex(f.Override, defaultReason)
-			lines = append(lines, "    "+f.Override[:at]+`'"${REASON:?}"'`+f.Override[at+len(defaultReason):]) // never wrapped, so that it can be pasted
-		}
-	}
-	return lines
+func OverrideLines(style terminal.Style, findings []Finding) []string {
+	return plugin.Problem{LastResorts: overridesOf(findings)}.WhatToDo(style)
 }

@@ -12,7 +12,7 @@ import (
 // addHealth adds the members that are down now. The annotations do not show them, because Converged only says
 // that all members were healthy when the rollout ended.
 func (s *Status) addHealth(observed roll.Observed) {
-	if !observed.Set.Managed || observed.Set.Deleting {
+	if isOther := !observed.Set.Managed && !s.runsEtcd; isOther || observed.Set.Deleting {
 		return
 	}
 	if len(observed.Pods) == 0 { // only the counter of the StatefulSet is known
@@ -28,9 +28,10 @@ func (s *Status) addHealth(observed roll.Observed) {
 		}
 	}
 	if s.Converged && observed.OutOfSpace() { // the function does not look at a converged StatefulSet
-		s.Remedy = "etcd has the alarm NOSPACE, and refuses writes. " + s.Flags.AddTo(spaceAdvice(observed).String())
+		s.Remedy = "etcd has the alarm NOSPACE, and refuses writes. " + s.Flags.Advice(spaceAdvice(observed))
 	}
-	if s.Converged && len(s.Down) == 0 && len(observed.Members) > 0 && !isReachable {
+	isAtRest, allAreSilent := s.Converged || !observed.Set.Managed, len(observed.Members) > 0 && !isReachable
+	if isAtRest && len(s.Down) == 0 && allAreSilent {
 		s.Notes = append(s.Notes, "all pods are Ready, but no member answers this command, so their health is not known")
 	}
 	s.Healthy = isReachable && len(s.Down) == 0 && len(observed.Alarms) == 0

@@ -51,11 +51,10 @@ func NewLiveSet(ctx context.Context, c *plugin.Cluster, name string) (*LiveSet, 
 // out what it cannot read, because a pipeline often has only the right to read the StatefulSet.
 func WithPods(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, compared *Comparison) Status {
 	v := &LiveSet{Cluster: c, Set: set}
-	if v.readPods(ctx) != nil || len(v.Pods) == 0 {
+	if v.listPods(ctx) != nil || len(v.Pods) == 0 {
 		return Of(c, set)
 	}
-	v.Answer = AskMembers(ctx, c, set.Name)
-	v.Answer.hashes = compared.onSuspicion(ctx, v.evidence, v.Answer.observed)
+	v.lookOnce(ctx, compared)
 	return v.Status()
 }
 
@@ -64,7 +63,7 @@ func (s *Status) LookCloser(ctx context.Context, c *plugin.Cluster, set *appsv1.
 	live := WithPods(ctx, c, set, &Comparison{})
 	in, _ := install.Find(ctx, c, nil) // without it, only the permission for Jobs is not checked
 	s.Health, s.Cause, s.Advice, s.mistakes = live.Health, live.Cause, live.Advice, in.Mistakes(ctx, c, set)
-	s.Message, s.LastResort = live.Message, live.LastResort
+	s.Message, s.LastResort, s.cause = live.Message, live.LastResort, live.cause
 	s.Restarts = live.Restarts
 	s.warnOfRestarts()
 	if s.SharedNode = live.SharedNode; s.SharedNode != nil && s.SharedNode.Severity == check.Warn {
@@ -78,12 +77,15 @@ func (s *Status) LookCloser(ctx context.Context, c *plugin.Cluster, set *appsv1.
 
 // InFull also asks the members, and checks that etcdroll can act.
 func InFull(ctx context.Context, c *plugin.Cluster, name string) (Status, error) {
-	live, err := NewLiveSet(ctx, c, name)
+	set, err := c.StatefulSet(ctx, name)
 	if err != nil {
 		return Status{}, err
 	}
-	live.Answer = AskMembers(ctx, c, name)
-	live.Answer.hashes = new(Comparison).onSuspicion(ctx, live.evidence, live.Answer.observed)
+	live := &LiveSet{Cluster: c, Set: set}
+	if err := live.listPods(ctx); err != nil {
+		return Status{}, err
+	}
+	live.lookOnce(ctx, &Comparison{})
 	live.checkInstallation(ctx)
 	live.checkWrites(ctx)
 	return live.Status(), nil
@@ -93,9 +95,31 @@ func (v *LiveSet) readPods(ctx context.Context) error {
 	if err := v.listPods(ctx); err != nil {
 		return err
 	}
+	v.readEvidence(ctx)
+	return nil
+}
+
+func (v *LiveSet) readEvidence(ctx context.Context) {
 	v.evidence = ReadEvidence(ctx, v.Cluster, v.Set, slices.Collect(maps.Values(v.Pods)))
 	v.restarts = readRestarts(ctx, v.Cluster, v.Pods)
-	return nil
+}
+
+// lookOnce asks the members, and keeps the StatefulSet and the pods of that moment. Beside older ones, a member whose
+// planned restart has just begun would look like a Ready pod that refuses connections.
+func (v *LiveSet) lookOnce(ctx context.Context, compared *Comparison) {
+	v.Answer = AskMembers(ctx, v.Cluster, v.Set.Name)
+	if asked := v.Answer.observed; asked != nil && asked.Object != nil {
+		v.Set = asked.Object
+		for i, pod := range asked.PodObjects {
+			if pod == nil {
+				delete(v.Pods, asked.Set.PodName(i))
+			} else if asked.Pod(i).Owned {
+				v.Pods[pod.Name] = pod
+			}
+		}
+	}
+	v.readEvidence(ctx)
+	v.Answer.hashes = compared.onSuspicion(ctx, v.evidence, v.Answer.observed)
 }
 
 func (v *LiveSet) listPods(ctx context.Context) error {
@@ -128,7 +152,15 @@ func (v *LiveSet) checkWrites(ctx context.Context) {
 
 // NotRunning is what status and plan say if a program of etcdroll is missing or has no pod.
 func NotRunning(c *plugin.Cluster) (cause, advice string) {
-	return "etcdroll is not running, so it takes no step", "To see why, run: " + c.Flags.DoctorCommand(c.Namespace)
+	found := notRunningIn(c)
+	return found.evidence[0], found.advice.String()
+}
+
+func notRunningIn(c *plugin.Cluster) cause {
+	return cause{
+		predicate: cannotRollOut, code: "NotRunning", evidence: []string{"etcdroll is not running, so it takes no step"},
+		advice: guard.Say("").Run("To see why", c.Flags.DoctorCommand(c.Namespace)),
+	}
 }
 
 // Now is the API server's time, as far as it is known.
@@ -141,16 +173,15 @@ func (v *LiveSet) Pod(name string) *corev1.Pod { return v.Pods[name] }
 func (v *LiveSet) Status() Status {
 	var notes []string
 	observed := observe.Read(v.Set, v.Pod, v.Now())
-	if observed.Set.Managed {
-		v.Answer.copyTo(&observed)
-		if asked := v.Answer.observed; asked != nil {
-			notes = append(notes, asked.Notes...)
-		}
-		if v.Answer.problem != "" {
-			notes = append(notes, v.Answer.problem)
-		}
-	} else {
-		notes = append(notes, "etcdroll does not manage this StatefulSet. To change this, run: "+v.Cluster.Flags.PluginCommand("adopt", v.Set.Namespace, v.Set.Name))
+	if !observed.Set.Managed {
+		plugin.ForgetRollout(&observed)
+	}
+	v.Answer.copyTo(&observed)
+	if asked := v.Answer.observed; asked != nil {
+		notes = append(notes, asked.Notes...)
+	}
+	if v.Answer.problem != "" {
+		notes = append(notes, v.Answer.problem)
 	}
 	if v.watchErr != nil {
 		notes = append(notes, WatchNote(v.watchErr))
@@ -162,10 +193,14 @@ func (v *LiveSet) Status() Status {
 	s.addSharedNode(observed, evidence)
 	s.Restarts = v.restarts
 	if s.notRunning = v.notRunning && s.awaitsEtcdroll && s.Cause == ""; s.notRunning {
-		s.Cause, s.Advice = NotRunning(v.Cluster)
+		s.setCause(notRunningIn(v.Cluster))
 	}
 	if v.obstacle != nil {
 		s.addWriteObstacle(*v.obstacle)
+	}
+	s.addSettingsProblem(v.Set, v.Answer.mayRestOnUser, v.Answer.settingsFail)
+	if s.Phase == phaseUnmanaged {
+		s.addWhoManages()
 	}
 	return s
 }
@@ -191,22 +226,28 @@ type membersAnswer struct {
 	problem   string               // why they were not asked, or not all could be read
 	hashes    map[guard.ID]etcd.Hash
 	clockSkew time.Duration // how far the API server's clock is ahead of the local clock
+
+	// These say where the ConfigProblem of the observation may come from.
+	mayRestOnUser, settingsFail bool
 }
 
 // AskMembers asks the members as roll-fn does, but with the rights of the user. The user may lack a right that
 // roll-fn has, so a problem can exist only for this command.
 func AskMembers(ctx context.Context, c *plugin.Cluster, name string) membersAnswer {
 	observed, _, err := c.Observe(ctx, name)
+	if exists := err == nil && observed.Object != nil; exists && !observed.Set.Managed && runsEtcd(observed.Object) {
+		observed, err = c.ObserveAny(ctx, name)
+	}
 	if err != nil {
 		return membersAnswer{problem: "the members were not asked: " + terminal.OneLine(plugin.WithRemedy("observe", err).Error())}
 	}
 	a := membersAnswer{observed: observed}
-	if p := observed.ConfigProblem; p != nil && p.Message != observed.Status.Message {
-		a.problem = "this command reads with your own permissions, and has a problem: " + string(p.Reason) + ": " + c.Flags.AddTo(p.Message)
+	if p := observed.ConfigProblem; p != nil {
+		a.mayRestOnUser, a.settingsFail = mayRestOnUser(ctx, c, observed.Object, p), settingsFail(ctx, c, observed.Object)
 	}
 	if p := observed.ConfigProblem; p != nil && p.Reason == roll.ReasonConfigInvalid && observed.Members == nil {
 		if guessed, _, err := c.Observer(withoutConfig{c.API}).Measure(ctx, observed.Target); err == nil && anyAnswers(guessed.Observed) {
-			a.observed, guessed.ConfigProblem = guessed, p
+			a.observed, guessed.ConfigProblem, guessed.Object = guessed, p, observed.Object
 		}
 	}
 	// The API server's time has whole seconds only, so ignore a small difference.
@@ -233,7 +274,7 @@ func (a membersAnswer) copyTo(o *roll.Observed) {
 	asked := a.observed
 	jobs := o.Record.Jobs
 	hasRehearsed := jobs.Refused || jobs.NoNode || jobs.Rehearsal != nil // the default is a flag of the function
-	if asked == nil || !asked.Set.Managed {
+	if asked == nil || !asked.Set.Managed && len(asked.Pods) == 0 {
 		o.Limits.Rehearse = hasRehearsed
 		return
 	}

@@ -2,9 +2,12 @@ package report
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -18,6 +21,9 @@ type Offer struct {
 	Message string // the whole message, as it may be shown now
 	Text    string // the command with its purpose; "" if there is none
 
+	// fact and advice are the parts of Message. Unlike Text, advice also has a command that repairs nothing.
+	fact    string
+	advice  guard.Advice
 	pod     string
 	isRisky bool
 }
@@ -26,14 +32,13 @@ type Offer struct {
 func (s Status) Rejudge(status roll.Status, record roll.Record) Offer {
 	rest, proposal := deletion.Cut(status.Message)
 	switch {
-	case proposal.Action == 0 && record.Command != "" && record.Purpose != "":
-		return Offer{Message: rest, Text: safetext.OneLine(record.Purpose+": "+record.Command, offerWidth)}
-	case proposal.Action == 0 && record.Command != "": // earlier versions record no purpose
-		return Offer{Message: rest, Text: rest}
+	case proposal.Action == 0 && record.Command != "":
+		return recordedOffer(rest, record)
 	case proposal.Action == 0:
-		return Offer{Message: rest}
+		return withoutOffer(rest)
 	case s.deletionFacts == nil:
-		return Offer{Message: rest + "; for the next step, run: kubectl etcdroll status " + s.Name + " -n " + s.Namespace}
+		next := guard.Say("").Run("For the next step", "kubectl etcdroll status "+s.Name+" -n "+s.Namespace)
+		return Offer{Message: rest + "; for the next step, run: " + next.Command, fact: rest, advice: next}
 	}
 	facts := s.deletionFacts()
 	isMissing := func(p deletion.Pod) bool { return !p.Exists }
@@ -45,14 +50,36 @@ func (s Status) Rejudge(status roll.Status, record roll.Record) Offer {
 	hasRecovered := pod.Serves && status.Reason != roll.ReasonDeleteNeeded
 	isGone := proposal.Action == deletion.Delete && !pod.Exists
 	if isAboutOnePod && (hasRecovered || isGone || !pod.NeedsNew) {
-		return Offer{Message: rest}
+		return withoutOffer(rest)
 	}
+	offer := withoutOffer(rest)
 	ruling := deletion.Judge(proposal, facts)
 	if ruling.Answer == deletion.Forbidden {
-		return Offer{Message: rest + "; a deletion is not safe, because " + ruling.Why}
+		why := "; a deletion is not safe, because " + ruling.Why
+		offer.Message, offer.fact = rest+why, offer.fact+why
+		return offer
 	}
-	text := safetext.OneLine(deletion.Offer(proposal, facts, ruling)+": "+ruling.Command, offerWidth)
-	return Offer{rest + "; " + text, text, proposal.Pod, ruling.Answer == deletion.Choice}
+	words := deletion.Offer(proposal, facts, ruling)
+	offer.Text, offer.advice = safetext.OneLine(words+": "+ruling.Command, offerWidth), plugin.StoredAdvice(words, ruling.Command)
+	offer.Message, offer.pod, offer.isRisky = rest+"; "+offer.Text, proposal.Pod, ruling.Answer == deletion.Choice
+	return offer
+}
+
+func withoutOffer(message string) Offer {
+	fact, advice := plugin.SplitMessage(message)
+	return Offer{Message: message, fact: fact, advice: advice}
+}
+
+// recordedOffer is a command that deletes no pod. The record has it, and the message ends with it.
+func recordedOffer(message string, record roll.Record) Offer {
+	fact, purpose := strings.TrimSuffix(message, ": "+record.Command), record.Purpose
+	if last := strings.LastIndex(fact, "; "); purpose == "" && last >= 0 { // earlier versions record no purpose
+		purpose = fact[last+len("; "):]
+	}
+	return Offer{
+		Message: message, Text: safetext.OneLine(purpose+": "+record.Command, offerWidth),
+		fact: strings.TrimSuffix(fact, "; "+purpose), advice: plugin.StoredAdvice(purpose, record.Command),
+	}
 }
 
 // addOffer puts the function's offer into the message, as far as the facts allow it.
@@ -66,5 +93,5 @@ func (s *Status) addOffer(o roll.Observed) {
 		record.Command = ""
 	}
 	s.offer = s.Rejudge(status, record)
-	s.Message = s.Flags.AddTo(s.offer.Message)
+	s.Message = s.Flags.InMessage(s.offer.Message)
 }

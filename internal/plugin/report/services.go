@@ -36,7 +36,7 @@ func (s *Status) addServices(services clientServices) {
 		for _, name := range services.dead {
 			note := guard.Say("Service "+name+" has no endpoint at which etcd serves clients.").
 				Run("To compare its selector and its targetPort with the pods", s.Flags.Kubectl(s.Namespace, "describe service %s", name))
-			s.Notes = append(s.Notes, note.String())
+			s.addNote(note)
 			s.deadServices = append(s.deadServices, note.String())
 		}
 	}

@@ -9,8 +9,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -19,79 +21,109 @@ var PhaseColours = map[roll.Phase]terminal.Colour{
 	roll.PhasePending: terminal.Busy, phaseNew: terminal.Busy, phaseUnmanaged: terminal.Faint, phaseDeleting: terminal.Faint,
 }
 
-// Lines shows the StatefulSet with its members. If wide, nothing is left out.
+// Lines shows the StatefulSet with its members. Beside a problem, it leaves out what only follows from that, unless wide.
 func (s Status) Lines(style terminal.Style, wide bool) []string {
 	lines := []string{s.Health.Line(style), s.title(style)}
-	add := func(label, text string) { lines = append(lines, style.Wrap("  "+label+": ", "    ", text)...) }
-	if changes := strings.Join(s.Changes, ", "); wide && changes != "" {
-		add("change", changes)
-	} else if changes != "" {
-		add("change", safetext.OneLine(changes, 120))
-	}
-	if s.Cause != "" {
-		add("cause", s.ReasonAndCause())
-		add("what to do", s.Advice)
-	}
-	if s.LastResort != "" {
-		add("last resort", s.LastResort)
-	}
-	if s.Cause != "" && !wide { // the rest follows from the cause
-		s.Message, s.Remedy, s.Down, s.Step, s.Started, s.MovesToCome = "", "", nil, nil, nil, nil
-		s.Findings = slices.DeleteFunc(slices.Clone(s.Findings), func(f Finding) bool { return f.Key != s.causeKey })
-		s.Members = slices.Clone(s.Members)
-		for i := range s.Members {
-			s.Members[i].Detail = ""
+	add := func(label, text string) {
+		if text != "" {
+			lines = append(lines, style.Wrap("  "+label+": ", "    ", text)...)
 		}
 	}
-	// During a step, its state is newer than the message of the last write.
-	if s.Message != "" && s.Phase != roll.PhaseConverged && !s.isInStep() {
-		add(s.question(), s.why(style))
+	if changes := strings.Join(s.Changes, ", "); wide {
+		add("change", changes)
+	} else {
+		add("change", safetext.OneLine(changes, 120))
 	}
-	if s.IsDegraded() {
-		add("down", strings.Join(s.Down, "; "))
+	p := s.Problem()
+	if wide {
+		p.LastResorts = append(p.LastResorts, overridesOf(s.Findings)...)
+	}
+	// The first line has the state of etcd, and nobody is sent to the command that they have just run.
+	p.Etcd = ""
+	for i, a := range p.Advice {
+		if s.Flags.Command(a.Command) == s.Command("status") {
+			p.Advice[i] = guard.Say(a.Text)
+		}
+	}
+	if p.What != "" {
+		lines = append(lines, p.Lines(style)...)
+	} else {
+		add(s.question(), s.activity(p))
+		lines = append(lines, p.WhatToDo(style)...)
+		add("no action needed", s.whyNoAction())
+	}
+	if wide && s.Cause != "" && !s.Converged {
+		add("etcdroll's last report", s.offer.fact)
 	}
 	for _, text := range s.restartTexts(wide) {
 		add("restarted", text)
 	}
 	if r := s.DrainRefused; r != nil {
-		add("drain", "refused "+ShortDuration(max(0, s.now.Sub(r.At).Seconds()))+" ago: "+r.Why)
-	}
-	if s.Step != nil && s.Phase != roll.PhaseHalted {
-		add("now", s.Step.String())
+		why, _ := plugin.SplitMessage(r.Why)
+		add("drain", "refused "+ShortDuration(max(0, s.now.Sub(r.At).Seconds()))+" ago: "+why)
 	}
 	if s.Job != nil {
 		add("Job", s.Job.Name+", for "+s.Job.For)
 	}
-	if s.checked != "" {
-		add("checked", s.checked)
-	}
-	if len(s.NotChecked) > 0 {
-		add("not rehearsed", terminal.OneLine(strings.Join(s.NotChecked, "; ")))
-	}
-	if s.Remedy != "" {
-		add("what to do", s.Remedy)
-	}
-	if s.Health.State == noQuorum && s.Replicas > 0 {
-		add("runbook", manual+"runbooks.md#etcd-has-lost-its-quorum")
-	} else if s.HaltID != "" && !s.CauseGone { // then the remedy has the command
-		lines = append(lines, style.Wrap("  ", "    ", s.ResumeAdvice())...)
-		add("runbook", manual+"runbooks.md#etcdrollrollhalted")
-	}
-	if s.Lock == "open" && s.Step == nil { // otherwise the step says why
+	add("checked", s.checked)
+	add("not rehearsed", terminal.OneLine(strings.Join(s.NotChecked, "; ")))
+	add("a deleted pod gets", s.DeletedPodGets)
+	if s.Lock == "open" && s.Step == nil && s.Phase != phaseUnmanaged { // otherwise the step says why
 		lines = append(lines, fmt.Sprintf("  unlocked, so Kubernetes may replace pods now (partition %d)", s.Partition))
 	}
-	if s.Started != nil || s.MovesToCome != nil {
+	if hasRollout := s.Started != nil || s.MovesToCome != nil; hasRollout && (wide || p.What == "") {
 		lines = append(lines, "  "+s.leaderMoves())
 	}
-	lines = append(lines, s.memberTable().Lines(style, wide)...)
+	lines = append(lines, s.memberTable(wide).Lines(style, wide)...)
 	lines = append(lines, s.sharedNodeLines(style, wide)...)
 	for _, w := range s.Warnings {
 		add(style.Paint(terminal.Warning, "warning"), w)
 	}
-	for _, n := range s.Notes {
-		lines = append(lines, style.Wrap("  ", "  ", style.Paint(terminal.Faint, "note: "+n))...)
+	return append(lines, s.noteLines(style, p)...)
+}
+
+// activity says what happens while nothing is wrong.
+func (s Status) activity(p plugin.Problem) string {
+	text := strings.Join(p.Evidence, "; ")
+	switch {
+	case s.Phase == phaseUnmanaged && s.restarting != "":
+		return "Kubernetes replaces " + s.restarting + " in a rolling update"
+	case text == "", s.Reason == "", s.isInStep():
+		return text
 	}
-	return append(lines, OverrideLines(style, s.Findings)...)
+	return text + " (" + string(s.Reason) + ")"
+}
+
+// whyNoAction is for the states that look like a fault or a standstill, and are none. It is "" once a step is overdue.
+func (s Status) whyNoAction() string {
+	isOnTime := s.isInStep() && s.Step.Left > 0
+	switch {
+	case s.Paused:
+	case isOnTime && len(s.Down) == 1:
+		return "this restart is planned, and within its time"
+	case len(s.Down) > 0:
+	case isOnTime, s.WaitsUntil.After(s.now) && s.Reason == roll.ReasonWaitingForWindow:
+		return "the rollout continues by itself"
+	}
+	return ""
+}
+
+// noteLines leaves out a command that the problem has shown.
+func (s Status) noteLines(style terminal.Style, p plugin.Problem) (lines []string) {
+	var shown []string
+	for _, a := range slices.Concat(p.Advice, p.LastResorts) {
+		shown = append(shown, strings.Split(s.Flags.Command(a.Command), " && ")...)
+	}
+	for _, text := range s.Notes {
+		note := cmp.Or(s.noteParts[text], guard.Say(text))
+		if slices.Contains(shown, note.Command) {
+			note = guard.Say(note.Text)
+		}
+		for _, line := range plugin.AdviceLines(style, "  note: ", "    ", note) {
+			lines = append(lines, style.Paint(terminal.Faint, line))
+		}
+	}
+	return lines
 }
 
 // ReasonAndCause begins with the reason of a block or a halt, under which the runbooks list it.
@@ -99,7 +131,7 @@ func (s Status) ReasonAndCause() string {
 	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted {
 		return string(s.Reason) + ": " + s.Cause
 	}
-	if s.causeKey != "" {
+	if s.cause.key != "" {
 		return "the new template does not pass: " + s.Cause
 	}
 	return s.Cause
@@ -130,31 +162,10 @@ func (s Status) leaderMoves() string {
 
 // question is what a person wants to know first about the phase.
 func (s Status) question() string {
-	if s.WaitsFor != "" || slices.Contains([]roll.Phase{roll.PhaseBlocked, roll.PhaseHalted, roll.PhasePaused}, s.Phase) {
+	if s.WaitsFor != "" || s.Phase == roll.PhasePaused {
 		return "why"
 	}
 	return "now"
-}
-
-// why returns the reason and the message. If gates fail, the message of etcdroll has old measurements, so
-// why replaces it by new ones.
-func (s Status) why(style terminal.Style) string {
-	if s.Reason == "" {
-		return s.Message
-	}
-	message := s.Message
-	newMeasurements := len(s.Gates) > 0 && s.Gates[0].Measured != "" && !s.missesFinding
-	if s.Reason == roll.ReasonGatesFailed && newMeasurements {
-		var gates []string
-		for _, g := range s.Gates {
-			gates = append(gates, fmt.Sprintf("%s: %s (needed: %s)", g.Name, g.Measured, g.Threshold))
-		}
-		if s.offer.Text != "" {
-			gates = append(gates, s.Flags.AddTo(s.offer.Text))
-		}
-		message = strings.Join(gates, "; ")
-	}
-	return style.Paint(PhaseColours[s.Phase], string(s.Reason)) + ": " + message
 }
 
 // String returns text such as "waiting for the cool-down of etcd-2 (at most 12s more)".
@@ -166,27 +177,16 @@ func (s stepStatus) String() string {
 	return terminal.OneLine(s.State + left)
 }
 
-// ResumeAdvice returns the command that ends a halt, and when to run it.
-func (s Status) ResumeAdvice() string {
-	if s.Paused {
-		return "To end both the halt and the pause, run: " + s.Command("resume")
-	}
-	if s.Reason.NeedsNewTemplate() { // a new template ends the halt without this command
-		return "To try the same template again, run: " + s.Command("resume")
-	}
-	return "When the cause is fixed, run: " + s.Command("resume")
-}
-
 // memberTable shows a line for each member. On a narrow terminal, the columns with the highest
 // numbers are left out first.
-func (s Status) memberTable() *terminal.Table {
+func (s Status) memberTable(wide bool) *terminal.Table {
 	t := &terminal.Table{Indent: "  ", Columns: []terminal.Column{
 		{Title: "MEMBER"}, {Title: "TEMPLATE"}, {Title: "READY"}, {Title: "ROLE"}, {Title: "LAG"}, {Title: "AGE"},
 		{Title: "VERSION", Optional: 1}, {Title: "MEMBER ID", Optional: 4}, {Title: "NODE", Optional: 2}, {Title: "REVISION", Optional: 3}, {Title: ""}, // the last one has the details
 	}}
 	hasDetails := false
 	for _, m := range s.Members {
-		if s.Step != nil && s.Step.Pod == m.Pod && s.Step.detail == m.Detail { // it is above the table already
+		if isExplainedAbove := s.Cause != "" || m.Pod == s.restarting; isExplainedAbove && !wide {
 			m.Detail = ""
 		}
 		hasDetails = hasDetails || m.Detail != ""
@@ -242,7 +242,7 @@ func Table(sets []Status, style terminal.Style, withNamespace, wide bool) []stri
 	lines := t.Lines(style, wide)
 	for _, s := range sets {
 		for _, f := range s.mistakes {
-			lines = append(lines, style.Wrap("warning: ", "  ", withDetail(f.What, f.Remedy))...)
+			lines = append(lines, "warning: "+terminal.OneLine(withDetail(f.What, f.Remedy)))
 		}
 		for _, w := range s.Warnings {
 			lines = append(lines, style.Wrap("warning: ", "  ", s.Namespace+"/"+s.Name+": "+w)...)
@@ -286,7 +286,7 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 func (s Status) Line() string {
 	line := fmt.Sprintf("%s; %s/%s: %s, %s", s.Health.State, s.Namespace, s.Name, s.phaseText().Text, s.progress())
 	if s.Cause != "" {
-		return line + ": " + strings.TrimSuffix(s.ReasonAndCause(), ".") + ". " + cmp.Or(s.oneAdvice, s.Advice)
+		return line + ": " + strings.TrimSuffix(s.ReasonAndCause(), ".") + ". " + s.Advice
 	}
 	if len(s.Down) > 0 { // before the message, which can end with a command
 		line += " (" + strings.Join(s.Down, "; ") + ")"

@@ -3,21 +3,25 @@ package report
 import (
 	"testing"
 
-	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 func TestNewMeasurementsKeepTheWayOut(t *testing.T) {
-	const old = "AllReady: 1 of 3 (needed: 3); if it hangs; or not, run: kubectl delete"
-	for end, record := range map[string]roll.Record{
-		"": {},
-		"; if it hangs; or not, run: kubectl delete": {Purpose: "if it hangs; or not, run", Command: "kubectl delete"},
-		"; " + old: {Command: "kubectl delete"}, // of an earlier version
-	} {
-		s := Status{Reason: roll.ReasonGatesFailed, Message: old, Gates: []failedGate{{Name: "AllReady", Measured: "2 of 3", Threshold: "3"}}}
-		s.offer = s.Rejudge(roll.Status{Message: old}, record)
-		if got, want := s.why(terminal.Style{}), "GatesFailed: AllReady: 2 of 3 (needed: 3)"+end; got != want {
-			t.Errorf("got %q, want %q", got, want)
+	const old = "AllReady: 1 of 3 (needed: 3); if it hangs, run: kubectl delete"
+	const want = `the rollout of db/etcd is blocked (GatesFailed)
+  cause: AllReady: 2 of 3 (needed: 3)
+  etcd: all members up: writes work
+  what to do: If it hangs, run: kubectl delete
+    The rollout then continues by itself.`
+	for version, purpose := range map[string]string{"this": "if it hangs, run", "an earlier": ""} {
+		s := Status{
+			Namespace: "db", Name: "etcd", Phase: roll.PhaseBlocked, Reason: roll.ReasonGatesFailed, Health: Health{allUp, "writes work"},
+			blocking: guard.Verdict{{Gate: "AllReady", Measured: "2 of 3", Threshold: "3"}},
+		}
+		s.offer = s.Rejudge(roll.Status{Message: old}, roll.Record{Purpose: purpose, Command: "kubectl delete"})
+		if got := s.Problem().Error(); got != want {
+			t.Errorf("with the record of %s version:\n%s", version, got)
 		}
 	}
 }

@@ -72,6 +72,9 @@ type Status struct {
 	UpdateRevision  string `json:"updateRevision,omitempty"`
 	Release         string `json:"release,omitempty"` // what the user calls the latest change, such as "v42"
 
+	// DeletedPodGets names a template in words, while one is held back.
+	DeletedPodGets string `json:"deletedPodGets,omitempty"`
+
 	Sequence    int64      `json:"sequence"` // how often etcdroll has changed the StatefulSet
 	Moves       int        `json:"leaderMoves"`
 	MovesToCome *int       `json:"leaderMovesToCome,omitempty"`
@@ -92,6 +95,18 @@ type Status struct {
 	SharedNode *check.Finding `json:"sharedNode,omitempty"` // one node holds the quorum
 	gathered   bool           // the last rollout has brought that about
 
+	// These are the parts of Cause, Remedy, Gates and Notes, from which the text is made.
+	cause     cause
+	remedy    guard.Advice
+	blocking  guard.Verdict
+	noteParts map[string]guard.Advice
+
+	// restarting is the pod that may be down without a fault.
+	restarting string
+	// operator is "" for a managed StatefulSet, whose user has chosen etcdroll.
+	operator string
+	runsEtcd bool
+
 	observed       roll.Observed
 	deadServices   []string
 	now            time.Time
@@ -104,8 +119,6 @@ type Status struct {
 	checked        string                // what has passed while the rollout waits
 	showsMessage   bool                  // Message is that of the function
 	deletionFacts  func() deletion.Facts // nil unless the pods were read
-	oneAdvice      string                // Advice and LastResort, for where only one command has room
-	causeKey       string                // of the finding that Cause describes
 	missesFinding  bool                  // the function has reported a cause that this command does not see
 	awaitsEtcdroll bool                  // it has written nothing about the present template
 	notRunning     bool                  // Cause says that etcdroll does not run
@@ -152,6 +165,10 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 	if observed.Record.Target == observed.Set.UpdateRevision { // otherwise the record is about an earlier rollout
 		s.Moves, s.Unplanned = observed.Record.LeaderMoves, observed.Record.UnplannedElections
 	}
+	if s.runsEtcd = observed.Set.Managed || runsEtcd(set); !observed.Set.Managed {
+		s.operator = plugin.OperatorOf(set)
+	}
+	s.DeletedPodGets = whatADeletedPodGets(observed, s.Phase)
 	s.addVerdict(observed)
 	s.addReason(observed)
 	s.addOffer(observed)
@@ -169,8 +186,10 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 	}
 	s.Health = healthOf(observed, s.Ready)
 	s.addHealth(observed)
-	s.addPrediction(observed)
-	s.addAccepted(observed)
+	if observed.Set.Managed {
+		s.addPrediction(observed)
+		s.addAccepted(observed)
+	}
 	return s
 }
 
@@ -240,7 +259,7 @@ func (s *Status) addReason(observed roll.Observed) {
 	case roll.PhasePending:
 		if IsHeld(observed) {
 			s.Reason, s.showsMessage, s.WaitsFor = observed.Status.Reason, true, observed.Record.Hold.WaitsFor
-			s.Remedy = s.Flags.AddTo(observed.Advice(s.Reason).String())
+			s.setRemedy(observed.Advice(s.Reason))
 		} else if observed.Status.WaitsForSchedule() && observed.Record.Target == observed.Set.UpdateRevision {
 			s.Reason, s.showsMessage, s.WaitsUntil = observed.Status.Reason, true, observed.Record.WaitsUntil
 		} else if e := observed.Record.Eviction; e != nil {
@@ -256,17 +275,17 @@ func (s *Status) addReason(observed roll.Observed) {
 			s.Message, s.showsMessage = "the StatefulSet has changed, and etcdroll has not judged it yet", false
 		}
 		if observed.Blocked() || s.HaltID != "" && !s.AutoResumes || s.Reason == roll.ReasonNotApproved {
-			s.Remedy = s.Flags.AddTo(observed.Advice(s.Reason).String())
+			s.setRemedy(observed.Advice(s.Reason))
 		}
 	}
 	if s.awaitsEtcdroll {
-		s.Remedy = "If this takes minutes, check the installation of etcdroll: " + s.Flags.DoctorCommand(s.Namespace)
+		s.setRemedy(guard.Say("Wait.").Run("If this takes minutes", s.Flags.DoctorCommand(s.Namespace)))
 	}
 	if observed.SkipsWindows() && !s.Converged {
 		s.Notes = append(s.Notes, "a person has let this revision pass its windows, with the annotation "+events.AnnotationWindowWaived)
 	}
 	if observed.Paused && s.Reason != roll.ReasonPaused {
-		s.Notes = append(s.Notes, "the StatefulSet is paused, so etcdroll restarts no further member. To continue, run: "+s.Command("resume"))
+		s.addNote(guard.Say("the StatefulSet is paused, so the rollout restarts no further member.").Run("To continue", s.Command("resume")))
 	}
 }
 
@@ -302,7 +321,8 @@ func (s *Status) addPrediction(observed roll.Observed) {
 		s.MovesToCome = &prediction.Moves
 	}
 	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted || s.objects {
-		for _, f := range prediction.Verdict.Causes() {
+		s.blocking = prediction.Verdict.Causes()
+		for _, f := range s.blocking {
 			s.Gates = append(s.Gates, failedGate{Name: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, CanBeOverridden: f.Kind == guard.Soft})
 		}
 		s.Findings = Findings(s.Flags, observed, prediction)

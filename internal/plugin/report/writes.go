@@ -9,6 +9,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // writeTrialTimeout keeps a webhook that hangs from holding back the state of the members.
@@ -42,7 +43,9 @@ func writeObstacle(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulS
 // addWriteObstacle makes a refusal the cause, unless there is one that is more urgent, such as a member that is down.
 func (s *Status) addWriteObstacle(found check.Finding) {
 	if found.Severity == check.Stop && s.Cause == "" {
-		s.Cause, s.Advice = found.What, found.Remedy
+		s.setCause(cause{
+			predicate: cannotRollOut, code: string(found.Code), evidence: []string{found.What}, advice: guard.Say(found.Remedy),
+		})
 		return
 	}
 	s.Notes = append(s.Notes, found.What+". What to do: "+found.Remedy)

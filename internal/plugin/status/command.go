@@ -27,14 +27,15 @@ func Command(c *plugin.CLI) *cobra.Command {
 	command := &cobra.Command{
 		Use: "status [NAME]", Short: "Show how far a rollout is, why it waits, and what to do",
 		Long: `With NAME, shows the rollout of one StatefulSet and each of its members. Without NAME, shows a
-line for each StatefulSet that etcdroll manages.
+line for each StatefulSet that etcdroll manages. NAME may be any StatefulSet of etcd: it needs no
+label, and no installation of etcdroll.
 
 LAG is the number of entries that a member is behind the leader. A role of ? means that the
 command could not ask the member, and silent that the member did not answer.
 
 Exit codes: 0 shown, 1 error.`,
 		Example: "  kubectl etcdroll status -A\n  kubectl etcdroll status etcd -n prod -w",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: c.CompleteStatefulSet(""),
 		RunE: func(command *cobra.Command, args []string) error {
 			o.name = strings.Join(args, "")
 			return o.run(command.Context())
@@ -86,7 +87,7 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster) error {
 		return o.Encode(map[string]any{"items": sets})
 	}
 	if len(sets) == 0 {
-		_, _ = fmt.Fprintf(o.ErrOut, "etcdroll manages no StatefulSet in %s. To let it manage one, run: %s\n", plugin.NamespaceText(c.Namespace), c.Flags.AddTo("kubectl etcdroll adopt NAME -n NAMESPACE"))
+		_, _ = fmt.Fprintf(o.ErrOut, "etcdroll manages no StatefulSet in %s. To let it manage one, run: %s\n", plugin.NamespaceText(c.Namespace), c.Flags.Command("kubectl etcdroll adopt NAME -n NAMESPACE"))
 		return nil
 	}
 	o.PrintLines(report.Table(sets, o.Style(), o.allNamespaces, o.Wide()))

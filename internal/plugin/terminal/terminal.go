@@ -83,14 +83,11 @@ func columnsOf(text string) int {
 	return utf8.RuneCountInString(colourCode.ReplaceAllString(text, ""))
 }
 
-// Screen returns what fits on the terminal, because lines that have scrolled out cannot be redrawn. It cuts long
-// lines, except those with a command: the terminal breaks them without a newline, so they can be pasted.
+// Screen returns what fits on the terminal, because lines that have scrolled out cannot be redrawn. Long lines
+// stay whole: the terminal breaks them without a newline, so a command can be pasted.
 func (s Style) Screen(lines []string) (screen []string) {
 	room := s.Height - 1 // the last row stays free for the cursor
 	for i, line := range lines {
-		if !HasCommand(line) {
-			line = s.Fit(line)
-		}
 		room -= s.rows(line)
 		if isLast := i == len(lines)-1; s.Height > 1 && (room < 0 || room == 0 && !isLast) {
 			return append(screen, "...")
@@ -130,20 +127,8 @@ func (s Style) Fit(line string) string {
 	return kept + end
 }
 
-// Wrap breaks the text at spaces into lines of the width. The first line starts with
-// first, the others with rest. A kubectl or etcdctl command at the end of the text stays in one line,
-// because half of a pasted command could do something else.
-func (s Style) Wrap(first, rest, text string) []string {
-	words := strings.Fields(text)
-	i := slices.Index(words, "kubectl")
-	if run := slices.Index(words, "run:"); i < 0 && run >= 0 && slices.Index(words[run:], "etcdctl") == 1 {
-		i = run + 1
-	}
-	if i >= 0 {
-		words = append(words[:i], strings.Join(words[i:], " ")) // the command counts as one word
-	}
-	return s.fill(first, rest, words)
-}
+// Wrap breaks prose at spaces into lines of the width. The first line starts with first, the others with rest.
+func (s Style) Wrap(first, rest, text string) []string { return s.WrapCommand(first, rest, text, "") }
 
 // WrapCommand is Wrap with a command after the text. That stays in one line, because half of a pasted command could do
 // something else.
@@ -152,10 +137,6 @@ func (s Style) WrapCommand(first, rest, text, command string) []string {
 	if command != "" {
 		words = append(words, command)
 	}
-	return s.fill(first, rest, words)
-}
-
-func (s Style) fill(first, rest string, words []string) []string {
 	lines := []string{first}
 	for i, word := range words {
 		switch last := len(lines) - 1; {

@@ -73,7 +73,7 @@ func TestWrapKeepsEveryWordWithinTheWidth(t *testing.T) {
 }
 
 func TestWrapDoesNotBreakACommand(t *testing.T) {
-	got := Style{Width: 30}.Wrap("", "  ", "to continue after the pause: kubectl etcdroll resume etcd -n db")
+	got := Style{Width: 30}.WrapCommand("", "  ", "to continue after the pause:", "kubectl etcdroll resume etcd -n db")
 	if want := []string{"to continue after the pause:", "  kubectl etcdroll resume etcd -n db"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
@@ -116,13 +116,13 @@ func TestRedrawingNeverCutsACommand(t *testing.T) {
 	const command = "kubectl delete pod etcd-0" // takes three rows
 	var out bytes.Buffer
 	r, narrow := Redrawer{Out: &out}, Style{Width: 10, Height: 6}
-	r.Draw(narrow, []string{"a line that is cut", command})
-	if got := out.String(); got != "\ra line ...\n"+command+"\x1b[K\n\x1b[J" {
+	r.Draw(narrow, []string{"a longer line", command})
+	if got := out.String(); got != "\ra longer line\x1b[K\n"+command+"\x1b[K\n\x1b[J" {
 		t.Errorf("%q", got)
 	}
 	out.Reset()
 	r.Draw(narrow, []string{"one", "two", "three", command})
-	if got := out.String(); got != "\x1b[4A\rone\x1b[K\ntwo\x1b[K\nthree\x1b[K\n...\x1b[K\n\x1b[J" {
+	if got := out.String(); got != "\x1b[5A\rone\x1b[K\ntwo\x1b[K\nthree\x1b[K\n...\x1b[K\n\x1b[J" {
 		t.Errorf("a command that does not fit on the screen: %q", got)
 	}
 }

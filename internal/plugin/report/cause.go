@@ -1,0 +1,62 @@
+package report
+
+import (
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// cause is what a person should look at first. Its zero value is none.
+type cause struct {
+	// predicate and code make the headline, unless a halt or a block has its own.
+	predicate, code string
+	// key names the finding of a gate, if the cause is one.
+	key        string
+	evidence   []string
+	advice     guard.Advice
+	lastResort guard.Advice
+}
+
+// The predicates, which follow the name of the StatefulSet.
+const (
+	isNotHealthy   = "is not healthy"
+	needsAttention = "needs attention"
+	cannotRollOut  = "cannot be rolled out"
+)
+
+func (c cause) exists() bool { return len(c.evidence) > 0 }
+
+// describe names every finding, and advises on the first.
+func describe(predicate string, list []diagnosis.Finding) cause {
+	if len(list) == 0 {
+		return cause{}
+	}
+	c := cause{predicate: predicate, code: string(list[0].Cause), advice: list[0].Remedy.Advice}
+	for _, f := range list {
+		c.evidence = append(c.evidence, f.String())
+	}
+	return c
+}
+
+// setCause also fills the fields for programs, which have each part as one text.
+func (s *Status) setCause(c cause) {
+	subject := guard.Subject{Set: s.observed.Set}
+	c.advice, c.lastResort = c.advice.For(subject), c.lastResort.For(subject)
+	s.cause, s.Cause = c, strings.Join(c.evidence, "; ")
+	if c.key != "" {
+		s.Cause = c.key + ": " + s.Cause
+	}
+	s.Advice, s.LastResort = s.Flags.Advice(c.advice), s.Flags.Advice(c.lastResort)
+}
+
+func (s *Status) setRemedy(advice guard.Advice) { s.remedy, s.Remedy = advice, s.Flags.Advice(advice) }
+
+// addNote remembers where the command of the note begins, so that it is printed whole, and only once.
+func (s *Status) addNote(note guard.Advice) {
+	note.Command = s.Flags.Command(note.Command)
+	if s.noteParts == nil {
+		s.noteParts = map[string]guard.Advice{}
+	}
+	s.Notes, s.noteParts[note.String()] = append(s.Notes, note.String()), note
+}

@@ -1,0 +1,27 @@
+package report
+
+import (
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// whatADeletedPodGets is "" unless a template is held back. Many procedures of vendors change the template and then
+// delete pods, and take for granted that these come back with the change.
+func whatADeletedPodGets(o roll.Observed, phase roll.Phase) string {
+	set := o.Set
+	if set.Deleting || set.Replicas == 0 || !set.StatusCurrent() {
+		return ""
+	}
+	old := "the old template (" + set.CurrentRevision + ")"
+	switch allGetLatest := o.RecreatesWithNewTemplate() || set.Partition == 0; {
+	case !allGetLatest && set.Unlocked():
+		return old + " below " + set.PodName(set.Partition) + ", and otherwise the latest"
+	case !allGetLatest:
+		return old
+	case len(o.Outdated()) == 0, phase == roll.PhaseRolling:
+		return ""
+	case set.Strategy == guard.RollingUpdate && set.Partition == 0:
+		return ""
+	}
+	return "the latest template (" + set.UpdateRevision + ")"
+}

@@ -1,0 +1,115 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// Problem is the one answer that all commands give about this StatefulSet. If nothing is wrong, What is empty. The
+// evidence then says what the rollout waits for, and the advice how a person ends that wait.
+func (s Status) Problem() plugin.Problem {
+	p := plugin.Problem{Etcd: s.Health.String(), Flags: s.Flags}
+	p.What, p.Code = s.headline()
+	findings := s.Findings
+	switch {
+	case s.Cause != "":
+		p.Evidence, p.Advice = slices.Clone(s.cause.evidence), []guard.Advice{s.cause.advice}
+		p.LastResorts = []guard.Advice{s.cause.lastResort}
+		findings = slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return f.Key != s.cause.key })
+	case s.IsDegraded():
+		p.Evidence = slices.Clone(s.Down)
+		p.Advice = []guard.Advice{guard.Say("").Run("To see why", s.Command("status"))}
+	case s.Converged:
+	case s.isInStep():
+		p.Evidence = []string{s.Step.String()}
+	case s.hasMeasuredGates():
+		p.Evidence, p.Advice = s.failedGates()
+	default:
+		p.Evidence, p.Advice = s.lastReport()
+	}
+	p.LastResorts = append(p.LastResorts, overridesOf(findings)...)
+	switch {
+	case s.Health.State == noQuorum && s.Replicas > 0:
+		if s.operator == "" {
+			p.Runbook = diagnosis.Runbooks + "etcd-has-lost-its-quorum"
+		}
+	case s.HaltID != "" && !s.CauseGone:
+		p.Advice, p.Runbook = append(p.Advice, s.resumeAdvice()), diagnosis.Runbooks+"etcdrollrollhalted"
+	}
+	return p
+}
+
+// headline prefers the reason of a halt or a block as its code, because alerts and runbooks go by that.
+func (s Status) headline() (what, code string) {
+	name, reason := s.Namespace+"/"+s.Name, string(s.Reason)
+	switch {
+	case s.Phase == roll.PhaseHalted && s.AutoResumes && s.Cause == "":
+		return "", ""
+	case s.Phase == roll.PhaseHalted:
+		return "the rollout of " + name + " has halted", reason
+	case s.Refused && s.Phase == roll.PhasePaused:
+		return "the rollout of " + name + " is paused, and its new template is refused", s.cause.key
+	case s.Refused:
+		return "the new template of " + name + " is refused", cmp.Or(s.cause.key, reason)
+	case s.Phase == roll.PhaseBlocked:
+		return "the rollout of " + name + " is blocked", cmp.Or(s.cause.key, reason)
+	case s.Cause != "":
+		return name + " " + s.cause.predicate, cmp.Or(s.cause.key, s.cause.code)
+	case s.IsDegraded():
+		return name + " " + isNotHealthy, "MemberDown"
+	}
+	return "", ""
+}
+
+// hasMeasuredGates says that this command sees for itself what blocks the function, whose message has older figures.
+func (s Status) hasMeasuredGates() bool {
+	return s.Reason == roll.ReasonGatesFailed && len(s.blocking) > 0 && !s.missesFinding
+}
+
+// failedGates names each gate, and advises on the first, because they are checked from the most basic one up.
+func (s Status) failedGates() (evidence []string, advice []guard.Advice) {
+	gates := s.blocking
+	if lasting := gates.Without(guard.ReadyLongEnough); len(lasting) > 0 {
+		gates = lasting
+	}
+	for _, f := range gates {
+		evidence = append(evidence, fmt.Sprintf("%s: %s (needed: %s)", f.Gate, f.Measured, f.Threshold))
+	}
+	return evidence, []guard.Advice{gates[0].Advice, s.offer.advice, guard.Say("The rollout then continues by itself.")}
+}
+
+// lastReport is for what only the function knows.
+func (s Status) lastReport() (evidence []string, advice []guard.Advice) {
+	switch {
+	case !s.showsMessage:
+		return []string{s.Message}, []guard.Advice{s.remedy}
+	case s.AutoResumes:
+		return []string{"the cause of the halt is gone, and etcdroll resumes the rollout by itself"}, nil
+	case s.offer.Text != "": // it is the cure, and the general remedy only says how to avoid it next time
+		return []string{s.offer.fact}, []guard.Advice{s.offer.advice, guard.Say(s.remedy.Text)}
+	case s.offer.advice.Command == s.remedy.Command && !s.CauseGone:
+		return []string{s.offer.fact}, []guard.Advice{s.remedy}
+	}
+	return []string{s.offer.fact}, []guard.Advice{s.offer.advice, s.remedy}
+}
+
+// resumeAdvice has the command that ends a halt, and when to run it.
+func (s Status) resumeAdvice() guard.Advice {
+	purpose := "When the cause is fixed"
+	switch {
+	case s.Paused:
+		purpose = "To end both the halt and the pause"
+	case s.Reason.NeedsNewTemplate():
+		purpose = "Another template ends the halt by itself. To try the same one again"
+	}
+	return guard.Say("").Run(purpose, s.Command("resume"))
+}
+
+// ResumeAdvice is resumeAdvice as text.
+func (s Status) ResumeAdvice() string { return s.resumeAdvice().String() }

@@ -1,0 +1,65 @@
+package report
+
+import (
+	"context"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// This file tells a wrong setting, which also stops the function, from what only this command cannot read.
+
+// mayRestOnUser says that the function, which has other permissions, need not have this problem.
+func mayRestOnUser(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, p *roll.ConfigProblem) bool {
+	if p.Reason != roll.ReasonConfigInvalid {
+		return p.Reason == roll.ReasonCredentialsInvalid
+	}
+	names := append(podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec), set.Annotations[events.AnnotationConfig])
+	return slices.ContainsFunc(names, func(name string) bool {
+		if !guard.IsPlainName(name) {
+			return false
+		}
+		_, err := c.API.ConfigMap(ctx, set.Namespace, name)
+		return apierrors.IsForbidden(err)
+	})
+}
+
+// addSettingsProblem adds what this command has found, and the function has not reported.
+func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser, fileIsWrong bool) {
+	p := s.observed.ConfigProblem
+	if p == nil || p.Message == s.observed.Status.Message {
+		return
+	}
+	fact, note := plugin.SplitMessage(p.Message)
+	switch hasOther := s.Problem().What != ""; {
+	case !s.observed.Set.Managed:
+		note.Text = "this command cannot work out how to ask the members: " + fact +
+			". Its settings need no installation of etcdroll: " + manual + "configuration.md"
+	case mayRestOnUser:
+		note.Text = "this command cannot ask the members (" + string(p.Reason) + "): " + fact + "."
+	case hasOther:
+		note.Text = "a setting is wrong too (" + string(p.Reason) + "): " + fact + "."
+	default:
+		advice := note
+		if fileIsWrong {
+			advice = editSettings(set)
+		} else if advice.Command == "" {
+			advice = s.observed.Advice(p.Reason)
+		}
+		s.setCause(cause{predicate: cannotRollOut, code: string(p.Reason), evidence: []string{fact}, advice: advice})
+		return
+	}
+	s.addNote(note)
+}
+
+func editSettings(set *appsv1.StatefulSet) guard.Advice {
+	command := "kubectl edit configmap " + set.Annotations[events.AnnotationConfig] + " -n " + set.Namespace
+	return guard.Say("").Run("To correct the settings", command)
+}
