@@ -75,7 +75,7 @@ func StatusAnnotations(s roll.Status) map[string]string {
 		events.AnnotationHaltedRevision:    s.HaltedRevision,
 		events.AnnotationHaltID:            s.HaltID,
 		events.AnnotationReason:            string(s.Reason),
-		events.AnnotationMessage:           safetext.OneLine(s.Message, messageLength),
+		events.AnnotationMessage:           safetext.EachCause(s.Message, messageLength),
 	}
 }
 
@@ -91,7 +91,7 @@ const maxRecord = 8 << 10
 func EncodeRecord(r roll.Record) (string, error) {
 	r.Stops = slices.Clone(r.Stops[max(0, len(r.Stops)-10):]) // the last ten
 	for i := range r.Stops {
-		r.Stops[i].Message = safetext.OneLine(r.Stops[i].Message, 300)
+		r.Stops[i].Message = safetext.EachCause(r.Stops[i].Message, 300)
 	}
 	shorten := []func(){
 		func() {}, // the whole record
@@ -102,7 +102,7 @@ func EncodeRecord(r roll.Record) (string, error) {
 		func() {
 			if r.Recovery != nil {
 				r.Recovery = new(*r.Recovery)
-				r.Recovery.HaltMessage = safetext.OneLine(r.Recovery.HaltMessage, 300)
+				r.Recovery.HaltMessage = safetext.EachCause(r.Recovery.HaltMessage, 300)
 			}
 		},
 		func() {
@@ -155,24 +155,44 @@ func withShortTexts(jobs roll.Jobs) roll.Jobs {
 // HistoryLength is how many rollouts are kept.
 const HistoryLength = 10
 
-// EncodeHistory returns the last ten rollouts as JSON. If the text is too long,
-// EncodeHistory leaves out details, those of the oldest rollout first. If this is not enough, it
-// returns "", because the history must not prevent a write.
+// EncodeHistory returns at most ten rollouts as JSON. If the text is too long, it leaves out details, those of the
+// latest rollout last. If this is not enough, it returns "", because the history must not prevent a write.
 func EncodeHistory(history []roll.Summary) string {
-	history = slices.Clone(history[max(0, len(history)-HistoryLength):])
-	for _, leaveOut := range []func(*roll.Summary){
-		func(*roll.Summary) {}, // the whole history
-		func(r *roll.Summary) { r.Pods, r.Attempts, r.Overrides, r.Jobs = nil, nil, nil, roll.Jobs{} },
-		func(r *roll.Summary) { r.Stops = nil },
-	} {
-		for i := range history {
-			leaveOut(&history[i])
-			if text, err := json.Marshal(history); err == nil && len(text) <= maxRecord {
-				return string(text)
+	history = worthKeeping(history)
+	latest := max(0, len(history)-1)
+	for _, part := range [][]roll.Summary{history[:latest], history[latest:]} {
+		for _, leaveOut := range []func(*roll.Summary){
+			func(*roll.Summary) {}, // the whole history
+			func(r *roll.Summary) {
+				r.Restarted = r.Restarted || len(r.Pods) > 0
+				r.Pods, r.Attempts, r.Overrides, r.Jobs = nil, nil, nil, roll.Jobs{}
+				r.Elections = slices.DeleteFunc(slices.Clone(r.Elections), func(e roll.Election) bool { return e.Planned })
+			},
+			func(r *roll.Summary) { r.Stops, r.Elections = nil, nil },
+		} {
+			for i := range part {
+				leaveOut(&part[i])
+				if text, err := json.Marshal(history); err == nil && len(text) <= maxRecord {
+					return string(text)
+				}
 			}
 		}
 	}
 	return ""
+}
+
+// worthKeeping first drops the rollouts that have touched no member, the oldest first. The last two always stay, so
+// that a refused template can still be seen after its revert.
+func worthKeeping(history []roll.Summary) []roll.Summary {
+	touchedNoMember := func(r roll.Summary) bool {
+		return !r.Restarted && len(r.Pods)+len(r.Unguarded)+len(r.Replaced)+r.LeaderMoves == 0
+	}
+	history = slices.Clone(history)
+	for len(history) > HistoryLength {
+		i := max(0, slices.IndexFunc(history[:len(history)-2], touchedNoMember))
+		history = slices.Delete(history, i, i+1)
+	}
+	return history
 }
 
 // ReleaseProblem checks the name of a rollout, which a user writes into the annotation etcdroll.dev/release. The

@@ -16,7 +16,7 @@ type Refusal struct {
 
 // FormatRefusal returns the value of the annotation. The time comes last, because the trigger reads the beginning.
 func FormatRefusal(e events.Eviction, r Refusal) string {
-	return e.Refusal(safetext.OneLine(r.Why, 600) + " (" + r.At.UTC().Format(time.RFC3339) + ")")
+	return e.Refusal(safetext.EachCause(r.Why, 600) + " (" + r.At.UTC().Format(time.RFC3339) + ")")
 }
 
 var refusalParts = regexp.MustCompile(`^.*?: (.*) \((\S+)\)$`)

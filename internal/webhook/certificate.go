@@ -11,8 +11,11 @@ import (
 	"encoding/base64"
 	"encoding/pem"
 	"fmt"
+	"log/slog"
+	"maps"
 	"math/big"
 	"reflect"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -20,6 +23,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
+
+	"github.com/etcdroll/etcdroll/internal/repeat"
 )
 
 // maxCertificates is how many certificates the webhook's configuration keeps. Each start of a trigger adds one. If the
@@ -45,21 +50,33 @@ func newCertificate(host string) (tls.Certificate, error) {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
 }
 
-// publishWebhook makes the API server trust this process, and send it the evictions in these namespaces. It changes nothing
-// if that is so already. It edits the object as a map, because a Go type would drop the fields of newer Kubernetes versions.
-func publishWebhook(ctx context.Context, client dynamic.Interface, name string, certificate tls.Certificate, namespaces []string) error {
-	api := client.Resource(webhookResource)
-	config, err := api.Get(ctx, name, metav1.GetOptions{})
+// publisher keeps the certificate and the namespaces of one trigger in the ValidatingWebhookConfiguration.
+type publisher struct {
+	client      dynamic.Interface
+	name        string
+	certificate tls.Certificate
+	namespaces  []string
+	log         *slog.Logger
+
+	writes repeat.Count
+}
+
+// publish makes the API server trust this process, and send it the evictions in the namespaces. It changes nothing if
+// that is so already. It edits the object as a map, because a Go type would drop the fields of newer Kubernetes versions.
+func (p *publisher) publish(ctx context.Context, now time.Time) error {
+	api := p.client.Resource(webhookResource)
+	config, err := api.Get(ctx, p.name, metav1.GetOptions{})
 	if err != nil {
-		return fmt.Errorf("get ValidatingWebhookConfiguration %s: %w", name, err)
+		return fmt.Errorf("get ValidatingWebhookConfiguration %s: %w", p.name, err)
 	}
 	before := config.DeepCopy()
 	webhooks, _ := config.Object["webhooks"].([]any)
 	for _, webhook := range webhooks {
 		if fields, isObject := webhook.(map[string]any); isObject {
-			fields["namespaceSelector"] = selectNamespaces(namespaces)
+			selector, _ := fields["namespaceSelector"].(map[string]any)
+			fields["namespaceSelector"] = selectNamespaces(selector, p.namespaces)
 			bundle, _, _ := unstructured.NestedString(fields, "clientConfig", "caBundle")
-			if err := unstructured.SetNestedField(fields, addCertificate(bundle, certificate.Certificate[0]), "clientConfig", "caBundle"); err != nil {
+			if err := unstructured.SetNestedField(fields, addCertificate(bundle, p.certificate.Certificate[0]), "clientConfig", "caBundle"); err != nil {
 				return err
 			}
 		}
@@ -68,21 +85,47 @@ func publishWebhook(ctx context.Context, client dynamic.Interface, name string, 
 		return nil
 	}
 	if _, err := api.Update(ctx, config, metav1.UpdateOptions{}); err != nil {
-		return fmt.Errorf("update ValidatingWebhookConfiguration %s: %w", name, err)
+		return fmt.Errorf("update ValidatingWebhookConfiguration %s: %w", p.name, err)
+	}
+	// The write is never given up, because evictions pass without a review while it is undone.
+	if p.writes = p.writes.Again(now); p.writes.IsNews() {
+		p.log.Warn("something keeps resetting the webhook, and evictions may pass without a review until the trigger has repaired it; "+
+			"let the tool that applies it ignore caBundle and namespaceSelector",
+			"webhook", p.name, "writes", p.writes.Times, "fieldManagers", fieldManagers(before))
 	}
 	return nil
 }
 
-// selectNamespaces returns a label selector for these namespaces; for all, if there are none.
-func selectNamespaces(names []string) any {
-	if len(names) == 0 {
-		return map[string]any{}
+func fieldManagers(config *unstructured.Unstructured) (names []string) {
+	for _, entry := range config.GetManagedFields() {
+		names = append(names, entry.Manager)
 	}
-	values := make([]any, len(names))
-	for i := range names {
-		values[i] = names[i]
+	return names
+}
+
+// selectNamespaces narrows a label selector to these namespaces; not at all, if there are none. It keeps the terms of
+// others in their place: AKS adds some to every webhook, and would add them again.
+func selectNamespaces(selector map[string]any, names []string) map[string]any {
+	isOurs := func(term any) bool {
+		fields, _ := term.(map[string]any)
+		return fields["key"] == corev1.LabelMetadataName && fields["operator"] == "In"
 	}
-	return map[string]any{"matchExpressions": []any{map[string]any{"key": corev1.LabelMetadataName, "operator": "In", "values": values}}}
+	terms, _ := selector["matchExpressions"].([]any)
+	place := max(0, slices.IndexFunc(terms, isOurs))
+	terms = slices.DeleteFunc(slices.Clone(terms), isOurs)
+	if len(names) > 0 {
+		values := make([]any, len(names))
+		for i := range names {
+			values[i] = names[i]
+		}
+		terms = slices.Insert(terms, place, any(map[string]any{"key": corev1.LabelMetadataName, "operator": "In", "values": values}))
+	}
+	narrowed := map[string]any{}
+	maps.Copy(narrowed, selector)
+	if narrowed["matchExpressions"] = terms; len(terms) == 0 {
+		delete(narrowed, "matchExpressions")
+	}
+	return narrowed
 }
 
 // addCertificate adds a certificate (DER) to a caBundle, which is PEM in base64. It keeps the certificates of the other replicas,

@@ -4,9 +4,11 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -68,7 +70,8 @@ func TestTheAPIServerAsksOnlyAboutTheTriggersNamespaces(t *testing.T) {
 		selector   string
 	}{{[]string{"db"}, "values:[db]"}, {[]string{"db", "web"}, "values:[db web]"}, {nil, "map[]"}} {
 		for range 2 { // the second call has nothing to do
-			if err := publishWebhook(t.Context(), client, "etcdroll-evictions-db", certificate, c.namespaces); err != nil {
+			p := publisher{client: client, name: "etcdroll-evictions-db", certificate: certificate, namespaces: c.namespaces}
+			if err := p.publish(t.Context(), time.Now()); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -83,5 +86,51 @@ func TestTheAPIServerAsksOnlyAboutTheTriggersNamespaces(t *testing.T) {
 	}
 	if updates := slices.DeleteFunc(client.Actions(), func(a clienttesting.Action) bool { return a.GetVerb() != "update" }); len(updates) != 3 {
 		t.Errorf("%d updates instead of 3", len(updates))
+	}
+}
+
+// publishForTenMinutes lets another program change the webhook after each check. It returns the trigger's writes and log.
+func publishForTenMinutes(t *testing.T, change func(webhook map[string]any)) (writes int, log string) {
+	config := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "admissionregistration.k8s.io/v1",
+		"kind": "ValidatingWebhookConfiguration", "webhooks": []any{map[string]any{}}}}
+	config.SetManagedFields([]metav1.ManagedFieldsEntry{{Manager: "argocd-controller"}})
+	client := fake.NewSimpleDynamicClient(runtime.NewScheme())
+	client.PrependReactor("*", "*", func(a clienttesting.Action) (bool, runtime.Object, error) {
+		if update, isUpdate := a.(clienttesting.UpdateAction); isUpdate {
+			config, writes = update.GetObject().(*unstructured.Unstructured), writes+1
+		}
+		return true, config.DeepCopy(), nil
+	})
+	certificate, err := newCertificate("etcdroll-trigger.db.svc")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	p := publisher{client: client, name: "hook", certificate: certificate, namespaces: []string{"db"}, log: slog.New(slog.NewTextHandler(&text, nil))}
+	for minute := range int64(10) {
+		if err := p.publish(t.Context(), time.Unix(60*minute, 0)); err != nil {
+			t.Fatal(err)
+		}
+		change(config.Object["webhooks"].([]any)[0].(map[string]any))
+	}
+	return writes, text.String()
+}
+
+func TestACertificateThatIsRemovedAgainAndAgainIsReportedAndNeverGivenUp(t *testing.T) {
+	writes, log := publishForTenMinutes(t, func(webhook map[string]any) { delete(webhook, "clientConfig") })
+	if writes != 10 || strings.Count(log, "WARN") != 1 || !strings.Contains(log, "argocd-controller") {
+		t.Errorf("%d writes, and the log: %s", writes, log)
+	}
+}
+
+func TestTheTermThatAKSAddsToTheSelectorStays(t *testing.T) {
+	writes, log := publishForTenMinutes(t, func(webhook map[string]any) {
+		selector := webhook["namespaceSelector"].(map[string]any)
+		if terms := selector["matchExpressions"].([]any); len(terms) == 1 {
+			selector["matchExpressions"] = []any{map[string]any{"key": "control-plane", "operator": "DoesNotExist"}, terms[0]}
+		}
+	})
+	if writes != 1 || log != "" {
+		t.Errorf("%d writes, and the log: %s", writes, log)
 	}
 }

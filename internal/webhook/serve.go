@@ -40,9 +40,10 @@ func (v *Reviewer) Serve(ctx context.Context, address, home string, namespaces [
 	s.Protocols.SetHTTP1(true) // and not HTTP/2, because package server expects one request at a time on each connection
 	s.TLSConfig = &tls.Config{Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12}
 	go func() { _ = s.ServeTLS(listener, "", "") }()
+	p := publisher{client: client, name: "etcdroll-evictions-" + home, certificate: certificate, namespaces: namespaces, log: v.Log}
 	publish := func(ctx context.Context) {
 		err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { // another trigger may start at the same time
-			return publishWebhook(ctx, client, "etcdroll-evictions-"+home, certificate, namespaces)
+			return p.publish(ctx, time.Now())
 		})
 		if err != nil && ctx.Err() == nil {
 			v.Log.Warn("the API server does not trust this webhook yet, so it may let evictions pass without a review", "error", err)

@@ -41,6 +41,8 @@ type Dropped struct {
 	// Finding is the first one behind Refusal, and FailedJob the Job of the hook behind Halt.
 	Finding   string `json:"finding,omitempty"`
 	FailedJob string `json:"failedJob,omitempty"`
+	// Times is how often the annotations were dropped, if that happens again and again.
+	Times int `json:"times,omitempty"`
 }
 
 // Hold is what only the trigger knows about a rollout. It can forbid steps, and never allows one.

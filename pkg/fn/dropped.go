@@ -33,7 +33,7 @@ func droppedIn(e *event.Event) roll.Dropped {
 	return roll.Dropped{
 		ID: short(told.ID), UID: short(told.UID), Target: short(told.Target), Base: short(told.Base),
 		Finding: short(told.Finding), FailedJob: short(told.FailedJob),
-		Unknown: told.Unknown, Paused: told.Paused, OwesHook: told.OwesHook,
+		Unknown: told.Unknown, Paused: told.Paused, OwesHook: told.OwesHook, Times: told.Times,
 		Halt: known(told.Halt, roll.ReasonRecordLost), Refusal: known(told.Refusal, roll.ReasonGatesFailed),
 	}
 }

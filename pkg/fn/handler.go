@@ -50,6 +50,9 @@ type Handler struct {
 	Stopping   <-chan struct{} // closed when the process must end; may be nil
 	Spans      events.Spans    // receives a span for each event; nil: no tracing
 
+	// Started is when the process began; see networkGrace. With the zero time there is no grace.
+	Started time.Time
+
 	turns turns
 }
 
@@ -207,6 +210,8 @@ func (h *Handler) step(ctx context.Context, target events.Target, intent roll.In
 		if result.Err != nil {
 			return result
 		}
+		result.at = h.Clock()
+		result.excuseColdStart(h.Started)
 		result.nameFaults()
 		result.Execution, result.Err = h.act(ctx, result.Observation, result.Decision, end)
 		if result.Err != nil || result.Execution.Result != Conflict || try == maxTries {

@@ -1,9 +1,9 @@
 package fn
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"strings"
 	"time"
@@ -36,28 +36,20 @@ type kubeEventText struct {
 	warning              bool
 }
 
+const normal, warning = false, true
+
 // kubeEvents describes what was written, for people who use kubectl describe.
 func (v *Reconciliation) kubeEvents() []kubeEventText {
 	if !v.hasWritten() {
 		return nil
 	}
 	decision := v.Decision
-	var texts []kubeEventText
-	const normal, warning = false, true
+	texts := v.progressEvents()
 	add := func(reason, action string, isWarning bool) {
 		texts = append(texts, kubeEventText{reason, action, decision.Message, isWarning})
 	}
-	// The members confirm a leader move only after the step that made it. So it is reported
-	// together with the next step.
-	undoesMove := decision.Reason == roll.ReasonLeaderMoveFailed && decision.Effect.Kind == roll.MoveLeader
-	if undoesMove {
+	if decision.Reason == roll.ReasonLeaderMoveFailed && decision.Effect.Kind == roll.MoveLeader {
 		add("LeaderMovedBack", "MoveLeader", warning)
-	} else if decision.Write.Record.LeaderMoves > v.Observation.Record.LeaderMoves {
-		leader, term := leaderAndTerm(v.Observation.Snapshot)
-		if i := v.Observation.LeaderIndex(); i >= 0 {
-			leader = fmt.Sprintf("%s (member %s)", v.Observation.Set.PodName(i), leader)
-		}
-		texts = append(texts, kubeEventText{"LeaderMoved", "MoveLeader", fmt.Sprintf("%s leads in term %s", leader, term), normal})
 	}
 	if restarts := decision.Write.Record.UnguardedSince(v.Observation.Record); len(restarts) > 0 {
 		var pods []string
@@ -83,11 +75,18 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	if decision.Reason == roll.ReasonRecordLost && decision.Outcome == roll.Stepped {
 		add(string(roll.ReasonRecordLost), "Observe", warning)
 	}
+	texts = append(texts, v.waitEvents()...)
+	if loop := decision.NewLoop; loop != nil {
+		texts = append(texts, kubeEventText{string(roll.ReasonWriteUndone), "Observe", loop.String(), warning})
+	}
 	deletesBrokenPod := decision.Step == roll.StepRecover || decision.Step == roll.StepDelete && decision.Reason == roll.ReasonRecovered
 	switch {
+	case decision.InLoop:
 	case deletesBrokenPod:
 		add("Recovered", "Delete", warning)
-	case decision.Step == roll.StepReplace, decision.Step == roll.StepDelete:
+	case decision.Reason == roll.ReasonReplacing && decision.Outcome == roll.Stepped:
+		texts = append(texts, kubeEventText{"Replacing", "Replace", decision.Write.Status.Message, normal})
+	case decision.Step == roll.StepReplace:
 		add("Replacing", "Replace", normal)
 	case decision.Step == roll.StepSetCurrentRevision:
 		add("CurrentRevisionSet", "SetCurrentRevision", normal)
@@ -96,9 +95,7 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	case decision.Step == roll.StepEvict:
 		add("Evicting", "Evict", normal)
 	case decision.Step == roll.StepLock:
-		// Two locks are normal: the one after each replaced pod, and the first one of a new StatefulSet.
-		isUnexpected := decision.Reason != roll.ReasonRelocked && v.Observation.HasFormed()
-		add("Relocked", "Lock", isUnexpected)
+		add("Relocked", "Lock", !v.isRoutineLock())
 	}
 	switch decision.Outcome {
 	case roll.Blocked:
@@ -106,13 +103,20 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	case roll.Halted:
 		add("Halted", "Halt", warning)
 	case roll.Converged:
-		add("Converged", "Converge", normal)
+		texts = append(texts, kubeEventText{"Converged", "Converge", v.result(), normal})
 		if v.hasGatheredQuorum() {
 			what, remedy := diagnosis.SharedNode(v.Observation.Snapshot)
 			texts = append(texts, kubeEventText{diagnosis.QuorumOnOneNode, "Converge", what + ". What to do: " + remedy, warning})
 		}
 	}
 	return texts
+}
+
+// isRoutineLock is true after each replaced pod, for a new StatefulSet, and after scaling.
+func (v *Reconciliation) isRoutineLock() bool {
+	d, o := v.Decision, v.Observation
+	followsScaling := o.Set.Replicas == 0 || d.Reason == roll.ReasonFoundUnlocked && d.Write.Record.OutgrewLock(o.Set)
+	return d.Reason == roll.ReasonRelocked || !o.HasFormed() || followsScaling
 }
 
 // hasGatheredQuorum is true only for the write that ends the rollout. The history keeps its entry for later ones.
@@ -148,13 +152,10 @@ func newlyDropped(before, after roll.Record) string {
 	return after.Jobs.Dropped
 }
 
-// nameOfWrite is part of the name of an Event, so that the same change is not reported twice. The sequence number alone
-// would hide new Events behind old ones, because it begins again when a tool drops the record.
-func (v *Reconciliation) nameOfWrite() string {
-	if !v.hasWritten() {
-		return fmt.Sprint(v.seq())
-	}
-	return fmt.Sprintf("%d-%x", v.seq(), crc32.ChecksumIEEE([]byte(v.Observation.Object.ResourceVersion)))
+// eventName begins like the names of Kubernetes' own Events, so that all of them sort by time. kubectl describe sorts by
+// lastTimestamp, which the API events.k8s.io cannot set, and otherwise has only the order of the names.
+func (v *Reconciliation) eventName(reason string, at time.Time) string {
+	return fmt.Sprintf("%s.%016x.%d.%s", v.Observation.Target.Name, at.UnixNano(), v.seq(), strings.ToLower(reason))
 }
 
 // kubeEvent makes the Kubernetes Event.
@@ -167,7 +168,7 @@ func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance st
 	e := &eventsv1.Event{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: set.Namespace,
-			Name:      fmt.Sprintf("%s.%.8s.%s.%s", set.Name, uid, v.nameOfWrite(), strings.ToLower(text.reason)),
+			Name:      v.eventName(text.reason, at),
 		},
 		EventTime:           metav1.NewMicroTime(at),
 		ReportingController: ReportingController,
@@ -175,7 +176,7 @@ func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance st
 		Action:              text.action,
 		Reason:              text.reason,
 		Type:                eventType,
-		Note:                safetext.OneLine(v.noteWithReason(text), maxNoteLength),
+		Note:                safetext.EachCause(v.noteWithReason(text), maxNoteLength),
 		Regarding: corev1.ObjectReference{
 			APIVersion: "apps/v1", Kind: "StatefulSet", Namespace: set.Namespace, Name: set.Name, UID: uid,
 		},
@@ -188,12 +189,10 @@ func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance st
 	return e
 }
 
-// noteWithReason puts the reason of the decision before its message, unless the Event already shows this reason
-// in its own field. The note about an earlier leader move stays as it is.
+// noteWithReason puts the reason of the decision before its message if the Event stands for many reasons.
 func (v *Reconciliation) noteWithReason(text kubeEventText) string {
 	reason := string(v.Decision.Reason)
-	isAboutDecision := text.note == v.Decision.Message
-	if isAboutDecision && reason != text.reason {
+	if slices.Contains([]string{"Blocked", "Halted", "Relocked"}, text.reason) && reason != text.reason {
 		return reason + ": " + text.note
 	}
 	return text.note
@@ -202,10 +201,12 @@ func (v *Reconciliation) noteWithReason(text kubeEventText) string {
 // recordEvents writes the Kubernetes Events of a reconciliation. Errors are only logged, because
 // nothing depends on these Events. answered says that the response tells the sender what came of a resume.
 func (h *Handler) recordEvents(ctx context.Context, result *Reconciliation, intent roll.Intent, answered bool) {
-	at := h.Clock()
+	at := cmp.Or(result.at, h.Clock())
 	var list []*eventsv1.Event
 	for _, text := range result.kubeEvents() {
 		list = append(list, result.kubeEvent(text, at, h.Instance))
+		// kubectl events sorts by this time, and does not keep the order of equal ones.
+		at = at.Add(time.Microsecond)
 	}
 	if e := result.ignoredResumeEvent(intent, at, h.Instance); e != nil && !answered {
 		list = append(list, e)
@@ -214,7 +215,7 @@ func (h *Handler) recordEvents(ctx context.Context, result *Reconciliation, inte
 		note := "the label " + events.LabelManaged + " is gone, so etcdroll no longer guards this StatefulSet. Put it into the manifest, " +
 			"and run: kubectl etcdroll adopt " + o.Target.Name + " -n " + o.Target.Namespace
 		e := result.kubeEvent(kubeEventText{reason: "LabelLost", action: "Observe", note: note, warning: true}, at, h.Instance)
-		e.Name += fmt.Sprintf(".%d", at.Truncate(time.Minute).Unix()) // several events may be under way
+		e.Name = result.eventName(e.Reason, at.Truncate(time.Minute)) // several events may be under way
 		list = append(list, e)
 	}
 	ctx, cancel := context.WithTimeout(ctx, kubeEventsTimeout)

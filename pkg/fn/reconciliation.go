@@ -19,6 +19,9 @@ type Reconciliation struct {
 	Execution   Execution
 	Err         error // why etcdroll could not observe or write; the sender should try again
 
+	// at is taken before the write, so that its Events come before those of everything that it causes.
+	at time.Time
+
 	gaveWay bool // the request has ended without a step, to leave its place to another one
 }
 

@@ -69,11 +69,12 @@ func (v *Reconciliation) ignoredResumeEvent(intent roll.Intent, at time.Time, in
 	}
 	text := kubeEventText{reason: "ResumeIgnored", action: "Resume", note: v.resumeAnswer(intent.HaltID), warning: true}
 	e := v.kubeEvent(text, at, instance)
+	period := at.Truncate(ignoredResumeEvery)
+	e.Name = v.eventName(text.reason, period)
 	if v.Observation.Object == nil {
-		e.Name = "etcdroll.resumeignored"
+		e.Name = fmt.Sprintf("etcdroll.resumeignored.%d", period.Unix())
 	} else if !v.Observation.Halted() && !v.Observation.Paused {
 		e.Type = corev1.EventTypeNormal // brokers deliver duplicates
 	}
-	e.Name += fmt.Sprintf(".%d", at.Truncate(ignoredResumeEvery).Unix())
 	return e
 }

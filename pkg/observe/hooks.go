@@ -60,7 +60,16 @@ func judgeHook(job *batchv1.Job, pods []corev1.Pod, warnings []corev1.Event) (st
 	if passed > 0 && passed+job.Status.Succeeded >= ptr.Deref(job.Spec.Completions, ptr.Deref(job.Spec.Parallelism, 1)) {
 		return roll.JobPassed, "", time.Time{}
 	}
+	if slices.ContainsFunc(pods, lacksImageOrConfig) {
+		return roll.JobStuck, words, time.Time{}
+	}
 	return roll.JobRunning, words, time.Time{}
+}
+
+// lacksImageOrConfig names the faults that the kubelet retries until the deadline of the Job, whatever its backoffLimit.
+func lacksImageOrConfig(pod corev1.Pod) bool {
+	trouble := Pod(&pod, "").Trouble
+	return pod.Status.Phase == corev1.PodPending && (trouble == guard.ImageTrouble || trouble == guard.ConfigTrouble)
 }
 
 // ownContainersEnded says that only containers which a webhook has injected keep the pod, and so the Job, from ending.
@@ -84,7 +93,7 @@ func hookTrouble(pods []corev1.Pod, warnings []corev1.Event) string {
 		pod := slices.MaxFunc(pods, func(a, b corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 		for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 			if end := c.State.Terminated; end != nil && end.ExitCode != 0 {
-				return strings.TrimSuffix(fmt.Sprintf("container %s ended with exit code %d: %s", c.Name, end.ExitCode, end.Message), ": ")
+				return strings.TrimSuffix(fmt.Sprintf("container %s ended with exit code %d: %s", c.Name, end.ExitCode, lastLines(end.Message)), ": ")
 			}
 			if wait := c.State.Waiting; wait != nil && wait.Message != "" {
 				return fmt.Sprintf("container %s: %s: %s", c.Name, wait.Reason, wait.Message)
@@ -98,4 +107,13 @@ func hookTrouble(pods []corev1.Pod, warnings []corev1.Event) string {
 		return ""
 	}
 	return slices.MaxFunc(warnings, func(a, b corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) }).Message
+}
+
+// lastLines keeps the end of a long termination message. It is then the tail of a log, whose last line has the cause.
+func lastLines(message string) string {
+	message = strings.TrimSpace(message)
+	for len(message) > detailLength && strings.Contains(message, "\n") {
+		_, message, _ = strings.Cut(message, "\n")
+	}
+	return message
 }

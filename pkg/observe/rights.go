@@ -6,6 +6,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -23,6 +24,9 @@ func (o *Observer) askRights(ctx context.Context, s *Observation, index int) err
 	may, err := o.API.MayDeletePods(ctx, namespace)
 	if may && knowsMore && s.Pod(index).Ready { // a policy may confine the permission to pods that are down
 		err = rights.TryDeletePod(ctx, namespace, s.Set.PodName(index))
+		if apierrors.IsForbidden(err) {
+			s.DeleteRefusal = safetext.EachCause(err.Error(), detailLength)
+		}
 	}
 	if s.MayDelete, err = allowed(may, err); err != nil {
 		return fmt.Errorf("ask for the permission to delete pods in %s: %w", namespace, err)

@@ -24,13 +24,34 @@ func (o Observed) Advice(r Reason) guard.Advice {
 	if r == o.Status.Reason && o.CauseGone() {
 		return guard.Say("The cause is gone.").Run("To resume the rollout", resume).For(subject)
 	}
-	return Explain(r).Advice.For(subject)
+	return o.adviceFor(r).For(subject)
 }
+
+// adviceFor replaces the general advice where more is known than the reason.
+func (o Observed) adviceFor(r Reason) guard.Advice {
+	jobs := o.Record.Jobs
+	switch {
+	case r.isPartOfARestart() && r == o.Status.Reason && o.Status.Phase == PhaseRolling:
+		return guard.Say(nothing)
+	case r == ReasonRehearsalFailed && jobs.objects() && !jobs.rehearsalRefused():
+		return guard.Say("Give the pod of the rehearsal what it lacks, such as a node. etcdroll retries by itself. "+revertIfAtFault+
+			" To go on without a rehearsal, override the gate Rehearsal.").Run("To retry at once", resume)
+	case r == ReasonOtherPodBroken && o.Record.countOf(aim{writesRevision, o.Set.UpdateRevision}).IsLoop():
+		return o.revisionLoop(o.Record.lastWrite(writesRevision)).Advice
+	}
+	return Explain(r).Advice
+}
+
+// isPartOfARestart says that the reason is no fault before the deadline of the step.
+func (r Reason) isPartOfARestart() bool { return r == ReasonNotReady || r == ReasonNotHealthy }
 
 // Advice says what to do about the decision, which was made from o.
 func (d Decision) Advice(o Observed) guard.Advice {
+	if d.Outcome == Waiting && d.Reason.isPartOfARestart() && !o.Halted() {
+		return guard.Say(nothing)
+	}
 	if d.Write != nil {
-		o.Record = d.Write.Record
+		o.Record, o.Status.Phase = d.Write.Record, d.Write.Status.Phase
 	}
 	return o.Advice(d.Reason)
 }

@@ -39,6 +39,11 @@ func (v *view) moveLeader(index int) Decision {
 		}
 		return v.block(ReasonNoCandidate, index, nil, message)
 	}
+	if moves := v.rec.countOf(v.o.moveAim(index)); moves.IsLoop() {
+		return v.halt(ReasonLeaderMoveFailed, index, fmt.Sprintf("etcdroll has moved the leadership away from %s %d times, and it "+
+			"returns each time; look for a tool that runs move-leader, and for elections in the logs of the members",
+			v.o.Set.PodName(index), moves.Times))
+	}
 	to := candidates[0]
 	if v.failedMoves(to) >= v.o.Limits.MoveTries { // the other candidates have also reached this limit, or they would come first
 		return v.halt(ReasonLeaderMoveFailed, index, fmt.Sprintf("no other member has taken over the leadership of all followers; etcdroll has given up on %d members", len(candidates)))

@@ -87,6 +87,10 @@ type Decision struct {
 	// WatchesPods says that the decision depends on whether the pods are Ready. So even if there is nothing to do, the
 	// trigger sends one event after each change.
 	WatchesPods bool
+
+	// InLoop says that the write has been undone so often that it is no news. NewLoop is set when it is time to say so.
+	InLoop  bool
+	NewLoop *Loop
 }
 
 // String gives the decision in one line.

@@ -53,6 +53,12 @@
 // after a halt about it and while the last member waits, unless no member is left on an older revision. If only a
 // stranded pod has needed it, every pause and hold withholds it too.
 //
+// # Writes that something undoes (repeats.go)
+//
+// Next counts each write that a rule decides on again, and delays it more each time. After five it is a loop, which is
+// reported and given up. Two go on: the lock, without any delay, and the taking back of an unproven revision, at last once
+// a minute. In between, rollouts and drains go on as they do without the permission to set the revision.
+//
 // # Invariants, and why they hold
 //
 //   - I1, at most one voter is down because of etcdroll. Only takeDown and allowEviction let a pod stop, while the

@@ -30,12 +30,16 @@ type Dropped struct {
 
 	Finding   string `json:"finding,omitempty"`   // the first one behind Refusal
 	FailedJob string `json:"failedJob,omitempty"` // of the hook behind Halt
+
+	// Times is how often they were dropped, once that is a loop.
+	Times int `json:"times,omitempty"`
 }
 
 // Matters says that there is something to deal with.
 func (d Dropped) Matters() bool {
 	stoodStill := d.Paused || d.Halt != "" || d.Refusal != ""
-	return stoodStill || d.OwesHook || d.Unknown
+	isWorthAWarning := d.Unknown || d.Times > 0
+	return stoodStill || d.OwesHook || isWorthAWarning
 }
 
 // AtStake is what would be lost with the annotations. It has no ID.
@@ -131,7 +135,10 @@ func droppedAnnotations(v *view) (Decision, bool) {
 	if !lost.Matters() {
 		return Decision{}, false
 	}
-	const dropped = "another tool has dropped the annotations of etcdroll"
+	dropped := "another tool has dropped the annotations of etcdroll"
+	if lost.Times > 0 {
+		dropped += fmt.Sprintf(" %d times", lost.Times)
+	}
 	var d Decision
 	switch {
 	case lost.Refusal != "":
@@ -148,6 +155,8 @@ func droppedAnnotations(v *view) (Decision, bool) {
 		d = v.halt(lost.Halt, v.o.lowestUnusable(), message)
 	case lost.Paused:
 		d = v.noteLoss(dropped + ", and with them the pause; to pause again, run: " + v.pluginCommand("pause"))
+	case lost.Times > 0:
+		d = v.noteLoss(dropped + ", and no rollout can finish without them; let the tool that applies the StatefulSet ignore etcdroll.dev/*")
 	case lost.Unknown:
 		d = v.noteLoss("etcdroll finds no record of this rollout; if another tool has dropped it, a pause or a halt is lost with it")
 	default:

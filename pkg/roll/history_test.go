@@ -114,3 +114,13 @@ func TestABlockDoesNotReplaceAHaltInTheHistory(t *testing.T) {
 		t.Errorf("%+v", r.History)
 	}
 }
+
+func TestTheHistoryHasTheTimeOfAnElectionAndEachReplacedMemberOnce(t *testing.T) {
+	o := afterStep(with(onePodReplaced(), later(time.Second), elected(1)))
+	replaced := ReplacedMember{Index: 1, At: noon, Member: 999}
+	r := afterStep(with(o, later(time.Hour), updated(0, 1), newRevisionIsCurrent)).Record
+	r = r.WithReplacedMember(replaced).WithReplacedMember(replaced)
+	if last := r.Last(); !slices.Equal(last.Elections, []Election{{At: o.Now, From: -1, To: 1}}) || len(last.Replaced) != 1 || r.Members[1] != 999 {
+		t.Errorf("members %v, summary %+v", r.Members, last)
+	}
+}

@@ -72,7 +72,7 @@ func Next(o Observed) Decision {
 	v := newView(o)
 	for _, r := range rules {
 		if d, applies := r.decide(v); applies {
-			d = v.refuseMeanwhile(d)
+			d = v.refuseMeanwhile(v.backOff(d))
 			d.Rule = r.name
 			return v.finish(v.withResume(d))
 		}
@@ -90,6 +90,8 @@ func (v *view) finish(d Decision) Decision {
 	case d.Write != nil || d.Needs != "":
 	case d.Outcome == Waiting && stopIsOver && !v.o.NeedsPerson() && v.o.Set.StatusCurrent(), v.withdrawsCommand(d):
 		d.Write, d.Step = v.step(StepNote, d.Reason, d.Pod, d.Message).Write, StepNote
+	case v.hidesCooldown(d):
+		d.Write, d.Step = v.step(StepNote, d.Reason, d.Pod, v.cooldownText()).Write, StepNote
 	case v.annotationOutdated(), v.mismatchChanged(d), v.remarksChanged():
 		d.Write, d.Step = &Write{Record: v.rec.clone(), Status: v.o.Status}, StepNote
 	}
@@ -103,6 +105,7 @@ func (v *view) finish(d Decision) Decision {
 	d.Write.ClearLastMemberApproval = v.o.LastMemberApproved != "" && v.o.LastMemberApproved != v.target() && v.o.Set.StatusCurrent()
 	d.Write.ClearWindowWaiver = v.o.WindowWaived != "" && !v.o.SkipsWindows() && v.o.Set.StatusCurrent()
 	d.Write.ClearResume = d.Write.ClearResume || v.forgetsMismatch()
+	v.countWrite(&d)
 	r := &d.Write.Record
 	r.GatesPassed = v.gatesPassed()
 	r.VerdictIsDue = r.VerdictIsDue && d.Write.Status.Phase == v.o.Status.Phase

@@ -116,6 +116,9 @@ type Observed struct {
 	MayDelete          guard.Answer // the right to delete pods
 	MaySetRevision     guard.Answer // the right to patch the status of the StatefulSet; read together with MayDelete
 
+	// DeleteRefusal has the words of the API server if RBAC allows the deletion, and a policy refuses it.
+	DeleteRefusal string
+
 	Returning *Returning    // nil unless a pod is evicted that would not get the new template
 	Starts    map[int]Start // what the record should have; nil if the members were not asked
 

@@ -70,6 +70,9 @@ const (
 	ReasonMemberBusy             Reason = "MemberBusy"
 	ReasonClaimDeleted           Reason = "ClaimDeleted"
 	ReasonRecordLost             Reason = "RecordLost"
+	ReasonWriteUndone            Reason = "WriteUndone"
+	ReasonHookStuck              Reason = "HookStuck"
+	ReasonMemberUnhealthy        Reason = "MemberUnhealthy"
 )
 
 // Explanation tells people what a Reason says about the rollout, and what they should do. Its command has placeholders;
@@ -93,6 +96,10 @@ func normal(r Reason, meaning string) Explanation {
 const (
 	nothing           = "Nothing to do."
 	resume            = "kubectl etcdroll resume NAME"
+	showStatus        = "kubectl etcdroll status NAME"
+	showManagers      = "kubectl get statefulset NAME -o yaml --show-managed-fields"
+	partitionRule     = "A partition in your manifest must equal the replicas, and a tool that corrects drift, such as Argo CD or Flux, must ignore this field."
+	revertIfAtFault   = "Revert the template only if the error is about something that it changes."
 	waitForKubernetes = "Wait. If this takes minutes, check whether kube-controller-manager runs."
 	waitForLeader     = "Wait a minute. If this does not end, check the network between the members."
 	useNewTemplate    = "follow https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#pods-that-need-the-new-template"
@@ -108,8 +115,8 @@ var Reasons = []Explanation{
 	normal(ReasonGone, "The StatefulSet or the pod has been deleted."),
 	because(ReasonStatusStale, "Kubernetes has not processed the latest change of the StatefulSet yet.",
 		guard.Say(waitForKubernetes)),
-	because(ReasonFoundUnlocked, "The StatefulSet is new, or another tool has unlocked it. etcdroll locks it.",
-		guard.Say("If the StatefulSet is not new, set the partition in your manifest to the number of replicas.").Run("To see which tool has set it", "kubectl get statefulset NAME -o yaml --show-managed-fields")),
+	because(ReasonFoundUnlocked, "The StatefulSet is new or scaled up, or another tool has unlocked it. etcdroll locks it.",
+		guard.Say("A new or scaled StatefulSet needs nothing. "+partitionRule).Run("To see which tool sets it", showManagers)),
 	normal(ReasonReplacing, "One pod is being replaced."),
 	normal(ReasonRelocked, "The new pod exists, and etcdroll has locked the StatefulSet again."),
 	because(ReasonNotReplaced, "etcdroll has locked the StatefulSet again before Kubernetes replaced the pod.",
@@ -123,8 +130,12 @@ var Reasons = []Explanation{
 	normal(ReasonReconnecting, "The members are healthy. etcdroll waits until clients and peers have found the new address of a restarted member."),
 	because(ReasonRevisionNotCurrent, "All pods run the latest template, but the status of the StatefulSet does not show this yet.",
 		guard.Say(waitForKubernetes)),
-	because(ReasonForming, "No pod has an old template, but not all members are healthy.",
+	because(ReasonForming, "The cluster is new, restored or scaled up, and not all members are healthy yet.",
 		guard.Say("Wait until all pods are Ready.").Run("If a pod does not start", "kubectl describe pod POD")),
+	because(ReasonMemberUnhealthy, "No pod has an old template, but a member that has been healthy no longer is.",
+		guard.Say("Wait if its pod is starting, as after a drain. Otherwise repair the member.").Run("To see its pod", "kubectl describe pod POD")),
+	because(ReasonWriteUndone, "Something has undone a write of etcdroll, which repeats it after a pause.",
+		guard.Say("Wait. If the write is undone again and again, a Warning says what to do.").Run("To see it", "kubectl describe statefulset NAME")),
 	normal(ReasonResumed, "The rollout continues after a halt, or after it has waited for other StatefulSets or for its time. etcdroll checks all members again."),
 	because(ReasonPaused, "A person has paused the rollout.",
 		guard.Say("").Run("To continue", resume)),
@@ -144,75 +155,77 @@ var Reasons = []Explanation{
 	because(ReasonRehearsalFailed, "The rehearsal shows that the next pod would not start. Its member keeps running.",
 		guard.Say("Correct the template, or supply the image, Secret or node that it lacks. etcdroll retries by itself. If the rehearsal is wrong, override the gate Rehearsal, or set rehearse: false.").Run("To retry at once", resume)),
 	normal(ReasonRunningHook, "The Job of hooks.before or hooks.afterEach runs."),
+	because(ReasonHookStuck, "The pod of a hook does not start, because it lacks an image, a Secret or a ConfigMap.",
+		guard.Say("Supply what it lacks, and the rollout continues by itself. If the CronJob is wrong, correct it, delete the Job, and resume the rollout once it has halted.")),
 	because(ReasonHookFailed, "The Job of a hook has failed. It stays for a day, or until you resume the rollout or change the template.",
-		guard.Say("Read the log of the Job that the message names, and repair the cause. To go on without the hook, remove its setting first.").Run("To resume, which runs the hook again", resume)),
+		guard.Say("Repair what has made the hook fail. To go on without the hook, remove its setting first.").Run("To resume, which runs the hook again", resume)),
 	because(ReasonJobRefused, "etcdroll cannot create or read the Job of a rehearsal or a hook.",
-		guard.Say("Set jobs: true in the values of the Helm chart. For a hook, also list its CronJob in cronJobs, and annotate it with etcdroll.dev/statefulset. If the message names another cause, such as a quota, remove that. The rollout then continues by itself.")),
+		guard.Say("Set jobs: true in the values of the Helm chart. For a hook, also list its CronJob in cronJobs, and annotate it with etcdroll.dev/statefulset. If a quota or a policy refuses the Job, let it pass. The rollout then continues by itself.")),
 	because(ReasonStatefulSetUnsupported, "etcdroll cannot replace the pods of this StatefulSet one by one.",
 		guard.Say("Use 1 to 9 replicas, and the update strategy RollingUpdate with maxUnavailable 1. OnDelete works too. If you are scaling the StatefulSet, wait.")),
 	because(ReasonConfigInvalid, "A setting of etcdroll is missing or wrong.",
-		guard.Say("Correct the setting that the message names.")),
+		guard.Say("Correct the setting. The rollout then continues by itself.")),
 	because(ReasonCredentialsInvalid, "etcdroll cannot use its certificate or its password for etcd.",
-		guard.Say("Correct the Secret or the setting that the message names.")),
+		guard.Say("Give etcdroll a certificate and a password that etcd accepts.").Run("For the cause and the next step", showStatus)),
 	because(ReasonForeignSecret, "The settings name a Secret that does not belong to this StatefulSet.",
-		guard.Say("To let etcdroll use this Secret, run the command in the message. Or write the name of another Secret into the settings.")),
+		guard.Say("To let etcdroll use this Secret, annotate it with etcdroll.dev/statefulset. Or write the name of another Secret into the settings.")),
 	because(ReasonGatesFailed, "A gate does not pass. Gates are the checks before each step.",
 		guard.Say("Repair the cause. The rollout then continues by itself.").Run("For help with a gate", "kubectl etcdroll explain GATE")),
 	because(ReasonNoQuorum, "Too few members answer. etcd has probably lost its quorum.",
-		guard.Say("If status shows a command, run it. If not, repair the pods that are not Ready. If these pods need the new template, "+useNewTemplate)),
+		guard.Say("Repair the pods that are not Ready. If these pods need the new template, "+useNewTemplate)),
 	because(ReasonNoMemberAnswers, "Pods are Ready, but no member answers etcdroll.",
 		guard.Say("Do not restart any member. Check the NetworkPolicies, the client port and the certificates.")),
 	because(ReasonMemberUnreachable, "A pod is Ready, but its member does not answer etcdroll.",
-		guard.Say("Look for the cause in the log of the pod.").Run("To see whether a restart is safe", "kubectl etcdroll status NAME")),
+		guard.Say("Look for the cause in the log of the pod.").Run("To see whether a restart is safe", showStatus)),
 	because(ReasonMemberBusy, "A member defragments its database or receives a snapshot, and serves nothing meanwhile.",
 		guard.Say("Wait, and do not restart it. After 30 minutes, etcdroll treats it like any other member that does not answer.")),
 	because(ReasonClaimDeleted, "The claim with a member's data is being deleted, and goes away with its pod.",
-		guard.Say("Do not delete the pod. Retain its volume and bind that again, or replace the member.").Run("For the commands", "kubectl etcdroll status NAME")),
+		guard.Say("Do not delete the pod. Retain its volume and bind that again, or replace the member.").Run("For the commands", showStatus)),
 	because(ReasonMembersDisagree, "The members do not agree on a leader.",
 		guard.Say(waitForLeader)),
 	because(ReasonMemberNeverStarted, "etcd has a member that has never started.",
 		guard.Say("Start this member, or remove it from etcd.").Run("To find its ID", "etcdctl member list")),
 	because(ReasonDataMismatch, "The members have different data.",
 		guard.Say("Do not restart or replace any member yet: the one that differs may have the only good copy. "+
-			"etcdroll waits until it sees them agree, one is replaced or restored, or you resume the rollout.").Run("To compare them", "kubectl etcdroll status NAME")),
+			"etcdroll waits until it sees them agree, one is replaced or restored, or you resume the rollout.").Run("To compare them", showStatus)),
 	because(ReasonNeverBootstrapped, "No pod has ever been Ready, and no member answers.",
-		guard.Say("Correct the template. Then run the command in the message, or "+useNewTemplate)),
-	because(ReasonOtherPodBroken, "A pod is down, and etcdroll lacks a permission to give it the new template.",
-		guard.Say("If status shows a command, run it. To let etcdroll do this, set repairPods: true in the values of the Helm chart.")),
+		guard.Say("Correct the template. To give it to the pods, "+useNewTemplate)),
+	because(ReasonOtherPodBroken, "A pod is down, and etcdroll cannot give it the new template.",
+		guard.Say("To let etcdroll replace such a pod, set repairPods: true in the values of the Helm chart.").Run("To see whether you can replace it safely", showStatus)),
 	because(ReasonOutOfSpace, "The quota is high enough, but the alarm NOSPACE still stops writes or keeps pods unready.",
 		guard.Say("A member with the old quota raises the alarm again at the next write: stop the clients, or let the readiness probe ignore the alarm.").Run("To disarm the alarm", "kubectl etcdroll disarm NAME")),
 	because(ReasonLeaderUnknown, "etcdroll does not know which member is the leader.",
 		guard.Say(waitForLeader)),
 	because(ReasonNoCandidate, "The next pod runs the leader, and no other member can take over.",
-		guard.Say("Wait until another member has all data, and is connected to the other followers.").Run("To see how far the members are behind", "kubectl etcdroll status NAME")),
+		guard.Say("Wait until another member has all data, and is connected to the other followers.").Run("To see how far the members are behind", showStatus)),
 	because(ReasonNotReady, "The new pod is not Ready.",
-		guard.Say("Repair the pod and resume the rollout, or change the template.").Run("To see what is wrong", "kubectl describe pod POD")),
+		guard.Say("Repair the pod, and resume the rollout. "+revertIfAtFault).Run("To see what is wrong", "kubectl describe pod POD")),
 	because(ReasonPodBroken, "The new pod does not start.",
-		guard.Say("Revert the template. If the template is correct, repair the cause and resume the rollout.").Run("To see why it does not start", "kubectl describe pod POD")),
+		guard.Say("Repair the pod, and resume the rollout. "+revertIfAtFault).Run("To see why it does not start", "kubectl describe pod POD")),
 	because(ReasonUnschedulable, "Kubernetes finds no node for the new pod.",
 		guard.Say("Add a node that the pod can use, for example in the zone of its volume. Then resume the rollout.")),
 	because(ReasonNotHealthy, "The new pod is Ready, but a member is not healthy.",
-		guard.Say("Repair the member that the message names, and resume the rollout.")),
+		guard.Say("Repair the unhealthy member, and resume the rollout.").Run("To see each member", showStatus)),
 	because(ReasonPodStuckTerminating, "The old pod does not go away. A finalizer holds it, or its node has failed.",
-		guard.Say("If the message names a finalizer, let its controller remove it. Otherwise repair the node, or delete it once its machine is off. Then resume the rollout.").Run("To see both", "kubectl get pod POD -o yaml")),
+		guard.Say("If the pod has a finalizer, let its controller remove it. Otherwise repair the node, or delete it once its machine is off. Then resume the rollout.").Run("To see both", "kubectl get pod POD -o yaml")),
 	because(ReasonPodNotRecreated, "Kubernetes does not create the new pod.",
-		guard.Say("Repair the cause that the message names, for example a quota. Then resume the rollout.")),
-	because(ReasonLeaderMoveFailed, "No other member has taken over the leadership, or a follower did not reach the new leader.",
+		guard.Say("Make the pod pass the quota, policy or webhook that refuses it. Then resume the rollout.")),
+	because(ReasonLeaderMoveFailed, "No other member has taken over the leadership or has kept it, or a follower did not reach the new leader.",
 		guard.Say("Look for the cause in the logs of the members and in the network between them. Resume the rollout two minutes after the repair.")),
 	because(ReasonAttemptsExhausted, "etcdroll has tried several times to replace a pod.",
 		guard.Say("Repair the cause, and resume the rollout.").Run("To see what has happened", "kubectl describe statefulset NAME")),
 	because(ReasonPartitionContention, "Another tool changes the partition during the rollout.",
-		guard.Say("Remove spec.updateStrategy.rollingUpdate from the manifest of the tool that the message names, and resume the rollout.")),
+		guard.Say(partitionRule+" Correct that, and resume the rollout.")),
 	because(ReasonRecordLost, "Another tool has dropped the annotations of etcdroll, by replacing the StatefulSet or creating it again. If the rollout was paused, it is halted instead.",
 		guard.Say("Find out why it was paused. A new template would also end this halt.").Run("To continue", resume)),
 	because(ReasonRevisionFlapping, "The template changes again and again, so no version can be rolled out.",
-		guard.Say("Stop the tool that changes the template, and resume the rollout.").Run("To find the tool", "kubectl get statefulset NAME -o yaml --show-managed-fields")),
+		guard.Say("Stop the tool that changes the template, and resume the rollout.").Run("To find the tool", showManagers)),
 	because(ReasonDeleteNeeded, "A pod must be deleted, and etcdroll lacks the RBAC permission.",
-		guard.Say("If status shows a command, run it. To grant it, set repairPods: true in the values of the Helm chart, or deletePods: true for the strategy OnDelete.")),
+		guard.Say("To grant it, set repairPods: true in the values of the Helm chart, or deletePods: true for the strategy OnDelete.").Run("To see whether you can delete the pod safely", showStatus)),
 }
 
-// NeedsNewTemplate says that a resume would only repeat the same failure until the
-// template changes.
+// NeedsNewTemplate says that a resume alone would only repeat the same failure. It is no evidence against the template:
+// the pod may also lack a Secret, or have lost its data.
 func (r Reason) NeedsNewTemplate() bool { return r == ReasonPodBroken }
 
 // Explain gives the explanation of a reason; it is empty when the reason is unknown.

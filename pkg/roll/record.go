@@ -152,6 +152,9 @@ type Summary struct {
 	Elections []Election       `json:"elections,omitempty"`
 	Replaced  []ReplacedMember `json:"replaced,omitempty"`
 
+	// Restarted stands in for Pods in a history that has no room for them.
+	Restarted bool `json:"restarted,omitempty"`
+
 	QuorumOn string `json:"quorumOn,omitempty"` // the node on which this rollout has put a majority of the members
 }
 
@@ -256,6 +259,11 @@ type Record struct {
 
 	Dropped        Dropped         `json:"dropped,omitzero"`
 	StartedRefused *StartedRefused `json:"startedRefused,omitempty"`
+
+	// Repeats has the latest write of each kind; see repeats.go. It is only replaced as a whole.
+	Repeats []repetition `json:"repeats,omitempty"`
+	// ScaledFrom is the number of members before a scale-up, until the new ones have been healthy.
+	ScaledFrom int `json:"scaledFrom,omitempty"`
 
 	// These lists are only for people, and only replaced as a whole.
 	Elections []Election       `json:"elections,omitempty"`

@@ -93,6 +93,7 @@ func (r *Record) endMove(s guard.Snapshot, term uint64) {
 		return // the call may still be under way
 	default: // the move has failed, as far as the members show it now
 		r.MoveTries[step.To.String()]++
+		r.forgetWrites(movesLeader)
 		r.UnconfirmedMove = new(r.openMove())
 	}
 	r.Step = nil

@@ -19,6 +19,10 @@ func (r Record) updated(o Observed) Record {
 	r = r.forRolloutOf(o)
 	r.Hold = o.Hold()
 	r.noteDropped(o)
+	r.keepWrites(o.stillCounts)
+	if members := len(o.Record.Members); o.ownsRecord() && members < o.Set.Replicas {
+		r.ScaledFrom = cmp.Or(members, r.ScaledFrom)
+	}
 	if o.Starts != nil {
 		r.Starts, r.OldEntries = o.Starts, o.OldEntries
 	}
@@ -82,8 +86,11 @@ func (r Record) newRollout(o Observed) Record {
 	next.SilentSince, next.SilenceChecked, next.Busy = r.SilentSince, r.SilenceChecked, r.Busy
 	next.Placements, next.BeforeBase = r.Placements, r.BeforeBase
 	next.Mismatch, next.Dropped = r.Mismatch, r.Dropped
+	next.Repeats, next.ScaledFrom = r.Repeats, r.ScaledFrom
 	if r.Target == target {
 		next.StartedRefused = r.StartedRefused
+	} else {
+		next.forgetWrites(writesRevision, replacesPod, movesLeader)
 	}
 	if next.Base == "" && o.Set.CurrentRevision != target {
 		next.Base = o.Set.CurrentRevision

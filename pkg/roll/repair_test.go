@@ -153,10 +153,10 @@ func TestANewTemplateThatFailsTooIsNotLeftForTheOtherMembers(t *testing.T) {
 
 func TestAFightOverTheCurrentRevisionEndsWithACommand(t *testing.T) {
 	o := with(outdated(3), ledBy(2), crashing(0), maySetRevision)
-	for range maxPromotionWrites {
-		o = afterStep(o, func(o *Observed) { o.Set.CurrentRevision = oldRev })
+	for range 5 {
+		o = afterStep(o, later(pastMoveCooldown), func(o *Observed) { o.Set.CurrentRevision = oldRev })
 	}
-	if d := Next(o); d.Reason != ReasonOtherPodBroken {
+	if d := Next(o); d.Reason != ReasonOtherPodBroken || !strings.Contains(d.Message, "has not lasted") {
 		t.Errorf("got %s", d)
 	}
 }

@@ -92,7 +92,7 @@ func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
 	switch w := v.waitOf(task{index, eviction}); {
 	case canKeep && v.o.MayDelete == guard.Unknown:
 		return v.readRights(noPod)
-	case canKeep && v.o.MaySetRevision == guard.Yes:
+	case canKeep && v.maySetRevision(v.rec.Base):
 		d = v.setCurrentRevision(v.rec.Base, index, v.o.Set.PodName(index)+" keeps its template, so Kubernetes now creates missing pods from it")
 	case getsTarget && w != noWait:
 		_, reason, why, _ := v.describe(w, index)

@@ -37,6 +37,7 @@ func (v *view) halted() Decision {
 	r := &d.Write.Record // all limits count from 0 again
 	r.Attempts, r.MoveTries, r.Contention, r.RecentRevisions = nil, nil, 0, nil
 	r.Cluster, r.Members, r.BrokenLink = 0, nil, nil // a person may have replaced a member, or repaired the network
+	r.forgetWrites(writesRevision, replacesPod, movesLeader)
 	if p := r.Promotion; p != nil {
 		r.Promotion = &Promotion{From: p.From, To: p.To, Writes: min(p.Writes, 1)}
 	}

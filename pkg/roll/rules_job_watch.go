@@ -31,6 +31,7 @@ func watchJob(v *view) (Decision, bool) {
 		return v.readFirst(JobProgress), true
 	}
 	job.Seen = job.Seen || status.UID != ""
+	creations := v.rec.countOf(aim{createsJob, job.Name})
 	switch {
 	case over:
 		return v.removeJob(job)
@@ -50,6 +51,9 @@ func watchJob(v *view) (Decision, bool) {
 		return v.jobFailed(job, "the Job was deleted before etcdroll saw its result"), true
 	case status.State == JobAbsent && v.o.StandsStill() && !v.callUnderWay(job):
 		return v.removeJob(job)
+	case status.State == JobAbsent && creations.IsLoop() && !v.callUnderWay(job):
+		return v.jobFailed(job, fmt.Sprintf("etcdroll has asked for the Job %d times, and has never found it; "+
+			"something deletes it, or the log of the function has the error of its creation", creations.Times)), true
 	case job.Kind == JobRehearsal && job.Seen && v.since(job.Started) >= v.o.Limits.ReadyTimeout+time.Hour:
 		return v.jobFailed(job, cmp.Or(status.Words, "it has not ended")), true
 	case job.Seen && !v.rec.Jobs.Current.Seen:

@@ -209,6 +209,8 @@ func (v *view) awaitJob(job Job) Decision {
 	switch {
 	case job.Over:
 		return v.wait(job.reason(), job.Index, soon, "Job "+job.Name+" is being deleted")
+	case job.Failure != "" && !job.Seen:
+		return v.halt(ReasonHookFailed, job.Index, job.Describe(v.o.Set)+" has failed: "+job.Failure)
 	case job.Failure != "":
 		return v.halt(ReasonHookFailed, job.Index, fmt.Sprintf("%s has failed: %s; to see its log, run: kubectl -n %s logs job/%s",
 			job.Describe(v.o.Set), job.Failure, v.o.Set.Namespace, job.Name))
@@ -222,6 +224,9 @@ func (v *view) awaitJob(job Job) Decision {
 		return v.wait(job.reason(), job.Index, inASecond, "Job "+job.Name+" cannot be read: "+status.Words)
 	case job.Kind == JobRehearsal && (status.State == JobStuck || v.since(job.Started) >= v.o.Limits.ReadyTimeout):
 		return v.blockRehearsal(job, cmp.Or(status.Words, "Job "+job.Name+" has not ended within "+v.o.Limits.ReadyTimeout.String()))
+	case status.State == JobStuck:
+		return v.withLatestWords(v.report(ReasonHookStuck, job.Index, nil,
+			job.Describe(v.o.Set)+" does not start as Job "+job.Name+": "+status.Words))
 	case v.retries(job):
 		d := v.blockRehearsal(job, v.lastRehearsal(job).Failure)
 		if d.Write == nil {

@@ -17,7 +17,7 @@ func (v *view) awaitCreation(step Step) Decision {
 	switch {
 	case !overdue, v.late(step), v.evictedAfterUpgrade():
 	case step.GoneAt.IsZero():
-		d := v.waitVisibly(ReasonPodMissing, step.Index, soon, name+" is gone, and Kubernetes has not created it again yet")
+		d := v.waitVisibly(ReasonPodMissing, step.Index, soon, name+" has stopped; waiting for Kubernetes to create its new pod")
 		d.Write.Record.Step.GoneAt = v.o.Now
 		return v.keepStatus(d)
 	case v.since(step.GoneAt) >= createdWithin:

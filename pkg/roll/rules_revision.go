@@ -17,12 +17,39 @@ type Promotion struct {
 	Writes int    `json:"writes"` // of To; 0 if it has never been the current revision
 }
 
-// maxPromotionWrites ends a fight over the field. The controller overwrites it only with a sync that began earlier.
+// maxPromotionWrites limits the promotions of one template that etcdroll itself takes back in between.
 const maxPromotionWrites = 10
 
 func (v *view) mayPromote() bool {
-	p := v.rec.Promotion
-	return v.o.MaySetRevision == guard.Yes && (p == nil || p.To != v.target() || p.Writes < maxPromotionWrites)
+	p := v.promotionOfTarget()
+	return v.maySetRevision(v.target()) && (p == nil || p.Writes < maxPromotionWrites)
+}
+
+// maySetRevision treats a revision that does not stay like a missing permission.
+func (v *view) maySetRevision(revision string) bool {
+	return v.o.MaySetRevision == guard.Yes && !v.rec.countOf(aim{writesRevision, revision}).IsLoop()
+}
+
+// mayTakeBack goes on in a loop, while the other rules decide between its writes. An eviction causes none of them, because
+// the gates would then judge a template that the pod does not get.
+//
+// Kubernetes resets a revision that this StatefulSet never had, as after a new selector. There is nothing to take back
+// then, so such a revision is wanted only while the new template is kept from the members.
+func (v *view) mayTakeBack(revision string) bool {
+	if v.maySetRevision(revision) {
+		return true
+	}
+	isDue := v.rec.countOf(aim{writesRevision, revision}).Wait(v.o.Now) == 0 && v.o.Intent.Kind != Evict
+	targetIsHeld := v.withheld() || v.o.StandsStill() || v.o.Blocked()
+	return v.o.MaySetRevision == guard.Yes && isDue && (v.rec.Base != "" || targetIsHeld)
+}
+
+// takingBackIsUndone lets the trigger send events during the back-off, which no change of an object ends.
+func (v *view) takingBackIsUndone() bool {
+	last := v.rec.lastWrite(writesRevision)
+	isRepeated := last.Times > 1 && last.Value != v.target()
+	isProven := v.targetIsCurrent() && v.rec.Promotion == nil
+	return isRepeated && v.o.showsUndone(last.aim) && !isProven
 }
 
 // promote makes the new revision the current one, for this pod. A later step deletes the pod, after it has seen that the
@@ -56,7 +83,10 @@ func (v *view) setCurrentRevision(revision string, index int, message string) De
 // each change of a pod instead.
 func wrongRevision(v *view) (Decision, bool) {
 	current := v.o.Set.CurrentRevision
-	if v.o.Set.Strategy != guard.RollingUpdate || v.o.OnlyMetadata || !v.revisionInDoubt() {
+	if v.o.OnlyMetadata {
+		return v.readFirst(Members), v.takingBackIsUndone()
+	}
+	if v.o.Set.Strategy != guard.RollingUpdate || !v.revisionInDoubt() {
 		return Decision{}, false
 	}
 	if !v.o.Probed {
@@ -66,7 +96,7 @@ func wrongRevision(v *view) (Decision, bool) {
 	case wanted == current:
 	case v.o.MayDelete == guard.Unknown:
 		return v.readRights(noPod), true
-	case v.mayPromote() || v.o.MaySetRevision == guard.Yes && wanted != v.target():
+	case wanted == v.target() && v.mayPromote(), wanted != v.target() && v.mayTakeBack(wanted):
 		return v.withSameStatus(v.setCurrentRevision(wanted, noPod, "Kubernetes now creates missing pods from revision "+wanted)), true
 	}
 	return Decision{}, false

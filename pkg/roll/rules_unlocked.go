@@ -24,7 +24,7 @@ func unlockedStatefulSet(v *view) (Decision, bool) {
 	case pod.Missing():
 		return v.beingReplaced(*step), true
 	case !step.isOldPod(pod):
-		return v.lock(ReasonRelocked, step.Index, "the new pod exists; the StatefulSet is locked while the pod starts"), true
+		return v.lock(ReasonRelocked, step.Index, v.o.Set.PodName(step.Index)+" has its new pod; the StatefulSet is locked again"), true
 	}
 	return v.notYetReplaced(*step), true
 }
@@ -61,7 +61,11 @@ func (v *view) anotherPodAtRisk() bool {
 // ReadyTimeout. StepAwaitMissingPod records when this wait began.
 func (v *view) foundUnlocked() Decision {
 	if v.canLock() {
-		return v.lock(ReasonFoundUnlocked, noPod, fmt.Sprintf("the StatefulSet was unlocked, with partition %d", v.o.Set.Partition))
+		message := fmt.Sprintf("the StatefulSet was unlocked, with partition %d", v.o.Set.Partition)
+		if v.rec.OutgrewLock(v.o.Set) {
+			message = fmt.Sprintf("the StatefulSet is scaled up to %d, and the lock now covers its new pods", v.o.Set.Replicas)
+		}
+		return v.lock(ReasonFoundUnlocked, noPod, message)
 	}
 	step := v.rec.Step
 	if !step.is(StepAwaitMissingPod) {
@@ -77,6 +81,12 @@ func (v *view) foundUnlocked() Decision {
 		return v.block(ReasonForming, next-1, nil, "Kubernetes creates "+v.o.Set.PodName(next)+" when the pods below it are Ready")
 	}
 	return v.haltNotCreated(noPod, "the StatefulSet was found unlocked, and its missing pod was not created again")
+}
+
+// OutgrewLock says that the partition is below the replicas only because these were raised, so no member was exposed.
+func (r Record) OutgrewLock(set guard.Set) bool {
+	wakes := (r.Asleep || r.Woke) && len(r.Members) == 0
+	return wakes || r.ScaledFrom > 0 && set.Partition >= r.ScaledFrom
 }
 
 // keepStatus is for a decision that only locks. Tools and people must still see a halt, a pause, or the end of the rollout.
@@ -196,6 +206,7 @@ func (v *view) lockUnreplaced(step Step, why string) Decision {
 	r.Step = nil
 	if !v.windowOver(step) && r.Attempts[step.Index] > 0 {
 		r.Attempts[step.Index]--
+		r.forgetWrites(replacesPod)
 	}
 	return d
 }

@@ -15,7 +15,8 @@ func alreadyConverged(v *view) (Decision, bool) {
 	if !v.o.Converged() {
 		return Decision{}, false
 	}
-	if v.o.OwnsPartitionField { // etcdroll has locked the StatefulSet again since, or an earlier version has adopted it
+	// etcdroll has locked the StatefulSet again since, or an earlier version has adopted it.
+	if v.o.OwnsPartitionField && !v.rec.countOf(v.o.ownersAim()).IsLoop() {
 		d := v.step(StepGiveUpPartitionOwnership, ReasonPartitionHandedBack, noPod, "etcdroll no longer owns the field partition, so that other tools can apply it without a conflict")
 		d.Write.Status, d.Write.GiveUpPartitionOwnership = v.o.Status, true
 		return d, true
@@ -77,7 +78,12 @@ func (v *view) markConverged() Decision {
 	r.Step, r.RecentRevisions, r.UnconfirmedMove, r.Spread = nil, nil, nil, false
 	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
 	r.Promotion, r.Recovery, r.PassingHalt, r.Revisions, r.FoundUnlockedAt = nil, nil, false, nil, time.Time{}
-	r.PromotedForNode, r.Elections, r.Replaced = false, nil, nil
+	r.PromotedForNode, r.Elections, r.Replaced, r.ScaledFrom = false, nil, nil, 0
+	r.forgetWrites(writesRevision, replacesPod, createsJob)
+	// After a record that only a drain has begun, that drain may still be trying to move the leader.
+	if v.o.Status.Phase != PhaseConverged {
+		r.forgetWrites(movesLeader)
+	}
 	if r.Base != "" && r.Base != r.Target {
 		r.BeforeBase = r.Base
 	}
@@ -113,7 +119,7 @@ func replacedPod(v *view) (Decision, bool) {
 	case pod.Missing():
 		return v.waitForPod(*step, inASecond), true
 	case step.isOldPod(pod):
-		return v.wait(ReasonPodMissing, step.Index, soon, "the pod is being deleted"), true
+		return v.wait(ReasonPodMissing, step.Index, soon, name+" is stopping"), true
 	case step.onlyOldTemplateAdmitted(v.o):
 		return v.haltNotCreated(step.Index, name+" was not created from the new template, and is back on the old one"), true
 	case !v.o.Probed && !isDown(pod):
@@ -140,6 +146,19 @@ func replacedPod(v *view) (Decision, bool) {
 	d := v.waitVisibly(ReasonCoolingDown, step.Index, v.cooldownLeft(), "all members are healthy again: "+cooldown)
 	d.Write.Record.Step.ProblemAt, d.Write.Record.Step.LowestApplied = time.Time{}, 0
 	return d, true
+}
+
+// hidesCooldown says that the status still shows what came before the cool-down of a step.
+func (v *view) hidesCooldown(d Decision) bool {
+	coolsDown := d.Outcome == Waiting && d.Reason == ReasonCoolingDown && v.rec.Step.replaces()
+	showsSomethingElse := v.o.Status.Phase == PhaseRolling && v.o.Status.Reason != ReasonCoolingDown
+	return coolsDown && showsSomethingElse && !v.rec.Jobs.underWay()
+}
+
+// cooldownText says "at least", because an unproven liveness probe or a restart lengthens the wait.
+func (v *view) cooldownText() string {
+	end := v.o.Now.Add(v.restOfCooldown()).UTC()
+	return v.o.Set.PodName(v.rec.Step.Index) + " is Ready; watching it at least until " + end.Format("15:04:05 MST")
 }
 
 // notReady waits for a new pod that is starting, and halts after ReadyTimeout.

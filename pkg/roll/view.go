@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -27,6 +28,9 @@ func newView(o Observed) *view {
 	}
 	v := &view{o: o, rec: o.Record.updated(o)}
 	v.o.Baseline = v.rec.baseline()
+	if v.rec.countOf(o.resumeAim()).IsLoop() {
+		v.o.ResumeToken = ""
+	}
 	v.next = v.nextTask()
 	v.rec.InsistedAt = v.insistedAt()
 	if p := v.rec.Promotion; p != nil && v.promotionIsOver(*p) {
@@ -136,7 +140,7 @@ func (v *view) report(r Reason, index int, verdict guard.Verdict, message string
 		rec.BlockedBy = append(rec.BlockedBy, string(f.Gate))
 	}
 	if v.trialRefuses() && r != ReasonRehearsalFailed { // another fault must not hide this from the tools that wait
-		rec.RehearsalSays = shortened(rec.Jobs.Rehearsal.Failure, rehearsalRoom)
+		rec.RehearsalSays = safetext.EachCause(rec.Jobs.Rehearsal.Failure, rehearsalRoom)
 	}
 	if isFinal(verdict) || v.trialRefuses() {
 		rec.Refused = v.o.OverrideDigest

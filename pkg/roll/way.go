@@ -39,7 +39,7 @@ func replaceNextPod(v *view) (Decision, bool) {
 	case needsPromotion && v.mayPromote():
 		return v.promote(index), true
 	case !deletionHelps && !recovers:
-		d := v.report(reason, index, nil, why+"; etcdroll may not patch statefulsets/status")
+		d := v.report(reason, index, nil, why+"; "+v.whyNoPromotion())
 		return v.withOffer(d, v.offerFor(deletion.Update, index)), true
 	case !v.mayDelete():
 		return v.askForDeletion(index, why, recovers), true
@@ -49,6 +49,13 @@ func replaceNextPod(v *view) (Decision, bool) {
 		return v.takeDown(StepDelete, ReasonRecovered, index, verdict, why+recreated), true
 	}
 	return v.takeDown(StepDelete, ReasonReplacing, index, verdict, name+" is deleted"), true
+}
+
+func (v *view) whyNoPromotion() string {
+	if v.o.MaySetRevision == guard.Yes {
+		return "etcdroll has set status.currentRevision several times, and the value has not lasted"
+	}
+	return "etcdroll may not patch statefulsets/status"
 }
 
 // partitionReaches says that the partition can give the new template to this pod alone, and that all others are Ready.
@@ -66,7 +73,11 @@ func (v *view) hasPromoted() bool {
 
 // askForDeletion prints the command for a pod that etcdroll may not delete. It halts if nothing else can help.
 func (v *view) askForDeletion(index int, why string, recovers bool) Decision {
-	d, action := v.report(ReasonDeleteNeeded, index, nil, why+"; etcdroll may not delete it"), deletion.Update
+	why += "; etcdroll may not delete it"
+	if v.o.DeleteRefusal != "" {
+		why += ": " + v.o.DeleteRefusal
+	}
+	d, action := v.report(ReasonDeleteNeeded, index, nil, why), deletion.Update
 	if v.deletionHelps(index) {
 		action = deletion.Delete
 	}
@@ -95,6 +106,9 @@ func (v *view) deletionHelps(index int) bool {
 func (v *view) takeDown(kind StepKind, reason Reason, index int, verdict guard.Verdict, message string) Decision {
 	d := v.step(kind, reason, index, message)
 	d.Verdict, d.Unready = verdict, slices.Concat(v.o.Serving, v.o.awaitingRepair(index))
+	if reason == ReasonReplacing && !v.o.state(index).down() {
+		d.Write.Status.Message = fmt.Sprintf("restarting %s (%d of %d)", v.o.Set.PodName(index), len(v.o.podsWhere(v.hasNewPod))+1, v.o.Set.Replicas)
+	}
 	pod := v.o.Pod(index)
 	step := &Step{Kind: kind, Index: index, PodUID: pod.UID, Target: v.target(), Partition: v.o.Set.Partition, Started: v.o.Now}
 	if step.loweredPartition() {

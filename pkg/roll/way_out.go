@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -195,7 +196,7 @@ func membersMatch(s guard.Snapshot, known guard.Baseline) bool {
 func (v *view) withCommand(d Decision, purpose, command string) Decision {
 	if command != "" {
 		const room = 1000 // the annotation cuts a long message at its end
-		d.Message = shortened(d.Message, room) + "; " + purpose + ": " + command
+		d.Message = safetext.EachCause(d.Message, room) + "; " + purpose + ": " + command
 		d.Write.Status.Message, d.Write.Record.Command, d.Write.Record.Purpose = d.Message, command, purpose
 	}
 	return v.unlessReported(d)

@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/repeat"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -25,6 +27,9 @@ type memory struct {
 	seq     int64
 	atStake *roll.Dropped // in the record with this sequence number
 	dropped *roll.Dropped // until the record has its ID
+
+	hasPhase bool
+	losses   *repeat.Count
 }
 
 // deletedSet is the memory of a StatefulSet that has left the cache.
@@ -43,6 +48,7 @@ func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) roll.Dropped {
 		lost.ID, lost.Paused = set.ResourceVersion, lost.Paused && !manifestDecides
 		m.dropped = ifItMatters(lost)
 	}
+	m.countLoss(set, o)
 	m.seq, m.atStake = o.Record.Seq, nil
 	if o.Record.UID == o.Set.UID {
 		m.atStake = ifItMatters(o.AtStake())
@@ -52,6 +58,28 @@ func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) roll.Dropped {
 		return roll.Dropped{}
 	}
 	return *m.dropped
+}
+
+// countLoss counts for the function, whose own count would be dropped with the annotations.
+func (m *memory) countLoss(set *appsv1.StatefulSet, o roll.Observed) {
+	isLost := o.Record.Seq < m.seq || m.hasPhase && o.Status.Phase == ""
+	m.hasPhase = o.Status.Phase != ""
+	if !isLost {
+		return
+	}
+	m.losses = new(cmp.Or(m.losses, &repeat.Count{}).Again(o.Now))
+	if m.losses.IsNews() {
+		m.dropped = cmp.Or(m.dropped, &roll.Dropped{ID: set.ResourceVersion, UID: o.Set.UID})
+		m.dropped.Times = m.losses.Times
+	}
+}
+
+// backOff is how long the next event must wait after a loss of the annotations. A lock never waits.
+func (m *memory) backOff(o roll.Observed) time.Duration {
+	if m.losses == nil || o.Set.Unlocked() {
+		return 0
+	}
+	return m.losses.Wait(o.Now)
 }
 
 // ifItMatters also counts any unfinished rollout, because its earlier halts have had IDs that must not come again.
@@ -100,6 +128,6 @@ func payloadOf(d roll.Dropped) events.Dropped {
 	return events.Dropped{
 		ID: d.ID, UID: d.UID, Unknown: d.Unknown, Paused: d.Paused, OwesHook: d.OwesHook,
 		Halt: string(d.Halt), Refusal: string(d.Refusal), Target: d.Target, Base: d.Base,
-		Finding: d.Finding, FailedJob: d.FailedJob,
+		Finding: d.Finding, FailedJob: d.FailedJob, Times: d.Times,
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -98,4 +99,28 @@ func TestATriggerThatStartsAdmitsWhatItCannotKnow(t *testing.T) {
 			t.Errorf("%s: unknown is %v", key, got)
 		}
 	}
+}
+
+func TestAnnotationsThatAToolKeepsDroppingAreWrittenLessOftenAndReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t, 0)
+		defer func() { f.leader.queue.ShutDown(); f.standby.queue.ShutDown() }()
+		f.sets = f.sets[:1]
+		s, drops, isReported := f.sets[0], 0, false
+		for range 200 {
+			f.runFor(3 * time.Second)
+			if s.annotation(events.AnnotationRollout) == "" {
+				continue
+			}
+			maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != events.AnnotationConfig })
+			s.Touch()
+			drops++
+		}
+		for _, note := range s.warnings {
+			isReported = isReported || strings.Contains(note, "5 times")
+		}
+		if drops > 25 || !isReported {
+			t.Errorf("%d writes were dropped, with the Warnings %q", drops, s.warnings)
+		}
+	})
 }

@@ -29,10 +29,11 @@ const fleetMembers = 3
 // fleetSet is one StatefulSet with its API server, its controller and its etcd. The real handler acts on it.
 type fleetSet struct {
 	*observetest.Cluster
-	fleet   *fleet
-	target  events.Target
-	wave    int
-	handler *fn.Handler
+	fleet    *fleet
+	warnings []string
+	target   events.Target
+	wave     int
+	handler  *fn.Handler
 
 	cached     *appsv1.StatefulSet // what the triggers see
 	cachedPods map[string]*corev1.Pod
@@ -183,4 +184,9 @@ func (s *fleetSet) DeletePod(context.Context, string, string, fn.PodIdentity) er
 	return observetest.Forbidden("pods")
 }
 
-func (s *fleetSet) RecordEvent(context.Context, *eventsv1.Event) error { return nil }
+func (s *fleetSet) RecordEvent(_ context.Context, e *eventsv1.Event) error {
+	if e.Type == "Warning" {
+		s.warnings = append(s.warnings, e.Note)
+	}
+	return nil
+}

@@ -238,7 +238,7 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 	if end := state.pace.until(state.lastSent, observed, decision); end.After(sendAt) {
 		sendAt = end
 	}
-	if wait := sendAt.Sub(now); wait > 0 {
+	if wait := max(sendAt.Sub(now), state.memory.backOff(observed)); wait > 0 {
 		return nil, wait
 	}
 	hold := t.holdOrAllow(state, now)

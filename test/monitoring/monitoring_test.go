@@ -34,11 +34,11 @@ type ruleFile struct {
 	} `json:"groups"`
 }
 
-// readRules returns the alerts of alerts.yaml, and also the text of a rule file for promtool. alerts.yaml is a
+// readRules returns the alerts of NAME.yaml, and also the text of a rule file for promtool. NAME.yaml is a
 // PrometheusRule, and its spec is such a rule file.
-func readRules(t *testing.T) (rules []rule, file []byte) {
+func readRules(t *testing.T, name string) (rules []rule, file []byte) {
 	t.Helper()
-	text, err := os.ReadFile(folder + "alerts.yaml")
+	text, err := os.ReadFile(folder + name + ".yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ var metric = regexp.MustCompile(`etcdroll_[a-z_]+`)
 
 func TestAlertsAndDashboardUseExactlyTheExportedMetrics(t *testing.T) {
 	exported := exportedMetrics(t)
-	rules, _ := readRules(t)
+	rules, _ := readRules(t, "alerts")
 	dashboard, err := os.ReadFile(folder + "dashboard.json")
 	if err != nil {
 		t.Fatal(err)
@@ -117,7 +117,7 @@ func TestAlertsAndDashboardUseExactlyTheExportedMetrics(t *testing.T) {
 }
 
 func TestEveryAlertHasARunbookAndEveryRunbookAnAlert(t *testing.T) {
-	rules, _ := readRules(t)
+	rules, _ := readRules(t, "alerts")
 	text, err := os.ReadFile("../../docs/runbooks.md")
 	if err != nil {
 		t.Fatal(err)
@@ -146,18 +146,23 @@ func TestEveryAlertHasARunbookAndEveryRunbookAnAlert(t *testing.T) {
 // alerts.test.yaml says when each alert must fire, and when not. promtool is a program of Prometheus that runs such
 // tests.
 func TestAlertsFireWhenTheyShould(t *testing.T) {
+	runPromtool(t, "alerts")
+	runPromtool(t, "update-not-rolled-out")
+}
+
+func runPromtool(t *testing.T, name string) {
 	promtool := os.Getenv("PROMTOOL")
 	if promtool == "" {
 		t.Skip("PROMTOOL is not set; run make test-alerts")
 	}
-	rules, file := readRules(t)
-	cases, err := os.ReadFile("alerts.test.yaml")
+	rules, file := readRules(t, name)
+	cases, err := os.ReadFile(name + ".test.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range rules {
 		if !strings.Contains(string(cases), "alertname: "+r.Alert+"\n") {
-			t.Errorf("alerts.test.yaml does not test %s", r.Alert)
+			t.Errorf("%s.test.yaml does not test %s", name, r.Alert)
 		}
 	}
 	dir := t.TempDir()

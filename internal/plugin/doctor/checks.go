@@ -62,6 +62,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		report("Evictions", e.checkEvictions(ctx), "the API server asks the trigger before it evicts a pod")
 	}
 	report("Writes", e.checkWrites(ctx), "")
+	report("Loops", e.checkLoops(), "")
 	report("Network", e.checkNetwork(ctx), "")
 	report("Drains", e.checkDrains(), "")
 	if slices.ContainsFunc(e.managed, func(set *appsv1.StatefulSet) bool { return plugin.IsAppliedByFlux(set) }) {

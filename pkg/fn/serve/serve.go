@@ -173,7 +173,7 @@ func newHandler(options Options, api fn.API, log *slog.Logger, checkpoint fn.Che
 		},
 		Actor:      fn.Actor{API: api, Checkpoint: checkpoint},
 		Namespaces: options.Namespaces, Senders: options.Senders, MaxWait: options.MaxWait,
-		Clock: time.Now, Log: log, Instance: host, Stopping: stopping,
+		Clock: time.Now, Log: log, Instance: host, Stopping: stopping, Started: time.Now(),
 	}
 	if options.ToSink {
 		sender, err := events.NewSender(events.SinkFromEnv(options.Getenv))

@@ -117,7 +117,7 @@ func (h *hasher) etcdroll(w *world) {
 // field keeps states apart.
 var ignored = func() map[reflect.Type][]bool {
 	names := strings.Fields(`Seq FirstSeq Generation FirstTerm Term LeaderMoves UnplannedElections WorstLag History Stops
-		Name HaltMessage Reported Placements Rehearsals Ready Finished`)
+		Name HaltMessage Reported Placements Rehearsals Ready Finished Elections FirstPassed Repeats`)
 	byType := map[reflect.Type][]bool{}
 	var visit func(t reflect.Type)
 	visit = func(t reflect.Type) {

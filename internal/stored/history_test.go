@@ -1,0 +1,30 @@
+package stored
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// The long messages make the history lose its details, which must not make a real rollout look like a refused one.
+func TestRefusedTemplatesDoNotPushRealRolloutsOutOfTheHistory(t *testing.T) {
+	var history []roll.Summary
+	for _, target := range strings.Fields("1 2 3 4 5 6 7 8 refused revert refused revert refused revert") {
+		next := roll.Summary{Target: target, Superseded: target == "refused", Stops: []roll.Stop{{Message: strings.Repeat("x", 900)}}}
+		if len(target) == 1 {
+			next.Pods = map[int]roll.PodRecord{0: {}}
+		}
+		var err error
+		if history, err = ParseHistory(EncodeHistory(append(history, next))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var targets []string
+	for _, r := range history {
+		targets = append(targets, r.Target)
+	}
+	if got := strings.Join(targets, " "); got != "1 2 3 4 5 6 7 8 refused revert" {
+		t.Error(got)
+	}
+}
