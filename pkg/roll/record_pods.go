@@ -13,7 +13,7 @@ func (r *Record) noteMissingPod(o *Observed) {
 	if o.OnlyMetadata { // which does not show whether a pod is held back
 		return
 	}
-	missing := o.anyPod(func(i int) bool { return !o.Pod(i).Exists && !o.heldBack(i) && !r.replacing(i) })
+	missing := o.anyPod(func(i int) bool { return !o.Pod(i).Exists && !o.heldBack(i) && !r.awaitsPod(i) })
 	getsOldTemplate := !o.RecreatesWithNewTemplate() && !o.Set.Unlocked()
 	if missing && getsOldTemplate && !o.NeedsPerson() {
 		r.MissingSince = cmp.Or(r.MissingSince, o.Now)
