@@ -8,12 +8,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
+	storage "k8s.io/component-helpers/storage/volume"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -54,7 +56,8 @@ func OutOfReach(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet,
 			found.State = diagnosis.Lost
 		case claim.Spec.VolumeName != "":
 			found = judgeNodes(ctx, c, claim.Spec.VolumeName)
-		case WhyNotProvisioned(ctx, c, *claim) != "": // any other claim may only wait until its pod has a node
+		case provisionerIsLate(claim, c.Clock()), WhyNotProvisioned(ctx, c, *claim) != "":
+			// Any other claim may only wait until its pod has a node.
 			found.State = diagnosis.Unbound
 		}
 		if found.Name = wanted.Name; found.State != diagnosis.Usable {
@@ -115,36 +118,57 @@ func isReady(node corev1.Node) bool {
 	})
 }
 
+// provisionerIsLate says that Kubernetes has asked for a volume, and has got none in the usual time.
+func provisionerIsLate(claim *corev1.PersistentVolumeClaim, now time.Time) bool {
+	const usualTime = 30 * time.Second
+	return claim.Annotations[storage.AnnStorageProvisioner] != "" && now.Sub(claim.CreationTimestamp.Time) > usualTime
+}
+
 // WhyNotProvisioned says why nothing would create a volume for this new claim, or returns "".
 func WhyNotProvisioned(ctx context.Context, c *plugin.Cluster, claim corev1.PersistentVolumeClaim) string {
-	name := claim.Spec.StorageClassName
-	if old, isSet := claim.Annotations[corev1.BetaStorageClassAnnotation]; isSet {
-		name = &old
+	class, err := classOf(ctx, c, claim)
+	if err != nil && claim.Spec.Selector == nil {
+		return ""
 	}
+	return whyNotProvisioned(claim, class)
+}
+
+func whyNotProvisioned(claim corev1.PersistentVolumeClaim, class storagev1.StorageClass) string {
 	switch {
 	case claim.Spec.Selector != nil:
 		return "it selects an existing one"
-	case name != nil && *name == "":
+	case class.Name == "" && namesClass(claim):
 		return "it has no StorageClass"
+	case class.Name == "":
+		return "there is no default StorageClass"
+	case class.Provisioner == "":
+		return "its StorageClass does not exist"
+	case class.Provisioner == storage.NotSupportedProvisioner:
+		return "StorageClass " + class.Name + " has no provisioner"
+	}
+	return ""
+}
+
+func namesClass(claim corev1.PersistentVolumeClaim) bool {
+	return claim.Spec.StorageClassName != nil || metav1.HasAnnotation(claim.ObjectMeta, corev1.BetaStorageClassAnnotation)
+}
+
+// classOf returns the class that a new claim gets. One that does not exist has only a name, which volumes can have too.
+func classOf(ctx context.Context, c *plugin.Cluster, claim corev1.PersistentVolumeClaim) (found storagev1.StorageClass, err error) {
+	if found.Name = storage.GetPersistentVolumeClaimClass(&claim); found.Name == "" && namesClass(claim) {
+		return found, nil
 	}
 	classes, err := c.Client.StorageV1().StorageClasses().List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return ""
+		return found, err
 	}
-	at := slices.IndexFunc(classes.Items, func(class storagev1.StorageClass) bool {
-		if name != nil {
-			return class.Name == *name
-		}
-		return class.Annotations["storageclass.kubernetes.io/is-default-class"] == "true" ||
+	for _, class := range classes.Items {
+		isDefault := class.Annotations["storageclass.kubernetes.io/is-default-class"] == "true" ||
 			class.Annotations["storageclass.beta.kubernetes.io/is-default-class"] == "true"
-	})
-	switch {
-	case at < 0 && name == nil:
-		return "there is no default StorageClass"
-	case at < 0:
-		return "its StorageClass does not exist"
-	case classes.Items[at].Provisioner == "kubernetes.io/no-provisioner":
-		return "StorageClass " + classes.Items[at].Name + " has no provisioner"
+		isNewestDefault := isDefault && !class.CreationTimestamp.Before(&found.CreationTimestamp)
+		if class.Name == found.Name || isNewestDefault && !namesClass(claim) {
+			found = class
+		}
 	}
-	return ""
+	return found, nil
 }
