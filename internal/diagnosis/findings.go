@@ -110,6 +110,10 @@ func (c Cluster) findingOf(r Row) Finding {
 		f.Remedy = DropNote.With(guard.Say("").Run("To drop the note", drop))
 	case len(c.rowsWith(Diverged)) > 0:
 		f.Remedy = ChooseCopy.With(guard.Say(SaveBoth))
+	case cause == Unfinished && r.Claim.State == Unbound:
+		f.Evidence = "its new pod has no volume, because " + r.Claim.String()
+		f.Remedy = SupplyVolume.With(guard.Say("Supply an empty PersistentVolume, or repair the provisioner. Then run replace-member again.").
+			Run("To see what the claim waits for", "kubectl describe pvc "+r.Claim.Name+" -n NAMESPACE"))
 	case cause == Unfinished && r.Serves() && r.Votes(): // what is left needs nothing of the others
 		f.Remedy = replacing(r, cause)
 	default:
@@ -131,15 +135,24 @@ func (c Cluster) mayPromote(r Row) bool {
 func (c Cluster) judgeNote(r Row) (Cause, string) {
 	switch {
 	case r.Entry.ID == 0:
-		return Unfinished, "it has no member"
+		return Unfinished, "it has no member" + c.podWaits(r)
 	case r.Entry.ID == c.Note.Member:
 		return StaleNote, "its member is still listed, and nothing shows that its data is damaged"
 	case r.Entry.Learner || r.Entry.Name == "":
-		return Unfinished, "its new member does not vote yet"
+		return Unfinished, "its new member does not vote yet" + c.podWaits(r)
 	case r.Serves():
 		return Unfinished, "its new member is healthy, and etcdroll has yet to accept it"
 	}
 	return StaleNote, "it has a new voter, and nothing shows that its data is damaged"
+}
+
+// podWaits continues a sentence with what keeps the pod from starting. That it crashes without a member is no news.
+func (c Cluster) podWaits(r Row) string {
+	hasRun := !r.Pod.Started.IsZero() || r.hasFailed()
+	if hasRun || WhyDown(c.Snapshot, r.Index) == "" {
+		return ""
+	}
+	return ", and its pod " + c.symptom(r)
 }
 
 func replacing(r Row, cause Cause) Remedy {

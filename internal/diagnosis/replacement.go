@@ -62,6 +62,28 @@ func (c Cluster) Replacing(index int) (p Replacement) {
 	return p
 }
 
+// LockStatefulSet prepares the replacement of a member that etcdroll does not manage. Its command does the work.
+const LockStatefulSet Action = "LockStatefulSet"
+
+// AgainstMove says what else speaks against the replacement of a member without a fault, or returns nil. A quorum that
+// stays is not enough to give up a good copy.
+func (c Cluster) AgainstMove(index int) *Obstacle {
+	for _, r := range where(c.Rows, func(r Row) bool { return r.Index != index }) {
+		fault := cmp.Or(c.whyNoKeeper(r), WhyDown(c.Snapshot, r.Index))
+		if claim := c.Snapshot.Claims.Of(r.Index).Name; claim != "" {
+			fault = "is losing its claim " + claim
+		}
+		if fault != "" {
+			return obstacle(c.repairFirst(r), "all other members must be healthy, but %s %s", r.Name, fault)
+		}
+	}
+	if len(c.Alarms) > 0 {
+		advice := guard.Say("Deal with that first.").Run("To see how", "kubectl etcdroll status NAME")
+		return obstacle(Investigate.With(advice), "etcd has the alarm %s", c.Alarms[0].Text)
+	}
+	return nil
+}
+
 func (c Cluster) whyNoKeeper(r Row) string {
 	cause, evidence := c.Judge(r)
 	switch lag := guard.Lag(c.Snapshot, r.Member); {

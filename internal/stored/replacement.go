@@ -15,6 +15,17 @@ type Replacement struct {
 	Member   guard.ID             `json:"member"` // 0 if it was removed before
 	PeerURLs string               `json:"peerURLs"`
 	Claims   map[string]types.UID `json:"claims"`
+
+	// Healthy says that the member had no fault, and is moved on purpose.
+	Healthy bool `json:"healthy,omitempty"`
+	// CurrentRevision is the one to restore on a StatefulSet that etcdroll does not manage; "" if it was not changed.
+	CurrentRevision string `json:"currentRevision,omitempty"`
+}
+
+// Encode returns the value of the annotation.
+func (r Replacement) Encode() string {
+	text, _ := json.Marshal(r) // strings always encode
+	return string(text)
 }
 
 // ReplacementIn returns the unfinished replacement, or the zero value.

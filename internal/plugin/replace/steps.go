@@ -3,7 +3,6 @@ package replace
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -36,7 +35,13 @@ func (f *facts) steps() (list []step) {
 			list = append(list, step{what, take})
 		}
 	}
-	note, _ := json.Marshal(f.old) // strings always encode
+	last := step{"let etcdroll accept it", f.finish}
+	if !f.Set.Managed {
+		last.what = "remove the note once the new member serves"
+	}
+	if f.onlyAccepts {
+		return []step{last}
+	}
 	isAdded := f.hasNewMember()
 	learns := !slices.ContainsFunc(f.Members, func(m guard.Member) bool {
 		return guard.ParseVersion(m.Version).Before(guard.Version{Major: 3, Minor: 4})
@@ -46,19 +51,23 @@ func (f *facts) steps() (list []step) {
 		doomed = "PersistentVolumeClaim " + strings.Join(f.oldClaims, ", ") + " and " + doomed
 	}
 	add(!f.begun, "note the old member and its claim on the StatefulSet", func(ctx context.Context) error {
-		return f.annotate(ctx, map[string]any{events.AnnotationReplacing: string(note)})
+		return f.annotate(ctx, map[string]any{events.AnnotationReplacing: f.old.Encode()})
 	})
 	if !f.rest.Keeps(f.leaderID()) && !isAdded {
 		heir := f.rest.Keepers[0]
 		add(true, "move the leadership to "+heir.Name, f.moveLeaderTo(heir.Entry.ID))
 	}
-	add(f.oldIsListed(), "remove member "+f.old.Member.String()+" from etcd", f.ask(&pb.MemberRemoveRequest{ID: uint64(f.old.Member)}))
-	add(len(f.rest.Settled) > 0, "disarm the alarm CORRUPT", f.disarm)
-	add(f.needsNewPod(), "delete "+doomed+", which comes back on revision "+f.revision, func(ctx context.Context) error { return f.recreatePod(ctx) })
+	add(f.oldIsListed(), "remove member "+f.old.Member.String()+" from etcd", f.alone(f.ask(&pb.MemberRemoveRequest{ID: uint64(f.old.Member)})))
+	add(f.disarms(), "disarm the alarm CORRUPT", f.disarm)
+	add(f.mustLendRevision(), "set currentRevision to "+f.revision+" for the new pod", func(ctx context.Context) error {
+		return f.lendRevision(ctx)
+	})
+	add(f.needsNewPod(), "delete "+doomed+", which comes back on revision "+f.revision, f.recreatePod)
+	lends := f.mustLendRevision() || f.hasLentRevision()
+	add(lends && f.mayRestoreRevision(), "restore currentRevision "+f.earlierRevision(), f.restoreRevision)
 	add(!isAdded, "add a new member at "+f.old.PeerURLs, f.ask(&pb.MemberAddRequest{PeerURLs: strings.Split(f.old.PeerURLs, ","), IsLearner: learns}))
 	add(learns && (!isAdded || f.row.Entry.Learner), "promote it from learner to voter once it has caught up", f.promote)
-	add(true, "let etcdroll accept it", f.finish)
-	return list
+	return append(list, last)
 }
 
 func (f *facts) needsNewPod() bool { return len(f.oldClaims) > 0 || !f.podJoins }
@@ -97,27 +106,36 @@ func (f *facts) disarm(ctx context.Context) error {
 	return nil
 }
 
-// recreatePod announces the new revision as the function does for a repair. The function then keeps it current until the
-// pod exists, and no longer. A pod that started on the old template would spoil the new claim.
-func (f *facts) recreatePod(ctx context.Context, dryRun ...string) error {
-	pod, core := f.Pod(f.index), f.cluster.Client.CoreV1()
-	isAnnounced := pod.Missing() && f.revision == f.Set.CurrentRevision && f.Record.Step != nil
-	if f.Set.Strategy == guard.RollingUpdate && f.revision == f.Set.UpdateRevision && len(f.Outdated()) > 0 && !isAnnounced {
-		w := roll.Write{Record: f.Record, Status: f.Status, CurrentRevision: f.revision}
-		w.Record.Promotion = &roll.Promotion{From: cmp.Or(f.Record.Base, f.Set.CurrentRevision), To: f.revision, Writes: 1}
-		w.Record.Step = &roll.Step{Kind: roll.StepDelete, Index: f.index, PodUID: pod.UID, Target: f.revision, Partition: f.Set.Partition, Started: f.Now}
-		if f.Blocked() { // its message may ask for this deletion, and would last until the step ends
-			w.Status.Phase, w.Status.Reason, w.Status.Message = roll.PhaseRolling, roll.ReasonReplacing, "a person replaces the member of "+f.old.Pod
-			w.Record.Command, w.Record.Purpose, w.Record.Refused = "", "", ""
-		}
-		p, err := patch.ForWrite(f.Object, &w)
-		if err == nil {
-			err = f.send(ctx, p, dryRun...)
-		}
-		if err != nil {
+// tryWrites makes dry runs, because a missing permission must show before the member is gone. A conflict only says that
+// the StatefulSet has changed since the look, so it must not hide the next request.
+func (f *facts) tryWrites(ctx context.Context) error {
+	if !f.needsNewPod() {
+		return nil
+	}
+	writes := []func(context.Context, ...string) error{f.announce, f.deletePodAndClaims}
+	if f.mustLendRevision() {
+		writes = append(writes, f.lendRevision)
+	}
+	for _, write := range writes {
+		if err := write(ctx, metav1.DryRunAll); err != nil && !apierrors.IsConflict(err) {
 			return err
 		}
 	}
+	return nil
+}
+
+var errNoNewPod = errors.New("the pod and its claim are not replaced yet; " +
+	"if this lasts, look for a finalizer, a failed node or an unready lower pod")
+
+func (f *facts) recreatePod(ctx context.Context) error {
+	if err := f.announce(ctx); err != nil {
+		return err
+	}
+	return f.deletePodAndClaims(ctx)
+}
+
+func (f *facts) deletePodAndClaims(ctx context.Context, dryRun ...string) error {
+	pod, core := f.Pod(f.index), f.cluster.Client.CoreV1()
 	exactly := func(uid types.UID) metav1.DeleteOptions {
 		return metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &uid}, DryRun: dryRun}
 	}
@@ -127,7 +145,7 @@ func (f *facts) recreatePod(ctx context.Context, dryRun ...string) error {
 		}
 	}
 	if pod.Missing() && dryRun == nil {
-		return errors.New("the pod and its claim are not replaced yet; if this lasts, look for a finalizer, a failed node or an unready lower pod")
+		return errNoNewPod
 	}
 	if err := core.Pods(f.Set.Namespace).Delete(ctx, f.old.Pod, exactly(types.UID(pod.UID))); !apierrors.IsNotFound(err) {
 		return plugin.WithRemedy("delete pod "+f.old.Pod, err)
@@ -139,7 +157,7 @@ func (f *facts) recreatePod(ctx context.Context, dryRun ...string) error {
 func (f *facts) checkLearner() error {
 	switch m := f.Member(f.index); {
 	case f.row.Entry.Name == "" || !m.Reached && (m.Problem == guard.Unreachable || m.Problem == guard.TimedOut):
-		return fmt.Errorf("the new member does not answer yet: %s", cmp.Or(f.row.Failure.Error, f.row.Pod.Detail, "its pod runs"))
+		return fmt.Errorf("the new member does not answer yet: %s", cmp.Or(f.row.Claim.String(), f.row.Failure.Error, f.row.Pod.Detail, "its pod runs"))
 	case m.Reached && guard.Lag(f.Snapshot, m) > 0: // with authentication, a learner refuses the login
 		return errors.New("the new member is catching up")
 	}
@@ -157,14 +175,19 @@ func (f *facts) finish(ctx context.Context) error {
 	if !f.row.Serves() {
 		return errors.New("the new member serves no reads yet")
 	}
-	if _, isRecorded := f.Record.Members[f.index]; isRecorded {
-		f.Record.Members[f.index] = f.row.Entry.ID
+	annotations := map[string]any{events.AnnotationReplacing: nil}
+	if f.Set.Managed {
+		record := f.withoutOwnEviction().WithReplacedMember(roll.ReplacedMember{Index: f.index, At: f.Now, Member: f.row.Entry.ID})
+		text, err := stored.EncodeRecord(record)
+		if err != nil {
+			return err
+		}
+		annotations[events.AnnotationRollout] = text
+		if len(record.History) > 0 {
+			annotations[events.AnnotationHistory] = stored.EncodeHistory(record.History)
+		}
 	}
-	record, err := stored.EncodeRecord(f.Record)
-	if err != nil {
-		return err
-	}
-	return f.annotate(ctx, map[string]any{events.AnnotationReplacing: nil, events.AnnotationRollout: record})
+	return f.annotate(ctx, annotations)
 }
 
 func (f *facts) annotate(ctx context.Context, annotations map[string]any) error {

@@ -8,6 +8,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -23,13 +24,23 @@ type Newcomer struct {
 	Caution  string              // what else a person risks, such as a template that is held back
 }
 
-// Newcomer prefers the template that the pod would get anyway. The new one must pass the gates first.
+// Newcomer is for the replacement that is under way, or for that of a member with a fault.
 func (e *Evidence) Newcomer(c diagnosis.Cluster, r diagnosis.Row) Newcomer {
+	set := e.memberOn(c.Set.UpdateRevision, r.Index).Set
+	note, _ := stored.ReplacementIn(set.Annotations) // replace-member reports a note that cannot be read
+	return e.NewcomerFor(c, r, note.Healthy && note.Pod == r.Name)
+}
+
+// NewcomerFor prefers the template that the pod would get anyway. The new one must pass the gates first. moves says
+// that the member has no fault.
+func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool) Newcomer {
 	lackedBy := func(revision string) []flag { return lackedFlags(c, r, e.memberOn(revision, r.Index)) }
 	current, update := c.Set.CurrentRevision, c.Set.UpdateRevision
 	abandoned := r.Pod.Trouble != guard.NoTrouble && r.Pod.Revision != current && r.Pod.Revision != update
 	inUse := func(p guard.Pod) bool { return p.Revision == current && p.UID != r.Pod.UID } // or etcd may have outgrown it
 	keepsCurrent := c.Set.Strategy == guard.RollingUpdate && slices.ContainsFunc(c.Pods, inUse) && lackedBy(current) == nil
+	keepsCurrent = keepsCurrent && !e.isAboutTemplate(c, r, moves)
+	changesNothing := !slices.ContainsFunc(c.Pods, c.Set.Outdated)
 
 	n := Newcomer{Revision: update, PodJoins: !abandoned && lackedBy(r.Pod.Revision) == nil}
 	if keepsCurrent {
@@ -37,8 +48,7 @@ func (e *Evidence) Newcomer(c diagnosis.Cluster, r diagnosis.Row) Newcomer {
 	}
 	n.Member = e.memberOn(n.Revision, r.Index)
 	n.PeerURLs = peerURLs(c, r, n.Member)
-	unsafe := guard.Judge(c.Snapshot, guard.HealthOnly.Despite(r.Index)).
-		Only(guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported).Causes()
+	unsafe := objectionsTo(n.Member, c.Snapshot, r.Index)
 	ruling := c.JudgeReplacement(r, n.Revision == update)
 	if ruling.Answer == deletion.Choice {
 		n.Caution = "Risk: " + strings.Join(ruling.Losses, ", and ") + "."
@@ -47,16 +57,39 @@ func (e *Evidence) Newcomer(c diagnosis.Cluster, r diagnosis.Row) Newcomer {
 	case err != nil:
 		advice := guard.Say("Replace the member by hand: " + diagnosis.Runbooks + "a-member-has-lost-its-data")
 		n.Obstacle = &diagnosis.Obstacle{Why: err.Error(), Remedy: diagnosis.ReplaceByHand.With(advice)}
+	case MissingLock(c.Set) != nil: // before any advice to change the template
+		n.Obstacle = MissingLock(c.Set)
 	case ruling.Answer == deletion.Forbidden:
 		n.Obstacle = &diagnosis.Obstacle{Why: ruling.Why, Remedy: diagnosis.Investigate.With(guard.Say("Wait until that is over."))}
 	case keepsCurrent:
 	case lackedBy(update) != nil:
 		n.Obstacle = withoutFlags(c, r.Index, n.Member, lackedBy(update))
+	case changesNothing && !c.Set.Managed:
 	case len(unsafe) > 0:
 		why := "the new pod would get a template that is not safe: " + unsafe[0].Measured
 		n.Obstacle = &diagnosis.Obstacle{Why: why, Remedy: diagnosis.RepairContainer.With(unsafe[0].Advice)}
 	}
 	return n
+}
+
+// isAboutTemplate says that a new pod on the current template would need another replacement: its volume could be tied
+// to a node that the new template excludes, or its stop would cost the member.
+func (e *Evidence) isAboutTemplate(c diagnosis.Cluster, r diagnosis.Row, moves bool) bool {
+	if c.Set.Managed && !moves {
+		return false
+	}
+	current, update := e.memberOn(c.Set.CurrentRevision, r.Index), e.memberOn(c.Set.UpdateRevision, r.Index)
+	goesElsewhere := podspec.Placement(&current.Set.Spec.Template.Spec) != podspec.Placement(&update.Set.Spec.Template.Spec)
+	shedsHook := current.StopRisk() != "" && update.StopRisk() == ""
+	return shedsHook || moves && goesElsewhere
+}
+
+// objectionsTo leaves out the stop hooks of the running pods. The others do not stop, and this one has nothing to lose.
+func objectionsTo(next podspec.Member, s guard.Snapshot, index int) guard.Verdict {
+	if s.Template.RestartRisk != "" {
+		s.Template.Risks, s.Template.RestartRisk = next.Risks(), ""
+	}
+	return guard.Judge(s, guard.HealthOnly.Despite(index)).Only(guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported).Causes()
 }
 
 func peerURLs(c diagnosis.Cluster, r diagnosis.Row, next podspec.Member) string {
@@ -101,6 +134,11 @@ func withoutFlags(c diagnosis.Cluster, index int, next podspec.Member, lacked []
 	advice := guard.Say("To restart no healthy member: 1. Pause. 2. Set that in the template. 3. Run replace-member. " +
 		"4. Revert the cluster state, which a new installation cannot use. 5. Resume. status shows each next step.")
 	switch edit := flagCommand(next, index, lacked...); {
+	case !c.Set.Managed:
+		advice = guard.Say("1. Set that in the template, and keep the updateStrategy, so that no pod restarts. 2. Run replace-member.")
+		if edit != "" && c.Rollout.ByKubectl {
+			advice = advice.Run("For 1", edit)
+		}
 	case edit != "" && c.Rollout.ByKubectl:
 		advice = advice.Run("For 1 and 2", pause+" && "+edit)
 	case c.Rollout.Paused:
@@ -113,24 +151,4 @@ func withoutFlags(c diagnosis.Cluster, index int, next podspec.Member, lacked []
 		why += " " + f.String()
 	}
 	return &diagnosis.Obstacle{Why: why, Remedy: diagnosis.SetJoinFlags.With(advice)}
-}
-
-// flagLeft is the way back from withoutFlags.
-func (e *Evidence) flagLeft(c diagnosis.Cluster) []diagnosis.Finding {
-	hasJoined := slices.ContainsFunc(c.Rows, func(r diagnosis.Row) bool { return r.Serves() && !c.Set.Outdated(r.Pod) })
-	if !c.Rollout.Paused || !hasJoined || e.templates[c.Rollout.Base] == nil {
-		return nil
-	}
-	before, now := e.memberOn(c.Rollout.Base, 0), e.memberOn(c.Set.UpdateRevision, 0)
-	if joinFlag.isSetIn(before) || !joinFlag.isSetIn(now) {
-		return nil
-	}
-	advice := guard.Say("If you have set it only for a replacement, revert it, and then resume the rollout.")
-	if edit := flagRevertCommand(now, before, joinFlag.name); edit != "" && c.Rollout.ByKubectl {
-		advice = advice.Run("For both", edit+" && kubectl etcdroll resume NAME")
-	}
-	return []diagnosis.Finding{{
-		Subject: "etcd", Cause: diagnosis.FlagLeft, Evidence: "a new installation does not start with " + joinFlag.String(),
-		Remedy: diagnosis.RevertJoinFlag.With(advice),
-	}}
 }

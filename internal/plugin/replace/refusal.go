@@ -1,0 +1,100 @@
+package replace
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/report"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// refusal is why the next step is not taken. Once the work has begun, the command waits for its end, unless it is final.
+type refusal struct {
+	plugin.Problem
+	isFinal bool
+}
+
+func (r refusal) Unwrap() error { return r.Fail(plugin.ExitStop) }
+
+func (r refusal) final() refusal {
+	r.isFinal = true
+	return r
+}
+
+var (
+	seeStatus = guard.Say("").Run("To see the members", "kubectl etcdroll status NAME")
+	dropNote  = guard.Say("").Run("To give that replacement up", "kubectl annotate statefulset NAME "+events.AnnotationReplacing+"-")
+)
+
+func (f *facts) refuse(why string, advice ...guard.Advice) refusal {
+	p := plugin.Problem{
+		What: "the member of " + f.subject() + " is not replaced", Evidence: []string{why},
+		Etcd: report.EtcdState(f.Observed), Flags: f.cluster.Flags,
+	}
+	for _, a := range advice {
+		p.Advice = append(p.Advice, a.For(guard.Subject{Set: f.Set}))
+	}
+	return refusal{Problem: p}
+}
+
+func (f *facts) refuseFor(o *diagnosis.Obstacle) refusal { return f.refuse(o.Why, o.Remedy.Advice) }
+
+// endsTheWork is false for what may pass: etcd refuses changes for some seconds after the last one, and the promotion
+// of a learner until it has caught up.
+func endsTheWork(err error) bool {
+	var byEtcd *probe.Failure
+	var refused refusal
+	switch {
+	case errors.As(err, &refused):
+		return refused.isFinal
+	case errors.As(err, &byEtcd):
+		return byEtcd.Problem == guard.PermissionDenied
+	}
+	return plugin.IsPermanent(err)
+}
+
+// inOneLine is for the log of the work.
+func inOneLine(err error) string {
+	var refused refusal
+	if !errors.As(err, &refused) {
+		return plugin.ErrorText(err)
+	}
+	text := strings.Join(refused.Evidence, "; ") + "."
+	for _, advice := range refused.Advice {
+		text += " " + refused.Flags.Advice(advice)
+	}
+	return terminal.OneLine(text)
+}
+
+// unfinished explains why the work has ended. waitedFor is what has held up its last step, or "".
+func (r *request) unfinished(err error, waitedFor string) error {
+	p, code := plugin.Problem{Evidence: []string{plugin.ErrorText(err)}, Flags: r.cluster.Flags}, plugin.ExitError
+	again := guard.Say("").Run("To continue", commandFor(r.pod, r.healthy)).For(guard.Subject{Set: r.agreed.Set})
+	var refused refusal
+	switch {
+	case errors.As(err, &refused):
+		p, code, again.Purpose = refused.Problem, plugin.ExitStop, "To try again"
+	case errors.Is(err, context.Canceled):
+		p.Evidence = []string{"the command was interrupted", waitedFor}
+	case errors.Is(err, context.DeadlineExceeded):
+		p.Evidence = []string{waitedFor, "the command has given up waiting"}
+	}
+	p.What, p.Advice = "the replacement of "+r.subject()+" is not finished", append(p.Advice, again)
+	return p.Fail(code)
+}
+
+func commandFor(pod string, healthy bool) string {
+	if !guard.IsPlainName(pod) { // it may come from an annotation
+		pod = plugin.ShellQuoted(pod)
+	}
+	if healthy {
+		pod += " --healthy"
+	}
+	return "kubectl etcdroll replace-member NAME " + pod
+}

@@ -1,0 +1,97 @@
+package replace
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/etcdroll/etcdroll/internal/patch"
+	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// A locked StatefulSet creates each missing pod from status.currentRevision, and a pod that started on the old template
+// would spoil the new claim. So the new revision is the current one until the new pod exists, and no longer: any other
+// pod that is lost would get it too. The function takes it back, or this command if etcdroll does not manage the set.
+
+// announce records the step as the function does for a repair.
+func (f *facts) announce(ctx context.Context, dryRun ...string) error {
+	pod := f.row.Pod
+	isAnnounced := pod.Missing() && f.revision == f.Set.CurrentRevision && f.Record.Step != nil
+	isHeldBack := f.Set.Strategy == guard.RollingUpdate && f.revision == f.Set.UpdateRevision && len(f.Outdated()) > 0
+	if !f.Set.Managed || !isHeldBack || isAnnounced {
+		return nil
+	}
+	w := roll.Write{Record: f.withoutOwnEviction(), Status: f.Status, CurrentRevision: f.revision}
+	w.Record.Promotion = &roll.Promotion{From: cmp.Or(f.Record.Base, f.Set.CurrentRevision), To: f.revision, Writes: 1}
+	w.Record.Step = &roll.Step{
+		Kind: roll.StepDelete, Index: f.index, PodUID: pod.UID, Target: f.revision, Partition: f.Set.Partition, Started: f.Now,
+	}
+	if f.Blocked() { // its message may ask for this deletion, and would last until the step ends
+		w.Status.Phase, w.Status.Reason, w.Status.Message = roll.PhaseRolling, roll.ReasonReplacing, "a person replaces the member of "+f.pod
+		w.Record.Command, w.Record.Purpose, w.Record.Refused = "", "", ""
+	}
+	p, err := patch.ForWrite(f.Object, &w)
+	if err != nil {
+		return err
+	}
+	return f.send(ctx, p, dryRun...)
+}
+
+// mustLendRevision is true again if a late write of the StatefulSet controller has undone the change.
+func (f *facts) mustLendRevision() bool {
+	getsAnother := f.Set.Strategy == guard.RollingUpdate && f.revision != f.Set.CurrentRevision
+	return !f.Set.Managed && f.needsNewPod() && getsAnother
+}
+
+// lendRevision notes the way back in the same write, so that no interruption can lose it.
+func (f *facts) lendRevision(ctx context.Context, dryRun ...string) error {
+	note := f.old
+	note.CurrentRevision = f.earlierRevision()
+	return f.send(ctx, currentRevisionPatch(f.Object, f.revision, note), dryRun...)
+}
+
+func (f *facts) earlierRevision() string { return cmp.Or(f.old.CurrentRevision, f.Set.CurrentRevision) }
+
+// mayRestoreRevision is false once no other pod runs the earlier revision, because etcd may have outgrown it.
+func (f *facts) mayRestoreRevision() bool {
+	runsIt := func(p guard.Pod) bool { return p.Revision == f.earlierRevision() && p.UID != f.row.Pod.UID }
+	return !f.Set.Managed && slices.ContainsFunc(f.Pods, runsIt)
+}
+
+func (f *facts) hasLentRevision() bool { return f.earlierRevision() != f.Set.CurrentRevision }
+
+func (f *facts) restoreRevision(ctx context.Context) error {
+	if f.row.Pod.Missing() {
+		return errNoNewPod
+	}
+	return f.send(ctx, currentRevisionPatch(f.Object, f.earlierRevision(), f.old))
+}
+
+// restoreAnyway is for a command that cannot go on, and so does not get to that step. It returns the revision that
+// stays current in place of the earlier one, or "".
+func (r *request) restoreAnyway(ctx context.Context) (left string) {
+	f, err := r.read(ctx)
+	if err != nil || !f.hasLentRevision() || !f.mayRestoreRevision() {
+		return ""
+	}
+	if f.restoreRevision(ctx) != nil {
+		return f.Set.CurrentRevision
+	}
+	return ""
+}
+
+func currentRevisionPatch(set *appsv1.StatefulSet, revision string, note stored.Replacement) patch.Patch {
+	annotations := map[string]string{events.AnnotationReplacing: note.Encode()}
+	body, _ := json.Marshal(map[string]any{ // strings always encode
+		"metadata": map[string]any{"uid": set.UID, "resourceVersion": set.ResourceVersion, "annotations": annotations},
+		"status":   map[string]any{"currentRevision": revision},
+	})
+	return patch.Patch{Type: types.MergePatchType, Body: body, Subresource: "status"}
+}

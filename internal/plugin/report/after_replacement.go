@@ -1,0 +1,138 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// This file has what a person must set up for the replacement of a member, and undo afterwards.
+
+// EtcdState is what the clients of etcd have now.
+func EtcdState(o roll.Observed) string { return healthOf(o, 0).String() }
+
+// MissingLock is nil unless Kubernetes may restart a pod by itself. A pod whose member was removed can be Ready, so a
+// pending update would go on, and take a second voter. Any apply can begin one, so the lock is needed in each case.
+func MissingLock(set guard.Set) *diagnosis.Obstacle {
+	if set.Managed || set.Strategy == guard.OnDelete || set.LockedByPartition() {
+		return nil
+	}
+	text := "Lock it before replace-member, which ends with how to unlock it. The lock restarts no pod."
+	if set.Partition > 0 {
+		text += fmt.Sprintf(" Its partition is %d now.", set.Partition)
+	}
+	return &diagnosis.Obstacle{
+		Why:    "StatefulSet " + set.Name + " is not locked, so Kubernetes could restart a second member meanwhile",
+		Remedy: diagnosis.LockStatefulSet.With(guard.Say(text).Run("To lock it", partitionCommand(set, set.Replicas))),
+	}
+}
+
+func partitionCommand(set guard.Set, partition int) string {
+	strategy := fmt.Sprintf(`"rollingUpdate":{"partition":%d}`, partition)
+	if set.Strategy != guard.RollingUpdate {
+		strategy = `"type":"RollingUpdate",` + strategy
+	}
+	return `kubectl patch statefulset NAME -p '{"spec":{"updateStrategy":{` + strategy + `}}}'`
+}
+
+// AfterReplacement lists what is left for a person once the new member votes, in its order.
+func (e *Evidence) AfterReplacement(c diagnosis.Cluster) []guard.Advice {
+	const resume = "kubectl etcdroll resume NAME"
+	var list []guard.Advice
+	revert, hasFlag := e.revertOfFlag(c)
+	if hasFlag {
+		list = append(list, revert)
+	}
+	switch {
+	case !c.Set.Managed:
+		if next := e.beforeUnlocking(c); next.Text != "" { // the other members need the flag too
+			return []guard.Advice{next}
+		}
+		return append(list, unlocking(c, hasFlag))
+	case c.Rollout.Paused && revert.Command != "":
+		return list
+	case c.Rollout.Paused:
+		return append(list, guard.Say("The rollout is paused.").Run("To end the pause", resume))
+	case c.Rollout.Halted:
+		return append(list, guard.Say("The rollout is halted.").Run("If this member was the cause", resume))
+	}
+	return append(list, guard.Say("").Run("To see the rollout", "kubectl etcdroll status NAME"))
+}
+
+// beforeUnlocking is for pods that would lose their members one after the other, if Kubernetes updated them.
+func (e *Evidence) beforeUnlocking(c diagnosis.Cluster) guard.Advice {
+	for _, r := range slices.Backward(c.Rows) {
+		if !c.Set.Outdated(r.Pod) {
+			continue
+		}
+		if risk := e.memberOn(r.Pod.Revision, r.Index).StopRisk(); risk != "" {
+			return guard.Say("Unlock the StatefulSet (RollingUpdate with partition 0) only when each pod has the new template. "+
+				r.Name+" has an older one: "+risk+".").
+				Run("To replace its member too", "kubectl etcdroll replace-member NAME "+r.Name+" --healthy")
+		}
+	}
+	return guard.Advice{}
+}
+
+func unlocking(c diagnosis.Cluster, mayRevert bool) guard.Advice {
+	var outdated []string
+	for _, r := range c.Rows {
+		if c.Set.Outdated(r.Pod) {
+			outdated = append(outdated, r.Name)
+		}
+	}
+	text, purpose := "The StatefulSet is still locked.", "To unlock it"
+	if c.Set.Strategy == guard.OnDelete {
+		text, purpose = "The StatefulSet still has the strategy OnDelete.", "Unless you want to keep that, to unlock it"
+	}
+	switch {
+	case c.Set.Unlocked():
+		return guard.Say("The StatefulSet is unlocked already.").Run("To see its members", "kubectl etcdroll status NAME")
+	case mayRevert:
+		text += " Once it is unlocked, Kubernetes restarts each pod that differs from the template, without checking etcd."
+	case len(outdated) > 0:
+		text += " Once it is unlocked, Kubernetes restarts " + strings.Join(outdated, ", ") + " without checking etcd."
+	}
+	return guard.Say(text).Run(purpose, partitionCommand(c.Set, 0))
+}
+
+// revertOfFlag is the way back from withoutFlags.
+func (e *Evidence) revertOfFlag(c diagnosis.Cluster) (advice guard.Advice, isDue bool) {
+	hasJoined := slices.ContainsFunc(c.Rows, func(r diagnosis.Row) bool { return r.Serves() && !c.Set.Outdated(r.Pod) })
+	if !hasJoined || e.templates[c.Rollout.Base] == nil {
+		return advice, false
+	}
+	before, now := e.memberOn(c.Rollout.Base, 0), e.memberOn(c.Set.UpdateRevision, 0)
+	if joinFlag.isSetIn(before) || !joinFlag.isSetIn(now) {
+		return advice, false
+	}
+	text := "If you have set " + joinFlag.String() + " only for a replacement, revert it"
+	purpose, edit := "To do so", flagRevertCommand(now, before, joinFlag.name)
+	canEdit := edit != "" && c.Rollout.ByKubectl
+	if c.Rollout.Paused {
+		text, purpose, edit = text+", and then resume the rollout", "For both", edit+" && kubectl etcdroll resume NAME"
+	}
+	if advice = guard.Say(text + "."); canEdit {
+		advice = advice.Run(purpose, edit)
+	}
+	return advice, true
+}
+
+// flagLeft reminds whoever has paused the rollout for a replacement.
+func (e *Evidence) flagLeft(c diagnosis.Cluster) []diagnosis.Finding {
+	if !c.Rollout.Paused {
+		return nil
+	}
+	advice, isDue := e.revertOfFlag(c)
+	if !isDue {
+		return nil
+	}
+	return []diagnosis.Finding{{
+		Subject: "etcd", Cause: diagnosis.FlagLeft, Evidence: "a new installation does not start with " + joinFlag.String(),
+		Remedy: diagnosis.RevertJoinFlag.With(advice),
+	}}
+}
