@@ -112,7 +112,7 @@ func TestRemoveRefusesAStatefulSetThatMustStayLocked(t *testing.T) {
 	notReady := newPod(1, oldRevision, func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse })
 	withoutLastPod := withPods(converged(), oldRevision)[:3]
 	evicting := func(s *appsv1.StatefulSet) {
-		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `","eviction":{"index":1,"podUID":"uid-1"}}`
+		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `","eviction":{"index":1,"podUID":"uid-1","at":"2026-11-30T11:59:58Z"}}`
 	}
 	for name, c := range map[string]struct {
 		objects []runtime.Object
@@ -248,5 +248,17 @@ func TestRemoveSaysWhatToChangeInManifests(t *testing.T) {
 	}
 	if !golden.Matches(t, "", cluster.out.String()) {
 		t.Error(cluster.out.String())
+	}
+}
+
+// During a pause, the function does not write that the eviction is over.
+func TestRemoveWorksAfterARestartDuringAPause(t *testing.T) {
+	set := newStatefulSet(markConverged)
+	set.Annotations[events.AnnotationPaused] = "true"
+	set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `",
+		"started":"2026-11-30T11:59:55Z","eviction":{"index":1,"podUID":"gone","at":"2026-11-30T11:59:55Z"}}`
+	cluster := newTestCluster(append(installationIn("db"), withPods(set, oldRevision)...)...)
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitDone || isMarkedOrLocked(cluster.getStatefulSet(t)) {
+		t.Errorf("exit code %d: %s", code, text)
 	}
 }

@@ -109,3 +109,11 @@ func TestStatusExplainsAnEviction(t *testing.T) {
 		t.Error(cluster.out.String())
 	}
 }
+
+func TestRestartSaysThatAPauseDoesNotHoldIt(t *testing.T) {
+	cluster := newTestCluster(withPods(newStatefulSet(changeTemplateAndPause), oldRevision)...)
+	cluster.evict = func(context.Context, *corev1.Pod, bool) ([]string, error) { return nil, nil }
+	if cluster.run(t, "restart", "etcd"); !strings.Contains(cluster.out.String(), "db/etcd is paused") {
+		t.Error(cluster.out.String())
+	}
+}

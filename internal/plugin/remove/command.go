@@ -22,8 +22,8 @@ type removeOptions struct {
 	all           bool
 	allNamespaces bool
 	force         bool
-	dryRun        string   // one of dryRunChoices
-	next          []string // what to do afterwards, printed once for all StatefulSets
+	dryRun        string         // one of dryRunChoices
+	next          []guard.Advice // what to do afterwards, printed once for all StatefulSets
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
@@ -89,9 +89,9 @@ func (o *removeOptions) run(ctx context.Context, names []string) error {
 			code = plugin.ExitError
 		}
 	}
-	slices.Sort(o.next)
+	slices.SortFunc(o.next, func(a, b guard.Advice) int { return strings.Compare(a.String(), b.String()) })
 	for _, next := range slices.Compact(o.next) {
-		o.PrintLines(o.Style().Wrap("next: ", "      ", next))
+		o.PrintLines(plugin.AdviceLines(o.Style(), "next: ", "      ", next))
 	}
 	if len(targets) == 0 {
 		o.Printf("no StatefulSet has a label or an annotation of etcdroll")
@@ -168,18 +168,26 @@ func (o *removeOptions) giveBack(ctx context.Context, c *plugin.Cluster, name st
 // checkUnlocking returns an error if the StatefulSet must stay locked, because Kubernetes would
 // otherwise replace pods without the checks of etcdroll.
 func (f removeFacts) checkUnlocking(ctx context.Context, c *plugin.Cluster) error {
-	hasLabel := f.observed.Set.Managed
-	reason, remedy := f.refusal(hasLabel)
-	if reason != "" && hasLabel { // the reason may not count if etcdroll is not installed, so find this out
+	etcdrollWorks := f.observed.Set.Managed
+	reason, remedy := f.refusal(etcdrollWorks)
+	if reason != "" && etcdrollWorks { // the reason may not count if etcdroll is not installed, so find this out
 		in, err := install.Find(ctx, c, nil)
 		if err != nil {
 			return err
 		}
-		isInstalled := in.Found != guard.No
-		reason, remedy = f.refusal(isInstalled)
+		etcdrollWorks = in.Found != guard.No
+		reason, remedy = f.refusal(etcdrollWorks)
 	}
 	if reason == "" {
 		return nil
 	}
-	return plugin.Fail(plugin.ExitStop, "%s/%s was not changed, because %s. %s", f.set.Namespace, f.set.Name, reason, remedy)
+	subject := guard.Subject{Set: f.observed.Set}
+	problem := plugin.Problem{
+		What:     f.set.Namespace + "/" + f.set.Name + " was not changed",
+		Evidence: []string{reason}, Advice: []guard.Advice{remedy.For(subject)}, Flags: f.flags,
+	}
+	if !etcdrollWorks && subject.Set.StatusCurrent() {
+		problem.LastResorts = []guard.Advice{guard.Say("").Run("If you accept this risk", "kubectl etcdroll remove NAME --force").For(subject)}
+	}
+	return problem.Fail(plugin.ExitStop)
 }

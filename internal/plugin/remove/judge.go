@@ -47,38 +47,50 @@ func newRemoveFacts(live *report.LiveSet) removeFacts {
 // refusal returns why the StatefulSet must stay locked, so that Kubernetes replaces no pod by itself,
 // and the command that helps. Both are empty if unlocking restarts no pod. etcdrollWorks says that etcdroll
 // can still finish a rollout of the StatefulSet.
-func (f removeFacts) refusal(etcdrollWorks bool) (reason, remedy string) {
-	command := func(verb string) string { return f.flags.PluginCommand(verb, f.set.Namespace, f.set.Name) }
+func (f removeFacts) refusal(etcdrollWorks bool) (reason string, remedy guard.Advice) {
 	o := f.observed
-	var finishRollout string // the remedy for an unfinished rollout
-	var orForce string       // a remedy without etcdroll, only offered if etcdroll cannot help
+	finishRollout := guard.Say("").Run("To wait until etcdroll has finished", "kubectl etcdroll wait NAME")
 	switch {
 	case !etcdrollWorks:
-		orForce = " or, if you accept this risk, run: " + command("remove") + " --force"
-		finishRollout = "To let etcdroll replace them first, install it and run: " + command("adopt") + orForce
+		finishRollout = guard.Say("Install etcdroll, if it is not installed.").Run("To let it replace them first", "kubectl etcdroll adopt NAME")
 	case o.Paused:
-		finishRollout = "The rollout is paused. To continue, run: " + command("resume")
+		finishRollout = guard.Say("The rollout is paused.").Run("To continue", "kubectl etcdroll resume NAME")
 	case o.NeedsApproval():
-		finishRollout = "The template is not approved. To see how to approve it, run: " + command("status")
-	default:
-		finishRollout = "Wait until etcdroll has finished: " + command("wait")
+		finishRollout = guard.Say("The template is not approved.").Run("To see how to approve it", "kubectl etcdroll status NAME")
 	}
+	// An eviction opens a record too, which the function does not close during a pause.
+	hasNothingToCheck := o.Paused && o.Record.Step == nil && len(o.Record.Pods) == 0
 	switch {
 	case !o.Set.StatusCurrent():
-		return "Kubernetes has not processed its latest change yet", "In a few seconds, run again: " + command("remove")
+		return "Kubernetes has not processed its latest change yet", guard.Say("").Run("In a few seconds", "kubectl etcdroll remove NAME")
 	case etcdrollWorks && report.IsHalted(o): // without etcdroll, nothing can resume the rollout
-		return fmt.Sprintf("its rollout is halted (%s)", o.Status.Reason), "Correct the template. Or try the same template again: " + command("resume")
-	case etcdrollWorks && o.Record.Eviction != nil:
+		return fmt.Sprintf("its rollout is halted (%s)", o.Status.Reason),
+			guard.Say("Correct the template.").Run("To try the same template again", "kubectl etcdroll resume NAME")
+	case etcdrollWorks && f.isEvicting():
+		if o.Paused {
+			finishRollout = guard.Say("").Run("When the pod is back", "kubectl etcdroll remove NAME")
+		}
 		return "pod " + o.Set.PodName(o.Record.Eviction.Index) + " is being evicted", finishRollout
 	case len(f.outdated) > 0:
 		return "Kubernetes would otherwise replace these outdated pods now, without any check: " + strings.Join(f.outdated, ", "), finishRollout
 	case f.notReady != "":
-		wait := f.flags.Kubectl(f.set.Namespace, "wait statefulset/%s --for=jsonpath='{.status.readyReplicas}'=%d --timeout=5m", f.set.Name, o.Set.Replicas)
-		return "pod " + f.notReady + " is missing or not Ready", "Wait for it: " + wait + orForce
-	case etcdrollWorks && report.IsRolling(o):
+		const wait = "kubectl -n NAMESPACE wait statefulset/%s --for=jsonpath='{.status.readyReplicas}'=%d --timeout=5m"
+		return "pod " + f.notReady + " is missing or not Ready", guard.Say("").Run("To wait for it", fmt.Sprintf(wait, f.set.Name, o.Set.Replicas))
+	case etcdrollWorks && report.IsRolling(o) && !hasNothingToCheck:
 		return "etcdroll still checks the new pods", finishRollout
 	}
-	return "", ""
+	return "", guard.Advice{}
+}
+
+// isEvicting asks the pod, because the record keeps an eviction until the function writes again.
+func (f removeFacts) isEvicting() bool {
+	o, eviction := f.observed, f.observed.Record.Eviction
+	if eviction == nil || eviction.Index >= o.Set.Replicas {
+		return false
+	}
+	pod := o.Pod(eviction.Index)
+	mayStillHappen := pod.UID == eviction.PodUID && o.Now.Sub(eviction.At) < o.Limits.EvictWindow
+	return mayStillHappen || !pod.Usable()
 }
 
 // change returns a patch that unlocks the StatefulSet and removes all labels and annotations of
@@ -127,20 +139,21 @@ var managedLabel = fieldpath.MakePathOrDie("metadata", "labels", events.LabelMan
 
 // next says how the StatefulSet is updated from now on, and what its owner must still change outside the
 // cluster.
-func (f removeFacts) next() []string {
-	list := []string{"Kubernetes now updates the pods by itself when you change the template"}
+func (f removeFacts) next() []guard.Advice {
+	list := []guard.Advice{guard.Say("Kubernetes now updates the pods by itself when you change the template")}
 	if f.observed.Set.Strategy == guard.OnDelete {
-		list[0] = "when you have changed the template, delete each pod, so that it gets the new template"
+		list[0] = guard.Say("when you have changed the template, delete each pod, so that it gets the new template")
 	} else if len(f.outdated) > 0 {
-		list = append(list, "Kubernetes now replaces "+strings.Join(f.outdated, ", ")+". To wait for this, run: "+f.flags.Kubectl(f.set.Namespace, "rollout status statefulset/%s", f.set.Name))
+		list = append(list, guard.Say("Kubernetes now replaces "+strings.Join(f.outdated, ", ")+".").
+			Run("To wait for this", f.flags.Kubectl(f.set.Namespace, "rollout status statefulset/%s", f.set.Name)))
 	}
 	from := "your manifest too"
 	if tools := f.toolsThatLock(); len(tools) > 0 {
 		from = "the manifest too, which " + strings.Join(tools, " and ") + " applied"
 	}
-	list = append(list, "remove the label "+events.LabelManaged+" and the partition from "+from+". Otherwise, the next deployment locks the StatefulSet again")
+	list = append(list, guard.Say("remove the label "+events.LabelManaged+" and the partition from "+from+". Otherwise, the next deployment locks the StatefulSet again"))
 	if strings.Contains(f.set.Annotations["pulumi.com/waitFor"], events.Prefix) {
-		list = append(list, "remove the annotation pulumi.com/waitFor from the Pulumi program. Otherwise, Pulumi waits for etcdroll")
+		list = append(list, guard.Say("remove the annotation pulumi.com/waitFor from the Pulumi program. Otherwise, Pulumi waits for etcdroll"))
 	}
 	return list
 }

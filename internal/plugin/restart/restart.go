@@ -29,6 +29,7 @@ func Command(c *plugin.CLI) *cobra.Command {
 		Use: "restart NAME [POD...]", Short: "Restart members one after the other, for example for a new CA",
 		Long: `Restarts all members, or only the named pods. Before each restart, etcdroll moves the leader
 away and waits until all other members are healthy. You can stop the command at any time.
+It is no rollout, so neither a pause nor a maintenance window holds it back.
 
 The command needs an installation with evictions=true. Without it, the command restarts nothing.
 You need RBAC permission to create pods/eviction.
@@ -60,6 +61,9 @@ func restart(ctx context.Context, c *plugin.CLI, name string, pods []string) err
 		if !slices.Contains(all, pod) {
 			return fmt.Errorf("%s is no pod of %s/%s. Its pods are %s", pod, s.Namespace, name, strings.Join(all, ", "))
 		}
+	}
+	if events.IsPaused(set.Annotations) {
+		c.Printf("note: %s/%s is paused. That holds back rollouts only, so this command restarts members all the same.", s.Namespace, name)
 	}
 	for _, pod := range pods {
 		if err := restartPod(ctx, c, cluster, set, pod); err != nil {
@@ -116,8 +120,15 @@ func requireEvictionWebhook(ctx context.Context, c *plugin.Cluster, pod *corev1.
 	if reviewed, err := c.ReviewsEviction(ctx, pod); reviewed || err != nil {
 		return plugin.WithRemedy("evict pod "+pod.Name, err)
 	}
-	return fmt.Errorf("%s is not restarted, because etcdroll does not review evictions here. Its installation needs the chart value evictions=true, or the component evictions. If it has this, run: %s",
-		pod.Name, c.Flags.DoctorCommand(pod.Namespace))
+	return refuse(c, pod, "etcdroll does not review evictions here",
+		guard.Say("Its installation needs the chart value evictions=true, or the component evictions.").
+			Run("If it has this", "kubectl etcdroll doctor -n "+pod.Namespace))
+}
+
+func refuse(c *plugin.Cluster, pod *corev1.Pod, why string, advice guard.Advice) error {
+	return plugin.Problem{
+		What: pod.Namespace + "/" + pod.Name + " is not restarted", Evidence: []string{why}, Advice: []guard.Advice{advice}, Flags: c.Flags,
+	}.Fail(plugin.ExitError)
 }
 
 // requireSoundClaim is stricter than the webhook, which lets a drain cost one copy of the data.
@@ -128,8 +139,8 @@ func requireSoundClaim(ctx context.Context, c *plugin.Cluster, set *appsv1.State
 	if ruling.Answer == deletion.Safe {
 		return nil
 	}
-	return fmt.Errorf("%s is not restarted: %s. For the way out, run: %s",
-		pod.Name, ruling.Why, c.Flags.PluginCommand("status", set.Namespace, set.Name))
+	advice := guard.Say("").Run("For the way out", "kubectl etcdroll status NAME")
+	return refuse(c, pod, ruling.Why, advice.For(guard.Subject{Set: observed.Set}))
 }
 
 // evictOnceAllowed asks the API server again and again to evict the pod, until neither etcdroll
