@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -55,7 +56,13 @@ func neededByEveryStatefulSet() []install.Right {
 }
 
 // newExamination reads the installation that manages c.Namespace, and the StatefulSets of this namespace or of all.
-func newExamination(ctx context.Context, c *plugin.Cluster, allNamespaces bool) (*examination, error) {
+// A name selects one of them.
+func newExamination(ctx context.Context, c *plugin.Cluster, name string, allNamespaces bool) (*examination, error) {
+	if name != "" {
+		if _, err := c.StatefulSet(ctx, name); err != nil {
+			return nil, err
+		}
+	}
 	in, err := install.Find(ctx, c, neededByEveryStatefulSet())
 	if err != nil {
 		return nil, err
@@ -69,6 +76,9 @@ func newExamination(ctx context.Context, c *plugin.Cluster, allNamespaces bool) 
 		return nil, err
 	}
 	for _, set := range list.Items {
+		if name != "" && set.Name != name {
+			continue
+		}
 		e.sets = append(e.sets, &set)
 		if !events.IsManaged(set.Labels) {
 			continue
@@ -81,4 +91,16 @@ func newExamination(ctx context.Context, c *plugin.Cluster, allNamespaces bool) 
 		}
 	}
 	return e, nil
+}
+
+// checkNamed keeps a list of passed checks from reading as if the named StatefulSet were guarded and healthy.
+func (e *examination) checkNamed(name string) check.Finding {
+	subject, status := e.Namespace+"/"+name, e.Flags.PluginCommand("status", e.Namespace, name)
+	if len(e.managed) > 0 {
+		return check.Finding{Check: "Managed", Severity: check.Passed, Code: "Passed", Commands: []string{status},
+			What: subject + " has the label " + events.LabelManaged + ". Its members were not asked; this command does that"}
+	}
+	return check.Finding{Check: "Managed", Severity: check.Warn, Code: "NotManaged", What: "etcdroll does not manage " + subject,
+		Remedy:   "to see whether it could, run the command",
+		Commands: []string{e.Flags.PluginCommand("adopt", e.Namespace, name) + " --dry-run=client"}}
 }

@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/credentials"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/safetext"
@@ -47,8 +48,12 @@ func (in *Installation) Mistakes(ctx context.Context, c *plugin.Cluster, set *ap
 		warn(guard.Code(problem.Reason), problem.Message, "correct this, or the next rollout will be blocked")
 	}
 	for _, hook := range strings.Fields(s.Limits.BeforeHook + " " + s.Limits.AfterEachHook) {
-		if _, err := c.Client.BatchV1().CronJobs(set.Namespace).Get(ctx, hook, metav1.GetOptions{}); apierrors.IsNotFound(err) {
+		switch cronJob, err := c.Client.BatchV1().CronJobs(set.Namespace).Get(ctx, hook, metav1.GetOptions{}); {
+		case apierrors.IsNotFound(err):
 			warn("CronJobMissing", "a hook names CronJob "+hook+", which does not exist", "create it, or remove the hook")
+		case err == nil && credentials.ForeignCronJob(cronJob, set) != "":
+			warn("JobRefused", "a hook names CronJob "+hook+", which does not allow that. So its rollouts will be blocked",
+				"add "+set.Name+" to the CronJob's annotation "+events.AnnotationStatefulSet)
 		}
 	}
 	if in != nil && in.Found != guard.No {
