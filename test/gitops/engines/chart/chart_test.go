@@ -306,17 +306,17 @@ func TestAnotherChartMayDependOnTheChart(t *testing.T) {
 	}
 }
 
-// After the installation, Helm prints the next command.
+// After an upgrade, Helm prints the next command.
 func TestTheNotesNameTheNextCommand(t *testing.T) {
 	for values, command := range map[string]string{
-		``:                     "\n  kubectl etcdroll adopt NAME --namespace=etcdroll\n",
-		`namespaces: [a, b]`:   "\n  kubectl etcdroll adopt NAME --namespace=a\n",
+		``:                     "\n  kubectl etcdroll doctor --namespace=etcdroll\n",
+		`namespaces: [a, b]`:   "\n  kubectl etcdroll doctor --namespace=a\n",
 		`mode: knative`:        "kubectl wait services.serving.knative.dev/etcdroll-roll-fn --for=condition=Ready",
 		`mode: broker`:         "authentication-oidc",
 		`authentication: none`: "Authentication is off",
 		`deletePods: false`:    "repairPods=true",
 		`deletePods: true`:     "setCurrentRevision=true",
-		`namespaces: ["*"]`:    "\n  kubectl etcdroll adopt NAME --namespace=NAMESPACE\n",
+		`namespaces: ["*"]`:    "\n  kubectl etcdroll doctor --namespace=NAMESPACE\n",
 	} {
 		_, notes, err := render(load(t, chartDir), values)
 		must(t, err)
