@@ -1,5 +1,5 @@
-# For hooks.before: saves a snapshot of the etcd in config/etcd. Nothing deletes old snapshots, and a full volume halts the
-# rollout. A volume in the same cluster protects against a bad rollout, but not against the loss of the cluster.
+# For hooks.before: saves a snapshot of the etcd in config/etcd. A full volume halts the rollout, and keep-newest.yaml
+# prevents that. A volume in the same cluster protects against a bad rollout, but not against the loss of the cluster.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
