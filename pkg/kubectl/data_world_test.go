@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -45,6 +46,8 @@ type place struct {
 	claim, pod int // their UIDs
 	down       bool
 	stranded   bool
+	template   string // the revision of the pod; "" is the old one
+	unbound    bool   // the claim waits for its provisioner
 }
 
 // dataWorld is an etcd whose members react to the commands. It knows which copies are good, which the commands cannot
@@ -66,6 +69,9 @@ type dataWorld struct {
 	afterChange func() // by a command
 	afterHash   func()
 	interrupt   func()
+	crashesAt   time.Time // until then, no pod shows that its member cannot run
+	editPod     func(i int, pod *corev1.Pod)
+	volumes     map[string]string // by the name of the claim
 }
 
 func peerURL(i int) string { return fmt.Sprintf("http://etcd-%d.etcd:2380", i) }
@@ -73,6 +79,7 @@ func peerURL(i int) string { return fmt.Sprintf("http://etcd-%d.etcd:2380", i) }
 // newDataWorld has healthy members, of which the first leads.
 func newDataWorld(t *testing.T, size int) *dataWorld {
 	w := &dataWorld{t: t, version: "3.6.16", serial: 0x100, list: peers(size), afterChange: func() {}, afterHash: func() {}}
+	w.editPod = func(int, *corev1.Pod) {}
 	var founders []string
 	for i := range size {
 		w.list[i].URLs = peerURL(i)
@@ -93,7 +100,10 @@ func newDataWorld(t *testing.T, size int) *dataWorld {
 	w.client = fake.NewSimpleClientset(newStatefulSet(markConverged, joins), revision(oldRevision, 1, joins), volumeOnNode("gone"))
 	w.client.PrependReactor("*", "pods", w.onPods)
 	w.client.PrependReactor("*", "persistentvolumeclaims", w.onClaims)
-	w.client.PrependReactor("patch", "statefulsets", func(clienttesting.Action) (bool, runtime.Object, error) {
+	w.client.PrependReactor("patch", "statefulsets", func(a clienttesting.Action) (bool, runtime.Object, error) {
+		if a.(clienttesting.PatchActionImpl).PatchOptions.DryRun != nil {
+			return true, w.storedSet(), nil
+		}
 		w.changed()
 		return false, nil, nil
 	})
@@ -198,15 +208,35 @@ func crashing(exitCode int32, log string) func(*corev1.Pod) {
 }
 
 func (w *dataWorld) podAt(i int) *corev1.Pod {
-	pod := newPod(i, oldRevision)
+	pod := newPod(i, cmp.Or(w.places[i].template, oldRevision))
 	pod.UID = types.UID(fmt.Sprint(w.places[i].pod))
+	pod.Spec.NodeName = fmt.Sprint("node-", i)
+	w.editPod(i, pod)
 	if w.places[i].stranded {
+		pod.Spec.NodeName = ""
 		unscheduled := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse}
 		pod.Status = corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{unscheduled}}
-	} else if log := w.log(i); log != "" {
+	} else if log := w.log(i); log != "" && !time.Now().Before(w.crashesAt) {
 		crashing(0, log)(pod)
 	}
 	return pod
+}
+
+// storedSet does not go through the client, which is locked while a reactor runs.
+func (w *dataWorld) storedSet() *appsv1.StatefulSet {
+	set, err := w.client.Tracker().Get(appsv1.SchemeGroupVersion.WithResource("statefulsets"), "db", "etcd")
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return set.(*appsv1.StatefulSet)
+}
+
+func (w *dataWorld) revisionOfNewPods() string {
+	set := w.storedSet()
+	if set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType {
+		return set.Status.UpdateRevision
+	}
+	return set.Status.CurrentRevision
 }
 
 func ordinalOf(name string) int { return int(name[len(name)-1] - '0') }
@@ -226,6 +256,7 @@ func (w *dataWorld) onPods(action clienttesting.Action) (bool, runtime.Object, e
 	case clienttesting.DeleteActionImpl:
 		if a.DeleteOptions.DryRun == nil {
 			w.places[ordinalOf(a.Name)].pod = w.next()
+			w.places[ordinalOf(a.Name)].template = w.revisionOfNewPods()
 			w.changed()
 		}
 		return true, nil, nil
@@ -246,7 +277,10 @@ func (w *dataWorld) onClaims(action clienttesting.Action) (bool, runtime.Object,
 		w.places[i], w.deleted = place{claim: w.next(), pod: w.places[i].pod}, append(w.deleted, i)
 	}
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(fmt.Sprint(w.places[i].claim))}}
-	if w.places[i].stranded {
+	claim.Spec.VolumeName = w.volumes[name]
+	if w.places[i].unbound {
+		claim.Annotations = map[string]string{"volume.kubernetes.io/storage-provisioner": "csi.example"}
+	} else if w.places[i].stranded {
 		claim.Spec.VolumeName = "local"
 	}
 	return true, claim, nil

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bufio"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -14,9 +15,9 @@ func (p *person) claimUIDs() []string {
 }
 
 // replacesOneStep kills the command as soon as it has taken a step, and returns that step.
-func (p *person) replacesOneStep(pod string) string {
+func (p *person) replacesOneStep(pod string, flags ...string) string {
 	p.Helper()
-	c := p.pluginCommand("replace-member", p.set.Name, pod, "--yes")
+	c := p.pluginCommand(append([]string{"replace-member", p.set.Name, pod, "--yes"}, flags...)...)
 	out, err := c.StdoutPipe()
 	p.must(err)
 	c.Stderr = c.Stdout
@@ -101,6 +102,58 @@ func TestThePrintedOrderForTheFlagRestartsNoHealthyMember(t *testing.T) {
 	p.types("kubectl etcdroll wait --timeout=3m")
 	if after := p.types(healthyPods); after != before {
 		t.Errorf("the healthy pods were %s, and are %s", before, after)
+	}
+	p.waitWrites()
+}
+
+// commandsIn returns the commands that end the lines of an output.
+func commandsIn(output string) (commands []string) {
+	for _, found := range regexp.MustCompile(`run:\s+(kubectl .*)`).FindAllStringSubmatch(output, -1) {
+		commands = append(commands, found[1])
+	}
+	return commands
+}
+
+// No part of etcdroll runs, and the person only pastes what the command prints.
+func TestAHealthyLeaderMovesWithoutAnInstallation(t *testing.T) {
+	t.Parallel()
+	p := newTestbed(t, optionsWith(withoutPartition)).newPerson()
+	p.types("kubectl label statefulset etcd etcdroll.dev/managed-")
+	p.moveLeaderTo(1)
+	const (
+		otherPods = "kubectl get pod etcd-0 etcd-2 -o jsonpath='{.items[*].metadata.uid}'"
+		current   = "kubectl get statefulset etcd -o jsonpath='{.status.currentRevision}'"
+	)
+	pods, revision, claims := p.types(otherPods), p.types(current), p.claimUIDs()
+	move := []string{"replace-member", "etcd", "etcd-1", "--yes", "--healthy"}
+	for _, demand := range []string{"not locked", canJoin} {
+		refusal := p.pluginExits(exitStop, move...)
+		p.checkContains(refusal, demand)
+		p.types(commandsIn(refusal)[0])
+		p.types("kubectl wait statefulset etcd --for=jsonpath='{.status.observedGeneration}'=" +
+			p.types("kubectl get statefulset etcd -o jsonpath='{.metadata.generation}'"))
+	}
+	p.checkContains(p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1", "--yes"), "is healthy")
+	for _, want := range []string{"note", "move the leadership", "remove member", "set currentRevision"} {
+		if step := p.replacesOneStep("etcd-1", "--healthy"); !strings.HasPrefix(step, want) {
+			t.Fatalf("step %q, want %q", step, want)
+		}
+		p.waitWrites()
+	}
+	ending := p.plugin(move...)
+	if now := p.types(current); now != revision {
+		t.Errorf("the current revision was %s, and is %s", revision, now)
+	}
+	if now := p.claimUIDs(); now[0] != claims[0] || now[1] == claims[1] || now[2] != claims[2] {
+		t.Errorf("claims %v, before %v", now, claims)
+	}
+	p.checkContains(ending, "revert it", "To unlock it")
+	for _, command := range commandsIn(ending) {
+		p.types(command)
+	}
+	p.types("kubectl rollout status statefulset etcd --timeout=3m")
+	if now := p.types(otherPods); now != pods {
+		t.Errorf("the other pods were %s, and are %s", pods, now)
 	}
 	p.waitWrites()
 }
