@@ -91,6 +91,7 @@ func newDataWorld(t *testing.T, size int) *dataWorld {
 			"--initial-cluster-state=existing", "--initial-cluster="+strings.Join(founders, ","))(set)
 		ownName := &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.name"}}
 		set.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "POD", ValueFrom: ownName}}
+		set.Spec.Template.Spec.NodeName = ""
 		set.Spec.PodManagementPolicy = appsv1.ParallelPodManagement
 		*set.Spec.Replicas, *set.Spec.UpdateStrategy.RollingUpdate.Partition = int32(size), int32(size)
 		set.Status.Replicas, set.Status.UpdatedReplicas = int32(size), int32(size)

@@ -103,14 +103,16 @@ func (o options) replace(ctx context.Context, r *request) error {
 }
 
 func (o options) showPlan(ctx context.Context, f *facts) {
+	aim := "replace the member"
 	switch {
 	case f.onlyAccepts:
+		aim = "finish the replacement"
 		o.Printf("%s has the new member %s already, in place of %s.", f.pod, f.row.Entry.ID, f.old.Member)
 	case f.cause != "" && !f.begun:
 		_, evidence := f.joined.Judge(f.row)
 		o.Printf("%s", terminal.OneLine(diagnosis.Finding{Subject: f.pod, Cause: f.cause, Evidence: evidence}.String()))
 	}
-	o.Printf("To replace the member of %s, this command will:", f.subject())
+	o.Printf("To %s of %s, this command will:", aim, f.subject())
 	for i, s := range f.steps() {
 		o.Printf("  %d. %s", i+1, s.what)
 	}

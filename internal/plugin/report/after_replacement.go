@@ -69,7 +69,12 @@ func (e *Evidence) beforeUnlocking(c diagnosis.Cluster) guard.Advice {
 		if !c.Set.Outdated(r.Pod) {
 			continue
 		}
-		if risk := e.memberOn(r.Pod.Revision, r.Index).StopRisk(); risk != "" {
+		switch risk := e.memberOn(r.Pod.Revision, r.Index).StopRisk(); {
+		case risk == "":
+		case e.memberOn(c.Set.UpdateRevision, r.Index).StopRisk() != "": // a replacement would gain nothing
+			return guard.Say("Before you unlock the StatefulSet (RollingUpdate with partition 0), check that "+r.Name+
+				" survives the restart that follows: "+risk+".").Run("To see how", "kubectl etcdroll adopt NAME --dry-run=client")
+		default:
 			return guard.Say("Unlock the StatefulSet (RollingUpdate with partition 0) only when each pod has the new template. "+
 				r.Name+" has an older one: "+risk+".").
 				Run("To replace its member too", "kubectl etcdroll replace-member NAME "+r.Name+" --healthy")
