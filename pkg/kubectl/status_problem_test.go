@@ -1,0 +1,159 @@
+package kubectl
+
+import (
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	clienttesting "k8s.io/client-go/testing"
+
+	"github.com/etcdroll/etcdroll/internal/golden"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// A statusCase is a cluster without an installation, in which only the last pod is special.
+type statusCase struct {
+	set *appsv1.StatefulSet
+	// down is etcd-2 if its member does not answer.
+	down    *corev1.Pod
+	prepare func(*testCluster)
+	// once must appear exactly once in the text, and never in no format.
+	once, never []string
+}
+
+func checkStatusCases(t *testing.T, cases map[string]statusCase) {
+	t.Helper()
+	for name, test := range cases {
+		last := test.down
+		if last == nil {
+			last = newPod(2, oldRevision)
+		}
+		c := newTestCluster(test.set, newPod(0, oldRevision), newPod(1, oldRevision), last, configMap("cooldownSecond: 1"))
+		if test.down != nil {
+			c.members[0].Leader, c.members[1].Leader = memberID(0), memberID(0)
+			c.members[2] = guard.Member{Problem: guard.Unreachable, Detail: "connection refused"}
+		}
+		if test.prepare != nil {
+			test.prepare(c)
+		}
+		code, failure := c.run(t, "status", "etcd")
+		text := c.out.String()
+		if code != 0 || !golden.Matches(t, name, text) {
+			t.Errorf("%s: exit code %d: %s", name, code, failure)
+		}
+		for _, words := range test.once {
+			if n := strings.Count(text, words); n != 1 {
+				t.Errorf("%s: %q appears %d times:\n%s", name, words, n, text)
+			}
+		}
+		c.run(t, "status", "etcd", "-o", "json")
+		for _, words := range test.never {
+			if strings.Contains(c.out.String(), words) {
+				t.Errorf("%s: %q appears:\n%s", name, words, text)
+			}
+		}
+	}
+}
+
+func leftToKubernetes(set *appsv1.StatefulSet) {
+	set.Labels, set.Spec.UpdateStrategy.RollingUpdate.Partition = nil, new(int32(0))
+}
+
+func TestStatusNeedsNoAdoption(t *testing.T) {
+	ofOperator := func(set *appsv1.StatefulSet) {
+		set.OwnerReferences = []metav1.OwnerReference{{APIVersion: "druid.gardener.cloud/v1alpha1", Kind: "Etcd", Name: "main"}}
+	}
+	ofRedis := func(set *appsv1.StatefulSet) {
+		set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "redis", Image: "redis:7"}}
+	}
+	removed := newPod(2, oldRevision, crashing(0, "the member has been permanently removed from the cluster"))
+	unlisted := func(c *testCluster) { c.members[0].Peers, c.members[1].Peers = peers(2), peers(2) }
+	outOfMemory := newPod(2, oldRevision, crashing(1, "fatal error: out of memory"))
+	needAdoption := []string{"adopt", "etcdroll pause", "etcdroll resume", "etcdroll disarm", "etcdroll doctor"}
+	plain := newStatefulSet(leftToKubernetes)
+	checkStatusCases(t, map[string]statusCase{
+		"healthy": {set: plain, once: []string{"all members up", "adopt"}, never: []string{"problem", "what to do"}},
+		"a preStop hook has removed the member": {
+			set: plain, down: removed, prepare: unlisted, once: []string{"problem:", "what to do"}, never: []string{"adopt"},
+		},
+		"the same under an operator": {
+			set: newStatefulSet(leftToKubernetes, ofOperator), down: removed, prepare: unlisted,
+			once:  []string{"kubectl describe etcd.druid.gardener.cloud main -n db"},
+			never: []string{"adopt", "replace-member", "kubectl patch", "kubectl set"},
+		},
+		"healthy under an operator": {set: newStatefulSet(leftToKubernetes, ofOperator), once: []string{"Etcd main"}, never: needAdoption},
+		"stuck after a revert": {
+			set: plain, down: newPod(2, newRevision, imageMissing), once: []string{"kubectl -n db delete pod etcd-2"}, never: needAdoption,
+		},
+		"out of memory": {set: plain, down: outOfMemory, once: []string{"strategy OnDelete"}, never: needAdoption},
+		"out of space": {
+			set: plain, prepare: func(c *testCluster) { c.alarms = []guard.Alarm{{Kind: guard.AlarmNoSpace, Text: "NOSPACE"}} },
+			once: []string{"etcdctl alarm disarm"}, never: needAdoption,
+		},
+		"in a rolling update": {
+			set: newStatefulSet(leftToKubernetes, changeTemplate), down: newPod(2, newRevision, justReady),
+			once: []string{"Kubernetes replaces etcd-2"}, never: []string{"what to do"},
+		},
+		"with the halt of an earlier adoption": {set: newStatefulSet(markHalted, leftToKubernetes), never: []string{"resume", "halted"}},
+		"another program":                      {set: newStatefulSet(leftToKubernetes, ofRedis), down: outOfMemory, never: []string{"adopt", "writes work"}},
+	})
+}
+
+func reportedAs(phase roll.Phase, reason roll.Reason, message string) func(*appsv1.StatefulSet) {
+	return func(set *appsv1.StatefulSet) {
+		set.Annotations[events.AnnotationPhase], set.Annotations[events.AnnotationReason] = string(phase), string(reason)
+		set.Annotations[events.AnnotationMessage] = message
+	}
+}
+
+func TestStatusSaysEachThingOnce(t *testing.T) {
+	const resume = "kubectl etcdroll resume etcd -n db"
+	paused := func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" }
+	hookFailed := reportedAs(roll.PhaseHalted, roll.ReasonHookFailed, "hooks.before has failed; to see its log, run: kubectl -n db logs job/snap")
+	listsOldPods := func(c *testCluster) {
+		c.client.PrependReactor("list", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
+			return true, &corev1.PodList{Items: []corev1.Pod{*newPod(0, oldRevision), *newPod(1, oldRevision), *newPod(2, oldRevision)}}, nil
+		})
+	}
+	checkStatusCases(t, map[string]statusCase{
+		"a failed hook":      {set: newStatefulSet(markHalted, hookFailed), once: []string{resume, "logs job/snap"}},
+		"a halt and a pause": {set: newStatefulSet(markHalted, paused), down: newPod(2, newRevision, imageMissing), once: []string{resume}},
+		"a pause": {
+			set:  newStatefulSet(changeTemplate, paused, reportedAs(roll.PhasePaused, roll.ReasonPaused, "paused; to continue, run: "+resume)),
+			once: []string{resume}, never: []string{"problem"},
+		},
+		"a wrong setting": {
+			set:  newStatefulSet(markConverged, withConfigMap),
+			once: []string{"ConfigInvalid", "kubectl edit configmap roll -n db"}, never: []string{"permissions"},
+		},
+		"a planned restart": {
+			set: newStatefulSet(rolling(replaceStep)), down: newPod(2, newRevision, justReady),
+			once: []string{"no action needed"}, never: []string{"problem", "what to do", "kubectl"},
+		},
+		"a pod that is replaced between two requests": {
+			set: newStatefulSet(markHalted), down: newPod(2, newRevision, imageMissing), prepare: listsOldPods, once: []string{"ErrImagePull"},
+		},
+	})
+}
+
+func TestStatusSaysWhichTemplateADeletedPodGets(t *testing.T) {
+	onDelete := func(set *appsv1.StatefulSet) {
+		set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: "OnDelete"}
+	}
+	promoted := func(set *appsv1.StatefulSet) { set.Status.CurrentRevision = newRevision }
+	staged := func(set *appsv1.StatefulSet) { set.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(2)) }
+	blocked := reportedAs(roll.PhaseBlocked, roll.ReasonRehearsalFailed, "etcd did not start")
+	old, latest := []string{"deleted pod gets: the old template"}, []string{"deleted pod gets: the latest template"}
+	checkStatusCases(t, map[string]statusCase{
+		"locked":              {set: newStatefulSet(changeTemplate, blocked), once: old},
+		"OnDelete":            {set: newStatefulSet(changeTemplate, blocked, onDelete), once: latest},
+		"locked and promoted": {set: newStatefulSet(changeTemplate, blocked, promoted), once: latest},
+		"a lower partition":   {set: newStatefulSet(changeTemplate, leftToKubernetes, staged), once: []string{"below etcd-2"}},
+		"nothing held back":   {set: newStatefulSet(markConverged), never: []string{"deleted"}},
+	})
+}
