@@ -95,7 +95,7 @@ func TestWaitSaysWhyThePodDoesNotStart(t *testing.T) {
 	})
 	cluster := newTestCluster(newStatefulSet(rolling(replaceStep)), newPod(0, oldRevision), newPod(1, oldRevision), pending)
 	code, says := runWait(t, cluster, "--timeout=0")
-	if code != plugin.ExitError || !strings.Contains(cluster.errOut.String(), words) || !golden.Matches(t, "", says) {
+	if code != plugin.ExitError || !strings.Contains(says, words) || !golden.Matches(t, "", says) {
 		t.Errorf("exit code %d: %s\n%s", code, says, cluster.errOut.String())
 	}
 }
