@@ -1,6 +1,7 @@
 package safetext
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -8,6 +9,7 @@ import (
 
 const (
 	longestList   = 600 // characters, so that a list still fits into the annotations
+	usualCause    = 150
 	shortestCause = 24
 )
 
@@ -21,15 +23,18 @@ func EachCause(text string, length int) string {
 		return text
 	}
 	causes := splitList(text)
-	if len(causes) == 1 || len(causes) > longestList {
+	if len(causes) > longestList {
 		return BothEnds(text, length)
 	}
 	// The first explanation stays longest, as an example of the others.
 	for i := len(causes) - 1; i >= 0 && !fits(strings.Join(causes, " "), length); i-- {
 		causes[i] = withoutExplanation(causes[i])
 	}
+	if len(causes) == 1 {
+		return BothEnds(causes[0], length)
+	}
 	room := max(length, longestList)
-	for width := length; width >= shortestCause; width = width * 4 / 5 {
+	for width := max(length, usualCause); width >= shortestCause; width = width * 4 / 5 {
 		short := slices.Clone(causes)
 		for i := range short {
 			short[i] = BothEnds(short[i], width)
@@ -41,7 +46,7 @@ func EachCause(text string, length int) string {
 	return BothEnds(text, room)
 }
 
-// splitList splits after each comma and semicolon that is outside of parentheses.
+// splitList splits after each comma, semicolon and sentence that is outside of parentheses.
 func splitList(text string) (causes []string) {
 	depth, start := 0, 0
 	for i, r := range text {
@@ -50,19 +55,24 @@ func splitList(text string) (causes []string) {
 			depth++
 		case r == ')':
 			depth = max(0, depth-1)
-		case r == ' ' && depth == 0 && (text[i-1] == ',' || text[i-1] == ';'):
+		case r == ' ' && depth == 0 && endsCause(text[:i]):
 			causes, start = append(causes, text[start:i]), i+1
 		}
 	}
 	return append(causes, text[start:])
 }
 
-// withoutExplanation drops the parentheses with which a cause ends. One word in them is a name, such as OOMKilled.
+func endsCause(text string) bool {
+	return strings.ContainsAny(text[len(text)-1:], ",;.") && !strings.HasSuffix(text, "...")
+}
+
+// explanation matches the parentheses with which a cause ends. One word in them is a name, such as OOMKilled.
+var explanation = regexp.MustCompile(` \([^() ]* [^()]*\)([,;.]?)$`)
+
+// withoutExplanation keeps parentheses with a chain of errors, because that is a cause itself.
 func withoutExplanation(cause string) string {
-	bare := strings.TrimRight(cause, ",;.")
-	before, explanation, _ := strings.Cut(bare, " (")
-	if !strings.HasSuffix(explanation, ")") || !strings.Contains(explanation, " ") || strings.Contains(explanation, ") ") {
+	if strings.Contains(explanation.FindString(cause), ": ") {
 		return cause
 	}
-	return before + cause[len(bare):]
+	return explanation.ReplaceAllString(cause, "$1")
 }

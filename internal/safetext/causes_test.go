@@ -36,3 +36,16 @@ func TestAListOfAnyLengthIsCut(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusalSurvivesOneCutAfterAnother(t *testing.T) {
+	text := `the rehearsal of the new template for etcd-2 has failed, so no member restarts: Error creating: pods "` +
+		strings.Repeat("long-", 11) + `1" is forbidden: violates PodSecurity "baseline:latest": non-default capabilities ` +
+		`(containers "etcd", "backup" must not include "NET_ADMIN", "SYS_ADMIN" in securityContext.capabilities.add). Correct it.`
+	for _, text := range []string{text, text[strings.Index(text, "Error") : strings.LastIndex(text, ")")+1]} {
+		for _, length := range []int{600, 300, 150} {
+			if text = EachCause(text, length); !strings.Contains(text, `violates PodSecurity "baseline:latest": non-default`) {
+				t.Errorf("cut to %d: %s", length, text)
+			}
+		}
+	}
+}

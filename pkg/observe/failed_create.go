@@ -20,7 +20,7 @@ func (o *Observer) whyNotCreated(ctx context.Context, s *Observation) string {
 	defer cancel()
 	failures, err := o.API.Events(ctx, s.Set.Namespace, "reason=FailedCreate,involvedObject.uid="+s.Set.UID)
 	if err != nil {
-		return "etcdroll cannot read the reason: " + safetext.OneLine(err.Error(), 300)
+		return "etcdroll cannot read the reason: " + safetext.EachCause(err.Error(), 300)
 	}
 	var latest corev1.Event
 	for _, failure := range failures {
@@ -32,5 +32,5 @@ func (o *Observer) whyNotCreated(ctx context.Context, s *Observation) string {
 		return "Kubernetes has reported no reason"
 	}
 	age := max(0, s.Now.Sub(latest.LastTimestamp.Time)).Round(time.Second) // the Event may be about an earlier problem
-	return fmt.Sprintf("Kubernetes reported %s ago: %s", age, safetext.OneLine(latest.Message, 600))
+	return fmt.Sprintf("Kubernetes reported %s ago: %s", age, safetext.EachCause(latest.Message, 600))
 }

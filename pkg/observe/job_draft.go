@@ -73,7 +73,7 @@ func refusalWords(err error, wanted roll.Job) string {
 	if lacksPermission(err) {
 		words = grantJobs + ": " + words
 	}
-	return safetext.OneLine(words, maxWords)
+	return safetext.EachCause(words, maxWords)
 }
 
 // asOwnJob adds what all Jobs of etcdroll have. The admission policy relies on it.

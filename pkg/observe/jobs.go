@@ -52,7 +52,7 @@ func (o *Observer) readJob(ctx context.Context, s *Observation) *roll.JobStatus 
 			status.Words = grantJobs + ": " + status.Words
 		}
 	}
-	status.Words = safetext.OneLine(status.Words, maxWords)
+	status.Words = safetext.EachCause(status.Words, maxWords)
 	return status
 }
 
