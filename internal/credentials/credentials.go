@@ -149,6 +149,9 @@ func (c *Credentials) readTLS(objects objectReader, s settings.Settings, now tim
 	if !s.TLS {
 		return nil
 	}
+	if problem := s.TemplateLacksTLSFile(); problem != nil {
+		return problem
+	}
 	refs, err := FindCertificates(s)
 	if err != nil {
 		return err
@@ -211,7 +214,7 @@ func (r objectReader) trustedCAs(refs certificateRefs, s settings.Settings, pair
 		refs.CA = ca
 	}
 	if refs.CA.Name == "" {
-		return r.findSigner(refs.Cert, pair, now)
+		return r.findSigner(refs.Cert, pair, now, nil)
 	}
 	text, err := r.get(refs.CA)
 	if err != nil {
@@ -225,45 +228,53 @@ func (r objectReader) trustedCAs(refs certificateRefs, s settings.Settings, pair
 	// If etcdroll has the certificate of a member, it sees the difference, and searches for the right CA.
 	memberCert, _ := s.Etcd.Setting("cert-file")
 	hasMemberCert := s.TLSSecret == "" && s.CertFile == memberCert
-	if hasMemberCert && !s.IsConfigured("tls.caFile") && !IsSignedBy(pair, cas, now) {
-		return r.findSigner(refs.Cert, pair, now)
+	if hasMemberCert && !s.IsConfigured("tls.caFile") {
+		if why := Verify(pair, cas, now); why != nil {
+			return r.findSigner(refs.Cert, pair, now, signerProblem(refs.Cert, refs.CA, why, now))
+		}
 	}
 	return cas, refs.CA, nil
 }
 
+// signerProblem says why a CA is of no use although it may have signed the certificate. It is nil for a foreign CA.
+func signerProblem(cert, ca podspec.KeyRef, err error, now time.Time) *roll.ConfigProblem {
+	remedy := "issue the certificates again"
+	switch {
+	case err.Error() == (x509.UnknownAuthorityError{}).Error():
+		return nil
+	case IsOutOfDate(err):
+		remedy = "renew the CA, and then restart the members, because etcd loads it only at its start"
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		// Another CA of the same name gives this error, and so does a signature that Go no longer accepts.
+		return Invalid("%s cannot be verified with %s: %s: give tls.caFile in %s, or %s",
+			cert, ca, safetext.Verification(err, now), settings.ConfigKey, remedy).SolvedBy("tls.caFile", "PATH")
+	}
+	return Invalid("%s cannot be verified with %s: %s: %s", cert, ca, safetext.Verification(err, now), remedy)
+}
+
 // findSigner searches for the CA that signed the certificate pair, in the Secret of this
-// certificate. cert says where the certificate is.
-func (r objectReader) findSigner(cert podspec.KeyRef, pair tls.Certificate, now time.Time) (*x509.CertPool, podspec.KeyRef, error) {
+// certificate. cert says where the certificate is, and problem what is wrong with a CA that was tried before.
+func (r objectReader) findSigner(cert podspec.KeyRef, pair tls.Certificate, now time.Time, problem *roll.ConfigProblem) (*x509.CertPool, podspec.KeyRef, error) {
 	var data map[string][]byte
 	if cert.Kind == "Secret" { // a person who may only edit ConfigMaps must not choose the CA that etcdroll trusts
 		data = r.cache[cert.Object()]
 	}
 	others := slices.DeleteFunc(lookup.SortedKeys(data), func(key string) bool { return key == cert.Key })
 	for _, key := range append(others, cert.Key) { // the certificate itself is last; it may be self-signed
-		cas := x509.NewCertPool()
-		if cas.AppendCertsFromPEM(data[key]) && IsSignedBy(pair, cas, now) {
-			return cas, podspec.KeyRef{Kind: cert.Kind, Name: cert.Name, Key: key}, nil
+		cas, ca := x509.NewCertPool(), podspec.KeyRef{Kind: cert.Kind, Name: cert.Name, Key: key}
+		if !cas.AppendCertsFromPEM(data[key]) {
+			continue
 		}
+		err := Verify(pair, cas, now)
+		if err == nil {
+			return cas, ca, nil
+		}
+		problem = cmp.Or(problem, signerProblem(cert, ca, err, now))
+	}
+	if problem != nil {
+		return nil, podspec.KeyRef{}, problem
 	}
 	return nil, podspec.KeyRef{}, Invalid("%s %s does not contain the CA that signed its key %s: give tls.caFile in %s", cert.Kind, cert.Name, cert.Key, settings.ConfigKey).SolvedBy("tls.caFile", "PATH")
-}
-
-// IsSignedBy reports whether Verify passes.
-func IsSignedBy(pair tls.Certificate, cas *x509.CertPool, now time.Time) bool {
-	return Verify(pair, cas, now) == nil
-}
-
-// Verify checks that one of the CAs signed the certificate, directly or through intermediate certificates, and that all
-// of them are valid. safetext.Verification puts the error into words.
-func Verify(pair tls.Certificate, cas *x509.CertPool, now time.Time) error {
-	intermediates := x509.NewCertPool()
-	for _, der := range pair.Certificate[1:] {
-		if c, err := x509.ParseCertificate(der); err == nil {
-			intermediates.AddCert(c)
-		}
-	}
-	_, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: cas, Intermediates: intermediates, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
-	return err
 }
 
 // defaultUser is the etcd user that Helm charts create. The Secrets of these charts

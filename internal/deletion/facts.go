@@ -36,6 +36,7 @@ type Proposal struct {
 type Facts struct {
 	Namespace, Name string
 	Replicas        int
+	Quorum          int      // of the voters; 0 if it is not known
 	Pods            []Pod    // at least the one of the proposal
 	Surplus         []string // the pods that may exist above the replicas, if the others are a quorum without them
 
@@ -67,6 +68,11 @@ type Pod struct {
 	Objection       string // of the gates about health
 	GatesPass       bool
 	Busy            string // such as "defragments its database"
+
+	// OutdatedCA says that it refuses valid certificates until it restarts. It still votes, over its open connections.
+	OutdatedCA bool
+	// KeptOut says that it runs, and cannot join its peers because of their outdated CA.
+	KeptOut bool
 
 	// The data.
 	Claim            Claim

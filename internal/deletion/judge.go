@@ -150,6 +150,8 @@ func (s subject) othersStay() finding {
 func (s subject) vote() finding {
 	switch pod := s.pod; {
 	case pod.HasNoVote:
+	case pod.OutdatedCA && !pod.OthersAreQuorum && s.othersOnlyAwaitRestarts():
+		return lose("writes over connections that are still open can fail until most members have restarted")
 	case pod.Serves && !pod.GatesPass:
 		return s.gates()
 	case pod.GatesPass, pod.OthersAreQuorum:
@@ -163,6 +165,19 @@ func (s subject) vote() finding {
 		return forbid("the quorum may need the vote of " + pod.Name)
 	}
 	return finding{}
+}
+
+// othersOnlyAwaitRestarts says that the others would be a quorum but for an outdated CA. Waiting cannot bring one about.
+func (s subject) othersOnlyAwaitRestarts() bool {
+	sound := 0
+	for _, other := range s.Pods {
+		isSound := other.Serves || other.OutdatedCA || other.KeptOut
+		if isSound && other.Name != s.pod.Name {
+			sound++
+		}
+	}
+	// One of two members has no quorum to leave behind.
+	return s.Quorum > 0 && sound >= min(s.Quorum, s.Replicas-1)
 }
 
 func (s subject) creation() finding {

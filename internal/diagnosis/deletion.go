@@ -13,12 +13,13 @@ import (
 // DeletionFacts adds what only the diagnosis knows about the copies.
 func (c Cluster) DeletionFacts() deletion.Facts {
 	f := c.Deletion
-	f.Pods = slices.Clone(f.Pods)
+	f.Pods, f.Quorum = slices.Clone(f.Pods), c.quorum()
 	if len(c.rowsWith(Diverged)) > 0 || c.outrunLeader() != nil {
 		f.Doubt = "the members have different data, and each copy must be saved first"
 	}
-	for _, r := range c.Rows {
-		if cause, _ := c.Judge(r); cause != "" && r.Index < len(f.Pods) {
+	for _, r := range c.Rows[:min(len(c.Rows), len(f.Pods))] {
+		f.Pods[r.Index].OutdatedCA, f.Pods[r.Index].KeptOut = c.hasOutdatedCA(r), c.isKeptOut(r)
+		if cause, _ := c.Judge(r); cause != "" {
 			f.Pods[r.Index].Fault = r.Name + " " + predicates[cause] + ", which a new pod does not cure"
 		}
 	}

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"slices"
+	"time"
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
@@ -33,7 +34,7 @@ type Facts struct {
 // Rollout is what the record and the owner of the StatefulSet add.
 type Rollout struct {
 	Base      string // the revision from which it has begun
-	Replaces  string // the pod of the step that is under way
+	Replaces  string // the pod of the step or the eviction that is under way, and within its time
 	Prepares  bool   // a Job runs, after which the next pod gets the new template
 	Halted    bool
 	Paused    bool
@@ -47,13 +48,29 @@ type Signs struct {
 	LostLabels  string // that the selector needs, as arguments of kubectl label
 	SetUp       string // the kubelet's error about a volume or the network
 	Probe       string // the error of the last failed probe
+	Pull        string // the error of the last failed pull of an image
+	Provision   string // why its claim gets no volume
 	Edit        string // a field in which it differs from a Ready pod of its revision
 	MemoryLimit int64  // of the container that has failed, if the latest template has the same
 
 	// These are also read for a pod that is up.
 	PeerURL       string // that it advertises
 	PeerListeners string
+	NewCA         NewCA
+	Policy        Policy
+	// HasValidPeerCertificate says that the CA for peers in its own files verifies it.
+	HasValidPeerCertificate bool
 }
+
+// NewCA is a CA in the files of a member that was issued after the member started. The zero value is none.
+type NewCA struct {
+	Source     string
+	Issued     time.Time
+	IsForPeers bool
+}
+
+// Policy says how NetworkPolicies separate a member from a peer, if they are enforced. The zero value: they do not.
+type Policy struct{ Gap, Remedy string }
 
 // Note is what an unfinished replacement has recorded. Anything may have happened since.
 type Note struct {

@@ -106,7 +106,7 @@ func ReadLog(log string) (f Failure) {
 		return f
 	}
 	text, stack := readLine(lines[at])
-	f.Kind, f.Error = kindOf(text, cmp.Or(stack, firstStack(lines[at:]))), safetext.BothEnds(text, ErrorWidth)
+	f.Kind, f.Error = kindOf(text, cmp.Or(stack, firstStack(lines[at:]))), safetext.EachCause(text, ErrorWidth)
 	return f
 }
 

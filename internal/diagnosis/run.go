@@ -18,6 +18,7 @@ type Run struct {
 	HasServed bool
 	HasLeader bool   // as far as the log goes
 	PeerError string // the last one
+	Warning   string // the last one of any kind
 }
 
 const stillJoining = "failed to publish local member"
@@ -27,6 +28,7 @@ var (
 	memberField  = regexp.MustCompile(`"local-member-id": ?"([0-9a-f]+)"`)
 	peerField    = regexp.MustCompile(`"remote-(?:peer|member)-id": ?"([0-9a-f]+)"`)
 	peerLine     = regexp.MustCompile(`prober detected unhealthy status|failed to reach the peer URL`)
+	warningLine  = regexp.MustCompile(`"level":"(warn|error)"`)
 )
 
 // ReadRun takes the beginning of the log, and its end. They may overlap.
@@ -38,15 +40,18 @@ func ReadRun(start, end string) Run {
 		case strings.Contains(line, stillJoining):
 			run.Joining = true
 		case strings.Contains(line, "ready to serve client requests"):
-			run.Joining, run.HasServed = false, true
+			run.Joining, run.HasServed, run.Warning = false, true, ""
 		case strings.Contains(line, " elected leader "):
 			run.HasLeader = true
 		case strings.Contains(line, " lost leader "):
 			run.HasLeader = false
 		case peerLine.MatchString(line):
 			if entry := parseLine(line); entry.Error != "" {
-				run.PeerError = safetext.BothEnds(entry.Error, ErrorWidth)
+				run.PeerError = safetext.EachCause(entry.Error, ErrorWidth)
 			}
+		case warningLine.MatchString(line):
+			text, _ := readLine(line)
+			run.Warning = safetext.EachCause(text, ErrorWidth)
 		}
 	}
 	run.Joining = run.Joining && strings.Contains(end, stillJoining) // it may have succeeded between the two parts

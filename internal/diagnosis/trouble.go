@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/quorum"
@@ -34,12 +33,13 @@ const (
 	Hangs            Cause = "MemberHangs"
 	CutOff           Cause = "MemberCutOff"
 	NotFollowing     Cause = "MemberNotFollowing"
+	OutdatedCA       Cause = "LoadedCAOutdated"
 	NotUp            Cause = "NotUp" // and nothing shows why
 )
 
 // OutlastsTemplate says that a pod of another template would meet the same fault.
 func (c Cause) OutlastsTemplate() bool {
-	return slices.Contains([]Cause{Disowned, Held, VolumeOutOfReach, MajorityLost, NotFollowing, Busy}, c)
+	return slices.Contains([]Cause{Disowned, Held, VolumeOutOfReach, MajorityLost, NotFollowing, Busy, OutdatedCA}, c)
 }
 
 // AnyAnswers says that the silence of a member means something. If no member answers, it is more likely that this
@@ -56,7 +56,7 @@ func WhyDown(s guard.Snapshot, i int) string {
 	case pod.HeldBy != "":
 		return "has stopped, and the finalizer " + pod.HeldBy + " keeps it"
 	case pod.Terminating:
-		return "is terminating"
+		return withDetail("is terminating", pod.Disruption)
 	case s.Busy(i) != "":
 		return s.Busy(i)
 	case !pod.Ready:
@@ -77,15 +77,21 @@ func withDetail(text, detail string) string {
 	return text + ": " + detail
 }
 
+// symptomWidth has room for an error, and for the words that lead to it.
+const symptomWidth = ErrorWidth + 30
+
 // Troubles has a finding for each pod that is down, the one to begin with first. Findings come before them, because
 // these remedies restart members.
 func (c Cluster) Troubles() []Finding {
-	var first, later []Finding
+	first, later := c.outdatedCAs(), []Finding(nil)
 	for _, r := range c.Rows {
-		if WhyDown(c.Snapshot, r.Index) == "" || c.isBeingReplaced(r) || c.onlySuffers(r) {
+		if WhyDown(c.Snapshot, r.Index) == "" || c.IsRestarting(r.Index) || c.onlySuffers(r) {
 			continue
 		}
-		f := Finding{Subject: r.Name, Evidence: safetext.BothEnds(c.symptom(r), ErrorWidth)}
+		if c.hasOutdatedCA(r) || c.isKeptOut(r) {
+			continue
+		}
+		f := Finding{Subject: r.Name, Evidence: safetext.EachCause(c.symptom(r), symptomWidth)}
 		f.Cause, f.Remedy = c.explain(r)
 		f.Remedy.Advice = f.Remedy.For(guard.Subject{Set: c.Set, Pod: r.Name, Node: cmp.Or(r.Claim.Node, r.Pod.Node)})
 		if r.hasLostData() && f.Cause == Crashes { // its replacement needs the others
@@ -95,18 +101,6 @@ func (c Cluster) Troubles() []Finding {
 		}
 	}
 	return append(first, later...)
-}
-
-func (c Cluster) isBeingReplaced(r Row) bool {
-	isAboutToMove := c.Rollout.Prepares && c.Deletion.Pod(r.Name).IsNext && r.Pod.Trouble == guard.Unschedulable
-	if isAboutToMove && r.Claim.State == Usable {
-		return true
-	}
-	if c.Rollout.Replaces != r.Name || r.Pod.HeldBy != "" {
-		return false
-	}
-	isStuck := r.Pod.Trouble != guard.NoTrouble || r.hasFailed() || r.Signs.NotCreated != ""
-	return r.Pod.Terminating || !isStuck
 }
 
 // onlySuffers says that the member runs, and is down only because of an alarm or of the others.
@@ -143,7 +137,11 @@ func (c Cluster) symptom(r Row) string {
 	case r.Pod.NodeSilent:
 		return "is on node " + r.Pod.Node + ", which does not report"
 	case r.waitsForVolume():
-		return "cannot get its volume: " + r.Claim.String()
+		return withDetail("cannot get its volume: "+r.Claim.String(), r.Signs.Provision)
+	case c.policyExplains(r):
+		return "has no leader, and " + r.Signs.Policy.Gap
+	case r.Pod.Trouble == guard.ImageTrouble && r.Signs.Pull != "":
+		return "waits in ImagePullBackOff: " + r.Signs.Pull
 	case r.Pod.Trouble == guard.ImageTrouble, r.Pod.Trouble == guard.ConfigTrouble && r.Failure.Error == "":
 	case r.Failure.Kind == ProbeFailed:
 		return "is killed: " + r.Failure.Error
@@ -159,8 +157,10 @@ func (c Cluster) symptom(r Row) string {
 		return withDetail("runs, but no longer answers", cmp.Or(r.Signs.Probe, r.Member.Detail))
 	case r.Pod.Trouble == guard.NoTrouble && cmp.Or(r.Signs.SetUp, r.Signs.Probe) != "":
 		return "is not Ready: " + cmp.Or(r.Signs.SetUp, r.Signs.Probe)
+	case r.Run.Warning != "" && !r.Pod.Ready:
+		return state + "; its last warning: " + r.Run.Warning
 	}
-	return strings.TrimPrefix(state, "is not Ready: container etcd ") // leaves more room for the error
+	return state
 }
 
 func (r Row) waitsForVolume() bool {

@@ -38,7 +38,7 @@ func (c Cluster) explainAbsence(r Row) (Cause, Remedy) {
 		command := "kubectl label pod POD --overwrite " + r.Signs.LostLabels
 		return Disowned, RestoreLabels.With(guard.Say("").Run("To put them back", command))
 	case r.Signs.NotCreated != "":
-		advice := guard.Say("Supply or allow what the error names. Kubernetes tries again, ever more rarely.")
+		advice := guard.Say("Remove the cause for which the API server refuses " + r.Name + ". Kubernetes tries again, ever more rarely.")
 		return NotCreated, AllowCreation.With(advice.Run("To see the whole error", "kubectl describe statefulset NAME"))
 	case !r.Pod.Exists:
 		advice := guard.Say("").Run("To see why Kubernetes does not create it", "kubectl describe statefulset NAME")
@@ -62,6 +62,8 @@ func (c Cluster) explainPlace(r Row) (Cause, Remedy) {
 			"Unless a volume comes back, save a survivor's data, and restore it or a snapshot."))
 	case r.Pod.NodeSilent:
 		return NodeDown, startNode
+	case c.policyExplains(r):
+		return CutOff, r.allowPeers()
 	case r.Pod.Trouble != guard.Unschedulable:
 		return "", Remedy{}
 	case r.Claim.State == NodeNotReady:
@@ -107,7 +109,7 @@ func (c Cluster) explainStart(r Row) (Cause, Remedy) {
 	case lacksImage:
 		return ImageMissing, SupplyImage.With(describePod("Make the image available to its node: check the registry and the pull Secret."))
 	}
-	return SetUpFails, SupplyObject.With(describePod("Supply what the error names. The pod then starts by itself."))
+	return SetUpFails, SupplyObject.With(describePod("Supply the volume, object or network that " + r.Name + " waits for. The pod then starts by itself."))
 }
 
 func (c Cluster) explainEnd(r Row) (Cause, Remedy) {
@@ -134,11 +136,11 @@ func (c Cluster) explainEnd(r Row) (Cause, Remedy) {
 	case r.Pod.SidecarFails:
 		return SidecarFails, RepairContainer.With(r.readLog("Repair that container. The fault is not in etcd."))
 	case r.Failure.Error != "":
-		return Crashes, RepairContainer.With(r.readLog("Correct what the error names. Kubernetes tries again within five minutes."))
+		return Crashes, RepairContainer.With(r.readLog("Remove the cause of this error in " + r.Name + ". Kubernetes tries again within five minutes."))
 	case r.hasFailed():
-		return Crashes, Investigate.With(r.readLog(""))
+		return Crashes, Investigate.With(r.readLog(c.unknownCause(r)))
 	}
-	return Crashes, Investigate.With(describePod(""))
+	return Crashes, Investigate.With(describePod(c.unknownCause(r)))
 }
 
 func (c Cluster) moreMemory(r Row) Remedy {
@@ -153,9 +155,9 @@ func (c Cluster) moreMemory(r Row) Remedy {
 }
 
 func (c Cluster) explainRun(r Row) (Cause, Remedy) {
-	const checkPeers = "Check the network to its peers: NetworkPolicies, the headless Service, and the peer certificates."
+	checkPeers, mayBeItsNetwork := r.peerCheck()
 	hasLostPeers := r.Member.Reached && r.isCutOff() && c.Leader >= 0
-	lookCloser := Investigate.With(r.readLog("Check the network between " + r.Name + " and its peers, its disk and its CPU."))
+	lookCloser := Investigate.With(r.readLog(c.unknownCause(r) + " Check its disk, its CPU, and the network to its peers."))
 	if c.hangs(r) {
 		lookCloser = c.restart(r, "A slow disk can block it for a while.", "To restart it, which keeps its data", lookCloser)
 	}
@@ -166,7 +168,7 @@ func (c Cluster) explainRun(r Row) (Cause, Remedy) {
 		return BadTemplate, c.revert("")
 	case r.doesNotFollow():
 		return NotFollowing, ChooseCopy.With(guard.Say("Wait while it gets a snapshot. Otherwise it may have another history. " + SaveBoth))
-	case hasLostPeers:
+	case hasLostPeers && mayBeItsNetwork:
 		return CutOff, c.restart(r, checkPeers, "If they are right, to give it a new network", RepairNetwork.With(r.readLog(checkPeers)))
 	case r.isCutOff():
 		return CutOff, RepairNetwork.With(r.readLog(checkPeers))
@@ -174,13 +176,26 @@ func (c Cluster) explainRun(r Row) (Cause, Remedy) {
 		return SidecarFails, RepairContainer.With(describePod("Repair the other container, or the readiness gate."))
 	case serves(r.Member) && r.Signs.Probe != "":
 		return ProbeFails, RepairProbe.With(describePod("Its member serves. If this lasts, correct the probe, or what it checks."))
+	case r.Member.Problem == guard.CertificateRefused:
+		return NotUp, Investigate.With(r.readLog(r.Name + " runs, and TLS fails. Compare its certificates with those of the others."))
+	case r.Member.Problem == guard.Unauthenticated, r.Member.Problem == guard.PermissionDenied:
+		return NotUp, Investigate.With(r.readLog(r.Name + " runs, and refuses the etcd user. Check that user and its roles."))
 	case r.Pod.Ready && r.Member.Problem == guard.Unreachable && !c.hangs(r):
 		return NotUp, RepairNetwork.With(r.readLog("Its pod is Ready, so check the way to its client port: " +
 			"NetworkPolicies, firewalls, and --listen-client-urls."))
 	case r.Pod.Ready, r.Member.Reached && !serves(r.Member), c.hangs(r):
 		return NotUp, lookCloser
 	}
-	return NotUp, Investigate.With(describePod(""))
+	return NotUp, Investigate.With(describePod(c.unknownCause(r)))
+}
+
+// unknownCause also says what speaks for the template, which is too little to advise a revert.
+func (c Cluster) unknownCause(r Row) string {
+	text := "The cause of the fault in " + r.Name + " is not known."
+	if c.isAloneOnTemplate(r) && !c.changeCouldCause(r) {
+		text += " It has the new template, but nothing points to what that changes."
+	}
+	return text
 }
 
 // settleTime lets an election end, and the peers of a new pod find its address.
@@ -192,6 +207,9 @@ func (c Cluster) hasSettled(r Row) bool {
 
 func (c Cluster) revert(text string) Remedy {
 	advice := c.Rollout.Revert
+	if len(c.Changed) == 0 && advice.Command != "" {
+		text += " It is not known what the template changes."
+	}
 	advice.Text = strings.TrimSpace(text + " " + advice.Text)
 	return RevertTemplate.With(advice)
 }

@@ -79,11 +79,26 @@ func (s *Settings) checkTLSFiles() *roll.ConfigProblem {
 	if autoTLS, from := s.Etcd.Setting("auto-tls"); autoTLS == "true" && s.CertFile == "" {
 		return Invalid("etcd makes its own certificates (%s), which clients cannot verify: start etcd with --cert-file and --key-file from a Secret", from)
 	}
-	if s.CertFile == "" || s.KeyFile == "" {
+	if s.lacksTLSFile() && s.TemplateLacksTLSFile() == nil {
 		return Invalid("TLS is on (%s), but the etcd container shows no --cert-file and --key-file: give tls.secretName, or tls.caFile, tls.certFile and tls.keyFile, in %s",
 			s.OriginOf("tls.enabled"), ConfigKey).SolvedBy("tls.secretName", "NAME")
 	}
 	return nil
+}
+
+func (s *Settings) lacksTLSFile() bool {
+	return s.TLSSecret == "" && (s.CertFile == "" || s.KeyFile == "")
+}
+
+// TemplateLacksTLSFile is not nil if etcdroll has no certificate because etcd itself has none. That is no mistake in the
+// settings, so it is reported only when the certificate is needed, and the gates can judge the template first.
+func (s *Settings) TemplateLacksTLSFile() *roll.ConfigProblem {
+	flag := s.Etcd.LacksForTLS()
+	if flag == "" || !s.lacksTLSFile() {
+		return nil
+	}
+	return Invalid("etcd has an https URL in --listen-client-urls, and gets no --%s: add that flag to the pod template. "+
+		"If the image supplies it, give tls.secretName in %s", flag, ConfigKey).SolvedBy("tls.secretName", "NAME")
 }
 
 var placeholder = regexp.MustCompile(`\{[^}]*\}?`)

@@ -11,5 +11,5 @@
 // step only until a bound is over.
 //
 // All gates are always evaluated, so that a person sees at once everything that blocks
-// the step.
+// the step. Verdict.Causes leaves out what only follows from another finding.
 package guard

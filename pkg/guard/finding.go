@@ -1,6 +1,9 @@
 package guard
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Code names the cause of a finding for programs. It is the name of the gate, unless the gate tells several causes apart.
 type Code string
@@ -29,6 +32,10 @@ type Finding struct {
 	// answer. MembersReachable already reports these members, so messages leave this
 	// finding out. It still blocks the step.
 	BecauseUnreachable bool
+
+	// FollowsFrom is the gate whose failure explains this one; "" for a root cause. Messages leave this finding out
+	// if they show that gate. It still blocks the step.
+	FollowsFrom Gate
 
 	// Temporary says that the gate fails for a reason that is normal after a restart, and that ends by itself.
 	Temporary bool
@@ -70,6 +77,30 @@ func (p PodSet) Indexes() (list []int) {
 		}
 	}
 	return list
+}
+
+func (p PodSet) first() int { return at(p.Indexes(), 0) }
+
+func (p PodSet) all(holds func(i int) bool) bool {
+	return p != 0 && !slices.ContainsFunc(p.Indexes(), func(i int) bool { return !holds(i) })
+}
+
+func (p PodSet) has(i int) bool { return p&podSet(i) != 0 }
+
+func (s Set) namesOf(pods PodSet) string {
+	var names []string
+	for _, i := range pods.Indexes() {
+		names = append(names, s.PodName(i))
+	}
+	return strings.Join(names, ", ")
+}
+
+// advising replaces the general advice of the gate, if it fails.
+func (f Finding) advising(advice Advice) Finding {
+	if !f.Passed {
+		f.Advice = advice
+	}
+	return f
 }
 
 // fault is one thing that a gate objects to.

@@ -78,6 +78,8 @@ func gate(name Gate, kind GateKind, test func(Snapshot, Plan) Finding, reads Sou
 	return GateInfo{name, kind, test, passes, advice.String(), advice, reads, sets}
 }
 
+const statusCommand = "kubectl etcdroll status NAME"
+
 // checks has every gate, in the order in which Judge evaluates them. A user can override a Soft gate that fails,
 // but not a Hard one. Only noAlarms decides itself whether its failure is Soft.
 var checks = []GateInfo{
@@ -89,7 +91,7 @@ var checks = []GateInfo{
 		Say("Change the StatefulSet, or wait until the scaling has finished.")),
 	gate(PodsReady, Hard, podsReady, ReadsPods, always|ForHealth,
 		"every pod is Ready",
-		Say("Repair the pod that the message names.").Run("To see what is wrong", "kubectl describe pod POD")),
+		Say("Repair each pod that is not Ready.").Run("To see what is wrong", "kubectl describe pod POD")),
 	gate(ReadyLongEnough, Soft, readyLongEnough, ReadsPods, ForReplace|ForEvict,
 		"every pod has been Ready for at least cooldownSeconds and minReadySeconds, and one updated pod has outlived a liveness probe that has changed, or whose listener has",
 		Say("Wait.")),
@@ -101,7 +103,7 @@ var checks = []GateInfo{
 		Say("Wait a minute. If this does not end, check the disks of the members and the network between them.")),
 	gate(MembershipMatches, Hard, membershipMatches, ReadsMembers, always|ForHealth,
 		"etcd has one member for each pod, and no person has replaced a member during the rollout",
-		Say("Repair or remove the member that the message names.").Run("To accept a member that you have replaced during the rollout", "kubectl annotate statefulset NAME etcdroll.dev/rollout-")),
+		Say("Make etcd's member list agree with the pods.").Run("For the member at fault", statusCommand)),
 	gate(NoLearners, Hard, noLearners, ReadsMembers, always|ForHealth,
 		"no member is a learner",
 		Say("Promote the learner, or remove it from etcd.")),
@@ -125,7 +127,7 @@ var checks = []GateInfo{
 		Say("The alarm CORRUPT can name a healthy member, so replace only one that the plugin's command status names. If the alarm is NOSPACE, raise --quota-backend-bytes in the template, or compact and defragment etcd. The status then shows the command that disarms the alarm.")),
 	gate(UpgradeSupported, Hard, upgradeSupported, ReadsMembers, ForReplace|ForAdopt,
 		"etcd supports the change to the new version",
-		Say("Roll out one minor version of etcd at a time, from its latest patch version. If the cause names a step, take it first.")),
+		Say("Roll out one minor version of etcd at a time, from its latest patch version. Before a downgrade, enable it in etcd.")),
 	gate(DatabaseBelowQuota, Soft, databaseBelowQuota, ReadsMembers, always,
 		"every database uses less than 95 % of its quota",
 		Say("Compact and defragment etcd, or raise --quota-backend-bytes in the template.")),
@@ -134,10 +136,10 @@ var checks = []GateInfo{
 		Say("Repair the pods that are not Ready. If all pods are Ready, set maxUnavailable: 1 in the PodDisruptionBudget.")),
 	gate(TemplateSafe, Soft, templateSafe, ReadsManifests, always,
 		"the restart loses no data and no member, and the new version of etcd has removed none of its flags",
-		Say("Correct the pod template. The message names the problem.")),
+		Say("Correct the pod template.")),
 	gate(ChangeSafe, Soft, changeSafe, ReadsManifests, always,
 		"the pod that Kubernetes will create agrees with the member's data, the member list and the other members",
-		Say("The message names the conflict, and the safe way to make this change.")),
+		Say("Revert the change, or make it in the safe way for its cause.")),
 	gate(OthersReachable, Soft, othersReachable, ReadsMembers, always,
 		"clients and peers can reach the members that stay: DNS caches have forgotten their old addresses, clients have had time to reconnect, and the followers are connected to each other",
 		Say("Wait. If a name keeps a wrong address, check the cluster's DNS and the EndpointSlices of the Service. If two members stay apart, check the NetworkPolicies for the peer port, and the logs of both members. If the logs show no error, restart one of the two.")),

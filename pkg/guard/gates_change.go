@@ -28,6 +28,9 @@ type Conflict struct {
 	Kind string // tells conflicts with the same code apart, such as the name of a flag
 	What string
 
+	// Root is the one mistake from which this conflict and others follow; "" if none is known.
+	Root string
+
 	SafeWay    string // replaces that of the code
 	Unreadable bool   // it rests only on an object that etcdroll may not read, so it holds no eviction
 	MayEnd     bool   // it rests on the content of a ConfigMap, or lasts only until the next snapshot
@@ -63,12 +66,23 @@ func podsToCompare(s Snapshot, p Plan) (pods []int) {
 	return pods
 }
 
-// changeFindings has one finding for each kind of conflict, in the words of the first pod that has it.
+// changeFindings has one finding for each kind of conflict, in the words of the first pod that has it. Of those with the
+// same root, it has only the first that blocks. So an override still waives one conflict, and then the next one shows.
 func changeFindings(s Snapshot, p Plan) (causes Verdict) {
+	shownAt := map[string]int{}
 	for _, i := range podsToCompare(s, p) {
 		for _, c := range s.Successors[i].Conflicts {
 			f := cause(s, Finding{Gate: ChangeSafe, Code: c.Code, Measured: c.What, Advice: Say(cmp.Or(c.SafeWay, safeWay(c.Code)))}, c.Kind, c.MayEnd)
-			if (!p.Evicts || !c.Unreadable) && !slices.ContainsFunc(causes, func(earlier Finding) bool { return earlier.Key == f.Key }) {
+			isRepeated := slices.ContainsFunc(causes, func(earlier Finding) bool { return earlier.Key == f.Key })
+			first, rootIsShown := shownAt[c.Root]
+			switch {
+			case isRepeated, p.Evicts && c.Unreadable:
+			case c.Root == "", !f.Blocks():
+				causes = append(causes, f)
+			case rootIsShown:
+				causes[first].Final = causes[first].Final || f.Final
+			default:
+				f.Measured, shownAt[c.Root] = c.Root+". So "+c.What, len(causes)
 				causes = append(causes, f)
 			}
 		}

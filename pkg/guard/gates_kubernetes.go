@@ -9,7 +9,8 @@ import (
 // processed the latest spec. Before that, the revisions in the status are outdated.
 func statusCurrent(s Snapshot, _ Plan) Finding {
 	if s.Set.Deleting {
-		return fail("the StatefulSet is being deleted", "not being deleted")
+		return fail("the StatefulSet is being deleted", "not being deleted").
+			advising(Say("Create the StatefulSet again when it is gone."))
 	}
 	measured := fmt.Sprintf("observed generation %d of %d", s.Set.ObservedGeneration, s.Set.Generation)
 	if !s.Set.StatusCurrent() {
@@ -30,7 +31,8 @@ func statefulSetSupported(s Snapshot, _ Plan) Finding {
 	case set.Replicas < 1 || set.Replicas > MaxReplicas:
 		return fail(fmt.Sprintf("replicas %d", set.Replicas), fmt.Sprintf("1 to %d", MaxReplicas))
 	case set.Strategy == RollingUpdate && set.MaxUnavailable != 1:
-		return fail(fmt.Sprintf("rollingUpdate.maxUnavailable resolves to %d", set.MaxUnavailable), "1")
+		return fail(fmt.Sprintf("rollingUpdate.maxUnavailable resolves to %d", set.MaxUnavailable), "1").
+			advising(Say("Remove rollingUpdate.maxUnavailable from the StatefulSet."))
 	case set.StatusCurrent() && set.StatusReplicas > set.Replicas: // an outdated status says nothing about scaling
 		return fail(fmt.Sprintf("%d pods for %d replicas: scaling down", set.StatusReplicas, set.Replicas), "no scaling under way")
 	}
@@ -52,9 +54,21 @@ func podsReady(s Snapshot, p Plan) Finding {
 		}
 	}
 	if len(problems) > 0 {
-		return failWith(problems, threshold)
+		f := failWith(problems, threshold)
+		return f.advising(podAdvice(s, f.Pods.first()))
 	}
 	return pass("every pod is Ready", threshold)
+}
+
+func podAdvice(s Snapshot, i int) Advice {
+	switch pod, name := s.Pod(i), s.Set.PodName(i); {
+	case !pod.Exists:
+		return Say("Wait until Kubernetes has created "+name+".").Run("If it does not", "kubectl describe statefulset NAME")
+	case pod.Terminating && pod.HeldBy == "":
+		return Say("Wait until "+name+" has restarted.").Run("If it does not stop", "kubectl describe pod POD")
+	default:
+		return Say("Repair "+name+".").Run("To see what is wrong", "kubectl describe pod POD")
+	}
 }
 
 // podProblem says why a pod is not usable; "" when it is usable.
@@ -64,8 +78,10 @@ func podProblem(p Pod) string {
 		return "is missing"
 	case !p.Owned:
 		return "belongs to another owner"
+	case p.HeldBy != "":
+		return "is terminating, and the finalizer " + p.HeldBy + " keeps it"
 	case p.Terminating:
-		return "is terminating"
+		return withDetail("is terminating", p.Disruption)
 	case !p.Ready:
 		return withDetail("is not Ready", p.Detail)
 	}
@@ -151,5 +167,13 @@ func disruptionAllowed(s Snapshot, p Plan) Finding {
 		// used it up, and only the rollout gives it back.
 		return pass(measured, threshold)
 	}
-	return fail(measured, threshold)
+	advice := Say("Set maxUnavailable: 1 in PodDisruptionBudget " + b.Name + ", and remove its minAvailable.")
+	if b.HasLeeway {
+		advice = Say("PodDisruptionBudget "+b.Name+" has room for one pod. Check each pod that it selects, also those of other workloads.").
+			Run("To see its selector and its Events", "kubectl describe poddisruptionbudget "+b.Name+" -n NAMESPACE")
+	}
+	if !IsPlainName(b.Name) {
+		advice = Advice{}
+	}
+	return fail(withDetail(measured, b.Detail), threshold).advising(advice)
 }

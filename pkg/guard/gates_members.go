@@ -56,7 +56,27 @@ func membersReachable(s Snapshot, p Plan) Finding {
 	for _, i := range f.Pods.Indexes() {
 		f.Setting = cmp.Or(f.Setting, s.Member(i).Setting)
 	}
-	return f
+	return f.advising(silenceAdvice(s, f.Pods))
+}
+
+// silenceAdvice follows the way in which the call to the first of these members has failed. Without such evidence it is
+// empty, so that the general advice of the gate applies.
+func silenceAdvice(s Snapshot, pods PodSet) Advice {
+	m, name := s.Member(pods.first()), s.Set.PodName(pods.first())
+	switch {
+	case pods == 0:
+	case s.Busy(pods.first()) != "":
+		return Say("Wait, and do not restart " + name + ".")
+	case m.OutdatedCA:
+		return Say(name+" must restart to load its CA.").Run("For the command", statusCommand)
+	case m.Problem == CertificateRefused:
+		return Say("Correct the certificates with which " + name + " and etcdroll connect. The network between them works.")
+	case m.Problem == Unauthenticated:
+		return Say("Give etcdroll the credentials of a user that " + name + " accepts.")
+	case m.Problem == PermissionDenied:
+		return Say("Give etcdroll an etcd user that may make this call to " + name + ".")
+	}
+	return Advice{}
 }
 
 // linearizableRead passes when every voter answered a linearizable read. Such a read needs a
@@ -68,7 +88,8 @@ func linearizableRead(s Snapshot, p Plan) Finding {
 		}
 		return cmp.Or(s.Busy(i), withDetail("gave no linearizable read", m.Detail))
 	})
-	return failIfAny(s, problems, "all answered", "every voter answers a linearizable read")
+	f := failIfAny(s, problems, "all answered", "every voter answers a linearizable read")
+	return f.advising(silenceAdvice(s, f.Pods))
 }
 
 // withDetail adds what etcd or Kubernetes says about the problem, if that is known.
@@ -89,8 +110,26 @@ func membershipMatches(s Snapshot, p Plan) Finding {
 	if before := s.Baseline.Cluster; before != 0 && usual.Cluster != 0 && before != usual.Cluster {
 		problems = append(problems, fault{text: fmt.Sprintf("cluster id %s, was %s when the rollout began", usual.Cluster, before)})
 	}
-	return failIfAny(s, problems, fmt.Sprintf("every member lists %d voters", s.Set.Replicas),
+	f := failIfAny(s, problems, fmt.Sprintf("every member lists %d voters", s.Set.Replicas),
 		fmt.Sprintf("%d started voters, one per pod, the same as when the rollout began", s.Set.Replicas))
+	return f.advising(baselineAdvice(s, usual.Cluster))
+}
+
+// baselineAdvice is empty unless a member or the cluster has been replaced since the rollout began.
+func baselineAdvice(s Snapshot, cluster ID) Advice {
+	differ := func(before, now ID) bool { return before != 0 && now != 0 && before != now }
+	if differ(s.Baseline.Cluster, cluster) {
+		return Say("The pods form another cluster than before, so check that it has your data.").
+			Run("If you have restored it, to accept it", "kubectl annotate statefulset NAME etcdroll.dev/rollout-")
+	}
+	for i, m := range s.Members {
+		isSound := m.Cluster == cluster && m.Read == Yes
+		if pod := s.Set.PodName(i); isSound && differ(s.Baseline.Members[i], m.ID) {
+			return Say(pod+" runs another member than before.").
+				Run("If you have replaced it, to accept it", "kubectl etcdroll replace-member NAME "+pod)
+		}
+	}
+	return Advice{}
 }
 
 // typical is the member with which most others agree, so that a message names the one that differs.
@@ -123,7 +162,7 @@ func membershipProblem(s Snapshot, p Plan, i int, usual Member) string {
 	}
 	switch {
 	case m.Peers == nil:
-		return "gave no member list"
+		return withDetail("gave no member list", m.Detail)
 	case m.Cluster == 0 || m.Cluster != usual.Cluster:
 		return fmt.Sprintf("has cluster id %s, others %s", m.Cluster, usual.Cluster)
 	case s.Baseline.Members[i] != 0 && s.Baseline.Members[i] != m.ID:
@@ -187,7 +226,7 @@ func votersIn(peers []Peer) int {
 func noLearners(s Snapshot, p Plan) Finding {
 	problems := memberProblems(s, p, func(_ int, m Member) string {
 		if m.Peers == nil {
-			return "gave no member list"
+			return withDetail("gave no member list", m.Detail)
 		}
 		if m.Learner {
 			return "is a learner"
@@ -241,12 +280,14 @@ func noRecentElection(s Snapshot, _ Plan) Finding {
 // replace. Voters are counted from the member lists, because a member that never started
 // also raises the number needed for a quorum.
 func quorumRemains(s Snapshot, p Plan) Finding {
-	voters, healthy := 0, 0
+	voters, healthy, down := 0, 0, PodSet(0)
 	for i := range s.Set.PodCount() {
 		m := s.Member(i)
 		voters = max(voters, votersIn(m.Peers))
 		if i != p.Pod && s.Up(i) && m.Reached && m.Read == Yes && !m.Learner {
 			healthy++
+		} else if i != p.Pod {
+			down |= podSet(i)
 		}
 	}
 	needed := quorum.OfBoth(voters, s.Set.Replicas)
@@ -262,6 +303,10 @@ func quorumRemains(s Snapshot, p Plan) Finding {
 		f := pass(measured, threshold+", or allowDowntime for one or two voters")
 		f.Note = "this step interrupts the service (allowDowntime)"
 		return f
+	case down != 0:
+		return fail(measured, threshold).advising(Say("Repair " + s.Set.namesOf(down) + " first."))
+	case voters > s.Set.Replicas:
+		return fail(measured, threshold).advising(Say("etcd lists voters without a pod.").Run("To see them", statusCommand))
 	}
-	return fail(measured, threshold)
+	return fail(measured, threshold).advising(Say("Add members until there are three, or set allowDowntime to accept an interruption."))
 }

@@ -18,7 +18,7 @@ func (s Snapshot) OutOfSpace() bool {
 func noAlarms(s Snapshot, p Plan) Finding {
 	const threshold = "no alarm"
 	if !s.Probed || s.AlarmsRead != Yes {
-		return fail("alarms could not be read", threshold)
+		return unreadAlarms(s, threshold)
 	}
 	if len(s.Alarms) == 0 {
 		return pass("none", threshold)
@@ -29,13 +29,27 @@ func noAlarms(s Snapshot, p Plan) Finding {
 	}
 	f := fail(strings.Join(raised, "; "), threshold)
 	if !s.OutOfSpace() {
-		return f
+		advice := Say("An alarm can name a healthy member, so replace none yet.")
+		return f.advising(advice.Run("To compare the members", statusCommand))
 	}
 	f.Kind = Soft
-	if awaitsRoom(s) && databaseBelowQuota(s, p).Passed {
+	hasRoom := databaseBelowQuota(s, p).Passed
+	if awaitsRoom(s) && hasRoom {
 		f.Passed, f.Note = true, "etcd is out of space, and the rollout makes room"
 	}
-	return f
+	if hasRoom {
+		return f.advising(Say("Every database has room again.").Run("To allow writes", "kubectl etcdroll disarm NAME"))
+	}
+	return f.advising(Say("Raise --quota-backend-bytes in the template, or compact and defragment etcd. Then disarm the alarm."))
+}
+
+func unreadAlarms(s Snapshot, threshold string) Finding {
+	asked := slices.IndexFunc(s.Members, func(m Member) bool { return m.Reached && m.Detail != "" })
+	f := fail(withDetail("alarms could not be read", s.Member(asked).Detail), threshold)
+	if s.AlarmsRead == No {
+		return f.advising(Say("Give etcdroll an etcd user that may list the alarms."))
+	}
+	return f.advising(Say("Wait a minute. etcd lists its alarms only while it has a quorum."))
 }
 
 func awaitsRoom(s Snapshot) bool {

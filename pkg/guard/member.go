@@ -41,6 +41,11 @@ type Member struct {
 	Detail  string  // which call failed and how, in the words of etcd
 	Setting Setting // that may solve the problem
 
+	// Alert is the TLS alert with which the member has refused the client certificate, such as "expired certificate".
+	Alert string
+	// OutdatedCA says that the CA file of the member accepts that certificate by now. etcd reads it only at its start.
+	OutdatedCA bool
+
 	ID      ID
 	Cluster ID
 	Leader  ID // as this member sees it; 0 when it sees none

@@ -111,6 +111,7 @@ type Pod struct {
 	Owned       bool   // its owner is this StatefulSet, compared by UID
 	Revision    string // label controller-revision-hash
 	Terminating bool
+	Disruption  string // why Kubernetes stops it, as its condition DisruptionTarget says
 	HeldBy      string // the finalizers that keep it, once its node has stopped it
 	Ready       bool   // Running, and condition Ready is true
 
@@ -118,6 +119,7 @@ type Pod struct {
 	Started      time.Time // when the running etcd container started
 	CouldStart   time.Time // of an unready pod: when it got its node, the node came back, or a container ended
 	Created      time.Time
+	StopsBy      time.Time // the end of its grace period, if it is terminating
 	Node         string
 	NodeDrained  bool // a tool drains the node now, or will soon; read only for evictions
 	NodeSilent   bool // not Ready only because its node does not report
@@ -163,6 +165,11 @@ type Budget struct {
 	Allowed int // how many pods may be taken down now
 
 	AnotherBlocks bool // a second budget allows no disruption either
+
+	// Detail says in the words of its controller why the budget allows no disruption.
+	Detail string
+	// HasLeeway says that its numbers leave room for a disruption, so that changing them would not help.
+	HasLeeway bool
 }
 
 // Storage says where the data directory is stored.

@@ -49,10 +49,13 @@ func (v Verdict) where(wanted func(Finding) bool) Verdict {
 // Objections are the findings that block the step.
 func (v Verdict) Objections() Verdict { return v.where(Finding.Blocks) }
 
-// Causes are the objections that messages show. They leave out the gates that fail only because a member does
-// not answer. The gate MembersReachable already names that member.
+// Causes are the objections that messages show. They leave out the gates that fail only because of another one.
 func (v Verdict) Causes() Verdict {
-	return v.where(func(f Finding) bool { return f.Blocks() && !f.BecauseUnreachable })
+	return v.where(func(f Finding) bool {
+		isItsRoot := func(other Finding) bool { return other.Gate == f.FollowsFrom && other.Blocks() }
+		follows := f.FollowsFrom != "" && slices.ContainsFunc(v, isItsRoot)
+		return f.Blocks() && !f.BecauseUnreachable && !follows
+	})
 }
 
 // Overridden are the findings that would block the step if the user had not overridden
@@ -105,6 +108,11 @@ func Judge(s Snapshot, p Plan) Verdict {
 		p.ignoreUnreachable = true
 		for i, c := range checks {
 			v[i].BecauseUnreachable = !v[i].Passed && c.Gate != MembersReachable && c.judge(s, p).Passed
+		}
+	}
+	for i, f := range v {
+		if !f.Passed {
+			v[i].FollowsFrom = v.rootOf(f, s, p)
 		}
 	}
 	return v

@@ -100,6 +100,7 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 	if first := lookup.Find(append([]route{ofTemplate}, routes...), func(r route) bool { return !r.unusable }); first != nil {
 		s.connection = members.Connection{API: o.NewEtcdAPI(s.Limits), Endpoints: s.findEndpoints(routes), Login: first.credentials.Login}
 		s.probe(ctx)
+		s.explainAlerts(ctx, present, routes)
 		s.explainRefusals(routes)
 	}
 	if o.Assumed != nil { // also without credentials, because files often lack the Secrets
@@ -108,12 +109,35 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 	if err := o.compareSuccessors(ctx, s, present, future); err != nil {
 		return err
 	}
+	if s.settingsUsable && s.ConfigProblem == ofTemplate.problem && s.gateReportsLostTLSFlag() {
+		s.ConfigProblem = nil
+	}
 	s.updateNow(o.Clock())
 	return ctx.Err() // if the time was over, a missing answer says nothing about the member
 }
 
-// probe asks all members for their state, and stores their answers.
-func (s *Observation) probe(ctx context.Context) { s.store(s.connection.Probe(ctx)) }
+// gateReportsLostTLSFlag says that etcdroll lacks a certificate only because etcd itself does, and that ChangeSafe
+// refuses the template. Nobody should then be sent to the settings.
+func (s *Observation) gateReportsLostTLSFlag() bool {
+	flag := s.Settings.Etcd.LacksForTLS()
+	isIt := func(c guard.Conflict) bool { return c.Code == guard.CodeFlagsInvalid && c.Kind == flag }
+	hasIt := func(next guard.Successor) bool { return slices.ContainsFunc(next.Conflicts, isIt) }
+	if flag == "" || !slices.ContainsFunc(s.Successors, hasIt) {
+		return false
+	}
+	return guard.JudgeGate(guard.ChangeSafe, s.Snapshot, guard.HealthOnly).Blocks()
+}
+
+// probe asks all members for their state, and stores their answers. An alert that is repeated keeps its explanation.
+func (s *Observation) probe(ctx context.Context) {
+	before := s.Snapshot
+	s.store(s.connection.Probe(ctx))
+	for i, m := range s.Members {
+		if earlier := before.Member(i); m.Alert != "" && m.Alert == earlier.Alert {
+			s.Members[i].OutdatedCA, s.Members[i].Detail = earlier.OutdatedCA, earlier.Detail
+		}
+	}
+}
 
 func (s *Observation) store(r etcd.Reading) {
 	s.Members, s.Commit, s.AlarmsRead, s.Alarms, s.Auth = r.Members, r.Commit, r.AlarmsRead, r.Alarms, r.Auth
@@ -159,7 +183,8 @@ func (s *Observation) explainRefusals(routes []route) {
 		c := routes[i].credentials
 		refuses := m.Problem == guard.CertificateRefused || m.Problem == guard.Unauthenticated
 		lacksRight := m.Problem == guard.PermissionDenied // the member accepts the credentials, but their user lacks a right
-		if len(c.Origins) > 0 && (refuses || lacksRight) {
+		areAtFault := (refuses || lacksRight) && !m.OutdatedCA
+		if len(c.Origins) > 0 && areAtFault {
 			s.Members[i].Detail = fmt.Sprintf("%s (%s)", m.Detail, strings.Join(c.Origins, ", ")) // names the Secret, but not the user
 		}
 		if own := routes[i].problem; own != nil && !m.Reached {
@@ -216,6 +241,10 @@ func toBudget(list []policyv1.PodDisruptionBudget, pods []labels.Set) guard.Budg
 		stricter := allowed < b.Allowed || (allowed == b.Allowed && pdb.Name < b.Name) // the order of the list must not matter
 		if !b.Found || stricter {
 			b.Found, b.Name, b.Allowed = true, pdb.Name, allowed
+			b.Detail, b.HasLeeway = "", false
+			if allowed < 1 {
+				b.Detail, b.HasLeeway = whyNoDisruption(pdb), hasLeeway(pdb)
+			}
 		}
 	}
 	return b

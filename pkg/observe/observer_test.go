@@ -131,7 +131,7 @@ func TestTheStrictestBudgetOfThePodsCounts(t *testing.T) {
 		"no budget":            {nil, guard.Budget{Read: guard.Yes}},
 		"only for other pods":  {[]policyv1.PodDisruptionBudget{budget("x", "web", 0), withoutPods}, guard.Budget{Read: guard.Yes}},
 		"several":              {[]policyv1.PodDisruptionBudget{budget("b", "etcd", 1), budget("a", "etcd", 0), forAllPods}, guard.Budget{Read: guard.Yes, Found: true, Name: "a"}},
-		"with outdated status": {[]policyv1.PodDisruptionBudget{outdated}, guard.Budget{Read: guard.Yes, Found: true, Name: "outdated"}},
+		"with outdated status": {[]policyv1.PodDisruptionBudget{outdated}, guard.Budget{Read: guard.Yes, Found: true, Name: "outdated", Detail: "Kubernetes has not processed its latest change"}},
 		"for all pods":         {[]policyv1.PodDisruptionBudget{forAllPods}, guard.Budget{Read: guard.Yes, Found: true, Name: "all", Allowed: 1}},
 	} {
 		if got := toBudget(c.list, pods); got != c.want {

@@ -35,6 +35,12 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 		ReadyChanged: pod.CreationTimestamp.Time, // if the condition Ready has no time
 		Node:         pod.Spec.NodeName,
 	}
+	if p.Terminating {
+		p.StopsBy = pod.DeletionTimestamp.Time
+	}
+	if c := condition(pod, corev1.DisruptionTarget); c != nil && c.Status == corev1.ConditionTrue {
+		p.Disruption = safetext.EachCause(cmp.Or(c.Message, c.Reason), detailLength)
+	}
 	if grace := pod.DeletionGracePeriodSeconds; grace != nil && *grace == 0 { // as the kubelet sets it at the end
 		p.HeldBy = strings.Join(pod.Finalizers, ", ")
 	}
@@ -131,20 +137,42 @@ var troubles = map[string]guard.Trouble{
 func trouble(pod *corev1.Pod) (guard.Trouble, string) {
 	if c := condition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
 		why, _, _ := strings.Cut(c.Message, " preemption: ") // the rest only says that evicting others would not help
-		return guard.Unschedulable, safetext.OneLine(c.Reason+": "+strings.TrimSuffix(why, ","), detailLength)
+		return guard.Unschedulable, safetext.EachCause(c.Reason+": "+strings.TrimSuffix(why, ","), detailLength)
 	}
+	// If the kubelet has evicted or rejected the pod, its containers only show that they were killed.
 	waitsFor := ""
+	if pod.Status.Phase == corev1.PodFailed && pod.Status.Message != "" {
+		waitsFor = phaseOf(pod)
+	}
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		kind, text := containerTrouble(s)
 		if kind != guard.NoTrouble {
-			return kind, safetext.BothEnds(text, detailLength)
+			return kind, safetext.EachCause(text, detailLength)
 		}
 		waitsFor = cmp.Or(waitsFor, text)
 	}
 	if waitsFor == "" && pod.Status.Phase != corev1.PodRunning {
-		waitsFor = fmt.Sprintf("phase %s %s %s", pod.Status.Phase, pod.Status.Reason, pod.Status.Message)
+		waitsFor = phaseOf(pod)
 	}
-	return guard.NoTrouble, safetext.OneLine(waitsFor, detailLength)
+	return guard.NoTrouble, safetext.EachCause(cmp.Or(waitsFor, whyUnready(pod)), detailLength)
+}
+
+func phaseOf(pod *corev1.Pod) string {
+	return fmt.Sprintf("phase %s %s %s", pod.Status.Phase, pod.Status.Reason, pod.Status.Message)
+}
+
+// whyUnready is for a pod whose containers show no fault. The owner of a readiness gate knows more than the kubelet.
+func whyUnready(pod *corev1.Pod) string {
+	var causes []string
+	for _, gate := range pod.Spec.ReadinessGates {
+		if c := condition(pod, gate.ConditionType); c != nil && c.Status != corev1.ConditionTrue {
+			causes = append(causes, fmt.Sprintf("readiness gate %s: %s", c.Type, cmp.Or(c.Message, c.Reason, string(c.Status))))
+		}
+	}
+	if c := condition(pod, corev1.PodReady); c != nil && len(causes) == 0 {
+		return cmp.Or(c.Message, c.Reason)
+	}
+	return strings.Join(causes, "; ")
 }
 
 // detailLength limits the text about one pod in a message, in characters.
@@ -160,6 +188,9 @@ func containerTrouble(s corev1.ContainerStatus) (guard.Trouble, string) {
 	last := ""
 	if t := s.LastTerminationState.Terminated; t != nil {
 		last = fmt.Sprintf("; last exit code %d (%s)", t.ExitCode, t.Reason)
+		if t.Message != "" {
+			last += ": " + safetext.BothEnds(t.Message, detailLength/2)
+		}
 	}
 	switch {
 	case s.State.Waiting != nil && troubles[s.State.Waiting.Reason] == guard.CrashLoop: // its message only names the pod

@@ -54,7 +54,21 @@ func warningsOf(pod *corev1.Pod, history []corev1.Event) diagnosis.Signs {
 	if pod.Status.PodIP == "" {
 		return diagnosis.Signs{SetUp: last("FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox")}
 	}
-	return diagnosis.Signs{Probe: last("Unhealthy")}
+	return diagnosis.Signs{Probe: last("Unhealthy"), Pull: pullError(pod, history)}
+}
+
+// pullError is for older kubelets, which leave the error out of the pod's status while they back off.
+func pullError(pod *corev1.Pod, history []corev1.Event) string {
+	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if s.State.Waiting == nil || s.State.Waiting.Reason != "ImagePullBackOff" {
+			continue
+		}
+		isOfImage := func(e corev1.Event) bool { return strings.HasPrefix(e.Message, `Failed to pull image "`+s.Image+`"`) }
+		if e := lookup.Find(history, isOfImage); e != nil && !strings.Contains(s.State.Waiting.Message, "ErrImagePull") {
+			return e.Message
+		}
+	}
+	return ""
 }
 
 func containerNamed(spec corev1.PodSpec, name string) *corev1.Container {

@@ -100,9 +100,14 @@ func (p peerTLS) configuration() string {
 	return fmt.Sprint(p.cert, p.key, p.clientCert, p.clientKey, p.ca, p.auto, p.checksClients, p.allowedCNs, p.allowedHosts, p.minVersion, p.maxVersion)
 }
 
+func (p peerTLS) lacksFlags() bool {
+	hasBoth := p.cert.source != "" && p.key.source != ""
+	return p.exact && !p.auto && !hasBoth
+}
+
 // whyUnusable says why etcd would not start with these files; "" if it would, or if they cannot be read.
 func (p peerTLS) whyUnusable() string {
-	if p.exact && !p.auto && (p.cert.source == "" || p.key.source == "") {
+	if p.lacksFlags() {
 		return "an https URL in --" + listenFlag + " needs --peer-cert-file and --peer-key-file"
 	}
 	for _, f := range []file{p.cert, p.key, p.clientCert, p.clientKey, p.ca} {

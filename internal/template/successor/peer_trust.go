@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
@@ -34,6 +35,9 @@ func (c *comparison) peerCertificates() {
 	next.exact = next.exact && (h.changed || c.old.Value(listenFlag) != c.next.Value(listenFlag) || c.mayBeEdited(listenFlag))
 	if why := next.whyUnusable(); why != "" && listens {
 		c.conflict(guard.CodePeerCertificateInvalid, "", "etcd would not start in the new %s: %s", c.pod(), why)
+		if next.lacksFlags() {
+			c.latest().SafeWay = "give etcd both flags"
+		}
 		return
 	}
 	next.pod = "the new " + next.pod
@@ -93,8 +97,9 @@ func (h handshake) verify(judge, owner peerTLS, shown file, usage x509.ExtKeyUsa
 		h.cannotRead(judge.ca)
 		return
 	}
-	if why := h.whyUntrusted(judge, owner, chain); why != "" {
+	if why, safeWay := h.whyUntrusted(judge, owner, chain); why != "" {
 		refuse(guard.CodePeerNotTrusted, why)
+		h.latest().SafeWay = safeWay
 	}
 }
 
@@ -124,7 +129,8 @@ func (h handshake) whyInvalid(leaf *x509.Certificate, usage x509.ExtKeyUsage, ho
 	return ""
 }
 
-func (h handshake) whyUntrusted(judge, owner peerTLS, chain []*x509.Certificate) string {
+// whyUntrusted gives a safe way only if the usual one, a rotation in three steps, would not help.
+func (h handshake) whyUntrusted(judge, owner peerTLS, chain []*x509.Certificate) (why, safeWay string) {
 	trusted, asLoaded := h.certificatesIn(judge.ca), ""
 	if judge.startedWithCAs != "" && judge.startedWithCAs != fingerprints(trusted) {
 		trusted = slices.DeleteFunc(slices.Concat(trusted, h.certificatesIn(owner.ca)), func(ca *x509.Certificate) bool {
@@ -137,15 +143,17 @@ func (h handshake) whyUntrusted(judge, owner peerTLS, chain []*x509.Certificate)
 	var invalid x509.CertificateInvalidError
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return "its CA has expired"
+		return safetext.Verification(err, h.Now), "put a CA that is valid now into " + judge.ca.source
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return "no CA in " + judge.ca.String() + asLoaded + " verifies it: " + safetext.Verification(err, h.Now), ""
 	case err != nil:
-		return "no CA in " + judge.ca.String() + asLoaded + " has signed it"
+		return "its verification fails: " + safetext.Verification(err, h.Now), "issue a certificate that its CA may sign"
 	case script.IsUnknown(judge.allowedCNs + judge.allowedHosts):
 		h.unreadable(h.changed, guard.CodePeerCertificateUnknown, "", "which peers are allowed")
 	case judge.allowedCNs != "" && !slices.Contains(strings.Split(judge.allowedCNs, ","), chain[0].Subject.CommonName):
-		return "--peer-cert-allowed-cn does not have its common name"
+		return "--peer-cert-allowed-cn does not have its common name", ""
 	case judge.allowedHosts != "" && !slices.ContainsFunc(strings.Split(judge.allowedHosts, ","), isAllowedHost):
-		return "it has no name of --peer-cert-allowed-hostname"
+		return "it has no name of --peer-cert-allowed-hostname", ""
 	}
-	return ""
+	return "", ""
 }

@@ -41,6 +41,10 @@ func (c *comparison) startable() {
 	for _, f := range newFlaws(listenerFlaws(c.next), listenerFlaws(old)) {
 		c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
 	}
+	if flag := c.next.Etcd.LacksForTLS(); flag != "" && old.Value(flag).Text != "" {
+		c.conflict(guard.CodeFlagsInvalid, flag, "etcd would not start in the new %s: an https URL in --%s needs --%s", c.pod(), clientFlag, flag)
+		c.latest().SafeWay = "give etcd --" + flag + " again"
+	}
 	if dropsAdvertisedURLs(old, c.next) {
 		c.conflict(guard.CodeFlagsInvalid, "advertise-client-urls", "etcd would not start in the new %s: --listen-client-urls needs --advertise-client-urls", c.pod())
 	}

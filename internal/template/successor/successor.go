@@ -181,6 +181,7 @@ func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Star
 	one.advertisedURLs()
 	one.memory()
 	one.hiddenSources()
+	one.blameLostFlags()
 	one.remarks()
 	for i, found := range one.result.Conflicts {
 		one.result.Conflicts[i].MayEnd = found.MayEnd || one.assumesDefault

@@ -59,9 +59,9 @@ func TestCertificateProblemsAreExplained(t *testing.T) {
 		"member not yet valid":     {ca.issue(t, "etcd", time.Now().Add(30*time.Hour), podDNSName), connectWith(validClient), isOutOfDate, []string{podDNSName}},
 		"member of unknown issuer": {otherCA.issue(t, "etcd", inOneHour(), podDNSName), connectWith(validClient), isUnknownIssuer, []string{podDNSName}},
 		"member with another name": {ca.issue(t, "etcd", inOneHour(), "etcd-1.etcd.db.svc"), connectWith(validClient), isWrongName, []string{podDNSName, "etcd-1.etcd.db.svc", "tls.serverName"}},
-		"no client certificate":    {validMember, connectWith(), isAlert, []string{"tls.secretName", "certificate required"}},
-		"client of unknown issuer": {validMember, connectWith(otherCA.issue(t, "ops", inOneHour())), isAlert, []string{"tls.secretName"}},
-		"client expired":           {validMember, connectWith(ca.issue(t, "ops", oneMinuteAgo())), isAlert, []string{"tls.secretName"}},
+		"no client certificate":    {validMember, connectWith(), isAlert, []string{"certificate required"}},
+		"client of unknown issuer": {validMember, connectWith(otherCA.issue(t, "ops", inOneHour())), isAlert, []string{"refused our client certificate"}},
+		"client expired":           {validMember, connectWith(ca.issue(t, "ops", oneMinuteAgo())), isAlert, []string{"expired certificate"}},
 		"no verification":          {validMember, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{validClient}}, isNotTried, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -72,6 +72,9 @@ func TestCertificateProblemsAreExplained(t *testing.T) {
 				t.Errorf("member: %+v", m)
 			}
 			wantCause(t, e, m.Detail, c.cause)
+			if (m.Alert == "expired certificate") != (name == "client expired") {
+				t.Errorf("alert %q", m.Alert)
+			}
 			for _, part := range c.detail {
 				if !strings.Contains(m.Detail, part) {
 					t.Errorf("%q is not in %q", part, m.Detail)

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -27,6 +28,7 @@ type Failure struct {
 	Text    string        // what went wrong
 	Setting guard.Setting // that may solve the problem
 	cause   error
+	alert   string
 }
 
 // Error returns the name of the call and what went wrong.
@@ -89,6 +91,7 @@ func (c *memberClient) explainError(call string, took time.Duration, sent bool, 
 		f.Text = "cancelled by the caller"
 	case noConnection.Text != "":
 		f.Problem, f.Text, f.cause = noConnection.Problem, noConnection.Text, errors.Join(err, noConnection.cause)
+		f.alert = alertIn(noConnection.cause)
 		if c.endpoint.TLS != nil && mayBePlainHTTP(noConnection.cause) {
 			f.Setting = guard.Setting{Key: "tls.enabled", Value: "false"}
 		}
@@ -168,22 +171,16 @@ func dialErrorText(address string, cause error) string {
 func (c *memberClient) explainHandshake(cause error) (guard.Problem, string) {
 	refused := fmt.Sprintf("certificate of %s at %s refused", serverName(c.endpoint), c.endpoint.Address)
 	var (
-		invalid   x509.CertificateInvalidError
 		wrongName x509.HostnameError
 		other     *tls.CertificateVerificationError
 	)
 	switch {
 	case isAlert(cause):
-		_, alert, _ := strings.Cut(cause.Error(), "tls: ")
-		return guard.CertificateRefused, fmt.Sprintf("%s refused our client certificate: %s; set tls.secretName to the Secret with a certificate that etcd accepts from clients", c.endpoint.Address, alert)
-	case errors.As(cause, &invalid) && invalid.Reason == x509.Expired:
-		return guard.CertificateRefused, refused + ": " + whyInvalid(invalid.Cert)
-	case errors.As(cause, new(x509.UnknownAuthorityError)):
-		return guard.CertificateRefused, refused + ": signed by an unknown authority"
+		return guard.CertificateRefused, c.endpoint.Address + " refused our client certificate: " + alertIn(cause)
 	case errors.As(cause, &wrongName):
 		return guard.CertificateRefused, refused + ": name mismatch, " + strings.TrimPrefix(wrongName.Error(), "x509: ") + "; set tls.serverName to a name in the certificate"
 	case errors.As(cause, &other):
-		return guard.CertificateRefused, refused + ": " + strings.TrimPrefix(other.Err.Error(), "x509: ")
+		return guard.CertificateRefused, refused + ": " + safetext.Verification(other.Err, time.Now())
 	case errors.As(cause, new(tls.RecordHeaderError)):
 		return guard.OtherProblem, c.endpoint.Address + " does not speak TLS; if etcd serves plain HTTP, set tls.enabled to false"
 	case errors.Is(cause, io.EOF), errors.Is(cause, syscall.ECONNRESET): // etcd closes a connection whose protocol it does not know
@@ -194,12 +191,13 @@ func (c *memberClient) explainHandshake(cause error) (guard.Problem, string) {
 	return guard.Unreachable, fmt.Sprintf("TLS handshake with %s: %s", c.endpoint.Address, cause)
 }
 
-// whyInvalid says whether a certificate that was refused because of the date has expired or is not valid yet.
-func whyInvalid(c *x509.Certificate) string {
-	if time.Now().Before(c.NotBefore) {
-		return "not valid before " + c.NotBefore.UTC().Format(time.RFC3339)
+// alertIn returns the TLS alert that the member has sent, or "".
+func alertIn(cause error) string {
+	if cause == nil || !isAlert(cause) {
+		return ""
 	}
-	return "expired at " + c.NotAfter.UTC().Format(time.RFC3339)
+	_, alert, _ := strings.Cut(cause.Error(), "tls: ")
+	return alert
 }
 
 // etcdMessage returns the text of an error without gRPC's and etcd's prefixes.

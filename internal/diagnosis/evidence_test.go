@@ -1,0 +1,126 @@
+package diagnosis
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+func firstTrouble(f Facts) Finding {
+	f.Deletion = roll.Observed{Snapshot: f.Snapshot}.DeletionFacts()
+	return append(Join(f).Troubles(), Finding{})[0]
+}
+
+func TestTheTemplateIsBlamedOnlyForWhatItsChangeCanCause(t *testing.T) {
+	const (
+		etcd                = ".spec.containers[etcd]."
+		label, checksum     = ".metadata.labels.chart", ".metadata.annotations.checksum/config"
+		image, flag, memory = etcd + "image", etcd + "args[--x]", etcd + "resources.limits.memory"
+		pool                = ".spec.nodeSelector.pool"
+	)
+	waits := func(trouble guard.Trouble, words string) func(*Facts) {
+		return func(f *Facts) { f.Pods[2].Trouble, f.Pods[2].Detail = trouble, words }
+	}
+	ends := func(kind Kind) func(*Facts) {
+		return func(f *Facts) { f.Failures = map[string]Failure{"etcd-2": {Container: "etcd", Kind: kind, Error: "x"}} }
+	}
+	for name, test := range map[string]struct {
+		fault  func(*Facts)
+		blamed string
+	}{
+		"no room":        {waits(guard.Unschedulable, "3 Insufficient memory"), memory + pool},
+		"cordoned nodes": {waits(guard.Unschedulable, "3 node(s) were unschedulable"), pool},
+		"no image":       {waits(guard.ImageTrouble, ""), image},
+		"a crash":        {ends(Unexplained), checksum + image + flag},
+		"out of memory":  {ends(NoMemory), checksum + image + flag + memory},
+		"no peers":       {func(f *Facts) { f.Runs = map[string]Run{"etcd-2": {Joining: true, PeerError: "timeout"}} }, checksum + image + flag},
+	} {
+		for _, field := range []string{label, checksum, image, flag, memory, pool} {
+			f := withSilentMember()
+			f.Set.UpdateRevision, f.Pods[2].Revision, f.Pods[2].ReadyChanged = "new", "new", f.Pods[2].Started
+			f.Changed, f.Rollout.Halted = []string{field}, true
+			test.fault(&f)
+			if found := firstTrouble(f); (found.Remedy.Action == RevertTemplate) != strings.Contains(test.blamed, field) {
+				t.Errorf("%s after a change of %s: %s", name, field, found.Cause)
+			}
+		}
+	}
+}
+
+func TestAnUnknownCauseIsCalledSoAndComesWithItsEvidence(t *testing.T) {
+	f := withSilentMember()
+	f.Pods[2].ReadyChanged = f.Pods[2].Started
+	f.Runs = map[string]Run{"etcd-2": ReadRun("", `{"level":"warn","msg":"slow fdatasync"}`)}
+	if found := firstTrouble(f); !strings.Contains(found.Evidence, "fdatasync") || !strings.Contains(found.Remedy.Text, "not known") {
+		t.Error(found, found.Remedy)
+	}
+}
+
+func TestARestartIsAFaultOnlyAfterItsTime(t *testing.T) {
+	now := withSilentMember().Now
+	soon, justNow, longAgo := now.Add(time.Second), now.Add(-time.Second), now.Add(-time.Hour)
+	for pod, isFault := range map[guard.Pod]bool{
+		{Terminating: true, StopsBy: soon}:                   false,
+		{Terminating: true, StopsBy: longAgo}:                true,
+		{Terminating: true, StopsBy: soon, NodeSilent: true}: true,
+		{Created: justNow}:                                   false,
+		{Created: justNow, Ready: true}:                      false,
+		{Created: justNow, Trouble: guard.ImageTrouble}:      true,
+		{Created: longAgo}:                                   true,
+	} {
+		f := withSilentMember()
+		pod.Exists, pod.Owned = true, true
+		f.Pods[2], f.Members[2].Problem = pod, guard.Unreachable
+		if found := firstTrouble(f); (found.Cause != "") != isFault {
+			t.Errorf("%+v: %s", pod, found)
+		}
+	}
+}
+
+func TestMembersWithAnOutdatedCAAreRestartedOneAtATime(t *testing.T) {
+	// A member serves (s), refuses clients (c), serves with an old CA for peers (p), is kept out by its peers (k),
+	// hangs (h), or terminates (t).
+	for members, next := range map[string]string{
+		"ccc": "etcd-2", "cck": "etcd-1", "ccs": "etcd-1", "css": "etcd-0", "ppk": "etcd-1",
+		"cct": "", "sch": "", "pps": "", "ssk": "",
+	} {
+		f := withSilentMember()
+		f.Pods[2], f.Members[2], f.Members[2].ID = f.Pods[1], f.Members[1], 3
+		f.Signs, f.Runs = map[string]Signs{}, map[string]Run{}
+		for i, state := range members {
+			switch name := f.Set.PodName(i); state {
+			case 'c':
+				f.Members[i] = guard.Member{Problem: guard.CertificateRefused, OutdatedCA: true}
+			case 'p':
+				f.Signs[name] = Signs{NewCA: NewCA{Source: "Secret tls", IsForPeers: true}}
+			case 'k':
+				f.Members[i], f.Signs[name] = guard.Member{}, Signs{HasValidPeerCertificate: true}
+				f.Runs[name] = Run{Joining: true, PeerError: "remote error: tls: expired certificate"}
+			case 'h':
+				f.Members[i] = guard.Member{}
+			case 't':
+				f.Members[i], f.Pods[i].Terminating, f.Pods[i].StopsBy = guard.Member{}, true, f.Now
+			}
+		}
+		remedy := firstTrouble(f).Remedy
+		if _, got, _ := strings.Cut(remedy.Command, "delete pod "); got != next {
+			t.Errorf("%s: %s", members, remedy)
+		}
+	}
+}
+
+func TestAPolicyIsTheCauseOnlyIfNoPacketArrives(t *testing.T) {
+	for peerError, isCause := range map[string]bool{"dial tcp: i/o timeout": true, "remote error: tls: bad certificate": false} {
+		f := withSilentMember()
+		f.Pods[2].ReadyChanged = f.Pods[2].Started
+		f.Signs = map[string]Signs{"etcd-2": {Policy: Policy{Gap: "deny-all"}}}
+		f.Runs = map[string]Run{"etcd-2": {Joining: true, PeerError: peerError}}
+		isNote := len(Join(f).Notes()) > 0
+		if found := firstTrouble(f); strings.Contains(found.Evidence, "deny-all") != isCause || isNote == isCause {
+			t.Errorf("%s: %s", peerError, found)
+		}
+	}
+}

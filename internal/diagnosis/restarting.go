@@ -1,0 +1,33 @@
+package diagnosis
+
+import (
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// stopSlack is how long a kubelet may need after the grace period to report that a pod has stopped.
+const stopSlack = 30 * time.Second
+
+// IsRestarting says that the pod is in an ordinary restart and within its time, so that it is no fault if it is down.
+func (c Cluster) IsRestarting(index int) bool {
+	r := c.Rows[index]
+	isAboutToMove := c.Rollout.Prepares && c.Deletion.Pod(r.Name).IsNext && r.Pod.Trouble == guard.Unschedulable
+	isStuck := r.Pod.Trouble != guard.NoTrouble || r.hasFailed() || r.Signs.NotCreated != ""
+	switch {
+	case isAboutToMove && r.Claim.State == Usable:
+		return true
+	case r.Pod.HeldBy != "":
+		return false
+	case c.Rollout.Replaces == r.Name:
+		return r.Pod.Terminating || !isStuck && !c.policyExplains(r)
+	case c.Rollout.Halted, c.QuorumLost, r.Pod.NodeSilent:
+		return false
+	}
+	// Without the webhook, nothing records an eviction. The times of the pod itself show it.
+	if r.Pod.Terminating {
+		return c.Now.Before(r.Pod.StopsBy.Add(stopSlack))
+	}
+	isNew := r.Pod.Owned && c.Now.Sub(r.Pod.Created).Abs() < settleTime
+	return isNew && !isStuck && r.Signs.SetUp == ""
+}

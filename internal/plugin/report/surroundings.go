@@ -1,0 +1,89 @@
+package report
+
+import (
+	"context"
+	"crypto/x509"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/credentials"
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/netpolicy"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+)
+
+// readSurroundings adds the signs that other objects have about each pod: its CAs, the NetworkPolicies, and the Events of
+// its claim. What the user may not read gives no sign.
+func (e *Evidence) readSurroundings(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	pods = slices.DeleteFunc(slices.Clone(pods), func(p *corev1.Pod) bool { return p == nil || !metav1.IsControlledBy(p, set) })
+	slices.SortFunc(pods, func(a, b *corev1.Pod) int { return strings.Compare(a.Name, b.Name) })
+	policies, configMaps := readPolicies(ctx, c, set, pods), c.ConfigMapsOf(ctx, set)
+	files := credentials.NewCertificateFiles(ctx, c.API)
+	for _, pod := range pods {
+		signs := e.signs[pod.Name]
+		signs.Policy, signs.Provision = policies[pod.Name], whyUnbound(ctx, c, set.Namespace, e.claims[pod.Name])
+		addCAs(&signs, files.Of(set, pod, configMaps), observe.Pod(pod, set.UID).Started, c.Clock())
+		e.signs[pod.Name] = signs
+	}
+}
+
+func addCAs(signs *diagnosis.Signs, read func(flag string) ([]*x509.Certificate, podspec.KeyRef), started, now time.Time) {
+	const forPeers = "peer-trusted-ca-file"
+	for _, flag := range []string{"trusted-ca-file", forPeers} {
+		cas, source := read(flag)
+		if issued := credentials.IssuedSince(cas, started, now); !issued.IsZero() {
+			signs.NewCA = diagnosis.NewCA{Source: source.String(), Issued: issued, IsForPeers: flag == forPeers}
+		}
+	}
+	cas, _ := read(forPeers)
+	chain, source := read("peer-client-cert-file")
+	if source.Name == "" {
+		chain, _ = read("peer-cert-file")
+	}
+	signs.HasValidPeerCertificate = credentials.VerifyChain(chain, credentials.PoolOf(cas), now, x509.ExtKeyUsageClientAuth) == nil
+}
+
+// readPolicies has an entry for each pod that the policies separate from another.
+func readPolicies(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) map[string]diagnosis.Policy {
+	namespace := netpolicy.ReadAmongMembers(ctx, c.Client, set.Namespace)
+	if len(namespace.Policies) == 0 {
+		return nil
+	}
+	var members []netpolicy.Member
+	for _, pod := range pods {
+		members = append(members, netpolicy.MemberIn(pod))
+	}
+	found := map[string]diagnosis.Policy{}
+	for i, pod := range pods {
+		if gap := namespace.FirstGap(members[i:i+1], members); gap != nil {
+			found[pod.Name] = diagnosis.Policy{Gap: gap.String(), Remedy: gap.Remedy(set)}
+		}
+	}
+	return found
+}
+
+// whyUnbound returns the words of the provisioner, or else those of the controller that waits for it.
+func whyUnbound(ctx context.Context, c *plugin.Cluster, namespace string, claim diagnosis.Claim) string {
+	if claim.State != diagnosis.Unbound {
+		return ""
+	}
+	object, err := c.Client.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, claim.Name, metav1.GetOptions{})
+	if err != nil {
+		return ""
+	}
+	history := eventsOf(ctx, c, object)
+	if len(history) == 0 {
+		return ""
+	}
+	warning := slices.IndexFunc(history, func(e corev1.Event) bool { return e.Type == corev1.EventTypeWarning })
+	return history[max(0, warning)].Message
+}

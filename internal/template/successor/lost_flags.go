@@ -1,0 +1,100 @@
+package successor
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/template/etcdflags"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// One mistake can take many flags from etcd although the template still has them. Each check then reports its own flag,
+// with a remedy for a change that nobody has meant. This file names the mistake. It adds no conflict, and removes none.
+
+// flagsBehind matches the flags whose loss can cause a conflict with this code.
+var flagsBehind = map[guard.Code]*regexp.Regexp{
+	guard.CodeDataMoves:              regexp.MustCompile(`^(data-dir|wal-dir|name)$`),
+	guard.CodeDataNotWritable:        regexp.MustCompile(`^(data|wal)-dir$`),
+	guard.CodeNameChanges:            regexp.MustCompile(`^name$`),
+	guard.CodePeerURLMismatch:        regexp.MustCompile(`-peer-urls$`),
+	guard.CodePeerCertificateInvalid: regexp.MustCompile(`^peer-`),
+	guard.CodePeerCertificateUnknown: regexp.MustCompile(`^peer-`),
+	guard.CodePeerNotTrusted:         regexp.MustCompile(`^peer-`),
+	guard.CodeQuotaTooSmall:          regexp.MustCompile(`^quota-`),
+	guard.CodeElectionsLikely:        regexp.MustCompile(`^(heartbeat|election)-`),
+	guard.CodeProbeCannotPass:        regexp.MustCompile(`^listen-`),
+	guard.CodeServiceLosesPod:        regexp.MustCompile(`^listen-`),
+	guard.CodeClientURLInvalid:       regexp.MustCompile(`-client-urls$`),
+}
+
+// blameLostFlags gives the conflicts that follow from such a mistake their root and its remedy.
+func (c *comparison) blameLostFlags() {
+	if len(c.result.Conflicts) == 0 {
+		return
+	}
+	lost, why := c.overruledFlags(), "with --config-file, etcd ignores its flags and variables, and the file lacks "
+	safeWay := "put all settings into that file, or remove --config-file"
+	if len(lost) == 0 {
+		if lost = c.strandedFlags(); len(lost) == 0 {
+			return
+		}
+		why = "the command in the start script ends early, and etcd no longer gets "
+		safeWay = "end the line before --" + lost[0] + " with a backslash, with no space, comment or empty line after it"
+	}
+	for i, found := range c.result.Conflicts {
+		behind := flagsBehind[found.Code]
+		if slices.Contains(lost, found.Kind) || behind != nil && slices.ContainsFunc(lost, behind.MatchString) {
+			c.result.Conflicts[i].Root, c.result.Conflicts[i].SafeWay = why+flagList(lost), safeWay
+		}
+	}
+}
+
+func flagList(flags []string) string {
+	return safetext.OneLine("--"+strings.Join(flags, ", --"), 500)
+}
+
+// overruledFlags are those of the running member that the new pod has only beside a configuration file.
+func (c *comparison) overruledFlags() []string {
+	return slices.DeleteFunc(lookup.SortedKeys(c.old.Etcd.Values()), func(flag string) bool {
+		written, _ := c.next.Etcd.Overruled(flag)
+		return written == "" || flag == "config-file" || !c.isUnset(flag)
+	})
+}
+
+func (c *comparison) isUnset(flag string) bool {
+	return c.next.Value(flag) == podspec.Value{Known: true}
+}
+
+var (
+	// strandedLines matches lines of flags that a shell takes for a new command.
+	strandedLines = regexp.MustCompile(`(?:[^\\]|#.*)\n((?:[ \t]*--.*\n?)+)`)
+	flagName      = regexp.MustCompile(`(?:^|\s)--([a-z][a-z0-9-]+)`)
+)
+
+// strandedFlags stand in a script after the end of etcd's command, in the order of the script.
+func (c *comparison) strandedFlags() (flags []string) {
+	scripts := slices.Concat(c.next.Etcd.Container.Command, c.next.Etcd.Container.Args)
+	for _, name := range podspec.UsedObjects("ConfigMap", c.next.Spec()) {
+		for _, key := range lookup.SortedKeys(c.Future.ConfigMaps[name]) {
+			scripts = append(scripts, c.Future.ConfigMaps[name][key])
+		}
+	}
+	// After an edit in place, nothing shows which flags the running member has got.
+	wasEdited := c.EditedConfigMap(c.index) != ""
+	for _, script := range scripts {
+		for _, lines := range strandedLines.FindAllStringSubmatch(script, -1) {
+			for _, found := range flagName.FindAllStringSubmatch(lines[1], -1) {
+				flag := found[1]
+				wasSet := c.old.Value(flag).Text != "" || wasEdited && etcdflags.AnyHas(flag)
+				if wasSet && c.isUnset(flag) && !slices.Contains(flags, flag) {
+					flags = append(flags, flag)
+				}
+			}
+		}
+	}
+	return flags
+}

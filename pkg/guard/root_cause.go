@@ -1,0 +1,97 @@
+package guard
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/internal/quorum"
+)
+
+// One pod that is down fails up to a dozen gates. This file says which failure follows from which, so that a message
+// has the root alone. It decides nothing. A gate that has evidence of its own, such as an alarm or another revision,
+// never follows from another.
+
+// rootOf returns the failed gate that explains the failed finding f, or "".
+func (v Verdict) rootOf(f Finding, s Snapshot, p Plan) Gate {
+	isUnready := func(i int) bool { return v.Get(PodsReady).Pods.has(i) }
+	switch {
+	case f.BecauseUnreachable:
+		return MembersReachable
+	case f.Gate == ReadyLongEnough && f.Pods.all(isUnready):
+		return PodsReady
+	case f.Gate == MembersReachable && f.Pods.all(isUnready) && f.Pods.all(s.podExplainsSilence):
+		return PodsReady
+	case f.Gate == DisruptionAllowed:
+		return v.firstFailed(PodsReady)
+	case f.Gate == QuorumRemains && !s.needsDowntime():
+		return v.firstFailed(PodsReady, MembersReachable, LinearizableRead, MembershipMatches, NoLearners)
+	case f.Gate == TemplateSafe && onlyLosesDataFlag(s, p):
+		return v.firstFailed(ChangeSafe)
+	}
+	return v.rootAmongMembers(f, s)
+}
+
+func (v Verdict) rootAmongMembers(f Finding, s Snapshot) Gate {
+	isLeaderless := func(i int) bool { return s.Member(i).Leader == 0 }
+	hasNoList := func(i int) bool { return s.Member(i).Peers == nil }
+	isSilent := func(i int) bool { return !s.Member(i).Reached }
+	switch f.Gate {
+	case LeaderAgreed:
+		if f.Pods.all(isSilent) || f.Pods.all(isLeaderless) && s.tooFewAnswer() {
+			return v.firstFailed(MembersReachable)
+		}
+	case LinearizableRead:
+		if f.Pods.all(isLeaderless) {
+			return v.firstFailed(LeaderAgreed)
+		}
+	case CaughtUp:
+		if s.Commit == 0 || f.Pods.all(isLeaderless) {
+			return v.firstFailed(LeaderAgreed)
+		}
+	case NoLearners:
+		if f.Pods.all(hasNoList) {
+			return v.firstFailed(MembershipMatches)
+		}
+	case NoAlarms:
+		if s.AlarmsRead == Unknown {
+			return v.firstFailed(LinearizableRead)
+		}
+	}
+	return ""
+}
+
+func (v Verdict) firstFailed(gates ...Gate) Gate {
+	return at(gates, slices.IndexFunc(gates, func(g Gate) bool { return !v.Get(g).Passed }))
+}
+
+// podExplainsSilence is false if etcd may run in the unready pod. Then the failed call may be the better evidence.
+func (s Snapshot) podExplainsSilence(i int) bool {
+	pod := s.Pod(i)
+	cannotRun := pod.Trouble != NoTrouble && !pod.SidecarFails
+	hasNotStarted := pod.Started.IsZero() && s.Member(i).Problem == Unreachable
+	return pod.Missing() || cannotRun || hasNotStarted
+}
+
+func (s Snapshot) tooFewAnswer() bool {
+	answers := 0
+	for _, m := range s.Members {
+		if m.Reached {
+			answers++
+		}
+	}
+	return answers < quorum.OfPods(s.Set.Replicas)
+}
+
+// needsDowntime says that QuorumRemains would fail even if all members were healthy.
+func (s Snapshot) needsDowntime() bool { return s.Set.Replicas <= 2 && !s.Limits.AllowDowntime }
+
+// onlyLosesDataFlag says that the data directory is off its volume only because etcd no longer gets the flag.
+func onlyLosesDataFlag(s Snapshot, p Plan) bool {
+	open := TemplateFindings(s).Objections()
+	if len(open) != 1 || open[0].Code != CodeDataNotPersistent {
+		return false
+	}
+	isLost := func(c Conflict) bool { return c.Root != "" && (c.Code == CodeDataMoves || c.Kind == "data-dir") }
+	return slices.ContainsFunc(podsToCompare(s, p), func(i int) bool {
+		return slices.ContainsFunc(s.Successors[i].Conflicts, isLost)
+	})
+}
