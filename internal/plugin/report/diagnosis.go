@@ -46,6 +46,9 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 	}
 	s.addFaults(cluster, d.faults)
 	s.addServices(e.services)
+	for _, note := range cluster.Notes() {
+		s.addNote(note)
+	}
 	s.claims, s.restarting = claimsWarning(d.faults.claims, s.Command("status")), cluster.Rollout.Replaces
 	// Under OnDelete, Kubernetes leaves the current revision behind for good.
 	if o.Set.Managed || s.Updated < s.Replicas {
@@ -99,6 +102,9 @@ func (d causeFinder) membersDown() cause {
 		return c
 	}
 	first := d.troubles[0]
+	if first.Cause == diagnosis.OutdatedCA {
+		return c
+	}
 	if d.Reason == roll.ReasonPodNotRecreated && first.Remedy.Action == diagnosis.Investigate {
 		c.evidence = append(c.evidence, d.wordsOfFunction()) // it has read the Events
 	}

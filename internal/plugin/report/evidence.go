@@ -82,6 +82,7 @@ func ReadEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 			e.signs[name] = whyAbsent(ctx, c, set, name)
 		}
 	}
+	e.readSurroundings(ctx, c, set, pods)
 	return e
 }
 
@@ -163,7 +164,7 @@ func readFailure(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod, histor
 	case ended.Reason == "OOMKilled":
 		failure.Kind, failure.Error = diagnosis.NoMemory, "container "+failed.Name+" ran out of memory (OOMKilled)"
 	case probe != "":
-		failure.Kind, failure.Error = diagnosis.ProbeFailed, safetext.BothEnds(probe, diagnosis.ErrorWidth)
+		failure.Kind, failure.Error = diagnosis.ProbeFailed, safetext.EachCause(probe, diagnosis.ErrorWidth)
 	}
 	failure.Container = failed.Name
 	return failure
@@ -217,11 +218,10 @@ func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Clus
 	o.Claims = e.deleted
 	note, _ := stored.ReplacementIn(set.Annotations) // replace-member reports a note that cannot be read
 	rollout := diagnosis.Rollout{
-		Base: baseOf(o), Halted: IsHalted(o), Paused: o.Paused, ByKubectl: install.ByKubectl(set),
+		Base: baseOf(o), Replaces: restartingPod(o), Halted: IsHalted(o), Paused: o.Paused, ByKubectl: install.ByKubectl(set),
 		Revert: install.Revert(set, cmp.Or(e.templates[baseOf(o)], &revisions.Revision{}).Number),
 	}
 	if IsRolling(o) && phaseOf(o) == roll.PhaseRolling {
-		rollout.Replaces = cmp.Or(newStepStatus(o), &stepStatus{}).Pod
 		rollout.Prepares = slices.Contains([]roll.Reason{roll.ReasonRehearsing, roll.ReasonRunningHook, roll.ReasonCurrentRevisionSet}, o.Status.Reason)
 	}
 	if !o.Set.Managed {
