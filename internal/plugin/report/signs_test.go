@@ -1,0 +1,34 @@
+package report
+
+import (
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes/fake"
+
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+)
+
+func TestTheErrorOfAPullOutlastsTheBackOff(t *testing.T) {
+	const words = `Failed to pull image "etcd:v9": 401 Unauthorized`
+	backsOff := corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff"}}
+	status := corev1.PodStatus{PodIP: "10.0.0.1", ContainerStatuses: []corev1.ContainerStatus{{Image: "etcd:v9", State: backsOff}}}
+	history := []corev1.Event{{Message: "Error: ImagePullBackOff"}, {Message: words}}
+	if got := warningsOf(&corev1.Pod{Status: status}, history).Pull; got != words {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestAnUnboundClaimHasTheWordsOfItsProvisioner(t *testing.T) {
+	named := func(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "db", Name: name} }
+	c := &plugin.Cluster{Client: fake.NewClientset(
+		&corev1.PersistentVolumeClaim{ObjectMeta: named("data")},
+		&corev1.Event{ObjectMeta: named("a"), Type: corev1.EventTypeNormal, Message: "waiting for a volume"},
+		&corev1.Event{ObjectMeta: named("b"), Type: corev1.EventTypeWarning, Message: "no capacity"},
+	)}
+	if got := whyUnbound(t.Context(), c, "db", diagnosis.Claim{Name: "data", State: diagnosis.Unbound}); got != "no capacity" {
+		t.Errorf("%q", got)
+	}
+}
