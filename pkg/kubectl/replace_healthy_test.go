@@ -2,6 +2,7 @@ package kubectl
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -177,4 +178,23 @@ func TestNoDrainTakesASecondVoterWhileAHealthyOneIsRemoved(t *testing.T) {
 			w.t.Errorf("%+v", d)
 		}
 	})
+}
+
+func TestStatusOffersAMoveOnlyIfTheVolumeIsInTheWay(t *testing.T) {
+	for node, offers := range map[string]bool{"node-0": true, "node-1": false, "a-typo": false} {
+		inWorld(t, 3, nil, func(w *dataWorld) {
+			w.hasRoom()
+			w.volumes["data-etcd-2"] = "old"
+			w.hasTwoTemplates(asItIs, wantsNode(node))
+			w.editRecord(func(r *roll.Record) { r.Done, r.Target, r.Base, r.Jobs.NoNode = false, newRevision, oldRevision, true })
+			w.edit(func(set *appsv1.StatefulSet) {
+				set.Annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
+				set.Annotations[events.AnnotationReason] = string(roll.ReasonRehearsalFailed)
+				set.Annotations[events.AnnotationMessage] = "0/3 nodes are available"
+			})
+			if _, text := w.types("status etcd"); strings.Contains(text, "etcd-2 --healthy") != offers {
+				w.t.Errorf("%s:\n%s", node, text)
+			}
+		})
+	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -58,6 +59,9 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 	// Whatever the cause is, nobody may decide on a pod without knowing that its data would go.
 	if len(d.faults.claims) > 0 && !d.claimsComeFirst() {
 		found.evidence = append(found.evidence, describeClaims(d.faults.claims))
+	}
+	if o.Set.Managed || plugin.OperatorOf(set) == "" {
+		found.lastResort = cmp.Or(found.lastResort, e.moveAdvice(cluster, o.Record.Jobs.NoNode))
 	}
 	s.setCause(found)
 }

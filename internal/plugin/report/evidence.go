@@ -47,6 +47,7 @@ type Evidence struct {
 	allTemplates func() (revisions.List, error)
 	memberOn     func(revision string, index int) podspec.Member
 	severalNodes func() guard.Answer
+	pinning      pins
 }
 
 // ReadEvidence reads the templates during a rollout, and the log, the Events and the claims of each pod that is down.
@@ -56,6 +57,7 @@ func ReadEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 		signs: map[string]diagnosis.Signs{}, runs: map[string]func() diagnosis.Run{}, missed: map[string]func() []guard.ID{},
 	}
 	e.allTemplates = sync.OnceValues(func() (revisions.List, error) { return revisions.Read(ctx, c, set) })
+	e.pinning = readPins(ctx, c)
 	e.severalNodes = sync.OnceValue(func() guard.Answer { return hasSeveralNodes(ctx, c) })
 	if set.Annotations[events.AnnotationConvergedRevision] != set.Status.UpdateRevision {
 		e.templates, _ = e.allTemplates()

@@ -25,18 +25,18 @@ func readPins(ctx context.Context, c *plugin.Cluster) pins {
 
 // moveAdvice is for a member that cannot take its volume to where the new template wants it. No wait ends that. The
 // advice is empty if there is no such member.
-func (e *Evidence) moveAdvice(c diagnosis.Cluster, pinning pins) guard.Advice {
-	if pinning == nil || c.Note.Pod != "" || len(c.Changed) == 0 {
+func (e *Evidence) moveAdvice(c diagnosis.Cluster, rehearsalHasNoNode bool) guard.Advice {
+	if e.pinning == nil || c.Note.Pod != "" || len(c.Changed) == 0 {
 		return guard.Advice{}
 	}
 	for _, r := range c.Rows {
 		pod := c.Deletion.Pod(r.Name)
-		isHeldBack := pod.IsNext && pod.Flaw != ""
+		isHeldBack := pod.IsNext && rehearsalHasNoNode
 		isStuck := r.Pod.Trouble == guard.Unschedulable && !pod.NeedsNew && r.Claim.State == diagnosis.Usable
 		if !isHeldBack && !isStuck {
 			continue
 		}
-		if claim := pinning(e.memberOn(c.Set.UpdateRevision, r.Index)); claim != "" {
+		if claim := e.pinning(e.memberOn(c.Set.UpdateRevision, r.Index)); claim != "" {
 			return guard.Say("No node that the new template selects can use the volume of claim "+claim+".").
 				Run("To delete that copy, and move "+r.Name+" to a new volume", "kubectl etcdroll replace-member NAME "+r.Name+" --healthy").
 				For(guard.Subject{Set: c.Set})
