@@ -28,8 +28,7 @@ func (v *view) withWayOut(d Decision) Decision {
 		d.Message += "; Kubernetes scales down only while all pods are Ready"
 		return v.withOffer(d, v.offerFor(deletion.ScaleDown, noPod))
 	case v.o.membersWereExchanged():
-		return v.withCommand(d, "if you have restored the cluster or replaced the member, run",
-			fmt.Sprintf("kubectl -n %s annotate statefulset %s etcdroll.dev/rollout-", v.o.Set.Namespace, v.o.Set.Name))
+		return v.withAcceptance(d)
 	case len(candidates) == 0 && v.wokeOnOldTemplate():
 		d.Message += "; " + wokeOnOldTemplate
 		return v.withOffer(d, v.offerFor(deletion.StopAll, noPod))
@@ -184,6 +183,20 @@ func (v *view) downForLong(i int) bool {
 
 func (o Observed) membersWereExchanged() bool {
 	return membersMatch(o.Snapshot, guard.Baseline{}) && !membersMatch(o.Snapshot, o.Baseline)
+}
+
+// withAcceptance keeps the record for a member that has joined the known cluster. After a restore, none of it holds.
+func (v *view) withAcceptance(d Decision) Decision {
+	set, known := v.o.Set, v.o.Baseline
+	for i, m := range v.o.Members {
+		isNew := known.Members[i] != 0 && known.Members[i] != m.ID
+		if isNew && m.Cluster == known.Cluster {
+			return v.withCommand(d, "if you have replaced the member, to accept it, run",
+				fmt.Sprintf("kubectl etcdroll replace-member %s -n %s %s", set.Name, set.Namespace, set.PodName(i)))
+		}
+	}
+	return v.withCommand(d, "if you have restored the cluster, run",
+		fmt.Sprintf("kubectl -n %s annotate statefulset %s etcdroll.dev/rollout-", set.Namespace, set.Name))
 }
 
 // membersMatch says that the members agree with each other, with the replicas, and with what is known of them.
