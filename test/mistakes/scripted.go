@@ -42,7 +42,7 @@ var ScriptedHarmful = from(scripted, []Change{
 	{Name: "script-name-typo", Says: "readiness.sh", Edit: inEtcd(`readinessProbe: {exec: {command: [/scripts/readiness.sh]}}`)},
 	{Name: "script-in-distroless", Says: "/bin/sh", Edit: inEtcd(`image: "quay.io/coreos/etcd:v3.6.16", command: [/bin/sh, /scripts/start.sh]`)},
 	{Name: "script-data-variable-changed", Says: "DataMoves", Edit: inEtcd(`env: [{name: DATA, value: /var/lib/etcd/v2}]`)},
-	{Name: "script-data-mount-moved", Says: "drop this change", Edit: moveMount("/var/lib/etcd", "/data")},
+	{Name: "script-data-mount-moved", Says: "keep the old place", Edit: moveMount("/var/lib/etcd", "/data")},
 	{Name: "script-gets-bad-flag", Says: "snapshot-cuont", Edit: addArgs("--snapshot-cuont=5")},
 })
 
@@ -59,8 +59,9 @@ var ScriptedHarmless = from(scripted, []Change{
 var OfImages = []Change{
 	{Name: "command-dropped", Says: "CommandCannotRun", Edit: inEtcd(`command: null`)},
 	{Name: "image-with-another-user", Says: "user 1002, that of its image", NeedsUser: true,
-		Before: inTurn(inEtcd(`image: "`+ImageOfUser1001+`"`), inPod(`securityContext: {runAsUser: null, fsGroupChangePolicy: OnRootMismatch}`)),
-		Edit:   inEtcd(`image: "` + ImageOfUser1002 + `"`)},
+		Before: inTurn(inEtcd(`image: "`+ImageOfUser1001+`"`),
+			inPod(`securityContext: {runAsUser: null, runAsGroup: null, fsGroupChangePolicy: OnRootMismatch}`)),
+		Edit: inEtcd(`image: "` + ImageOfUser1002 + `"`)},
 	{Name: "bitnami-claim-stays-empty", Says: "/bitnami/etcd/data is on no volume",
 		Before: inTurn(flagsAsVariables, inPod(`securityContext: {runAsGroup: 0}`),
 			inEtcd(`image: "`+BitnamiImage+`", securityContext: {readOnlyRootFilesystem: false}`)),
