@@ -73,13 +73,14 @@ func TestStatusNeedsNoAdoption(t *testing.T) {
 	}
 	removed := newPod(2, oldRevision, crashing(0, "the member has been permanently removed from the cluster"))
 	unlisted := func(c *testCluster) { c.members[0].Peers, c.members[1].Peers = peers(2), peers(2) }
-	outOfMemory := newPod(2, oldRevision, crashing(1, "fatal error: out of memory"))
+	outOfMemory := newPod(2, oldRevision, crashing(137, ""))
+	outOfMemory.Status.ContainerStatuses[0].LastTerminationState.Terminated.Reason = "OOMKilled"
 	needAdoption := []string{"adopt", "etcdroll pause", "etcdroll resume", "etcdroll disarm", "etcdroll doctor"}
 	plain := newStatefulSet(leftToKubernetes)
 	checkStatusCases(t, map[string]statusCase{
 		"healthy": {set: plain, once: []string{"all members up", "adopt"}, never: []string{"problem", "what to do"}},
 		"a preStop hook has removed the member": {
-			set: plain, down: removed, prepare: unlisted, once: []string{"problem:", "what to do"}, never: []string{"adopt"},
+			set: plain, down: removed, prepare: unlisted, once: []string{"problem:", "what to do"}, never: needAdoption,
 		},
 		"the same under an operator": {
 			set: newStatefulSet(leftToKubernetes, ofOperator), down: removed, prepare: unlisted,
@@ -112,6 +113,7 @@ func reportedAs(phase roll.Phase, reason roll.Reason, message string) func(*apps
 }
 
 func TestStatusSaysEachThingOnce(t *testing.T) {
+	const undone = `{"kind":"currentRevision","value":"etcd-gone","times":5,"at":"2026-01-01T00:00:00Z"}`
 	const resume = "kubectl etcdroll resume etcd -n db"
 	paused := func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" }
 	hookFailed := reportedAs(roll.PhaseHalted, roll.ReasonHookFailed, "hooks.before has failed; to see its log, run: kubectl -n db logs job/snap")
@@ -126,6 +128,12 @@ func TestStatusSaysEachThingOnce(t *testing.T) {
 		"a pause": {
 			set:  newStatefulSet(changeTemplate, paused, reportedAs(roll.PhasePaused, roll.ReasonPaused, "paused; to continue, run: "+resume)),
 			once: []string{resume}, never: []string{"problem"},
+		},
+		"a write that is undone": {set: newStatefulSet(rolling(`null,"repeats":[` + undone + `]`)), once: []string{"warning:"}},
+		"an eviction": {
+			set:   newStatefulSet(markConverged),
+			down:  newPod(2, oldRevision, func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: noon} }),
+			never: []string{"not healthy", "what to do"},
 		},
 		"a wrong setting": {
 			set:  newStatefulSet(markConverged, withConfigMap),

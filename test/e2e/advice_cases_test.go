@@ -135,7 +135,7 @@ var mishaps = map[string]mishap{
 		ordered: true,
 		strike: func(p *person) {
 			p.types("kubectl set image pod/etcd-1 pod/etcd-2 etcd=gone.invalid/etcd:v3.6.16")
-			p.sees("no quorum", "cause: etcd-1", "; etcd-2")
+			p.sees("no quorum", "cause: etcd-1", "also: etcd-2")
 			p.checkContains(p.plugin("status"), "no quorum")
 			p.checkContains(p.plugin("plan"), "no quorum", "fail only because of the cause above")
 		},

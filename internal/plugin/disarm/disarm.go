@@ -44,8 +44,11 @@ func disarm(ctx context.Context, c *plugin.CLI, name string) error {
 	}
 	set := cluster.Namespace + "/" + name
 	if observed.AlarmsRead != guard.Yes {
-		return fmt.Errorf("cannot read the alarms of %s: %s. For more, run: %s", set,
-			cluster.Flags.AddTo(whyNoAlarms(observed)), cluster.Flags.PluginCommand("status", cluster.Namespace, name))
+		why, advice := plugin.SplitMessage(whyNoAlarms(observed))
+		return plugin.Problem{
+			What: "cannot read the alarms of " + set, Evidence: []string{why}, Flags: cluster.Flags,
+			Advice: []guard.Advice{advice, guard.Say("").Run("For more", cluster.Flags.PluginCommand("status", cluster.Namespace, name))},
+		}
 	}
 	if !slices.ContainsFunc(observed.Alarms, func(a guard.Alarm) bool { return a.Kind == guard.AlarmNoSpace }) {
 		c.Printf("%s has no NOSPACE alarm, so nothing was changed", set)
@@ -57,7 +60,10 @@ func disarm(ctx context.Context, c *plugin.CLI, name string) error {
 			continue
 		}
 		if err := disarmOne(ctx, observed, alarm.Member); err != nil {
-			return fmt.Errorf("disarm the NOSPACE alarm of %s: %w. This needs a quorum and, if etcd has users, the role root", raisedBy, err)
+			return plugin.Problem{
+				What: "cannot disarm the NOSPACE alarm of " + raisedBy, Evidence: []string{err.Error()},
+				Advice: []guard.Advice{guard.Say("Try again with a quorum and, if etcd has users, with the role root.")},
+			}
 		}
 		c.Printf("%s: disarmed the NOSPACE alarm of %s", set, raisedBy)
 	}

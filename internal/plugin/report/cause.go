@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
@@ -52,11 +53,16 @@ func (s *Status) setCause(c cause) {
 
 func (s *Status) setRemedy(advice guard.Advice) { s.remedy, s.Remedy = advice, s.Flags.Advice(advice) }
 
-// addNote remembers where the command of the note begins, so that it is printed whole, and only once.
-func (s *Status) addNote(note guard.Advice) {
+func (s *Status) addNote(note guard.Advice) { s.Notes = append(s.Notes, s.remember(note)) }
+
+// remember returns a note or a warning as text. It keeps the parts, so that the command is printed whole, and only once.
+func (s *Status) remember(note guard.Advice) string {
 	note.Command = s.Flags.Command(note.Command)
 	if s.noteParts == nil {
 		s.noteParts = map[string]guard.Advice{}
 	}
-	s.Notes, s.noteParts[note.String()] = append(s.Notes, note.String()), note
+	s.noteParts[note.String()] = note
+	return note.String()
 }
+
+func (s Status) partsOf(note string) guard.Advice { return cmp.Or(s.noteParts[note], guard.Say(note)) }

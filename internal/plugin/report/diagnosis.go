@@ -50,7 +50,7 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 	for _, note := range cluster.Notes() {
 		s.addNote(note)
 	}
-	s.claims, s.restarting = claimsWarning(d.faults.claims, s.Command("status")), cluster.Rollout.Replaces
+	s.claims, s.restarting = claimsWarning(d.faults.claims, s.Command("status")), podInRestart(cluster)
 	// Under OnDelete, Kubernetes leaves the current revision behind for good.
 	if o.Set.Managed || s.Updated < s.Replicas {
 		s.Changes = e.templates.Between(d.base(), s.UpdateRevision)

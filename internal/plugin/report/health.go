@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -30,7 +31,8 @@ func (s *Status) addHealth(observed roll.Observed) {
 	if s.Converged && observed.OutOfSpace() { // the function does not look at a converged StatefulSet
 		s.Remedy = "etcd has the alarm NOSPACE, and refuses writes. " + s.Flags.Advice(spaceAdvice(observed))
 	}
-	isAtRest, allAreSilent := s.Converged || !observed.Set.Managed, len(observed.Members) > 0 && !isReachable
+	saysWhy := slices.ContainsFunc(observed.Members, func(m guard.Member) bool { return m.OutdatedCA })
+	isAtRest, allAreSilent := s.Converged || !observed.Set.Managed, len(observed.Members) > 0 && !isReachable && !saysWhy
 	if isAtRest && len(s.Down) == 0 && allAreSilent {
 		s.Notes = append(s.Notes, "all pods are Ready, but no member answers this command, so their health is not known")
 	}
@@ -58,9 +60,22 @@ func withDetail(text, detail string) string {
 // IsDegraded reports whether the rollout has finished, and a member is down all the same.
 func (s Status) IsDegraded() bool { return s.Converged && len(s.Down) > 0 }
 
+// onlyRestarts says that one member is down for an ordinary restart, and that nothing else is wrong.
+func (s Status) onlyRestarts() bool { return s.restarting != "" && len(s.Down) == 1 && s.Cause == "" }
+
+// podInRestart is "" unless a pod is down for a restart that is within its time.
+func podInRestart(c diagnosis.Cluster) string {
+	for i, r := range c.Rows {
+		if diagnosis.WhyDown(c.Snapshot, r.Index) != "" && c.IsRestarting(i) {
+			return r.Name
+		}
+	}
+	return ""
+}
+
 // phaseText is the phase, with its colour. Converged alone would look healthy.
 func (s Status) phaseText() terminal.Cell {
-	if s.IsDegraded() || s.Converged && s.Health.State == writesRefused {
+	if hasFault := s.IsDegraded() && !s.onlyRestarts(); hasFault || s.Converged && s.Health.State == writesRefused {
 		return terminal.Cell{Text: string(s.Phase) + ", but not healthy", Colour: terminal.Warning}
 	}
 	return terminal.Cell{Text: string(s.Phase), Colour: PhaseColours[s.Phase]}

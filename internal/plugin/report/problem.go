@@ -22,6 +22,8 @@ func (s Status) Problem() plugin.Problem {
 		p.Evidence, p.Advice = slices.Clone(s.cause.evidence), []guard.Advice{s.cause.advice}
 		p.LastResorts = []guard.Advice{s.cause.lastResort}
 		findings = slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return f.Key != s.cause.key })
+	case s.onlyRestarts() && (s.Converged || s.Phase == phaseUnmanaged):
+		p.Evidence = []string{"Kubernetes replaces " + s.restarting + ", within the usual time so far"}
 	case s.IsDegraded():
 		p.Evidence = slices.Clone(s.Down)
 		p.Advice = []guard.Advice{guard.Say("").Run("To see why", s.Command("status"))}
@@ -61,7 +63,7 @@ func (s Status) headline() (what, code string) {
 		return "the rollout of " + name + " is blocked", cmp.Or(s.cause.key, reason)
 	case s.Cause != "":
 		return name + " " + s.cause.predicate, cmp.Or(s.cause.key, s.cause.code)
-	case s.IsDegraded():
+	case s.IsDegraded() && !s.onlyRestarts():
 		return name + " " + isNotHealthy, "MemberDown"
 	}
 	return "", ""

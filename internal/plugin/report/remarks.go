@@ -22,6 +22,10 @@ func (s *Status) addRemarks(observed roll.Observed) {
 		remarks.Notes = nil
 	}
 	s.remarks = guard.Remarks{Warnings: oneLineEach(remarks.Warnings), Notes: oneLineEach(remarks.Notes)}
+	for _, loop := range observed.Loops() {
+		warning := guard.Say(terminal.OneLine(loop.What+". "+loop.Advice.Text)).Run(loop.Advice.Purpose, loop.Advice.Command)
+		s.remarks.Warnings = append(s.remarks.Warnings, s.remember(warning))
+	}
 	s.Warnings, s.Notes = s.remarks.Warnings, append(s.Notes, s.remarks.Notes...)
 }
 

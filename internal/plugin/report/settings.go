@@ -7,6 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -34,7 +35,7 @@ func mayRestOnUser(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulS
 // addSettingsProblem adds what this command has found, and the function has not reported.
 func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser, fileIsWrong bool) {
 	p := s.observed.ConfigProblem
-	if p == nil || p.Message == s.observed.Status.Message {
+	if p == nil || p.Message == s.observed.Status.Message || s.cause.code == string(diagnosis.OutdatedCA) {
 		return
 	}
 	fact, note := plugin.SplitMessage(p.Message)
@@ -43,15 +44,13 @@ func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser, file
 		note.Text = "this command cannot work out how to ask the members: " + fact +
 			". Its settings need no installation of etcdroll: " + manual + "configuration.md"
 	case mayRestOnUser:
-		note.Text = "this command cannot ask the members (" + string(p.Reason) + "): " + fact + "."
+		note.Text = "this command, which reads with your own permissions, cannot ask the members (" + string(p.Reason) + "): " + fact + "."
 	case hasOther:
 		note.Text = "a setting is wrong too (" + string(p.Reason) + "): " + fact + "."
 	default:
-		advice := note
+		advice := guard.Say(s.observed.Advice(p.Reason).Text).Run(note.Purpose, note.Command)
 		if fileIsWrong {
 			advice = editSettings(set)
-		} else if advice.Command == "" {
-			advice = s.observed.Advice(p.Reason)
 		}
 		s.setCause(cause{predicate: cannotRollOut, code: string(p.Reason), evidence: []string{fact}, advice: advice})
 		return

@@ -85,6 +85,9 @@ func WhyNotReady(name string, pod guard.Pod) string {
 // become healthy, and the cool-down must end.
 func afterReady(observed roll.Observed, pod guard.Pod, index int) (state string, until time.Time) {
 	if observed.Probed {
+		if m := observed.Member(index); anyAnswers(observed) && (!m.Reached || m.Leader == 0) {
+			return "waiting until the new " + observed.Set.PodName(index) + " has joined", pod.UpSince().Add(observed.Limits.HealthTimeout)
+		}
 		health := guard.Judge(observed.Snapshot, guard.HealthOnly).For(guard.ForHealth)
 		if failed := health.Objections(); len(failed) > 0 {
 			return fmt.Sprintf("waiting until all members are healthy: %s: %s", failed[0].Gate, failed[0].Measured), pod.UpSince().Add(observed.Limits.HealthTimeout)

@@ -45,6 +45,10 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 			p.Advice[i] = guard.Say(a.Text)
 		}
 	}
+	// The runbook of a halt begins with this diagnosis, and the screen should fit a small terminal.
+	if s.Cause != "" && s.Health.State != noQuorum && !wide {
+		p.Runbook = ""
+	}
 	if p.What != "" {
 		lines = append(lines, p.Lines(style)...)
 	} else {
@@ -77,7 +81,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	lines = append(lines, s.memberTable(wide).Lines(style, wide)...)
 	lines = append(lines, s.sharedNodeLines(style, wide)...)
 	for _, w := range s.Warnings {
-		add(style.Paint(terminal.Warning, "warning"), w)
+		lines = append(lines, plugin.AdviceLines(style, "  "+style.Paint(terminal.Warning, "warning")+": ", "    ", s.partsOf(w))...)
 	}
 	return append(lines, s.noteLines(style, p)...)
 }
@@ -86,9 +90,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 func (s Status) activity(p plugin.Problem) string {
 	text := strings.Join(p.Evidence, "; ")
 	switch {
-	case s.Phase == phaseUnmanaged && s.restarting != "":
-		return "Kubernetes replaces " + s.restarting + " in a rolling update"
-	case text == "", s.Reason == "", s.isInStep():
+	case text == "", s.Reason == "", s.Reason == roll.ReasonPaused, s.Converged, s.isInStep():
 		return text
 	}
 	return text + " (" + string(s.Reason) + ")"
@@ -99,7 +101,7 @@ func (s Status) whyNoAction() string {
 	isOnTime := s.isInStep() && s.Step.Left > 0
 	switch {
 	case s.Paused:
-	case isOnTime && len(s.Down) == 1:
+	case isOnTime && s.onlyRestarts():
 		return "this restart is planned, and within its time"
 	case len(s.Down) > 0:
 	case isOnTime, s.WaitsUntil.After(s.now) && s.Reason == roll.ReasonWaitingForWindow:
@@ -115,7 +117,7 @@ func (s Status) noteLines(style terminal.Style, p plugin.Problem) (lines []strin
 		shown = append(shown, strings.Split(s.Flags.Command(a.Command), " && ")...)
 	}
 	for _, text := range s.Notes {
-		note := cmp.Or(s.noteParts[text], guard.Say(text))
+		note := s.partsOf(text)
 		if slices.Contains(shown, note.Command) {
 			note = guard.Say(note.Text)
 		}
@@ -245,7 +247,7 @@ func Table(sets []Status, style terminal.Style, withNamespace, wide bool) []stri
 			lines = append(lines, "warning: "+terminal.OneLine(withDetail(f.What, f.Remedy)))
 		}
 		for _, w := range s.Warnings {
-			lines = append(lines, style.Wrap("warning: ", "  ", s.Namespace+"/"+s.Name+": "+w)...)
+			lines = append(lines, plugin.AdviceLines(style, "warning: "+s.Namespace+"/"+s.Name+": ", "  ", s.partsOf(w))...)
 		}
 	}
 	if slices.ContainsFunc(sets, func(s Status) bool { return s.Unauthenticated }) {

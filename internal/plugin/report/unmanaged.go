@@ -33,6 +33,8 @@ func (s *Status) addWhoManages() {
 		s.addNote(guard.Say(notManaged + ". An operator does (" + s.operator + ")."))
 	case s.Healthy && s.Cause == "":
 		s.addNote(guard.Say(notManaged+".").Run("If you want it to guard the rollouts", s.Command("adopt")))
+	case s.Cause != "" && s.Lock == "open":
+		s.addNote(guard.Say(notManaged + ", so Kubernetes may restart healthy members as soon as the template changes."))
 	default:
 		s.addNote(guard.Say(notManaged + ", so it restarts and repairs nothing by itself."))
 	}
