@@ -164,7 +164,7 @@ var Reasons = []Explanation{
 	because(ReasonStatefulSetUnsupported, "etcdroll cannot replace the pods of this StatefulSet one by one.",
 		guard.Say("Use 1 to 9 replicas, and the update strategy RollingUpdate with maxUnavailable 1. OnDelete works too. If you are scaling the StatefulSet, wait.")),
 	because(ReasonConfigInvalid, "A setting of etcdroll is missing or wrong.",
-		guard.Say("Correct the setting. The rollout then continues by itself.")),
+		guard.Say("Correct the setting.")),
 	because(ReasonCredentialsInvalid, "etcdroll cannot use its certificate or its password for etcd.",
 		guard.Say("Give etcdroll a certificate and a password that etcd accepts.").Run("For the cause and the next step", showStatus)),
 	because(ReasonForeignSecret, "The settings name a Secret that does not belong to this StatefulSet.",

@@ -3,6 +3,7 @@ package roll
 import (
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -98,7 +99,7 @@ func (v *view) keepWait(d *Decision) {
 	}
 	const room = 1500 // the annotation cuts a long message at its end
 	status.Phase, status.Reason = phase, reason
-	status.Message = "the new template does not pass: " + shortened(d.Message, room) + "; also, " + message
+	status.Message = "the new template does not pass: " + safetext.EachCause(d.Message, room) + "; also, " + message
 }
 
 // refuseMeanwhile is for a template that arrives while etcdroll waits for something that is under way, such as an eviction

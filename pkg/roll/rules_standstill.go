@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -59,7 +60,7 @@ func waitsForItsTurn(v *view) (Decision, bool) {
 		d := v.report(v.gateReason(verdict), v.next.pod, verdict, explain(verdict)+"; "+why)
 		d.Write.Record.AlsoWaits = reason
 		if w == forFlaw || w == forJobs {
-			d.Write.Record.RehearsalSays = shortened(strings.TrimPrefix(v.rehearsalWords(), ": "), rehearsalRoom)
+			d.Write.Record.RehearsalSays = safetext.EachCause(strings.TrimPrefix(v.rehearsalWords(), ": "), rehearsalRoom)
 		}
 		return v.withWayOut(d), true
 	case w == forLimit && v.blockedInItsTurn() && (len(v.rec.BlockedBy) == 0 || !v.judge(v.o.planFor(v.next.pod)).Allows()):
