@@ -25,9 +25,9 @@ func (b *builder) removeProvenOrGate() {
 	}
 }
 
-// admissionIsDue is true once before each trial, and also if the trial had to be left out.
+// admissionIsDue is true once in each rehearsal, because a policy can also come between two members.
 func (f Facts) admissionIsDue() bool {
-	return !f.Earlier.Admitted && (f.Earlier.Stage == stageDue || f.Earlier.Stage == stageLeftOut)
+	return !f.Earlier.Admitted && f.Earlier.Stage != stageControl
 }
 
 func isGated(pod *corev1.PodTemplateSpec) bool {

@@ -38,6 +38,17 @@ func TestAnUnchangedSidecarIsAdmittedAndNeverStarted(t *testing.T) {
 	}
 }
 
+func TestAdmissionIsAskedAgainForTheNextMember(t *testing.T) {
+	f := factsOf(t, etcdAndSidecar)
+	f.Earlier.Admitted = true
+	const ended = `{terminated: {exitCode: 0}}`
+	result := Judge(Evidence{Job: jobOf(f), Pods: podWith(t, "own", statuses(ended, ended)), Earlier: f.Earlier})
+	f.Earlier = result.Trial
+	if result.State != Passed || len(jobOf(f).Spec.Template.Spec.SchedulingGates) == 0 {
+		t.Errorf("%+v", result)
+	}
+}
+
 func TestEtcdAloneNeedsNoJobForAdmission(t *testing.T) {
 	f := factsOf(t, `{containers: [{name: etcd, image: main, command: [etcd]}]}`)
 	f.Earlier.Stage = stageDue

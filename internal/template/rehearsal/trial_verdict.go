@@ -150,6 +150,7 @@ func (r *reading) conclude(result Result) Result {
 	if result.State == Failed || result.State == Skipped { // the namespace may have more room by the next attempt
 		result.Trial.Bounds, result.Trial.Roomy = "", false
 	}
+	result.Trial.Admitted = result.Trial.Admitted && result.State == Undecided
 	return result
 }
 
