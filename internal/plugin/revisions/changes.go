@@ -54,13 +54,18 @@ func Differences(path string, live, proposed any) (list []Change) {
 		if c.From == c.To || c.To == "" && slices.ContainsFunc(keptByApply, endsWith) {
 			continue
 		}
-		list = append(list, Change{safetext.OneLine(field, 200), shown(field, c.From), shown(field, c.To)})
+		if c.isOfScript() {
+			list = append(list, OfScript(safetext.OneLine(field, maxLength), c.From, c.To))
+			continue
+		}
+		list = append(list, Change{safetext.OneLine(field, maxLength), shown(field, c.From), shown(field, c.To)})
 	}
 	return list
 }
 
+const maxLength = 200
+
 func shown(field, value string) string {
-	const maxLength = 200
 	switch {
 	case value != "" && confidential.MatchString(field):
 		return "(hidden)"
