@@ -99,6 +99,9 @@ func upgradeSupported(s Snapshot, p Plan) Finding {
 	if problem := upgradeProblem(s, p, lowest, target); problem != "" {
 		f = fail(problem, threshold)
 		f.Final = !mayBecomeSupported(s, lowest, target)
+		if target.minorsAbove(lowest) < 0 {
+			f.Advice = downgradeAdvice(s, lowest, target)
+		}
 	}
 	if target == s.Template.Rehearsed {
 		f.Measured = strings.Replace(f.Measured, "to "+target.String(), "to "+target.MajorMinor(), 1) +
@@ -168,6 +171,22 @@ func downgradeProblem(s Snapshot, p Plan, lowest, target Version) string {
 		return fmt.Sprintf("%s to %s is below the cluster version and no downgrade is enabled: run etcdctl downgrade enable %s first", lowest, target, to)
 	}
 	return joined(notConverted)
+}
+
+// downgradeAdvice has the steps for these two versions.
+func downgradeAdvice(s Snapshot, lowest, target Version) Advice {
+	keep, to := "Keep an image of "+lowest.MajorMinor()+". ", target.MajorMinor()
+	switch {
+	case mayBecomeSupported(s, lowest, target):
+		return Say("Wait until each member has converted its data to " + to + ".")
+	case target.Before(Version{3, 5, 0}):
+		// Members before 3.6 do not report a downgrade, so this gate would never pass.
+		return Say(keep + "To go back, restore a snapshot that " + to + " has saved.")
+	case lowest.minorsAbove(target) > 1:
+		to = Version{Major: lowest.Major, Minor: lowest.Minor - 1}.MajorMinor()
+	}
+	return Say(fmt.Sprintf("%sTo go back on purpose, save a snapshot, run etcdctl downgrade validate %[2]s and "+
+		"etcdctl downgrade enable %[2]s, and then roll out %[2]s.", keep, to))
 }
 
 // upgradeAdvice says what a person should do before the upgrade; "" when there is nothing.
