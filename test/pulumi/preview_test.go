@@ -18,7 +18,7 @@ func TestAMovedDataDirectoryFailsThePreview(t *testing.T) {
 		p.checkPreviewPasses("etcd")
 
 		p.edit("etcd.yaml", "{name: data", "{name: disk") // Pulumi would replace the StatefulSet
-		p.start("preview --stack=dev").mustFail(startTimeout, "ImmutableField")
+		p.mustRefuseImmutableField()
 
 		p.write("etcd.yaml", p.manifest("two"))
 		p.edit("etcd.yaml", "/var/lib/etcd/data", "/var/lib/etcd/other")
@@ -27,6 +27,36 @@ func TestAMovedDataDirectoryFailsThePreview(t *testing.T) {
 		if after := p.statefulSet().Generation; after != before {
 			p.Errorf("the generation of the StatefulSet has risen from %d to %d", before, after)
 		}
+	})
+}
+
+// mustRefuseImmutableField also takes the error of Kubernetes 1.34. With server-side apply, the provider previews a
+// replacement only if the API server says "field is immutable". Otherwise it fails before our check gets any outputs.
+func (p *project) mustRefuseImmutableField() {
+	p.Helper()
+	out, err := p.start("preview --stack=dev").waitForEnd(startTimeout)
+	isOfOldServer := strings.Contains(out, "updates to statefulset spec for fields other than")
+	if err == nil || !isOfOldServer && !strings.Contains(out, "ImmutableField") {
+		p.Errorf("the preview of an immutable change: %v\n%s", err, out)
+	}
+}
+
+func TestAnOrphanedStatefulSetGetsALargerVolumeAndKeepsItsPods(t *testing.T) {
+	inBothModes(t, func(p *project) {
+		p.writeProgram("one")
+		p.edit("index.ts", "statefulSet: manifests", "statefulSet: manifests, checkInPreview: true")
+		p.edit("etcd.yaml", "replicas: 3", "replicas: 3\n  updateStrategy: {rollingUpdate: {partition: 3}}")
+		p.create()
+		pods := "-n " + p.namespace + " get pods -l app=etcd -o jsonpath={.items[*].metadata.uid}"
+		before := p.kubectl(pods)
+
+		p.edit("etcd.yaml", "storage: 1Gi", "storage: 2Gi")
+		p.kubectl("-n " + p.namespace + " delete statefulset etcd --cascade=orphan")
+		p.up().mustSucceed(startTimeout)
+		if after := p.kubectl(pods); after != before {
+			p.Errorf("the pods were %s, and are %s", before, after)
+		}
+		p.checkPreviewIsClean()
 	})
 }
 
