@@ -15,6 +15,7 @@ rules:
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list]}
 - {apiGroups: [""], resources: [configmaps, serviceaccounts], verbs: [get]}
 - {apiGroups: [""], resources: [services], verbs: [list]}
+- {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list]}
 # Leave this out if CI runs in the cluster, and can connect to the members.
 - {apiGroups: [""], resources: [pods/portforward], verbs: [get, create], resourceNames: [etcd-0, etcd-1, etcd-2]}
 # Only for TLS or passwords: the same Secrets as in the chart value secrets.

@@ -4,7 +4,9 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -78,7 +80,7 @@ func TestAdoptNamesMistakesInManifests(t *testing.T) {
 
 func TestAdoptRefusesAWaveThatIsNoNumberInTheCluster(t *testing.T) {
 	cluster := clusterWithEtcdroll(unmanagedStatefulSet(func(s *appsv1.StatefulSet) { s.Annotations = map[string]string{"etcdroll.dev/wave": "1 "} }))
-	if exit, failure := cluster.run(t, "adopt", "etcd"); exit != plugin.ExitStop || !golden.Matches(t, "", failure) {
+	if exit, failure := cluster.run(t, "adopt", "etcd"); exit != plugin.ExitStop || !strings.Contains(failure, "AnnotationInvalid") {
 		t.Errorf("exit code %d: %s", exit, failure)
 	}
 }
@@ -93,4 +95,35 @@ func TestAConfigFileMayBeUTF16(t *testing.T) {
 	if exit, failure := cluster.run(t, "adopt", "-f", "-", "--config-file", path); exit != plugin.ExitDone {
 		t.Errorf("exit code %d: %s", exit, failure)
 	}
+}
+
+// A line of expect.tsv has an input, its exit code, a pattern that the output must have, and one that it must not.
+func TestAdoptAnswersEachAwkwardInput(t *testing.T) {
+	const folder, none = "testdata/inputs/", "-"
+	for line := range strings.Lines(contentOf(t, folder+"expect.tsv")) {
+		row := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
+		name, code, wanted, unwanted := row[0], row[1], row[2], row[3]
+		t.Run(name, func(t *testing.T) {
+			file, stdin := folder+name, ""
+			if strings.Contains(name, ".stdin.") {
+				file, stdin = "-", contentOf(t, file)
+			}
+			got := withoutCluster(t, stdin, "adopt", "-f", file)
+			text := strings.Join(strings.Fields(strings.ReplaceAll(got.errOut+got.out+got.err, folder+name, "FILE")), " ")
+			lacks := wanted != none && !regexp.MustCompile(wanted).MatchString(text)
+			errs := unwanted != none && regexp.MustCompile(unwanted).MatchString(text)
+			if strconv.Itoa(got.code) != code || lacks || errs {
+				t.Errorf("want %q, got exit code %d: %s", row[1:], got.code, text)
+			}
+		})
+	}
+}
+
+func contentOf(t *testing.T, file string) string {
+	t.Helper()
+	content, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
 }

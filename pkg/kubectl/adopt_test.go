@@ -214,7 +214,7 @@ func TestAdoptReportsOneProblemIfNoMemberAnswers(t *testing.T) {
 	cluster := clusterWithEtcdroll(unmanagedStatefulSet())
 	cluster.members = slices.Repeat([]guard.Member{{Detail: "connection refused"}}, 3)
 	code, _ := cluster.run(t, "adopt", "etcd")
-	if text := cluster.out.String(); code != plugin.ExitStop || strings.Count(text, "  problem  ") != 1 {
+	if text := cluster.out.String(); code != plugin.ExitStop || strings.Count(text, "  problem: ") != 1 {
 		t.Errorf("exit code %d:\n%s", code, text)
 	}
 }
@@ -256,10 +256,11 @@ func TestAdoptPrintsTheCommandsThatFixAProblem(t *testing.T) {
 		if code, _ := c.cluster.run(t, append([]string{"adopt", "etcd"}, c.args...)...); code != plugin.ExitCommands || writes(c.cluster) != 0 {
 			t.Errorf("%s: exit code %d, %d writes\n%s", c.name, code, writes(c.cluster), c.cluster.out.String())
 		}
-		const label = "  problem  "
+		const label = "  problem: "
 		commands, problem, _ := strings.Cut(c.cluster.out.String(), label)
-		lines := strings.SplitAfterN(problem, "\n", 3) // the first problem has two lines: the second one says what to do
-		text.WriteString("# " + c.name + "\n" + commands + label + lines[0] + lines[1] + "\n")
+		const linesOfProblem = 4
+		first := strings.SplitAfter(problem, "\n")[:linesOfProblem]
+		text.WriteString("# " + c.name + "\n" + commands + label + strings.Join(first, "") + "\n")
 	}
 	wantOutput(t, "adopt-commands", text.String())
 }

@@ -2,13 +2,16 @@ package adopt
 
 import (
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"k8s.io/client-go/util/cert"
 
+	"github.com/etcdroll/etcdroll/internal/credentials"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
@@ -65,8 +68,17 @@ func checkClientCertificate(facts adoptFacts) []check.Finding {
 	if len(usages) > 0 && !slices.Contains(usages, x509.ExtKeyUsageClientAuth) && !slices.Contains(usages, x509.ExtKeyUsageAny) {
 		return []check.Finding{{Severity: check.Stop, Code: "ClientCertificateUsage", What: refused + "it is only for servers", Remedy: `issue the certificate with the usage "client auth" as well. Or ` + useAnother}}
 	}
-	if trusted, err := cert.NewPoolFromBytes(facts.trustedCA); err == nil && !observe.IsSignedBy(client, trusted, o.Now) {
-		return []check.Finding{{Severity: check.Stop, Code: "ClientCertificateUntrusted", What: refused + "the CA in --trusted-ca-file has not signed it", Remedy: useAnother}}
+	trusted, err := cert.NewPoolFromBytes(facts.trustedCA)
+	if err != nil {
+		return nil
 	}
-	return nil
+	if err = credentials.Verify(client, trusted, o.Now); err == nil {
+		return nil
+	}
+	found := check.Finding{Severity: check.Stop, Code: "ClientCertificateUntrusted", Remedy: useAnother,
+		What: refused + "the check against --trusted-ca-file says: " + safetext.Verification(err, o.Now)}
+	if invalid, is := errors.AsType[x509.CertificateInvalidError](err); is && invalid.Reason == x509.Expired {
+		found.Remedy = "renew the certificate of " + safetext.Quoted(invalid.Cert.Subject.String())
+	}
+	return []check.Finding{found}
 }

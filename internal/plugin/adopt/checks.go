@@ -3,10 +3,12 @@ package adopt
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -168,15 +170,30 @@ func checkSupported(facts adoptFacts) []check.Finding {
 	newMember := guard.Member{Version: facts.observed.Template.Version}
 	if version.Major == 3 && newMember.CannotMoveLeadership() || slices.ContainsFunc(facts.observed.Members, guard.Member.CannotMoveLeadership) {
 		list = append(list, check.Finding{Severity: check.Warn, Code: "NoLeaderMove", What: "etcdroll must restart the leader without moving the leadership first, because etcd has no call for this before version 3.3. Writes can pause for an election",
-			Remedy: "upgrade to etcd 3.3 or later"})
+			Remedy: facts.afterAdoption("upgrade to etcd 3.3, one minor version at a time")})
 	}
 	if set.Management == guard.Parallel {
 		list = append(list, check.Finding{Severity: check.Note, Code: "ParallelPodManagement", What: "never lower the partition by hand. Kubernetes could then replace several pods at once, because podManagementPolicy is Parallel"})
 	}
 	if _, has := facts.set.Spec.Template.Labels[events.LabelManaged]; has {
-		list = append(list, check.Finding{Severity: check.Warn, Code: "LabelInTemplate", What: "the pod template has the label " + events.LabelManaged, Remedy: "remove it from the pod template. Only the StatefulSet itself needs it"})
+		list = append(list, check.Finding{Severity: check.Warn, Code: "LabelInTemplate", What: "the pod template has the label " + events.LabelManaged,
+			Remedy: facts.removeLabelFromTemplate()})
 	}
 	return list
+}
+
+func (f adoptFacts) removeLabelFromTemplate() string {
+	if f.selectorNeedsLabel() {
+		return "nothing: the selector needs the label, and is immutable"
+	}
+	return f.afterAdoption("remove it from the pod template. Only the StatefulSet itself needs it")
+}
+
+func (f adoptFacts) selectorNeedsLabel() bool {
+	others := maps.Clone(f.set.Spec.Template.Labels)
+	delete(others, events.LabelManaged)
+	selector, err := metav1.LabelSelectorAsSelector(f.set.Spec.Selector)
+	return err == nil && !selector.Matches(labels.Set(others))
 }
 
 // lacksFiles reports whether the StatefulSet uses a Secret or a ConfigMap that is not in the files
@@ -249,13 +266,13 @@ func (f adoptFacts) howToConfigure(setting guard.Setting) string {
 // configFinding converts a problem with the settings or a Secret, and adds the remedy.
 func (f adoptFacts) configFinding(problem *roll.ConfigProblem) check.Finding {
 	found := check.Finding{Severity: check.Stop, Code: guard.Code(problem.Reason), Setting: problem.Setting,
-		What:   string(problem.Reason) + ": " + f.flags.AddTo(problem.Message),
+		What:   f.flags.InMessage(problem.Message),
 		Remedy: strings.TrimSpace(roll.Explain(problem.Reason).Remedy + " " + f.howToConfigure(problem.Setting))}
 	// The command allows etcdroll to use a Secret. Print it with the others only if the user chose this config.yaml.
 	// Otherwise a person who may only edit ConfigMaps could name a Secret there, and an administrator would allow it
 	// without noticing.
 	if problem.Command != "" && f.configIsChosen {
-		found.Commands = []string{f.flags.AddTo(problem.Command)}
+		found.Commands = []string{f.flags.Command(problem.Command)}
 		found.Unproven = problem == f.observed.ConfigProblem // no member was asked
 	}
 	return found
@@ -319,7 +336,7 @@ func checkBudget(facts adoptFacts) []check.Finding {
 	if budget.Read != guard.Yes {
 		return []check.Finding{{Severity: check.Note, Code: "BudgetNotChecked", Unproven: true, What: "you have no permission to see whether a PodDisruptionBudget selects the pods"}}
 	}
-	if budget.Found {
+	if hasNoOtherMember := facts.observed.Set.Replicas == 1; budget.Found || hasNoOtherMember {
 		return nil
 	}
 	found := check.Finding{Severity: check.Warn, Code: "NoBudget", What: "no PodDisruptionBudget protects the pods, so a node drain can stop a member while etcdroll restarts another",

@@ -110,6 +110,7 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 	rehearsal := facts.installation.RehearsalNotes(ctx, cluster, set, facts.observed.Settings)
 	facts.notes = slices.Concat(claimed, facts.notes, nodes, rehearsal, optionalParts(ctx, facts))
 	answer := newReport(facts)
+	answer.etcd = report.New(cluster.Flags, set, facts.observed.Observed).Health.String()
 	notAdopted := notReadyError(answer)
 	if notAdopted == nil {
 		answer.Result, notAdopted = o.apply(ctx, cluster, set, facts.change)

@@ -27,13 +27,15 @@ func checkDowntime(facts adoptFacts) []check.Finding {
 	if facts.observed.Limits.AllowDowntime {
 		return []check.Finding{{Severity: check.Warn, Code: "DowntimeAllowed", What: what + " (allowDowntime is set)"}}
 	}
-	found := check.Finding{Severity: check.Stop, Code: "TooFewMembers", Setting: guard.Setting{Key: "allowDowntime", Value: "true"}, What: what, Remedy: "run three members. Or accept the interruption, and write allowDowntime: true into the " + observe.ConfigKey + " of etcdroll"}
+	const grow = "run three members: add each with etcdctl member add, because more replicas alone may not join. "
+	found := check.Finding{Severity: check.Stop, Code: "TooFewMembers", Setting: guard.Setting{Key: "allowDowntime", Value: "true"}, What: what,
+		Remedy: grow + "Or accept the interruption, and write allowDowntime: true into the " + observe.ConfigKey + " of etcdroll"}
 	if !facts.configNeedsPerson() {
 		found.Commands = facts.allowDowntimeCommands()
 	}
 	if facts.fromManifest {
 		configMap := cmp.Or(facts.configMap, defaultConfigName(facts.set))
-		found.Remedy = fmt.Sprintf("run three members. Or accept the interruption: write allowDowntime: true into the key %[2]s of ConfigMap %[1]s, and give the StatefulSet the annotation %[3]s: %[4]s",
+		found.Remedy = grow + fmt.Sprintf("Or accept the interruption: write allowDowntime: true into the key %[2]s of ConfigMap %[1]s, and give the StatefulSet the annotation %[3]s: %[4]s",
 			configMap, observe.ConfigKey, events.AnnotationConfig, configMap)
 	}
 	return []check.Finding{found}

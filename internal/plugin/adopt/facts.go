@@ -37,6 +37,8 @@ type adoptFacts struct {
 	installation   *install.Installation
 	notes          []check.Finding // about the cluster; they never change the answer
 	chart          chart
+	member         podspec.Member
+	services       []corev1.Service
 	usedObjects
 
 	memberCertificate, trustedCA []byte // of etcd; only for a manifest
@@ -82,6 +84,7 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 	return adoptFacts{
 		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, change: change, notes: notes, usedObjects: api.usedObjects,
 		options: o, flags: o.ClusterFlags(), configMap: configMap, configText: configText, configIsChosen: o.configMap != "" || o.configFile != "",
+		member: podspec.MemberOf(set, 0, api.configMaps), services: readServices(ctx, c.API, set.Namespace),
 	}, nil
 }
 

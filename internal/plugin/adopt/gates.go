@@ -16,12 +16,13 @@ func checkGates(facts adoptFacts) []check.Finding {
 	verdict := facts.gatesToReport()
 	// If a pod is not Ready, the PodDisruptionBudget allows no disruption because of this pod, and need not change.
 	budgetIsWrong := facts.fromManifest || verdict.Get(guard.PodsReady).Passed
+	budgetIsWrong = budgetIsWrong && !facts.observed.Budget.HasLeeway
 	causes := verdict.Without(guard.TemplateSafe).Causes() // checkTemplate reports that one
 	var list []check.Finding
 	for _, g := range causes.ByCause(facts.observed.Snapshot, guard.HealthOnly).Objections() {
 		found := check.Finding{Severity: check.Stop, Code: g.Code, Setting: g.Setting,
-			What:   fmt.Sprintf("a rollout could not begin, because %s (gate %s, needed: %s)", g.Measured, g.Gate, g.Threshold),
-			Remedy: cmp.Or(facts.howToConfigure(g.Setting), facts.flags.AddTo(g.Advice.String()))}
+			What:   fmt.Sprintf("a rollout could not begin, because %s; needed: %s", g.Measured, g.Threshold),
+			Remedy: cmp.Or(facts.howToConfigure(g.Setting), facts.flags.Advice(g.Advice))}
 		if g.Gate == guard.ChangeSafe {
 			found.What = g.Measured
 		}

@@ -85,6 +85,10 @@ func (f adoptFacts) valuesFor(found check.Finding) (values []guard.Setting, chan
 		values, changesChart = oneMayBeDown, true
 	case found.Code == guard.CodeGraceTooShort:
 		values = []guard.Setting{{Key: "terminationGracePeriodSeconds", Value: fmt.Sprintf("%.0f", f.observed.Limits.MinGrace.Seconds())}}
+	case found.Code == "NoReadinessProbe":
+		changesChart = !f.firstPodMayWaitInVain()
+	case found.Code == "LabelInTemplate":
+		changesChart = !f.selectorNeedsLabel()
 	case slices.Contains(aboutTheChart, found.Code):
 		changesChart = true
 	}
@@ -96,7 +100,7 @@ func (f adoptFacts) valuesFor(found check.Finding) (values []guard.Setting, chan
 
 // aboutTheChart are the findings of adopt whose remedy changes the StatefulSet.
 var aboutTheChart = []guard.Code{
-	"StatefulSetSupported", "LabelInTemplate", "LoopbackOnly", "ImageRemoved", "NoReadinessProbe", "ReadinessNeedsQuorum",
+	"StatefulSetSupported", "LoopbackOnly", "ImageRemoved", "ReadinessNeedsQuorum",
 	"LivenessNeedsQuorum", "PreStopUsesGrace", "NoPreStopSleep", "AnnotationInvalid", "KeyUnknown", "KeyMisplaced", "LabelInvalid",
 }
 

@@ -38,7 +38,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 		}
 		// If no container looks like etcd, only a config.yaml can show that etcdroll is wanted.
 		isConfigured := facts.observed.EtcdContainer() == nil && facts.configMap != ""
-		if !isConfigured && !offline.IsForEtcdroll(set, objects) {
+		if !isConfigured && !objects.IsForEtcdroll(set) {
 			others = append(others, set.Namespace+"/"+set.Name)
 			continue
 		}
@@ -52,7 +52,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 		return fmt.Errorf("-f: there is no StatefulSet (apps/v1) in %v. Pass the manifest of the StatefulSet", o.source.Files)
 	case len(reports) == 0:
 		return plugin.Fail(plugin.ExitStop, "-f: no StatefulSet in %v seems to run etcd (%s). Pass the manifests of etcd. Or check the StatefulSet in the cluster: %s",
-			o.source.Files, strings.Join(others, ", "), o.ClusterFlags().AddTo("kubectl etcdroll adopt NAME --dry-run=client"))
+			o.source.Files, strings.Join(others, ", "), o.ClusterFlags().Command("kubectl etcdroll adopt NAME --dry-run=client"))
 	case len(others) > 0:
 		_, _ = fmt.Fprintf(o.ErrOut, "note: these StatefulSets were not checked, because they do not seem to run etcd: %s\n", strings.Join(others, ", "))
 	}
@@ -105,7 +105,8 @@ func checkClientAddress(facts adoptFacts) []check.Finding {
 	if !facts.fromManifest || mayHaveProxy || mayHaveOtherDefault || !o.KnowsAllEtcdSettings() || o.EtcdSetting("listen-client-urls") != "" {
 		return nil
 	}
-	return []check.Finding{{Severity: check.Stop, Code: "LoopbackOnly", What: "etcd accepts clients from its own pod only, because it has no --listen-client-urls", Remedy: "add this flag, and --advertise-client-urls"}}
+	return []check.Finding{{Severity: check.Stop, Code: "LoopbackOnly", What: "etcd accepts clients from its own pod only, because it has no --listen-client-urls",
+		Remedy: "add this flag, and --advertise-client-urls" + facts.underTheLock()}}
 }
 
 // checkPeers reports a manifest whose pods do not form one cluster. Without -f, the members themselves show this.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
@@ -35,6 +36,9 @@ type adoptReport struct {
 	Result    string           `json:"result"`
 
 	next []string // what to do afterwards
+
+	// etcd is its state, if the members were asked.
+	etcd string
 }
 
 // newReport checks the StatefulSet, and decides whether etcdroll can manage it.
@@ -65,7 +69,7 @@ func newReport(facts adoptFacts) adoptReport {
 	return r
 }
 
-// notReadyError lists why the StatefulSets are not ready. It returns nil if all are.
+// notReadyError names the StatefulSets that are not ready; the report says why. It returns nil if all are.
 func notReadyError(reports ...adoptReport) error {
 	code, reasons := plugin.ExitCommands, []error{}
 	for _, r := range reports {
@@ -74,11 +78,15 @@ func notReadyError(reports ...adoptReport) error {
 			reasons = append(reasons, fmt.Errorf("%s/%s is not ready yet. Run the printed commands in their order", r.Namespace, r.Name))
 		case notPossible:
 			code = plugin.ExitStop
+			var codes []string
 			for _, f := range r.Findings {
 				if f.NeedsPerson() {
-					reasons = append(reasons, fmt.Errorf("etcdroll cannot manage %s/%s: %s", r.Namespace, r.Name, f.What))
+					codes = append(codes, string(f.Code))
 				}
 			}
+			reasons = append(reasons, plugin.Problem{
+				What: "etcdroll cannot manage " + r.Namespace + "/" + r.Name, Code: strings.Join(slices.Compact(codes), ", "),
+			})
 		}
 	}
 	return plugin.Problems(code, reasons)
@@ -165,9 +173,8 @@ func (r adoptReport) lines(style terminal.Style) []string {
 	for _, command := range r.Commands {
 		lines = append(lines, "  "+command) // never wrapped, so that it can be pasted
 	}
-	for _, f := range r.Findings {
-		lines = append(lines, f.Lines(style)...)
-	}
+	refused := plugin.Problem{What: r.Namespace + "/" + r.Name + " cannot be adopted", Etcd: r.etcd}
+	lines = append(lines, check.ListLines(style, r.Findings, refused)...)
 	if r.Answer == ready && len(r.Changes) > 0 {
 		lines = append(lines, "changes")
 		for _, change := range r.Changes {
@@ -178,7 +185,7 @@ func (r adoptReport) lines(style terminal.Style) []string {
 		lines = append(lines, r.Derived.lines(style)...)
 	}
 	for _, next := range r.next {
-		lines = append(lines, style.Wrap("next: ", "      ", next)...)
+		lines = append(lines, "next: "+next)
 	}
 	return lines
 }

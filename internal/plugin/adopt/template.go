@@ -12,7 +12,6 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -20,9 +19,13 @@ import (
 // reported even if the gate is overridden.
 func checkTemplate(facts adoptFacts) (list []check.Finding) {
 	snapshot := facts.observed.Snapshot
+	snapshot.Template.Risks = facts.risksWithSteps()
 	blocks := guard.JudgeGate(guard.TemplateSafe, snapshot, guard.HealthOnly).Blocks()
 	for _, cause := range guard.TemplateFindings(snapshot) {
 		found := check.Finding{Severity: check.Stop, Code: cause.Code, Setting: cause.Setting, What: cause.Measured, Remedy: cause.Advice.String()}
+		if cause.Code == guard.CodeGraceTooShort || cause.Code == guard.CodeFlagRemoved {
+			found.Remedy += facts.underTheLock()
+		}
 		isRisk, missing := cause.Code == guard.CodeRestartRisk, facts.missingConfigMaps()
 		if isRisk && len(missing) > 0 {
 			found.Remedy = "if the script depends on ConfigMap " + strings.Join(missing, " or ") + ", pass that ConfigMap with another -f. Otherwise " + found.Remedy
@@ -39,53 +42,6 @@ func checkTemplate(facts adoptFacts) (list []check.Finding) {
 	return list
 }
 
-// checkProbes reports probes that do not notice a broken member, or that let Kubernetes
-// restart a healthy member because others are down.
-func checkProbes(facts adoptFacts) []check.Finding {
-	etcd := facts.observed.EtcdContainer()
-	if etcd == nil {
-		return nil
-	}
-	var list []check.Finding
-	withoutQuorum := "/health?serializable=true on an http port of --listen-metrics-urls"                        // see asksClientPort
-	if guard.ParseVersion(facts.observed.Template.Version).Before(guard.Version{Major: 3, Minor: 5, Patch: 3}) { // older versions may ignore serializable=true
-		withoutQuorum = "whether the client port is open (tcpSocket)"
-	}
-	if etcd.ReadinessProbe == nil {
-		list = append(list, check.Finding{Severity: check.Warn, Code: "NoReadinessProbe", What: fmt.Sprintf("container %s has no readinessProbe, so its pod is Ready before etcd answers", etcd.Name),
-			Remedy: readinessAdvice(facts, withoutQuorum)})
-	}
-	if facts.observed.Set.Replicas < 2 { // a single member is its own quorum
-		return list
-	}
-	pod := podspec.OfTemplate(facts.set, 0, facts.configMaps)
-	failsWithoutQuorum := func(p *corev1.Probe) bool {
-		return needsQuorum(p) || slices.ContainsFunc(pod.ProbeCommands(etcd, p), quorumCommand.MatchString)
-	}
-	readyOnlyWithQuorum := failsWithoutQuorum(etcd.ReadinessProbe) || asksClientPort(etcd, etcd.ReadinessProbe, facts.observed.Settings.Port)
-	if readyOnlyWithQuorum && facts.observed.Set.Management == guard.OrderedReady {
-		list = append(list, check.Finding{Severity: check.Warn, Code: "ReadinessNeedsQuorum",
-			What:   fmt.Sprintf("if all pods stop, Kubernetes starts only the first one again, because the readinessProbe of container %s needs a quorum, and podManagementPolicy is OrderedReady", etcd.Name),
-			Remedy: "let it ask " + withoutQuorum})
-	}
-	if failsWithoutQuorum(etcd.LivenessProbe) {
-		list = append(list, check.Finding{Severity: check.Warn, Code: "LivenessNeedsQuorum", What: fmt.Sprintf("if etcd loses its quorum, Kubernetes restarts the healthy members too, because the livenessProbe of container %s needs a quorum", etcd.Name),
-			Remedy: "let it ask " + withoutQuorum})
-	}
-	return list
-}
-
-// readinessAdvice names what has worked only because each pod was Ready at once. adopt reads no Service, and cannot
-// tell what a script waits for.
-func readinessAdvice(facts adoptFacts, question string) string {
-	advice := "first make sure that the headless Service has publishNotReadyAddresses: true, or a pod that needs its DNS name to start never becomes Ready. " +
-		"Then add a probe that asks " + question
-	if set := facts.observed.Set; set.Management == guard.OrderedReady && set.Replicas > 1 {
-		advice += ". If a start script waits for the other pods, you also need podManagementPolicy: Parallel"
-	}
-	return advice
-}
-
 // preStopSleep is how long a pod should go on serving after its deletion. kube-proxy needs about a second to stop
 // sending new connections to it, and longer in a large cluster.
 const preStopSleep = 5 * time.Second
@@ -94,7 +50,7 @@ const preStopSleep = 5 * time.Second
 // that has just closed its connection. It is refused, and gRPC waits a second before it dials again.
 func checkPreStop(facts adoptFacts) []check.Finding {
 	etcd := facts.observed.EtcdContainer()
-	if etcd == nil || facts.observed.Set.Replicas < 3 {
+	if etcd == nil || facts.observed.Set.Replicas < 3 || facts.hasRiskAtStop() {
 		return nil
 	}
 	// The sleep uses up a part of the grace period.
@@ -104,12 +60,13 @@ func checkPreStop(facts adoptFacts) []check.Finding {
 		}
 		return ""
 	}
-	remedy := fmt.Sprintf("add to the container: lifecycle: {preStop: {sleep: {seconds: %.0f}}}", preStopSleep.Seconds())
+	remedy := fmt.Sprintf("add to the container: `lifecycle: {preStop: {sleep: {seconds: %.0f}}}`", preStopSleep.Seconds())
 	switch hook := ptr.Deref(etcd.Lifecycle, corev1.Lifecycle{}).PreStop; {
 	case hook == nil:
 	case hook.Sleep != nil:
 		if remedy := needsGrace(time.Duration(hook.Sleep.Seconds) * time.Second); remedy != "" {
-			return []check.Finding{{Severity: check.Warn, Code: "PreStopUsesGrace", Remedy: remedy, What: fmt.Sprintf("the preStop sleep of container %s leaves etcd too little time to stop cleanly", etcd.Name)}}
+			return []check.Finding{{Severity: check.Warn, Code: "PreStopUsesGrace", Remedy: facts.afterAdoption(remedy),
+				What: fmt.Sprintf("the preStop sleep of container %s leaves etcd too little time to stop cleanly", etcd.Name)}}
 		}
 		return nil
 	case hook.Exec != nil && strings.Contains(strings.Join(hook.Exec.Command, " "), "sleep"):
@@ -117,55 +74,14 @@ func checkPreStop(facts adoptFacts) []check.Finding {
 	default:
 		remedy = fmt.Sprintf("let its preStop hook take at least %.0f seconds", preStopSleep.Seconds())
 	}
+	if !facts.mayHaveClusterIP() {
+		return nil
+	}
 	if more := needsGrace(preStopSleep); more != "" {
 		remedy += ". Also " + more
 	}
-	return []check.Finding{{Severity: check.Note, Code: "NoPreStopSleep", Remedy: remedy,
+	return []check.Finding{{Severity: check.Note, Code: "NoPreStopSleep", Remedy: facts.afterAdoption(remedy),
 		What: fmt.Sprintf("clients of a ClusterIP Service can wait a second at each restart, because container %s has no preStop sleep", etcd.Name)}}
-}
-
-// asksClientPort reports whether the probe sends an HTTP request to the port for etcd's clients. A starting
-// member opens this port only once there is a quorum, so until then the probe fails.
-func asksClientPort(c *corev1.Container, p *corev1.Probe, clientPort int) bool {
-	if p == nil || p.HTTPGet == nil {
-		return false
-	}
-	byName := slices.ContainsFunc(c.Ports, func(named corev1.ContainerPort) bool {
-		return named.Name == p.HTTPGet.Port.StrVal && int(named.ContainerPort) == clientPort
-	})
-	return byName || p.HTTPGet.Port.IntValue() == clientPort
-}
-
-// quorumCommand matches commands of a probe that fail without a quorum. healthcheck.sh is in
-// bitnami's image, and calls etcdctl endpoint health.
-var quorumCommand = regexp.MustCompile(`\bendpoint\s+health\b|\bcluster-health\b|\betcdctl\b.*\sget\s|/etcd/healthcheck\.sh\b`)
-
-// needsQuorum reports whether the probe of an etcd container fails while etcd has no quorum. Kubernetes
-// could then restart the healthy members, or not start the missing ones.
-func needsQuorum(p *corev1.Probe) bool {
-	switch {
-	case p == nil:
-		return false
-	case p.HTTPGet != nil:
-		path, query, _ := strings.Cut(p.HTTPGet.Path, "?")
-		path = strings.Trim(path, "/")
-		return path == "readyz" || path == "health" && !strings.Contains(query, "serializable=true")
-	case p.Exec != nil:
-		return quorumCommand.MatchString(commandText(p.Exec.Command))
-	}
-	return false
-}
-
-// scriptFlag matches the flag of a shell that comes before the script, such as -c or -ec.
-var scriptFlag = regexp.MustCompile(`^-[a-z]*c$`)
-
-// commandText returns what the command of a probe really runs, so that quorumCommand can match it. A
-// shell runs only the word after -c, and not the words that follow.
-func commandText(command []string) string {
-	if i := slices.IndexFunc(command, scriptFlag.MatchString); i > 0 && i+1 < len(command) {
-		return command[i+1]
-	}
-	return strings.Join(command, " ")
 }
 
 // bitnamiImage matches images such as docker.io/bitnami/etcd:3.5. In 2025, Docker Hub moved all their
@@ -201,5 +117,5 @@ func checkVersionTag(facts adoptFacts) []check.Finding {
 	}
 	return []check.Finding{{Severity: check.Note, Code: "VersionNotInTag",
 		What:   "the tag of the image names no version of etcd, so etcdroll notices an unsupported upgrade only in a rehearsal, or after the first restart",
-		Remedy: "name the version in the tag, as in etcd:v3.6.5 or etcd:v3.6.5@sha256:DIGEST"}}
+		Remedy: facts.afterAdoption("name the version that runs in the tag, as in etcd:vX.Y.Z or etcd:vX.Y.Z@sha256:DIGEST")}}
 }

@@ -11,6 +11,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -38,10 +39,13 @@ var kinds = map[string]struct {
 	kindSecret:      {"v1", func() metav1.Object { return &corev1.Secret{} }},
 	kindService:     {"v1", func() metav1.Object { return &corev1.Service{} }},
 	kindBudget:      {"policy/v1", func() metav1.Object { return &policyv1.PodDisruptionBudget{} }},
+
+	kindNetworkPolicy: {"networking.k8s.io/v1", func() metav1.Object { return &networkingv1.NetworkPolicy{} }},
 }
 
 // telltales are words of which a document needs one to be worth parsing.
-var telltales = []string{kindStatefulSet, kindConfigMap, kindSecret, kindBudget, kindService, "Certificate", "ServiceAccount", "volumeClaimTemplates", "serviceName", "Statefulset", "statefulset"}
+var telltales = []string{kindStatefulSet, kindConfigMap, kindSecret, kindBudget, kindService, kindNetworkPolicy, "Certificate",
+	"ServiceAccount", "volumeClaimTemplates", "serviceName", "Statefulset", "statefulset"}
 
 func (o *Objects) addDocument(d document, namespace string) {
 	if !slices.ContainsFunc(telltales, func(word string) bool { return strings.Contains(d.text, word) }) {
@@ -110,6 +114,9 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 	}
 	object := kind.empty()
 	unknown, err := convert(u.Object, kind.empty, object)
+	if set, isSet := object.(*appsv1.StatefulSet); isSet && err == nil && !slices.ContainsFunc(twice, mayHideEtcd) {
+		set.Namespace, e.readings = namespace, []*appsv1.StatefulSet{set}
+	}
 	switch {
 	case len(twice) > 0:
 		e.fail(ambiguous{twice[0]})
@@ -127,6 +134,12 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 		o.note("%s: %s: ignored, because Kubernetes does not know it: %s", e.place, e.id, safetext.OneLine(strings.Join(unknown, ", "), 300))
 	}
 	o.add(e)
+}
+
+// mayHideEtcd says that the value which the parser has dropped may be the one that starts etcd.
+func mayHideEtcd(key safetext.KeyTwice) bool {
+	name := key.Path[strings.LastIndex(key.Path, ".")+1:]
+	return slices.Contains([]string{"spec", "template", "containers", "image", "command", "args"}, name)
 }
 
 // checkNames refuses names that Kubernetes refuses, because printed commands contain them.
@@ -152,7 +165,8 @@ func checkCounts(u *unstructured.Unstructured) error {
 // noteLookalike mentions an object that its author may take for one that etcdroll reads.
 func (o *Objects) noteLookalike(d document, u *unstructured.Unstructured) {
 	meant := u.GetKind()
-	if meant == kindService { // other API groups have this kind too, such as that of Knative
+	// Other API groups have these kinds too, such as those of Knative and Calico.
+	if meant == kindService || meant == kindNetworkPolicy {
 		return
 	}
 	if _, isKnown := kinds[meant]; !isKnown {

@@ -2,8 +2,10 @@ package manifest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -22,6 +24,9 @@ type entry struct {
 	template string // the file of the Helm chart that made it
 	object   metav1.Object
 	fault    error
+
+	// readings has each copy of a StatefulSet, also of a faulty one. It is empty if one of them cannot be read.
+	readings []*appsv1.StatefulSet
 }
 
 // ambiguous is the fault of a manifest that says two things. It can be read, but a person must choose.
@@ -44,6 +49,11 @@ func (o *Objects) add(e *entry) {
 	if !earlier.mayRunEtcd() {
 		earlier.words = e.words
 	}
+	if len(earlier.readings) > 0 && len(e.readings) > 0 {
+		earlier.readings = append(earlier.readings, e.readings...)
+	} else {
+		earlier.readings = nil
+	}
 	switch {
 	case earlier.fault != nil:
 	case e.fault != nil:
@@ -57,6 +67,11 @@ func (e *entry) mayRunEtcd() bool {
 	return strings.Contains(e.words, "2379") || strings.Contains(strings.ToLower(e.words), "etcd")
 }
 
+// onlyMentionsEtcd says that the StatefulSet would be skipped without its fault too, as a client of etcd is.
+func (o *Objects) onlyMentionsEtcd(e *entry) bool {
+	return len(e.readings) > 0 && !slices.ContainsFunc(e.readings, o.IsForEtcdroll)
+}
+
 // faultsThatMatter returns the faults that can change the result for etcd, and notes those that nobody will ask for.
 func (o *Objects) faultsThatMatter() (faults []error) {
 	sets := o.StatefulSets()
@@ -67,7 +82,7 @@ func (o *Objects) faultsThatMatter() (faults []error) {
 		matters := false
 		switch {
 		case e.kind == kindStatefulSet:
-			matters = e.mayRunEtcd() || len(sets) == 0
+			matters = e.mayRunEtcd() && !o.onlyMentionsEtcd(e) || len(sets) == 0
 		case e.kind == kindBudget:
 			matters = o.maySelectEtcd(e)
 		case e.name != "":

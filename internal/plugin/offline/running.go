@@ -45,6 +45,9 @@ func Running(set *appsv1.StatefulSet, files manifest.Objects) *API {
 	return a
 }
 
+// Pods returns those that Running has made.
+func (a *API) Pods() []*corev1.Pod { return a.pods }
+
 // asApplied returns the StatefulSet as a cluster would have it. If the file comes from kubectl get, it drops the state
 // of that moment, such as a halted rollout.
 func asApplied(written *appsv1.StatefulSet) *appsv1.StatefulSet {
@@ -106,7 +109,7 @@ func readyPod(set *appsv1.StatefulSet, index int) *corev1.Pod {
 // such as their memory use and whether authentication is on, stays unknown.
 func (a *API) members() etcd.Reading {
 	const leader = 1
-	reading, maps := etcd.Reading{AlarmsRead: guard.Yes}, configMapsOf(a.Set, a.Objects)
+	reading, maps := etcd.Reading{AlarmsRead: guard.Yes}, a.Objects.ConfigMapsOf(a.Set)
 	list := make([]guard.Peer, len(a.pods))
 	for i := range a.pods {
 		id := guard.ID(leader + i)

@@ -84,6 +84,7 @@ func (s sides) judge(ctx context.Context, flags plugin.ClusterFlags, one pair, a
 	if s.guessesNamespace && hasConflict {
 		p.Notes = append(p.Notes, "the namespace counts as default, also in addresses and certificates. To name another one, add -n")
 	}
+	s.warnOfPolicies(&p, one)
 	if one.older == nil {
 		p.excuse("this would keep etcdroll from rolling it out: ", p.onlyHindersEtcdroll)
 		p.Notes = append(p.Notes, "--against lacks this StatefulSet, so it got only the checks for a first start. adopt -f also checks whether etcdroll can manage it",
@@ -135,25 +136,54 @@ func (s sides) compare(ctx context.Context, flags plugin.ClusterFlags, one pair)
 	}
 	p.addForecast(flags, observed.Observation, forecast)
 	p.comparedNothing = len(observed.Successors) == 0
-	for _, text := range observed.NotChecked() {
-		p.Notes = append(p.Notes, "not checked: "+text)
-	}
-	var open []string
+	p.excuseOldHooks(ctx, change)
+	p.explainDowngrade(observed.Snapshot)
+	p.setAsideUnproven(observed)
+	return p, nil
+}
+
+// setAsideUnproven notes the objects that the files lack. What stays open gets no note of its own.
+func (p *proposal) setAsideUnproven(observed offline.Observation) {
+	gaps := observed.NotChecked()
+	var open, conflicts []string
 	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool {
 		isUnproven := observed.RestsOnGap(guard.Finding{Gate: f.Gate, Code: f.Code, Key: f.Key, Measured: f.What, Final: f.Final})
 		switch {
 		case !isUnproven:
-		case f.Gate == guard.ChangeSafe && len(observed.NotChecked()) > 0: // its words would state etcd's defaults as facts
-			open = append(open, f.Key)
+		case f.Gate == guard.ChangeSafe && len(gaps) > 0: // its words would state etcd's defaults as facts
+			conflicts = append(conflicts, f.Key)
 		default:
-			p.Notes = append(p.Notes, "not checked: "+unprovenText(f, observed))
+			open = append(open, unprovenText(f, observed))
 		}
 		return isUnproven
 	})
-	if len(open) > 0 {
-		p.Notes = append(p.Notes, "not checked: without these objects, the files cannot rule out "+strings.Join(open, ", "))
+	if len(conflicts) > 0 {
+		open = append(open, "whether the change has "+strings.Join(conflicts, ", "))
 	}
-	return p, nil
+	for _, successor := range observed.Successors {
+		open = append(open, successor.NotChecked...)
+	}
+	slices.Sort(open)
+	switch rest := strings.Join(slices.Compact(open), "; "); {
+	case rest == "":
+	case len(gaps) == 0:
+		gaps = []string{rest}
+	default:
+		gaps[len(gaps)-1] += ". Also unknown: " + rest
+	}
+	for _, text := range gaps {
+		p.Notes = append(p.Notes, "not checked: "+text)
+	}
+}
+
+// explainDowngrade says why the finding stays after the user has followed its remedy.
+func (p *proposal) explainDowngrade(s guard.Snapshot) {
+	running, target := guard.ParseVersion(s.Member(0).Version), s.TargetVersion()
+	for i, f := range p.Findings {
+		if f.Gate == guard.UpgradeSupported && target.Minor == running.Minor-1 {
+			p.Findings[i].Remedy += " Files cannot show that you have done so: then run plan -f without --against."
+		}
+	}
 }
 
 // unprovenText avoids the words of the finding where they speak of permissions or of members that did not answer.

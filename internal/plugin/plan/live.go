@@ -11,6 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -88,7 +89,11 @@ func judgeInCluster(ctx context.Context, c *plugin.Cluster, change change) (prop
 	if pod := restartingPod(observed.Observed); pod >= 0 {
 		p.Notes = append(p.Notes, "a rollout is under way, and etcdroll is restarting "+observed.Set.PodName(pod))
 	}
-	p.addForecast(c.Flags, observed, change.liveForecast(observed))
+	forecast := change.liveForecast(observed)
+	p.addForecast(c.Flags, observed, forecast)
+	if note := noteOfChangeSafe(observed.Snapshot, forecast.Plan); note != "" {
+		p.Notes = append(p.Notes, string(guard.ChangeSafe)+": "+note)
+	}
 	if p.Notes = append(p.Notes, view.Notes...); view.Denied { // the user may see a fault in a Secret that etcdroll would miss
 		if observed, _, err = observer.Measure(ctx, target); err != nil {
 			return proposal{}, err
@@ -101,6 +106,10 @@ func judgeInCluster(ctx context.Context, c *plugin.Cluster, change change) (prop
 			}
 		}
 	}
+	p.etcd = report.New(c.Flags, change.live, observed.Observed).Health.String()
+	p.excuseOldHooks(ctx, change)
+	p.recall(c.Flags, observed.Observed)
+	p.warnOfLivePolicies(ctx, c, change, observed.PodObjects)
 	if p.Unguarded {
 		p.warn("nothing guards its rollout, because etcdroll does not manage it. To change that, first run: " +
 			c.Flags.PluginCommand("adopt", target.Namespace, target.Name))
@@ -136,6 +145,6 @@ func (p *proposal) excuseMissingAccess(ctx context.Context, c *plugin.Cluster, p
 	}
 	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool { return f.Code == guard.Code(problem.Reason) })
 	p.warn("not checked: the health, the versions and the member list of etcd, because this command cannot ask the members: " +
-		c.Flags.AddTo(problem.Message) + ". With --against, it takes the versions and the member list from the older manifests")
+		c.Flags.InMessage(problem.Message) + ". With --against, it takes the versions and the member list from the older manifests")
 	return nil
 }

@@ -2,14 +2,13 @@ package plan
 
 import (
 	"encoding/json"
-	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -17,70 +16,145 @@ import (
 
 // deployers are the field managers that apply whole manifests with an ordinary update. They remove what their last
 // manifest had, also if another tool has created the StatefulSet.
-var deployers = []string{"kubectl-client-side-apply", "helm", "argocd-controller", "argocd-application-controller"}
+var deployers = []string{
+	"kubectl-client-side-apply", "kubectl-replace", "helm", "argocd-controller", "argocd-application-controller",
+}
 
-// withFieldsOfOthers adds to the manifest the annotations, labels and variables that other tools, such as Reloader or
-// kubectl set env, have added to the pod template. An apply leaves them alone.
+// withFieldsOfOthers adds to the manifest what other tools, such as Reloader or kubectl set resources, have added to
+// the pod template. An apply leaves that alone.
 func withFieldsOfOthers(live, written *appsv1.StatefulSet) *appsv1.StatefulSet {
-	set, applied := written.DeepCopy(), lastApplied(live).Spec.Template
-	template := &set.Spec.Template
-	for _, fields := range fieldsOfOthers(live) {
-		has := func(path ...string) bool {
-			_, found, _ := unstructured.NestedFieldNoCopy(fields, append([]string{"f:spec", "f:template"}, path...)...)
-			return found
-		}
-		keep := func(field string, present, last, next map[string]string) map[string]string {
-			kept := map[string]string{}
-			for key, value := range present {
-				if _, wasApplied := last[key]; !wasApplied && has("f:metadata", field, "f:"+key) {
-					kept[key] = value
-				}
-			}
-			maps.Copy(kept, next)
-			return kept
-		}
-		template.Annotations = keep("f:annotations", live.Spec.Template.Annotations, applied.Annotations, template.Annotations)
-		template.Labels = keep("f:labels", live.Spec.Template.Labels, applied.Labels, template.Labels)
-		for i := range template.Spec.Containers {
-			c := &template.Spec.Containers[i]
-			for _, variable := range variablesOf(live.Spec.Template, c.Name) {
-				isSame := func(other corev1.EnvVar) bool { return other.Name == variable.Name }
-				isOurs := slices.ContainsFunc(slices.Concat(c.Env, variablesOf(applied, c.Name)), isSame)
-				if !isOurs && has("f:spec", "f:containers", itemNamed(c.Name), "f:env", itemNamed(variable.Name), "f:name") {
-					c.Env = append(c.Env, variable)
-				}
-			}
-		}
+	set := written.DeepCopy()
+	others, deployed := ownersOfTemplate(live)
+	if len(others) == 0 {
+		return set
+	}
+	root := place{live: asTree(live.Spec.Template), applied: asTree(lastApplied(live).Spec.Template), deployed: deployed}
+	tree := asTree(written.Spec.Template)
+	for _, owned := range others {
+		tree = root.keep(owned, tree)
+	}
+	var template corev1.PodTemplateSpec
+	if text, err := json.Marshal(tree); err == nil && json.Unmarshal(text, &template) == nil {
+		set.Spec.Template = template
 	}
 	return set
 }
 
-// fieldsOfOthers returns the managedFields of each manager that certainly does not deploy the StatefulSet.
-func fieldsOfOthers(live *appsv1.StatefulSet) (all []map[string]any) {
+// fieldSet is a part of managedFields. Its keys are f:NAME for a field, k:JSON for an item of a list, and a dot for the
+// part itself.
+type fieldSet map[string]fieldSet
+
+// ownersOfTemplate returns the fields of the managers that do not deploy the StatefulSet, and of those that deploy it
+// without server-side apply.
+func ownersOfTemplate(live *appsv1.StatefulSet) (others, deployed []fieldSet) {
 	for _, entry := range live.ManagedFields {
-		var fields map[string]any
+		var fields fieldSet
 		if entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil {
 			continue
 		}
-		_, hasCreatedIt, _ := unstructured.NestedFieldNoCopy(fields, "f:spec", "f:selector")
-		mayDeploy := hasCreatedIt || entry.Operation == metav1.ManagedFieldsOperationApply || slices.Contains(deployers, entry.Manager)
+		// Each whole manifest has a selector.
+		deploys := fields["f:spec"]["f:selector"] != nil || slices.Contains(deployers, entry.Manager)
 		isUndoneByFlux := plugin.IsAppliedByFlux(live) && strings.HasPrefix(entry.Manager, "kubectl")
-		if !mayDeploy && !isUndoneByFlux {
-			all = append(all, fields)
+		switch template := fields["f:spec"]["f:template"]; {
+		case template == nil, isUndoneByFlux:
+		case !deploys:
+			others = append(others, template)
+		case entry.Operation == metav1.ManagedFieldsOperationUpdate:
+			deployed = append(deployed, template)
 		}
 	}
-	return all
+	return others, deployed
 }
 
-func variablesOf(template corev1.PodTemplateSpec, container string) []corev1.EnvVar {
-	if c := lookup.Find(template.Spec.Containers, func(c corev1.Container) bool { return c.Name == container }); c != nil {
-		return c.Env
+// place is one field or item of the pod template, as the cluster and the last manifest have it.
+type place struct {
+	live, applied any
+	deployed      []fieldSet
+}
+
+func (p place) at(key string) place {
+	next := place{live: childOf(p.live, key), applied: childOf(p.applied, key)}
+	for _, fields := range p.deployed {
+		// Whoever has created the StatefulSet also owns its empty defaults, which no manifest had.
+		if len(fields[key]) > 0 {
+			next.deployed = append(next.deployed, fields[key])
+		}
+	}
+	return next
+}
+
+// keep returns the value of the manifest with the owned parts that it lacks; nil if nothing is left.
+func (p place) keep(owned fieldSet, written any) any {
+	if written == nil {
+		// A client-side apply removes the whole of what it drops.
+		if wasDeployed := p.applied != nil || len(p.deployed) > 0; wasDeployed {
+			return nil
+		}
+		if len(owned) == 0 {
+			return p.live
+		}
+	}
+	for _, key := range lookup.SortedKeys(owned) {
+		child := childOf(written, key)
+		isOnlyPartOfItem := strings.HasPrefix(key, "k:") && owned[key]["."] == nil
+		if child == nil && isOnlyPartOfItem {
+			continue
+		}
+		if kept := p.at(key).keep(owned[key], child); kept != nil {
+			written = withChild(written, key, kept)
+		}
+	}
+	return written
+}
+
+func asTree(template corev1.PodTemplateSpec) (tree any) {
+	// Objects of Kubernetes always encode.
+	text, _ := json.Marshal(template)
+	_ = json.Unmarshal(text, &tree)
+	return tree
+}
+
+func childOf(tree any, key string) any {
+	switch tree := tree.(type) {
+	case map[string]any:
+		return tree[strings.TrimPrefix(key, "f:")]
+	case []any:
+		if i := indexOf(tree, key); i >= 0 {
+			return tree[i]
+		}
 	}
 	return nil
 }
 
-// itemNamed is the key of an item of a list in managedFields.
-func itemNamed(name string) string {
-	key, _ := json.Marshal(map[string]string{"name": name}) // strings always encode
-	return "k:" + string(key)
+func withChild(tree any, key string, child any) any {
+	if name, isField := strings.CutPrefix(key, "f:"); isField {
+		fields, exists := tree.(map[string]any)
+		if !exists {
+			fields = map[string]any{}
+		}
+		fields[name] = child
+		return fields
+	}
+	items, _ := tree.([]any)
+	if i := indexOf(items, key); i >= 0 {
+		return slices.Replace(items, i, i+1, child)
+	}
+	return append(items, child)
+}
+
+func indexOf(items []any, key string) int {
+	var wanted map[string]any
+	if json.Unmarshal([]byte(strings.TrimPrefix(key, "k:")), &wanted) != nil {
+		return -1
+	}
+	return slices.IndexFunc(items, func(item any) bool {
+		fields, _ := item.(map[string]any)
+		for name, value := range wanted {
+			isDefault := fields[name] == nil && value == string(corev1.ProtocolTCP)
+			if !isDefault && !reflect.DeepEqual(fields[name], value) {
+				return false
+			}
+		}
+		return true
+	})
 }

@@ -59,6 +59,8 @@ type Plan struct {
 	Configuration []observe.ExplainedSetting `json:"configuration"`
 	Warnings      []string                   `json:"warnings,omitempty"`
 	Notes         []string                   `json:"notes,omitempty"`
+
+	answer answer
 }
 
 // nextStep is the next step of the rollout, and why.
@@ -75,8 +77,8 @@ type nextStep struct {
 
 	CurrentRevision string `json:"currentRevision,omitempty"` // that the step set-current-revision writes into the status
 
-	offer   string // the command at the end of Message, with its purpose
-	refused bool   // etcdroll only waits, for example for a retry, and has refused the template
+	advice  guard.Advice
+	refused bool // etcdroll only waits, for example for a retry, and has refused the template
 }
 
 type configProblem struct {
@@ -178,7 +180,7 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 	}
 	p.Notes = slices.Concat(p.Notes, aboutRights, view.Notes)
 	if observed.Blocked() && decision.Outcome != roll.Blocked {
-		p.Notes = append(p.Notes, "etcdroll itself has last reported a block: "+cluster.Flags.AddTo(s.Rejudge(observed.Status, observed.Record).Message))
+		p.Notes = append(p.Notes, "etcdroll itself has last reported a block: "+cluster.Flags.InMessage(s.Rejudge(observed.Status, observed.Record).Message))
 	}
 	if err := c.Print(p, p.Lines(c.Style(), c.Wide())); err != nil {
 		return err
@@ -198,9 +200,10 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 	}
 	record := cmp.Or(decision.Write, &roll.Write{Record: observed.Record}).Record
 	offer := s.Rejudge(roll.Status{Reason: decision.Reason, Message: p.Next.Message}, record)
-	p.Next.Message, p.Next.offer, p.Next.Remedy = s.Flags.AddTo(offer.Message), s.Flags.AddTo(offer.Text), s.Flags.AddTo(p.Next.Remedy)
+	p.Next.Message, p.Next.Remedy = s.Flags.InMessage(offer.Message), s.Flags.Advice(p.Next.advice)
 	p.Next.refused = s.Refused && decision.Outcome == roll.Waiting
 	if !observed.Set.Managed {
+		p.answer = p.newAnswer(s, offer, nil)
 		return p
 	}
 	prediction := roll.Predict(observed.Observed)
@@ -209,18 +212,24 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 		p.GatesFor = observed.Set.PodName(prediction.Plan.Pod)
 	}
 	if c := observed.ConfigProblem; c != nil {
-		p.Problem = &configProblem{string(c.Reason), s.Flags.AddTo(c.Message), roll.Explain(c.Reason).Remedy}
+		p.Problem = &configProblem{string(c.Reason), s.Flags.InMessage(c.Message), roll.Explain(c.Reason).Remedy}
 	}
+	var causes guard.Verdict
 	// etcdroll asks no member if it cannot use the configuration. Most gates would fail only for
 	// that reason, so leave them out.
 	if p.Problem == nil || len(observed.Members) > 0 {
 		for _, f := range prediction.Verdict {
 			g := newGateResult(f, s.Flags)
-			g.follows = f.Blocks() && s.Explains(observed.Observed, f, prediction.Plan)
+			isCause := slices.ContainsFunc(prediction.Verdict.Causes(), func(c guard.Finding) bool { return c.Gate == f.Gate })
+			g.follows = f.Blocks() && (!isCause || s.Explains(observed.Observed, f, prediction.Plan))
+			if f.Blocks() && !g.follows {
+				causes = append(causes, f)
+			}
 			p.Gates = append(p.Gates, g)
 		}
 		p.Findings = report.Findings(s.Flags, observed.Observed, prediction)
 	}
+	p.answer = p.newAnswer(s, offer, causes.ByCause(observed.Snapshot, prediction.Plan).Objections())
 	p.Configuration, p.NextWindow = observed.Settings.Explain(), observed.Schedule.Opens
 	p.Warnings, p.Notes = s.Warnings, planNotes(observed, s, decision.Reason)
 	p.Jobs, p.NotChecked = jobsToRun(observed), s.NotChecked
@@ -239,7 +248,7 @@ func planNotes(observed *observe.Observation, s report.Status, next roll.Reason)
 	for _, f := range check.Metadata(observed.Object) {
 		notes = append(notes, f.What+": "+f.Remedy)
 	}
-	if observed.ConfigProblem != nil {
+	if c := observed.ConfigProblem; c != nil && c.Reason == roll.ReasonCredentialsInvalid {
 		notes = append(notes, "this command reads Secrets with your own permissions. To use those of etcdroll, add --as=system:serviceaccount:NAMESPACE:"+install.FunctionName)
 	}
 	switch {
@@ -256,7 +265,7 @@ func newNextStep(observed *observe.Observation, decision roll.Decision) nextStep
 	showRemedy := decision.Outcome == roll.Blocked || decision.Outcome == roll.Halted ||
 		decision.Reason == roll.ReasonPaused || decision.Reason == roll.ReasonNotApproved || observed.Halted() || report.IsHeld(observed.Observed)
 	if showRemedy {
-		n.Remedy = decision.Advice(observed.Observed).String()
+		n.advice = decision.Advice(observed.Observed)
 	}
 	if observed.Halted() && decision.Outcome == roll.Done && decision.Reason == observed.Status.Reason {
 		n.Message = cmp.Or(terminal.OneLine(observed.Status.Message), n.Message) // the cause; a note has the ID of the halt
@@ -296,7 +305,7 @@ func newGateResult(f guard.Finding, flags plugin.ClusterFlags) gateResult {
 	case f.Override != "":
 		g.Verdict, g.Note = "overridden", f.Override
 	default:
-		g.Code, g.Setting, g.Remedy, g.Command = f.Code, f.Setting, f.Advice.Text, flags.AddTo(f.Advice.Command)
+		g.Code, g.Setting, g.Remedy, g.Command = f.Code, f.Setting, f.Advice.Text, flags.Command(f.Advice.Command)
 	}
 	return g
 }

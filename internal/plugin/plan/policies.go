@@ -1,7 +1,9 @@
 package plan
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -9,42 +11,84 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/netpolicy"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/plugin/offline"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 )
 
 // This file warns of NetworkPolicies that would separate members. It refuses nothing, because nothing may enforce them.
 
-// warnOfLivePolicies says nothing unless it knows all policies, because any other one could allow the connection.
+// These say when a gap does harm. Policies add up, so one that is not known can close the gap.
+const (
+	ifEnforced        = "If your network plugin enforces that"
+	ifNoOtherAllows   = "If your network plugin enforces that, and no other policy of the cluster allows it"
+	ifOthersArePruned = "If your tool prunes the policies that only --against has, and your network plugin enforces the rest"
+)
+
 func (p *proposal) warnOfLivePolicies(ctx context.Context, cluster *plugin.Cluster, c change, pods []*corev1.Pod) {
-	namespace, isKnown := netpolicy.ReadNamespace(ctx, cluster.Client, c.live.Namespace)
-	proposed, isComplete := c.files.NetworkPolicies(c.live.Namespace)
-	if !isKnown || !isComplete {
+	proposed, areUsable := p.policiesIn(c.files)
+	if !areUsable {
 		return
 	}
-	namespace.Policies = append(proposed, slices.DeleteFunc(namespace.Policies, func(live networkingv1.NetworkPolicy) bool {
-		return c.files.Creates("NetworkPolicy", live.Namespace, live.Name)
-	})...)
-	p.warnOfGap(namespace, c, pods)
-}
-
-// warnOfPolicies takes the older files to run. If their policies separate the members too, the cluster must have
-// another one that allows the connections, or enforce none.
-func (s sides) warnOfPolicies(p *proposal, c change, pods []*corev1.Pod) {
-	var before, after netpolicy.Party
-	before.Policies, _ = s.older.NetworkPolicies(c.live.Namespace)
-	after.Policies, _ = s.newer.NetworkPolicies(c.live.Namespace)
-	if running, _ := c.members(pods); before.FirstGap(running, running) == nil {
-		p.warnOfGap(after, c, pods)
+	namespace, isKnown := netpolicy.ReadNamespace(ctx, cluster.Client, p.Namespace)
+	namespace.Policies = withApplied(namespace.Policies, proposed)
+	switch gap := p.gapIn(namespace, c, pods); {
+	case gap != nil && isKnown:
+		p.warnOfGap(gap, c, ifEnforced)
+	case gap != nil:
+		p.warnOfGap(gap, c, ifNoOtherAllows)
+	case !isKnown && !maps.Equal(c.live.Spec.Template.Labels, c.proposed.Spec.Template.Labels):
+		p.Notes = append(p.Notes, "not checked: whether the new labels fit your NetworkPolicies, which could not be listed")
 	}
 }
 
-func (p *proposal) warnOfGap(namespace netpolicy.Party, c change, pods []*corev1.Pod) {
-	running, successors := c.members(pods)
-	if len(p.PodsToReplace) == 0 {
-		successors = running
+func (s sides) warnOfPolicies(p *proposal, one pair) {
+	newer, newerAreUsable := p.policiesIn(s.newer)
+	if !newerAreUsable {
+		return
 	}
-	if gap := namespace.FirstGap(successors, slices.Concat(running, successors)); gap != nil {
-		p.warn(gap.String() + ". If your network plugin enforces that, a member that restarts is cut off. " + gap.Remedy(c.proposed))
+	older, olderAreUsable := p.policiesIn(s.older)
+	if !olderAreUsable {
+		return
 	}
+	c := change{live: cmp.Or(one.older, one.newer), proposed: one.newer}
+	pods := offline.Running(c.live, s.older).Pods()
+	if gap := p.gapIn(netpolicy.Party{Policies: withApplied(older, newer)}, c, pods); gap != nil {
+		p.warnOfGap(gap, c, ifNoOtherAllows)
+	} else if gap := p.gapIn(netpolicy.Party{Policies: newer}, c, pods); gap != nil {
+		p.warnOfGap(gap, c, ifOthersArePruned)
+	}
+}
+
+func (p *proposal) policiesIn(files manifest.Objects) (_ []networkingv1.NetworkPolicy, areUsable bool) {
+	policies, fault := files.NetworkPolicies(p.Namespace)
+	if fault != nil {
+		p.Notes = append(p.Notes, "not checked: the NetworkPolicies, because of "+terminal.OneLine(fault.Error()))
+	}
+	return policies, fault == nil
+}
+
+func withApplied(present, applied []networkingv1.NetworkPolicy) []networkingv1.NetworkPolicy {
+	isReplaced := func(old networkingv1.NetworkPolicy) bool {
+		return slices.ContainsFunc(applied, func(next networkingv1.NetworkPolicy) bool { return next.Name == old.Name })
+	}
+	return append(slices.DeleteFunc(slices.Clone(present), isReplaced), applied...)
+}
+
+// gapIn tries each pair of members that exists at some moment of the rollout.
+func (p *proposal) gapIn(namespace netpolicy.Party, c change, pods []*corev1.Pod) *netpolicy.Gap {
+	members, successors := c.members(pods)
+	if len(p.PodsToReplace) > 0 {
+		if gap := namespace.FirstGap(successors, slices.Concat(members, successors)); gap != nil {
+			return gap
+		}
+	}
+	return namespace.FirstGap(members, members)
+}
+
+func (p *proposal) warnOfGap(gap *netpolicy.Gap, c change, condition string) {
+	p.doubt = cmp.Or(p.doubt, "a NetworkPolicy may separate the members")
+	p.warn(gap.String() + ". " + condition + ", a member that restarts is cut off. " + gap.Remedy(c.proposed))
 }
 
 // members begins with the highest pod, as a rollout does.

@@ -39,6 +39,11 @@ type proposal struct {
 
 	basis           basis
 	comparedNothing bool // no member was compared with its successor
+
+	// doubt is a warning that the first line must not hide.
+	doubt string
+	// etcd is its state, if the members were asked.
+	etcd string
 }
 
 // basis is what the files were compared with.
@@ -149,13 +154,22 @@ func (c change) ofConfigMaps(ctx context.Context, set *appsv1.StatefulSet) (chan
 			live = &corev1.ConfigMap{}
 		}
 		for _, key := range lookup.SortedKeys(proposed.Data) {
-			if old := live.Data[key]; old != proposed.Data[key] { // without the values, which can be long or confidential
-				size := func(text string) string { return fmt.Sprintf("(%d bytes of text)", len(text)) }
-				changes = append(changes, revisions.Change{Field: "ConfigMap " + name + " key " + key, From: size(old), To: size(proposed.Data[key])})
+			if old := live.Data[key]; old != proposed.Data[key] {
+				changes = append(changes, changeOfKey(name, key, old, proposed.Data[key]))
 			}
 		}
 	}
 	return changes
+}
+
+// changeOfKey shows only the line of a script. Other values can be long or confidential.
+func changeOfKey(configMap, key, from, to string) revisions.Change {
+	field := "ConfigMap " + configMap + " key " + key
+	if isScript := strings.HasSuffix(key, ".sh") || strings.HasPrefix(to, "#!"); isScript && from != "" {
+		return revisions.OfScript(field, from, to)
+	}
+	size := func(text string) string { return fmt.Sprintf("(%d bytes of text)", len(text)) }
+	return revisions.Change{Field: field, From: size(from), To: size(to)}
 }
 
 // problemOf returns why etcdroll could not use its settings or credentials; nil if it could.
@@ -172,7 +186,7 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 	if problem := problemOf(observed); problem != nil {
 		code := guard.Code(problem.Reason)
 		p.Findings = append(p.Findings, finding{Finding: report.Finding{
-			Code: code, Key: string(code), What: flags.AddTo(problem.Message), Remedy: roll.Explain(problem.Reason).Remedy, Setting: problem.Setting,
+			Code: code, Key: string(code), What: flags.InMessage(problem.Message), Remedy: roll.Explain(problem.Reason).Remedy, Setting: problem.Setting,
 		}})
 	}
 	isFinal := map[string]bool{}
@@ -195,9 +209,6 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 	p.Notes = append(p.Notes, remarks.Notes...)
 	for _, f := range forecast.Verdict.Without(guard.ChangeSafe).Notes() {
 		p.Notes = append(p.Notes, string(f.Gate)+": "+f.Note)
-	}
-	if note := noteOfChangeSafe(observed.Snapshot, forecast.Plan); note != "" {
-		p.Notes = append(p.Notes, string(guard.ChangeSafe)+": "+note)
 	}
 	if jobs := jobsToRun(observed); len(jobs) > 0 && len(p.PodsToReplace) > 0 && !p.Unguarded {
 		p.Notes = append(p.Notes, "the rollout runs these Jobs, which this command does not try: "+strings.Join(jobs, "; "))

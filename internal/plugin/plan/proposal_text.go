@@ -8,46 +8,56 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 func (p proposal) lines(style terminal.Style) []string {
 	lines := []string{style.Paint(terminal.Bold, p.Namespace+"/"+p.Name) + ": " + p.verdict(style)}
-	const indent = "           "
+	add := func(label, text string) {
+		lines = append(lines, style.Wrap("  "+label+": ", "    ", terminal.OneLine(text))...)
+	}
 	for _, c := range p.Changes {
-		lines = append(lines, style.Wrap("  change   ", indent, terminal.OneLine(c.String()))...)
+		add("change", c.String())
 	}
-	if len(p.PodsToReplace) > 0 {
-		order := strings.Join(p.PodsToReplace, ", ")
-		if p.predictsLeader() {
-			order = stepsToCome(p.PodsToReplace, p.LeaderMoves)
-		}
-		lines = append(lines, style.Wrap("  order    ", indent, order)...)
+	switch {
+	case len(p.PodsToReplace) == 0:
+	case p.predictsLeader():
+		add("order", stepsToCome(p.PodsToReplace, p.LeaderMoves))
+	default:
+		add("order", strings.Join(p.PodsToReplace, ", "))
 	}
-	var keys []string
-	for _, f := range p.Findings {
-		lines = append(lines, check.Finding{Severity: check.Stop, What: f.Key + ": " + f.What, Remedy: f.Remedy}.Lines(style)...)
-		keys = append(keys, f.Key)
-	}
-	for _, f := range p.Findings {
-		lines = append(lines, report.OverrideLines(style, []report.Finding{f.Finding})...)
-	}
+	lines = append(lines, p.problemLines(style)...)
 	for _, f := range p.Waived {
-		lines = append(lines, style.Wrap("  waived   ", indent, terminal.OneLine(f.Key+": "+f.What))...)
+		add("waived", f.Key+": "+f.What)
 	}
+	var remarks []check.Finding
 	for _, text := range p.Warnings {
-		lines = append(lines, check.Finding{Severity: check.Warn, What: text}.Lines(style)...)
+		remarks = append(remarks, check.Finding{Severity: check.Warn, What: text})
 	}
 	for _, note := range p.Notes {
 		if !slices.Contains(p.Warnings, note) {
-			lines = append(lines, check.Finding{Severity: check.Note, What: note}.Lines(style)...)
+			remarks = append(remarks, check.Finding{Severity: check.Note, What: note})
 		}
 	}
-	if p.basis != liveMembers && len(keys) > 0 {
-		const when = "Last resort: if this does no harm, for example because --against is not what runs, add:"
-		flag := "--waive " + plugin.ShellQuoted(terminal.OneLine(strings.Join(slices.Compact(keys), ",")))
-		lines = append(append(lines, style.Wrap("  ", "    ", when)...), "    "+flag) // never wrapped, so that it can be pasted
+	return append(lines, check.ListLines(style, remarks, plugin.Problem{})...)
+}
+
+func (p proposal) problemLines(style terminal.Style) []string {
+	var problems []check.Finding
+	var findings []report.Finding
+	var keys []string
+	for _, f := range p.Findings {
+		problems = append(problems, check.Finding{Severity: check.Stop, Code: guard.Code(f.Key), What: f.What, Remedy: f.Remedy})
+		findings, keys = append(findings, f.Finding), append(keys, f.Key)
 	}
-	return lines
+	refused := plugin.Problem{What: "the change of " + p.Namespace + "/" + p.Name + " is refused", Etcd: p.etcd}
+	lines := append(check.ListLines(style, problems, refused), report.OverrideLines(style, findings)...)
+	if p.basis == liveMembers || len(keys) == 0 {
+		return lines
+	}
+	const when = "If this does no harm, for example because --against is not what runs, add:"
+	flag := "--waive " + plugin.ShellQuoted(terminal.OneLine(strings.Join(slices.Compact(keys), ",")))
+	return append(lines, style.WrapCommand("  last resort: ", "    ", when, flag)...)
 }
 
 // verdict promises a rollout only if the members were asked, and etcdroll guards them.
@@ -57,6 +67,8 @@ func (p proposal) verdict(style terminal.Style) string {
 		return style.Paint(terminal.Bad, "do not apply this")
 	case p.basis == noSuccessor:
 		return style.Paint(terminal.Warning, "only --against has this StatefulSet")
+	case p.doubt != "":
+		return style.Paint(terminal.Warning, "nothing is refused, but "+p.doubt)
 	case len(p.Waived) > 0:
 		return style.Paint(terminal.Warning, "the files show no mistake but what you have waived")
 	case p.basis == noPredecessor:

@@ -11,7 +11,6 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
-	"github.com/etcdroll/etcdroll/internal/plugin/offline"
 )
 
 // sides are the files of -f and of --against.
@@ -80,8 +79,8 @@ func (s sides) pairs(only string) (list []pair) {
 		if only != "" {
 			return p.either().Name != only
 		}
-		runsEtcd := p.newer != nil && offline.IsForEtcdroll(p.newer, s.newer)
-		hasRunEtcd := p.older != nil && offline.IsForEtcdroll(p.older, s.older)
+		runsEtcd := p.newer != nil && s.newer.IsForEtcdroll(p.newer)
+		hasRunEtcd := p.older != nil && s.older.IsForEtcdroll(p.older)
 		return !runsEtcd && !hasRunEtcd
 	})
 }

@@ -57,14 +57,11 @@ func lastApplied(live *appsv1.StatefulSet) (applied appsv1.StatefulSet) {
 
 // judgeSpec reports what is wrong outside of the pod template. No gate sees this, because Kubernetes acts on it at once.
 func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snapshot) {
-	for _, c := range revisions.Differences("spec", immutableFields(live), immutableFields(proposed)) {
-		p.Changes = append(p.Changes, c)
-		p.find("ImmutableField", "keep the old value. A tool that replaces the StatefulSet for it, as Pulumi does, stops all members",
-			"the API server refuses a change of %s", c.Field)
-	}
-	if live.Spec.Selector == nil { // only in a file
+	p.judgeImmutableFields(live, proposed)
+	wanted := cmp.Or(proposed.Spec.Selector, live.Spec.Selector)
+	if wanted == nil { // only in a file
 		p.find("SelectorMismatch", "add spec.selector", "the API server refuses a StatefulSet without a selector")
-	} else if selector, err := metav1.LabelSelectorAsSelector(live.Spec.Selector); err == nil && !selector.Matches(labels.Set(proposed.Spec.Template.Labels)) {
+	} else if selector, err := metav1.LabelSelectorAsSelector(wanted); err == nil && !selector.Matches(labels.Set(proposed.Spec.Template.Labels)) {
 		p.find("SelectorMismatch", "keep these labels", "the API server refuses a pod template whose labels do not match the selector %s", selector)
 	}
 	before, after := plugin.ReadSet(live), plugin.ReadSet(proposed)
@@ -104,15 +101,4 @@ func listedVoters(s guard.Snapshot) (voters int) {
 		}
 	}
 	return voters
-}
-
-func immutableFields(set *appsv1.StatefulSet) map[string]any {
-	var claims []map[string]any
-	for _, claim := range set.Spec.VolumeClaimTemplates {
-		claims = append(claims, map[string]any{"name": claim.Name, "metadata": map[string]string{"name": claim.Name}, "spec": claim.Spec})
-	}
-	return map[string]any{
-		"selector": set.Spec.Selector, "serviceName": set.Spec.ServiceName, "volumeClaimTemplates": claims,
-		"podManagementPolicy": cmp.Or(set.Spec.PodManagementPolicy, appsv1.OrderedReadyPodManagement),
-	}
 }

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
@@ -14,36 +15,15 @@ import (
 func (p Plan) Lines(style terminal.Style, all bool) []string {
 	lines := []string{p.Health.Line(style), fmt.Sprintf("%s  %s  %d of %d pods updated", style.Paint(terminal.Bold, p.Namespace+"/"+p.Name), style.Paint(report.PhaseColours[p.Phase], string(p.Phase)), p.Updated, p.Replicas)}
 	add := func(label, text string) { lines = append(lines, style.Wrap("  "+label+": ", "    ", text)...) }
-	message := p.Next.Message
-	if p.Next.Reason == string(roll.ReasonGatesFailed) {
-		message = "etcdroll waits until the gates below pass" // they have the same measurements as the message
-		if p.Next.offer != "" {
-			message += "; " + p.Next.offer
-		}
-	}
+	// These texts can end with a command, which must stay in one line.
+	addWhole := func(label, text string) { lines = append(lines, "  "+label+": "+terminal.OneLine(text)) }
 	if p.NotRunning != "" {
-		add("warning", p.NotRunning)
+		addWhole("warning", p.NotRunning)
 	}
-	if p.Cause != "" {
-		add("cause", p.Cause)
-		add("what to do", p.Advice)
-	}
-	if p.LastResort != "" {
-		add("last resort", p.LastResort)
-	}
-	if p.Cause != "" && !all && p.Next.Outcome != roll.Stepped.String() && p.Problem == nil {
-		message, p.Next.Remedy = roll.Explain(roll.Reason(p.Next.Reason)).Meaning, ""
-	}
-	if p.Next.Reason == string(roll.ReasonPaused) && p.Next.Remedy != "" {
-		message = roll.Explain(roll.ReasonPaused).Meaning // its own text has the command of the remedy
-	}
-	add(p.Next.label(), p.Next.Reason+": "+message)
-	if p.Next.Remedy != "" {
-		add("what to do", p.Next.Remedy)
-	}
-	if p.Problem != nil && p.Problem.Reason != p.Next.Reason {
-		add("but", "the next rollout cannot start: "+style.Paint(terminal.Bad, p.Problem.Reason)+": "+p.Problem.Message)
-		add("what to do", p.Problem.Remedy)
+	lines = append(lines, p.answerLines(style)...)
+	if p.Problem != nil && p.Problem.Reason != p.answer.problem.Code {
+		addWhole("but", "the next rollout cannot start: "+p.Problem.Reason+": "+p.Problem.Message)
+		addWhole("what to do", p.Problem.Remedy)
 	}
 	if len(p.PodsToReplace) > 0 {
 		add("still to replace", stepsToCome(p.PodsToReplace, p.MovesToCome))
@@ -55,15 +35,18 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 		add("not rehearsed", terminal.OneLine(strings.Join(p.NotChecked, "; ")))
 	}
 	lines = append(lines, p.gateLines(style, all)...)
-	lines = append(lines, report.OverrideLines(style, p.Findings)...)
+	isOffered := func(f report.Finding) bool { return f.Key == p.answer.problem.Code && p.answer.offersLastResort() }
+	lines = append(lines, report.OverrideLines(style, slices.DeleteFunc(slices.Clone(p.Findings), isOffered))...)
 	if all && len(p.Configuration) > 0 {
 		lines = append(append(lines, "  settings"), p.configurationTable(style)...)
 	}
 	for _, w := range p.Warnings {
-		add("warning", w)
+		addWhole("warning", w)
 	}
 	for _, n := range p.Notes {
-		add("note", n)
+		if n != p.answer.toldNote {
+			addWhole("note", n)
+		}
 	}
 	if !all {
 		lines = append(lines, "  To see all gates and settings, add -o wide.")
@@ -71,15 +54,19 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 	return lines
 }
 
-// label is the question that the reason and the message answer.
-func (n nextStep) label() string {
-	switch n.Outcome {
-	case roll.Stepped.String():
-		return "next step"
-	case roll.Blocked.String(), roll.Halted.String():
-		return "why"
+func (p Plan) answerLines(style terminal.Style) (lines []string) {
+	var step []string
+	switch {
+	case p.answer.step == "":
+	case p.Next.Outcome == roll.Stepped.String():
+		step = style.Wrap("  next step: ", "    ", p.answer.step)
+	default:
+		step = style.Wrap("  now: ", "    ", p.answer.step)
 	}
-	return "now"
+	if p.answer.problem.What == "" {
+		return append(step, p.answer.problem.WhatToDo(style)...)
+	}
+	return append(p.answer.problem.Lines(style), step...)
 }
 
 // gateLines shows how many gates pass, and a line for each that does not or has a note. If all is true, each gate gets a line.
@@ -98,16 +85,16 @@ func (p Plan) gateLines(style terminal.Style, all bool) []string {
 			folded++
 			continue
 		}
+		if !all && slices.Contains(p.answer.toldGates, g.Name) {
+			continue
+		}
 		if g.Verdict == "pass" {
 			passed++
 			if !all && g.Note == "" {
 				continue
 			}
 		}
-		text := g.Measured
-		if g.Threshold != "" {
-			text += " (needed: " + g.Threshold + ")"
-		}
+		text := withThreshold(g.Measured, g.Threshold)
 		if g.Note != "" {
 			text += "; note: " + g.Note
 		}

@@ -34,10 +34,13 @@ func RiskOfPod(pod *corev1.Pod, maps ConfigMaps) []guard.Risk {
 	return risks
 }
 
-// replaceByHand is the way out for pods that delete their data or leave the cluster when they stop. Kubernetes
-// runs their old hooks once more, so a rolling update could destroy one member after the other.
-const replaceByHand = "save a snapshot, set the updateStrategy to OnDelete, and remove this from the pod template; " +
-	"then delete one old pod at a time, and wait until its member has joined the cluster again; at the end, restore the updateStrategy"
+// StopHookGuide has the steps for pods that delete their data or leave the cluster when they stop.
+const StopHookGuide = "https://github.com/etcdroll/etcdroll/blob/main/docs/adopt.md#remove-a-harmful-hook"
+
+// replaceByHand names no steps, because they depend on the template. Kubernetes runs the old hooks once more, so a
+// rolling update could destroy one member after the other.
+const replaceByHand = "remove it only under the updateStrategy OnDelete, because each pod runs it once more. " +
+	"Then bring back one member at a time (" + StopHookGuide + ")"
 
 const checkStopScript = "find out what it does. If it removes the member or deletes its data, " + replaceByHand
 

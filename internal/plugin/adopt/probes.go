@@ -1,0 +1,164 @@
+package adopt
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// checkProbes reports probes that do not notice a broken member, or that let Kubernetes
+// restart a healthy member because others are down.
+func checkProbes(facts adoptFacts) (list []check.Finding) {
+	etcd := facts.member.Etcd.Container
+	if etcd == nil {
+		return nil
+	}
+	if etcd.ReadinessProbe == nil {
+		list = append(list, check.Finding{Severity: check.Warn, Code: "NoReadinessProbe", Remedy: facts.addReadinessProbe(),
+			What: fmt.Sprintf("container %s has no readinessProbe, so its pod is Ready before etcd answers", etcd.Name)})
+	}
+	if isItsOwnQuorum := facts.observed.Set.Replicas < 2; isItsOwnQuorum {
+		return list
+	}
+	failsWithoutQuorum := func(p *corev1.Probe) bool {
+		return needsQuorum(p) || slices.ContainsFunc(facts.member.Pod.ProbeCommands(etcd, p), quorumCommand.MatchString)
+	}
+	replaceCheck := func(probe string) string {
+		return facts.afterAdoption("keep the probe's times, and replace its check: " + facts.probeWithoutQuorum(probe))
+	}
+	readyOnlyWithQuorum := failsWithoutQuorum(etcd.ReadinessProbe) ||
+		asksClientPort(etcd, etcd.ReadinessProbe, facts.observed.Settings.Port)
+	if readyOnlyWithQuorum && facts.observed.Set.Management == guard.OrderedReady {
+		remedy := replaceCheck("readinessProbe")
+		if facts.firstPodMayWaitInVain() {
+			remedy += ". If the container waits for the other pods before it starts etcd, only podManagementPolicy: " +
+				"Parallel helps. That field is immutable, so use --cascade=orphan (" + check.ImmutableFieldGuide + ")"
+		}
+		list = append(list, check.Finding{Severity: check.Warn, Code: "ReadinessNeedsQuorum", Remedy: remedy,
+			What: "if all pods stop, Kubernetes starts only the first one again, because the readinessProbe of container " +
+				etcd.Name + " needs a quorum, and podManagementPolicy is OrderedReady"})
+	}
+	if failsWithoutQuorum(etcd.LivenessProbe) {
+		list = append(list, check.Finding{Severity: check.Warn, Code: "LivenessNeedsQuorum",
+			What: "if etcd loses its quorum, Kubernetes restarts the healthy members too, because the livenessProbe of " +
+				"container " + etcd.Name + " needs a quorum",
+			Remedy: replaceCheck("livenessProbe")})
+	}
+	return list
+}
+
+// firstPodMayWaitInVain says that it may wait for pods which Kubernetes creates only once it is Ready.
+func (f adoptFacts) firstPodMayWaitInVain() bool {
+	set := f.observed.Set
+	return set.Management == guard.OrderedReady && set.Replicas > 1 && f.member.MayWaitForPeers()
+}
+
+// addReadinessProbe takes care of what has worked only because each pod was Ready at once.
+func (f adoptFacts) addReadinessProbe() string {
+	if f.firstPodMayWaitInVain() {
+		return "nothing: etcdroll asks the members itself. The container may wait for the other pods when it starts, " +
+			"and with a probe, Kubernetes would not create them"
+	}
+	add := f.afterAdoption("add to the container: " + f.probeWithoutQuorum("readinessProbe"))
+	const why = ", or a pod that needs its DNS name to start never becomes Ready; "
+	switch service := f.governingService(); {
+	case f.set.Spec.ServiceName == "":
+	case service == nil:
+		return "make sure that Service " + f.set.Spec.ServiceName + " has `publishNotReadyAddresses: true`" + why + add
+	case !service.Spec.PublishNotReadyAddresses:
+		return "first give Service " + service.Name + " `publishNotReadyAddresses: true`" + why + add
+	}
+	return add
+}
+
+const usualMetricsPort = 2381
+
+// probeWithoutQuorum returns the YAML of a probe that a member passes alone, and of what it needs.
+func (f adoptFacts) probeWithoutQuorum(name string) string {
+	// A starting member answers on its client port only once there is a quorum. A full database is no reason to fail.
+	askHealth := func(port int) string {
+		return fmt.Sprintf("`%s: {httpGet: {path: %q, port: %d}}`", name, "/health?serializable=true&exclude=NOSPACE", port)
+	}
+	connect := fmt.Sprintf("`%s: {tcpSocket: {port: %d}}`", name, f.observed.Settings.Port)
+	// Older versions may ignore serializable=true.
+	if !f.observed.TargetVersion().AtLeast(guard.Version{Major: 3, Minor: 5, Patch: 3}) {
+		return connect
+	}
+	for _, u := range podspec.ParseClientURLs(f.member.Value("listen-metrics-urls").Text) {
+		if !u.UsesTLS() && !u.Loopback && u.Port != 0 {
+			return askHealth(u.Port)
+		}
+	}
+	if !f.canOpenMetricsPort() {
+		return connect
+	}
+	return fmt.Sprintf("%s. Open that port, which also serves metrics without TLS, with "+
+		"`env: [{name: ETCD_LISTEN_METRICS_URLS, value: \"http://0.0.0.0:%d\"}]`", askHealth(usualMetricsPort), usualMetricsPort)
+}
+
+// canOpenMetricsPort says that the variable would work. etcd ignores it beside a configuration file, and does not start
+// if the flag is set too, or if the port is taken.
+func (f adoptFacts) canOpenMetricsPort() bool {
+	m := f.member
+	rival := m.Value("listen-metrics-urls", "config-file")
+	if !rival.Known || rival.Text != "" {
+		return false
+	}
+	for _, value := range m.Etcd.Values() {
+		if strings.Contains(value, fmt.Sprint(":", usualMetricsPort)) {
+			return false
+		}
+	}
+	return !m.Spec().HostNetwork && !m.SidecarMayServe(usualMetricsPort)
+}
+
+// asksClientPort reports whether the probe sends an HTTP request to the port for etcd's clients. A starting
+// member opens this port only once there is a quorum, so until then the probe fails.
+func asksClientPort(c *corev1.Container, p *corev1.Probe, clientPort int) bool {
+	if p == nil || p.HTTPGet == nil {
+		return false
+	}
+	byName := slices.ContainsFunc(c.Ports, func(named corev1.ContainerPort) bool {
+		return named.Name == p.HTTPGet.Port.StrVal && int(named.ContainerPort) == clientPort
+	})
+	return byName || p.HTTPGet.Port.IntValue() == clientPort
+}
+
+// quorumCommand matches commands of a probe that fail without a quorum. healthcheck.sh is in
+// bitnami's image, and calls etcdctl endpoint health.
+var quorumCommand = regexp.MustCompile(`\bendpoint\s+health\b|\bcluster-health\b|\betcdctl\b.*\sget\s|/etcd/healthcheck\.sh\b`)
+
+// needsQuorum reports whether the probe of an etcd container fails while etcd has no quorum. Kubernetes
+// could then restart the healthy members, or not start the missing ones.
+func needsQuorum(p *corev1.Probe) bool {
+	switch {
+	case p == nil:
+		return false
+	case p.HTTPGet != nil:
+		path, query, _ := strings.Cut(p.HTTPGet.Path, "?")
+		path = strings.Trim(path, "/")
+		return path == "readyz" || path == "health" && !strings.Contains(query, "serializable=true")
+	case p.Exec != nil:
+		return quorumCommand.MatchString(commandText(p.Exec.Command))
+	}
+	return false
+}
+
+// scriptFlag matches the flag of a shell that comes before the script, such as -c or -ec.
+var scriptFlag = regexp.MustCompile(`^-[a-z]*c$`)
+
+// commandText returns what the command of a probe really runs, so that quorumCommand can match it. A
+// shell runs only the word after -c, and not the words that follow.
+func commandText(command []string) string {
+	if i := slices.IndexFunc(command, scriptFlag.MatchString); i > 0 && i+1 < len(command) {
+		return command[i+1]
+	}
+	return strings.Join(command, " ")
+}

@@ -1,0 +1,65 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// recall adds what etcdroll has recorded, and no gate sees. It refuses nothing, because the cause of a failure may be
+// gone, or go with this apply. The update revision of o is that of the manifest.
+func (p *proposal) recall(flags plugin.ClusterFlags, o roll.Observed) {
+	record := o.Record
+	if record.UID != o.Set.UID || len(p.PodsToReplace) == 0 {
+		return
+	}
+	if record.StartedRefused != nil {
+		p.showWayBack(*record.StartedRefused)
+	}
+	report := func(what, evidence, command string) {
+		p.doubt = what
+		p.warn(what + ": " + terminal.OneLine(evidence) + ". For details, run: " +
+			flags.PluginCommand(command, p.Namespace, p.Name))
+	}
+	isApplied, rehearsal := record.Target == o.Set.UpdateRevision, record.Jobs.Rehearsal
+	switch {
+	case !isApplied:
+		if stop := lastFailure(record.History, o.Set.UpdateRevision); stop != nil {
+			report("an earlier rollout of this template has failed", string(stop.Reason), "history")
+		}
+	case rehearsal != nil && rehearsal.Failure != "":
+		report("the rehearsal of this template has failed", rehearsal.Failure, "status")
+	case o.Status.Phase == roll.PhaseHalted:
+		report("the rollout of this template is halted", string(o.Status.Reason), "status")
+	}
+}
+
+// lastFailure returns the halt or the failed rehearsal at which the latest rollout of the revision was given up.
+func lastFailure(history []roll.Summary, revision string) *roll.Stop {
+	for _, rollout := range slices.Backward(history) {
+		if rollout.Target != revision {
+			continue
+		}
+		if !rollout.Superseded || len(rollout.Stops) == 0 {
+			return nil
+		}
+		stop := rollout.Stops[len(rollout.Stops)-1]
+		if stop.Phase == roll.PhaseHalted || stop.Reason == roll.ReasonRehearsalFailed {
+			return &stop
+		}
+		return nil
+	}
+	return nil
+}
+
+// showWayBack is for members that run a refused template. The gates protect what runs, so their remedy is to keep it.
+func (p *proposal) showWayBack(started roll.StartedRefused) {
+	protectsWhatRuns := func(f finding) bool { return f.Gate == guard.ChangeSafe || f.Gate == guard.UpgradeSupported }
+	if i := slices.IndexFunc(p.Findings, protectsWhatRuns); i >= 0 {
+		f := &p.Findings[i]
+		f.Remedy = started.Warning() + " instead of a rollout. For any other change: " + f.Remedy
+	}
+}
