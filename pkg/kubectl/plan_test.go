@@ -11,7 +11,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/plan"
-	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -52,9 +51,31 @@ func TestPlanShowsTheNextStepAndTheRestOfTheRollout(t *testing.T) {
 	if len(p.Gates) != len(guard.Gates()) {
 		t.Errorf("%d gates of %d", len(p.Gates), len(guard.Gates()))
 	}
-	const wide = true
-	for name, lines := range map[string][]string{"plan": p.Lines(terminal.Style{Width: 80}, notWide), "plan-wide": p.Lines(terminal.Style{Width: 200}, wide)} {
-		wantOutput(t, name, strings.Join(lines, "\n")+"\n")
+	wantOutput(t, "plan", planText(t, clusterWithConfig(changeTemplate, "cooldownSeconds: 10\n")))
+	wantOutput(t, "plan-wide", planText(t, clusterWithConfig(changeTemplate, "cooldownSeconds: 10\n"), "-o", "wide"))
+}
+
+func planText(t *testing.T, c *testCluster, args ...string) string {
+	t.Helper()
+	c.run(t, append([]string{"plan", "etcd"}, args...)...)
+	return c.out.String()
+}
+
+func TestPlanShowsEachFailureInOneShape(t *testing.T) {
+	with := func(changes ...func(*appsv1.StatefulSet)) *testCluster {
+		return newTestCluster(withPods(newStatefulSet(changes...), oldRevision)...)
+	}
+	silent := with(changeTemplate)
+	silent.members[1] = guard.Member{Problem: guard.Unreachable, Detail: "connection refused"}
+	for name, c := range map[string]*testCluster{
+		"a halt":          with(markHalted),
+		"a refusal":       with(changeTemplate, withArguments("--wal-dir=/var/lib/etcd/w")),
+		"a silent member": silent,
+		"wrong settings":  clusterWithConfig(changeTemplate, wrongConfig),
+	} {
+		if text := planText(t, c); !golden.Matches(t, name, text) || strings.Count(text, "what to do:") != 1 {
+			t.Errorf("%s: %s", name, text)
+		}
 	}
 }
 
@@ -92,7 +113,7 @@ func TestPlanReportsAWrongConfigurationOfAConvergedStatefulSet(t *testing.T) {
 	if p.Problem == nil || !golden.Matches(t, "problem", p.Problem.Message) || len(p.Gates) != 0 {
 		t.Errorf("%+v, gates %v", p.Problem, p.Gates)
 	}
-	text := strings.Join(p.Lines(terminal.Style{}, notWide), "\n")
+	text := planText(t, clusterWithConfig(markConverged, wrongConfig))
 	if !golden.Matches(t, "text", text) {
 		t.Error(text)
 	}
