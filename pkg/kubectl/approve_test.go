@@ -51,3 +51,10 @@ func TestApproveGivesOnlyTheApprovalThatIsAwaited(t *testing.T) {
 		}
 	}
 }
+
+func TestApproveMentionsATrialThatHasFailed(t *testing.T) {
+	c := newTestCluster(judged(roll.PhasePaused, roll.ReasonNotApproved, `"jobs":{"rehearsal":{"failure":"no such image"}}`))
+	if code, text := c.run(t, "approve", "etcd"); code != plugin.ExitDone || !strings.Contains(c.out.String(), "no such image") {
+		t.Errorf("exit code %d: %s%s", code, text, c.out.String())
+	}
+}

@@ -30,7 +30,7 @@ const twoRollouts = `[{"target":"` + newRevision + `","started":"2026-11-28T23:1
 
 // testEvent returns an Event about the StatefulSet etcd with this UID.
 func testEvent(name, message, controller string, statefulSet types.UID, eventType string) *corev1.Event {
-	reason, _, _ := strings.Cut(message, ":")
+	reason, message, _ := strings.Cut(message, ": ")
 	return &corev1.Event{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: name}, Reason: reason, Message: message, Type: eventType, ReportingController: controller,
 		InvolvedObject: corev1.ObjectReference{Kind: "StatefulSet", Name: "etcd", UID: statefulSet},
@@ -92,6 +92,17 @@ func TestHistoryWithoutARollout(t *testing.T) {
 		t.Errorf("a StatefulSet whose first pods start has no rollout: %s", out)
 	}
 	if out := showHistory(t, newStatefulSet()); !golden.Matches(t, "no rollout", out) {
+		t.Error(out)
+	}
+}
+
+func TestHistoryHasTheTimesOfAnElectionAndOfAReplacedMember(t *testing.T) {
+	out := showHistory(t, newStatefulSet(markConverged, func(s *appsv1.StatefulSet) {
+		s.Annotations[events.AnnotationHistory] = `[{"target":"etcd-a","started":"2026-11-30T11:00:00Z","finished":"2026-11-30T11:03:00Z",` +
+			`"pods":{"2":{"began":"2026-11-30T11:00:10Z"}},"unplannedElections":1,"elections":[{"at":"2026-11-30T11:01:07Z","from":-1,"to":0}],` +
+			`"replaced":[{"index":1,"at":"2026-11-30T11:40:00Z"}]}]`
+	}))
+	if !strings.Contains(out, "11:01:07  unplanned election") || !strings.Contains(out, "etcd-1 was replaced at 2026-11-30T11:40:00Z") {
 		t.Error(out)
 	}
 }

@@ -1,8 +1,11 @@
 package kubectl
 
 import (
+	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,6 +16,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // runWait returns the exit code and the error of the command.
@@ -134,4 +138,58 @@ func TestWaitEndsWhenTheStatefulSetIsDeleted(t *testing.T) {
 	if code, text := runWait(t, cluster, "--timeout=20s"); code != plugin.ExitCannotWait {
 		t.Errorf("exit code %d: %s", code, text)
 	}
+}
+
+func TestWaitSucceedsWithAWarningBesideAFault(t *testing.T) {
+	with := func(objects ...runtime.Object) *testCluster {
+		return newTestCluster(append(withPods(newStatefulSet(markConverged, withConfigMap), oldRevision), objects...)...)
+	}
+	full := with(configMap(""))
+	full.alarms = []guard.Alarm{noSpace(memberID(0))}
+	for word, c := range map[string]*testCluster{
+		"NOSPACE":         full,
+		"Service clients": with(configMap(""), clientService(t, "tier: store", "port: 2379")),
+		"cooldownSecond":  with(configMap("cooldownSecond: 1")),
+	} {
+		code, text := runWait(t, c, "--quiet")
+		warning := c.errOut.String()
+		if code != plugin.ExitDone || !strings.Contains(warning, word) || !golden.Matches(t, word, warning) {
+			t.Errorf("%s: exit code %d: %s%s", word, code, text, warning)
+		}
+	}
+}
+
+// A member has no leader for a moment while the leadership moves.
+func TestDuringARolloutWaitTellsOnlyAFaultThatLasts(t *testing.T) {
+	for lasts, isTold := range map[time.Duration]bool{time.Second: false, time.Minute: true} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newTestCluster(withPods(newStatefulSet(rolling(replaceStep)), oldRevision)...)
+			began, cli := time.Now(), c.cli()
+			c.client.PrependReactor("list", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
+				if c.members[0].Leader = memberID(2); time.Since(began) < lasts {
+					c.members[0].Leader = 0
+				}
+				return false, nil, nil
+			})
+			cluster, err := cli.Connect()
+			cluster.Clock = func() time.Time { return noon.Add(time.Since(began)) }
+			cluster.API = runningClock{testAPI{testCluster: c}, cluster.Clock}
+			cli.Connect = func() (*plugin.Cluster, error) { return cluster, err }
+			runCLI(t.Context(), cli, "wait", "etcd", "--timeout=12s")
+			if log := c.errOut.String(); strings.Contains(log, "etcd-0 has no leader") != isTold {
+				t.Errorf("for %s:\n%s", lasts, log)
+			}
+		})
+	}
+}
+
+// runningClock is an API server whose time passes.
+type runningClock struct {
+	testAPI
+	now func() time.Time
+}
+
+func (a runningClock) GetStatefulSet(ctx context.Context, namespace, name string) (*appsv1.StatefulSet, time.Time, error) {
+	set, _, err := a.testAPI.GetStatefulSet(ctx, namespace, name)
+	return set, a.now(), err
 }

@@ -3,12 +3,15 @@ package approve
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -40,6 +43,7 @@ func approve(ctx context.Context, c *plugin.CLI, name, revision string) error {
 	}
 	s := report.Of(cluster, set)
 	record := observe.Read(set, nil, cluster.Clock()).Record
+	objection := objectionTo(s.UpdateRevision, record)
 	isHeldBesideAFault := record.AlsoWaits == roll.ReasonLastMemberHeld && record.Target == s.UpdateRevision
 	annotation, what := events.AnnotationApproved, "the template"
 	switch {
@@ -49,6 +53,11 @@ func approve(ctx context.Context, c *plugin.CLI, name, revision string) error {
 		return fmt.Errorf("--revision=%s: the present revision of %s/%s is %s", revision, s.Namespace, name, s.UpdateRevision)
 	case s.Reason == roll.ReasonLastMemberHeld, isHeldBesideAFault:
 		annotation, what = events.AnnotationLastMemberApproved, "the last member"
+	case s.Reason != roll.ReasonNotApproved && objection != "":
+		return plugin.Problem{
+			What: s.Namespace + "/" + name + " waits for no approval", Evidence: []string{objection},
+			Advice: []guard.Advice{guard.Say("").Run("For the way out", s.Command("status"))},
+		}.Fail(plugin.ExitError)
 	case s.Reason != roll.ReasonNotApproved:
 		return fmt.Errorf("%s/%s waits for no approval. Its phase is %s. For more, run: %s", s.Namespace, name, s.Phase, s.Command("status"))
 	}
@@ -60,8 +69,25 @@ func approve(ctx context.Context, c *plugin.CLI, name, revision string) error {
 		return err
 	}
 	c.Printf("%s of %s/%s is approved for revision %s. To follow the rollout, run: %s", what, s.Namespace, name, s.UpdateRevision, s.Command("wait"))
+	if objection != "" {
+		c.Printf("warning: %s. An approval does not override that. For what to do, run: %s", objection, s.Command("status"))
+	}
 	if warning != nil {
 		c.PrintLines(warning.Lines(c.Style()))
 	}
 	return nil
+}
+
+// objectionTo is what etcdroll has found against the revision; "" if nothing.
+func objectionTo(revision string, r roll.Record) string {
+	switch last := r.Jobs.Rehearsal; {
+	case r.Target != revision:
+	case last != nil && last.Failure != "":
+		return "the last trial of this template has failed: " + strings.TrimSuffix(terminal.OneLine(last.Failure), ".")
+	case r.Jobs.Refused, r.Jobs.NoNode:
+		return "the last trial of this template has not passed"
+	case len(r.BlockedBy) > 0:
+		return "these gates do not pass: " + terminal.OneLine(strings.Join(r.BlockedBy, ", "))
+	}
+	return ""
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -41,7 +40,7 @@ type history struct {
 	Last    *roll.Summary   `json:"last,omitempty"`
 	Current *currentRollout `json:"current,omitempty"`
 
-	set guard.Set // knows the names of the pods
+	observed roll.Observed
 }
 
 type currentRollout struct {
@@ -91,7 +90,7 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 	for _, rollout := range observed.Record.History {
 		dropOffers(rollout.Stops)
 	}
-	h := history{Namespace: set.Namespace, Name: set.Name, Rollouts: append([]roll.Summary{}, observed.Record.History...), set: observed.Set}
+	h := history{Namespace: set.Namespace, Name: set.Name, Rollouts: append([]roll.Summary{}, observed.Record.History...), observed: observed}
 	for _, rollout := range h.Rollouts {
 		if !rollout.Superseded {
 			h.Last = &rollout
@@ -149,8 +148,8 @@ func latestEvents(ctx context.Context, c *plugin.Cluster, set guard.Set, maxEven
 			continue
 		}
 		at := cmp.Or(e.EventTime.Time, e.LastTimestamp.Time, e.CreationTimestamp.Time) // Kubernetes requires none of them
-		note, _ := deletion.Cut(strings.TrimPrefix(e.Message, e.Reason+": "))
-		found = append(found, rolloutEvent{At: at, Type: e.Type, Reason: e.Reason, Note: c.Flags.AddTo(note)})
+		note, _ := deletion.Cut(e.Message)
+		found = append(found, rolloutEvent{At: at, Type: e.Type, Reason: e.Reason, Note: c.Flags.InMessage(note)})
 	}
 	slices.SortStableFunc(found, func(a, b rolloutEvent) int { return a.At.Compare(b.At) })
 	count := min(len(found), max(0, maxEvents)) // the user may have given a negative number
@@ -163,11 +162,20 @@ func (h history) lines(style terminal.Style) []string {
 		lines = append(lines, "  no rollout yet")
 	}
 	for i, r := range h.Rollouts {
-		if i == 0 && len(h.Rollouts) < stored.HistoryLength && result(r) == "finished" && len(r.Pods)+len(r.Unguarded) == 0 {
-			lines = append(lines, "  adopted with "+r.Target+" at "+timestamp(r.Ended))
-			continue
+		// A member that is replaced between two rollouts is stored with the earlier one.
+		var later []roll.ReplacedMember
+		if n := slices.IndexFunc(r.Replaced, func(m roll.ReplacedMember) bool { return m.At.After(r.Ended) }); n >= 0 && !r.Ended.IsZero() {
+			r.Replaced, later = r.Replaced[:n], r.Replaced[n:]
 		}
-		lines = append(lines, h.rolloutLines(r, h.Changes[i], style)...)
+		isFirst := i == 0 && len(h.Rollouts) < stored.HistoryLength
+		if isFirst && hasConverged(r) && len(r.Pods)+len(r.Unguarded)+len(r.Replaced) == 0 {
+			lines = append(lines, "  adopted with "+r.Target+" at "+timestamp(r.Ended))
+		} else {
+			lines = append(lines, h.rolloutLines(r, h.Changes[i], style)...)
+		}
+		for _, happening := range report.StoryOf(roll.Summary{Replaced: later}, h.observed).Happenings() {
+			lines = append(lines, "  "+happening.Text+" at "+timestamp(happening.At))
+		}
 	}
 	for _, s := range h.Targets {
 		lines = append(lines, fmt.Sprintf("    the template became %s at %s", s.Target, timestamp(s.At)))
@@ -180,8 +188,9 @@ func (h history) lines(style terminal.Style) []string {
 		if e.Type == corev1.EventTypeWarning {
 			colour = terminal.Warning
 		}
+		// A note is not wrapped, because it can end with a command.
 		first := fmt.Sprintf("    %s %s: ", e.At.UTC().Format(time.TimeOnly), style.Paint(colour, e.Reason))
-		lines = append(lines, style.Wrap(first, "      ", e.Note)...)
+		lines = append(lines, first+terminal.OneLine(e.Note))
 	}
 	for _, n := range h.Notes {
 		lines = append(lines, style.Wrap("  note: ", "    ", n)...)
@@ -190,42 +199,44 @@ func (h history) lines(style terminal.Style) []string {
 }
 
 func (h history) rolloutLines(r roll.Summary, changes []string, style terminal.Style) []string {
-	when := "since " + timestamp(r.Started)
-	if !r.Ended.IsZero() {
-		when = fmt.Sprintf("from %s to %s (%s)", timestamp(r.Started), timestamp(r.Ended), elapsed(r.Started, r.Ended))
-	}
-	lines := []string{
-		fmt.Sprintf("  rollout to %s: %s", r.Target, result(r)),
-		"    " + when,
-		fmt.Sprintf("    leader moves: %d, unplanned elections: %d", r.LeaderMoves, r.UnplannedElections),
-	}
+	story := report.StoryOf(r, h.observed)
+	lines := []string{fmt.Sprintf("  rollout to %s, begun at %s", r.Target, timestamp(r.Started))}
 	for _, change := range changes {
 		lines = append(lines, style.Wrap("    change: ", "      ", change)...)
 	}
-	for _, s := range r.Stops {
-		first := fmt.Sprintf("    %s at %s", strings.ToLower(string(s.Phase)), timestamp(s.From))
-		until := cmp.Or(s.Until, r.Ended) // a rollout can end while it is halted
-		if !until.IsZero() {
-			first += " for " + elapsed(s.From, until)
+	previous := r.Started
+	for _, happening := range story.Happenings() {
+		text := happening.Text
+		if happening.Stop != nil {
+			text += stopDetails(*happening.Stop, r.Ended)
 		}
-		lines = append(lines, style.Wrap(first+": "+string(s.Reason)+": ", "      ", terminal.OneLine(s.Message))...)
+		lines = append(lines, style.Wrap("    "+timeAfter(previous, happening.At)+"  ", "      ", text)...)
+		previous = happening.At
 	}
 	lines = append(lines, jobLines(r.Jobs, style)...)
-	inOrder := func(a, b int) int { return r.Pods[a].Began.Compare(r.Pods[b].Began) }
-	for _, i := range slices.SortedFunc(maps.Keys(r.Pods), inOrder) {
-		lines = append(lines, "    "+h.set.PodName(i)+": "+replacementText(r.Pods[i], r.Attempts[i]))
-	}
-	for _, u := range r.Unguarded {
-		text := fmt.Sprintf("%s: restarted without the checks of etcdroll, noticed at %s", h.set.PodName(u.Index), timestamp(u.At))
-		lines = append(lines, style.Wrap("    "+style.Paint(terminal.Warning, "unguarded")+": ", "      ", text)...)
-	}
 	for _, o := range r.Overrides {
 		lines = append(lines, style.Wrap("    gate overridden by a person: ", "      ", o)...)
 	}
-	return lines
+	return append(lines, "    "+result(story))
 }
 
-// jobLines shows the rehearsals and hooks.before. A failure is among the stops.
+// stopDetails needs the end of the rollout, because that can come during a halt.
+func stopDetails(s roll.Stop, ended time.Time) (text string) {
+	if s.Phase == roll.PhasePending || s.Reason == roll.ReasonNotApproved {
+		text = " (" + string(s.Reason) + ")"
+	}
+	if until := cmp.Or(s.Until, ended); !until.IsZero() {
+		text += " for " + elapsed(s.From, until)
+	}
+	// The command of an old message would read as something still to do.
+	message, _ := plugin.SplitMessage(terminal.OneLine(s.Message))
+	if message == "" || s.Reason == roll.ReasonPaused {
+		return text
+	}
+	return text + ": " + message
+}
+
+// jobLines shows what the rehearsals have tried. A failure is among the stops.
 func jobLines(jobs roll.Jobs, style terminal.Style) (lines []string) {
 	if jobs.Rehearsals > 0 {
 		lines = append(lines, fmt.Sprintf("    rehearsals passed: %d", jobs.Rehearsals))
@@ -236,41 +247,28 @@ func jobLines(jobs roll.Jobs, style terminal.Style) (lines []string) {
 	if len(jobs.NotChecked) > 0 {
 		lines = append(lines, style.Wrap("    not rehearsed: ", "      ", terminal.OneLine(strings.Join(jobs.NotChecked, "; ")))...)
 	}
-	if !jobs.Before.IsZero() {
-		lines = append(lines, "    hooks.before passed at "+timestamp(jobs.Before))
-	}
 	return lines
 }
 
-// replacementText says how long the replacement of a pod took.
-func replacementText(p roll.PodRecord, attempts int) string {
-	text := "not Ready"
-	if !p.Ready.IsZero() {
-		text = "Ready after " + elapsed(p.Began, p.Ready)
+func hasConverged(r roll.Summary) bool { return !r.Ended.IsZero() && !r.Superseded }
+
+// result says how the rollout has ended, or that it has not.
+func result(s report.Story) string {
+	switch {
+	case hasConverged(s.Summary):
+		return s.Result()
+	case s.Superseded:
+		return "ended by another template after " + elapsed(s.Started, s.Ended) + ": " + s.LeaderChanges()
 	}
-	if !p.Finished.IsZero() {
-		text += ", finished after " + elapsed(p.Began, p.Finished)
-	}
-	if !p.AfterEach.IsZero() {
-		text += ", hooks.afterEach passed after " + elapsed(p.Began, p.AfterEach)
-	}
-	if attempts > 1 {
-		text += fmt.Sprintf(", %d attempts", attempts)
-	}
-	return text
+	return "not finished; so far " + s.LeaderChanges()
 }
 
-// result says in one word or a few how the rollout ended, or what it does now.
-func result(r roll.Summary) string {
-	switch last := len(r.Stops) - 1; {
-	case r.Superseded:
-		return "not finished, because the template changed again"
-	case !r.Ended.IsZero():
-		return "finished"
-	case last >= 0 && r.Stops[last].Until.IsZero(): // the stop has not ended
-		return strings.ToLower(string(r.Stops[last].Phase))
+// timeAfter leaves out the day while it stays the same. It is a time of day, so that it can be found in other logs.
+func timeAfter(previous, t time.Time) string {
+	if previous.UTC().Format(time.DateOnly) == t.UTC().Format(time.DateOnly) {
+		return t.UTC().Format(time.TimeOnly)
 	}
-	return "running"
+	return timestamp(t)
 }
 
 // elapsed returns "?" if the end is not recorded, or is before the start.

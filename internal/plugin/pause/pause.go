@@ -11,20 +11,25 @@ import (
 )
 
 func Command(c *plugin.CLI) *cobra.Command {
-	return &cobra.Command{
-		Use: "pause NAME", Short: "Stop a rollout after the present member, or before it begins",
+	command := &cobra.Command{
+		Use: "pause (NAME... | --all | -l SELECTOR)", Short: "Stop a rollout after the present member, or before it begins",
 		Long: `If etcdroll is replacing a pod, it finishes this pod. Then it restarts no further member until
 you run kubectl etcdroll resume. If there is no rollout, the next one does not begin.
 
-Exit codes: 0 paused, 1 error.`,
-		Example: "  kubectl etcdroll pause etcd -n prod",
-		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
-		RunE: func(command *cobra.Command, args []string) error { return pause(command.Context(), c, args[0]) },
+Exit codes: 0 each StatefulSet is paused, 1 error.`,
+		Example: "  kubectl etcdroll pause etcd -n prod\n  kubectl etcdroll pause --all -n prod",
 	}
+	selection := c.AddSelection(command, plugin.OneName)
+	command.RunE = func(command *cobra.Command, names []string) error {
+		return selection.Each(command.Context(), names, "paused", func(cluster *plugin.Cluster, name string) error {
+			return pause(command.Context(), c, cluster, name)
+		})
+	}
+	return command
 }
 
-func pause(ctx context.Context, c *plugin.CLI, name string) error {
-	cluster, set, err := c.ConnectTo(ctx, name)
+func pause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name string) error {
+	set, err := cluster.ManagedStatefulSet(ctx, name)
 	if err != nil {
 		return err
 	}

@@ -98,26 +98,3 @@ func keepAsking(ctx context.Context, c *plugin.Cluster, name string, evidence *a
 		}
 	}
 }
-
-// Journal has the last text about each StatefulSet and member.
-type Journal map[string]string
-
-// News returns a line for each thing that is different from the last call, except for durations.
-func (j Journal) News(s Status) []string {
-	var lines []string
-	addIfNew := func(subject, state, line string) {
-		if j[subject] != state {
-			j[subject] = state
-			lines = append(lines, line)
-		}
-	}
-	name := s.Namespace + "/" + s.Name
-	state := fmt.Sprint(s.Health.State, s.Phase, s.Reason, s.Updated, s.Lock, s.Partition, s.HaltID, s.Converged,
-		s.IsDegraded(), s.notRunning, s.Advice, s.LastResort)
-	addIfNew(name, state, s.Line())
-	for _, m := range s.Members {
-		line := fmt.Sprintf("%s %s: template %s, ready %s, %s", name, m.Pod, m.Revision, m.Ready, m.shownRole())
-		addIfNew(name+" "+m.Pod, line, line)
-	}
-	return lines
-}

@@ -2,6 +2,7 @@ package resume
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -24,7 +25,7 @@ type request struct {
 func Command(c *plugin.CLI) *cobra.Command {
 	var asked request
 	command := &cobra.Command{
-		Use: "resume NAME", Short: "Continue a rollout that is halted or paused",
+		Use: "resume (NAME... | --all | -l SELECTOR)", Short: "Continue a rollout that is halted or paused",
 		Long: `Lets etcdroll continue, and shows what it does next. If the rollout is halted, repair the
 cause first. Otherwise it halts again. A rollout that waits for a window or before its last
 member only reads its settings again. One whose rehearsal has failed runs it again. One that is
@@ -34,12 +35,24 @@ It refuses if the rollout could then destroy a volume whose claim is being delet
 With --now, the present revision also waits for no window. The gates, the Jobs, an approval and
 the hold of the last member still apply, and the next template waits for its window again.
 
-Exit codes: 0 resumed; 1 error, or nothing to resume.`,
-		Example: "  kubectl etcdroll resume etcd -n prod\n  kubectl etcdroll resume etcd -n prod --now",
-		Args:    plugin.OneName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
-		RunE: func(command *cobra.Command, args []string) error {
-			return resume(command.Context(), c, args[0], asked)
-		},
+With several names, --all or -l, it ends only pauses. It lists each halt, block and wait that it
+could end if you named that StatefulSet alone.
+
+Exit codes: 0 each StatefulSet is resumed; 1 error, or one has nothing to resume or is only listed.`,
+		Example: "  kubectl etcdroll resume etcd -n prod\n  kubectl etcdroll resume etcd -n prod --now\n" +
+			"  kubectl etcdroll resume --all -n prod",
+	}
+	selection := c.AddSelection(command, plugin.OneName)
+	command.RunE = func(command *cobra.Command, names []string) error {
+		switch {
+		case !selection.IsSeveral(names):
+			return resume(command.Context(), c, names[0], asked)
+		case asked != request{}:
+			return errors.New("--now and --halt-id need the name of one StatefulSet, because a selection ends only pauses")
+		}
+		return selection.Each(command.Context(), names, "resumed", func(cluster *plugin.Cluster, name string) error {
+			return endPause(command.Context(), c, cluster, name)
+		})
 	}
 	command.Flags().StringVar(&asked.haltID, "halt-id", "", "resume only if the annotation etcdroll.dev/halt-id has this value; for scripts")
 	command.Flags().BoolVar(&asked.now, "now", false, "let the present revision pass its windows")
@@ -64,7 +77,7 @@ func resume(ctx context.Context, c *plugin.CLI, name string, asked request) erro
 	if err := cluster.Annotate(ctx, set, changes); err != nil {
 		return err
 	}
-	c.PrintLines(append(lines, c.Style().Wrap("next: ", "  ", next)...))
+	c.PrintLines(append(lines, "next: "+terminal.OneLine(next)))
 	if warning != nil {
 		c.PrintLines(warning.Lines(c.Style()))
 	}
@@ -109,22 +122,26 @@ func resumeChanges(s report.Status, o roll.Observed, asked request) (changes map
 	case s.Reason == roll.ReasonWaitingForWindow, s.Reason == roll.ReasonLastMemberHeld:
 		// Any change of the StatefulSet causes an event. This value names no halt.
 		changes[events.AnnotationResume] = fmt.Sprint("settings-", now.UnixMilli())
-		lines = append(lines, name+" waits for its time, which a resume does not end. etcdroll now reads its settings again")
-		if s.Reason == roll.ReasonWaitingForWindow {
-			lines = append(lines, "To roll this template out now, run: "+s.Command("resume")+" --now")
-		}
+		lines = append(lines, name+": etcdroll reads its settings again, and continues if they allow a restart now")
 	case s.Reason == roll.ReasonRehearsalFailed:
 		changes[events.AnnotationResume] = fmt.Sprint("rehearse-", now.UnixMilli())
 		lines = append(lines, name+" is blocked by its rehearsal. etcdroll runs it again, unless one is running")
 	case o.Record.BlockedWhile != "":
 		changes[events.AnnotationResume] = fmt.Sprint("judge-", now.UnixMilli())
 		lines = append(lines, name+" is blocked by its template while it waits. etcdroll now judges the template again")
-	case s.Reason == roll.ReasonNotApproved:
-		return nil, nil, fmt.Errorf("%s waits for the approval of its template. %s", name, s.Remedy)
 	default:
-		return nil, nil, fmt.Errorf("%s is neither halted nor paused, so there is nothing to resume. Its phase is %s. For more, run: %s", name, s.Phase, s.Command("status"))
+		return nil, nil, nothingToResume(s)
 	}
 	return changes, lines, nil
+}
+
+func nothingToResume(s report.Status) error {
+	name := s.Namespace + "/" + s.Name
+	if s.Reason == roll.ReasonNotApproved {
+		return fmt.Errorf("%s waits for the approval of its template. %s", name, s.Remedy)
+	}
+	return fmt.Errorf("%s is neither halted nor paused, so there is nothing to resume. Its phase is %s. For more, run: %s",
+		name, s.Phase, s.Command("status"))
 }
 
 // predictNext observes the cluster and says what roll-fn will do after the halt or the pause.
@@ -143,6 +160,7 @@ func predictNext(ctx context.Context, c *plugin.Cluster, name string, changes ma
 	prediction := roll.Predict(o)
 	pod := o.Set.PodName(prediction.Plan.Pod)
 	failed := prediction.Verdict.Causes()
+	isClosed := !o.Schedule.Opens.IsZero() && !o.SkipsWindows()
 	membersUnknown := len(o.Members) == 0 // for example because of a mistake in config.yaml
 	switch {
 	case report.IsConverged(o):
@@ -155,8 +173,11 @@ func predictNext(ctx context.Context, c *plugin.Cluster, name string, changes ma
 		return "etcdroll runs the hook again, and halts again if it fails"
 	case o.AtStake().Refusal == roll.ReasonRehearsalFailed:
 		return "etcdroll rehearses the template again. Its last rehearsal has failed, and no member restarts until one passes"
+	case prediction.Waits != "" && o.Status.Reason == roll.ReasonWaitingForWindow && isClosed:
+		return "etcdroll still waits for the window that opens " + roll.OpeningText(o.Schedule.Opens) +
+			". To roll this template out now, run: " + c.Flags.PluginCommand("resume", o.Set.Namespace, name) + " --now"
 	case prediction.Waits != "":
-		return prediction.Waits
+		return c.Flags.InMessage(prediction.Waits)
 	case membersUnknown:
 		return "etcdroll checks the members, and then replaces " + pod
 	case len(failed) > 0:

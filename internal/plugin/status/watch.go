@@ -16,7 +16,12 @@ import (
 func (o statusOptions) watchOne(ctx context.Context, c *plugin.Cluster) error {
 	printer := o.changePrinter()
 	return report.Watch(ctx, c, o.name, func(current report.Status) {
-		printer.print([]report.Status{current}, current.Lines(o.Style(), o.Wide()))
+		journal := printer.journalOf(current)
+		lines := journal.Believe(current).Lines(o.Style(), o.Wide())
+		if printer.redraws() {
+			lines = append(lines, journal.Latest(current)...)
+		}
+		printer.print([]report.Status{current}, lines)
 	})
 }
 
@@ -60,35 +65,44 @@ func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster) error {
 type changePrinter struct {
 	statusOptions
 	terminal.Redrawer
-	printed report.Journal
+	journals map[string]*report.Journal
 }
 
 func (o statusOptions) changePrinter() *changePrinter {
-	return &changePrinter{o, terminal.Redrawer{Out: o.Out}, report.Journal{}}
+	return &changePrinter{o, terminal.Redrawer{Out: o.Out}, map[string]*report.Journal{}}
 }
+
+func (p *changePrinter) journalOf(set report.Status) *report.Journal {
+	name := set.Namespace + "/" + set.Name
+	if p.journals[name] == nil {
+		p.journals[name] = &report.Journal{}
+	}
+	return p.journals[name]
+}
+
+func (p *changePrinter) redraws() bool { return p.Style().Terminal && !p.Structured() }
 
 // print redraws the lines on a terminal. To a file or a pipe, it only writes what has changed in the sets.
 func (p *changePrinter) print(sets []report.Status, lines []string) {
-	style := p.Style()
-	if !style.Terminal || p.Structured() {
+	if !p.redraws() {
 		for _, set := range sets {
 			p.printChanges(set)
 		}
 		return
 	}
-	p.Draw(style, lines)
+	p.Draw(p.Style(), lines)
 }
 
 // printChanges prints what is different from the last call, except for durations.
 func (p *changePrinter) printChanges(set report.Status) {
-	lines := p.printed.News(set)
+	journal := p.journalOf(set)
 	if p.Structured() {
-		if len(lines) > 0 {
+		if journal.HasChanged(set) {
 			_ = p.Encode(set)
 		}
 		return
 	}
-	for _, line := range lines {
-		p.Printf("%s %s", time.Now().UTC().Format(time.RFC3339), line)
+	for _, line := range journal.News(set) {
+		p.Printf("%s %s/%s: %s", line.At.UTC().Format(time.RFC3339), set.Namespace, set.Name, line.Text)
 	}
 }

@@ -2,6 +2,7 @@ package wait
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -17,14 +18,16 @@ const (
 func (w *waiter) printAccepted(s report.Status) {
 	trial := "Its gates have passed, and etcd has started with it in a trial."
 	if !s.Accepted.TrialPassed {
-		trial = "Its gates have passed. No trial has run, because " + sentence(terminal.OneLine(s.Accepted.WhyNoTrial))
+		trial = "Its gates have passed. No trial has run, because " + strings.TrimSuffix(terminal.OneLine(s.Accepted.WhyNoTrial), ".") + "."
 	}
-	w.Printf("%s/%s has accepted revision %s, but has not rolled it out: %d of %d pods run it", s.Namespace, s.Name, s.UpdateRevision, s.Updated, s.Replicas)
+	lines := []string{fmt.Sprintf("%s has accepted revision %s, but has not rolled it out: %d of %d pods run it",
+		w.subject(), s.UpdateRevision, s.Updated, s.Replicas)}
 	for _, line := range []string{
 		trial + " etcdroll checks again before a member stops.",
 		"The members still need their old nodes, Secrets and ConfigMaps. Delete none of them before the rollout has finished.",
-		fmt.Sprintf("%s: %s", s.Reason, s.Message),
 	} {
-		w.PrintLines(w.Style().Wrap("  ", "    ", line))
+		lines = append(lines, w.Style().Wrap("  ", "    ", line)...)
 	}
+	// The message is not wrapped, because it can end with a command.
+	w.PrintLines(append(lines, fmt.Sprintf("  %s: %s", s.Reason, s.Message)))
 }

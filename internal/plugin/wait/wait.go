@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,31 +13,40 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// waiter waits until the rollout of one StatefulSet is complete.
-type waiter struct {
+// options are the flags.
+type options struct {
 	*plugin.CLI
 	timeout time.Duration
 	quiet   bool
 	goal    string // the value of --for
+}
 
-	cluster  *plugin.Cluster
+// waiter waits until the rollout of one StatefulSet is complete.
+type waiter struct {
+	options
+	cluster     *plugin.Cluster
+	name        string
+	amongOthers bool
+
 	compared report.Comparison
+	narrator report.Narrator
+	hasTitle bool
 	latest   *report.Status // for the message after a timeout
-	printed  string         // what the last printed line was about, to print no line twice
 	remarked []string       // the lines of the warnings and notes that were printed
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
-	w := waiter{CLI: c}
+	o := options{CLI: c}
 	command := &cobra.Command{
-		Use: "wait [NAME]", Short: "Wait until a rollout has finished",
+		Use: "wait [NAME... | --all | -l SELECTOR]", Short: "Wait until a rollout has finished",
 		Long: `Waits until all pods run the latest template and all members are healthy. If the rollout has
-finished and a member is down, the command waits until the member is back.
+finished and a member is down, the command waits until the member is back. It prints a line for
+each thing that happens. An alarm, a Service without members or a wrong setting gets a warning.
 
 With --for=accepted, it also succeeds once the template has passed, and only a window, a hold or
 an approval is left. The members then still need their old nodes, Secrets and ConfigMaps.
@@ -48,16 +55,18 @@ Exit codes:
   0  the rollout has finished, or with --for=accepted only has to wait
   1  it has not finished within --timeout, or a member is still down
   2  it has halted, or its template is refused; the error says why and what to do
-  3  the command cannot wait, for example because the StatefulSet does not exist`,
-		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m\n  kubectl etcdroll wait etcd -n prod --for=accepted",
-		Args:    plugin.OptionalName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
-		RunE: func(command *cobra.Command, args []string) error {
-			return w.run(command.Context(), strings.Join(args, ""))
-		},
+  3  the command cannot wait, for example because the StatefulSet does not exist
+
+It waits for several StatefulSets at the same time, and exits with 0 only if each would alone.
+Otherwise 2 comes before 3, and 3 before 1.`,
+		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m\n  kubectl etcdroll wait etcd -n prod --for=accepted\n" +
+			"  kubectl etcdroll wait --all -n prod",
 	}
-	command.Flags().DurationVar(&w.timeout, "timeout", 30*time.Minute, "how long to wait; 0 checks once")
-	command.Flags().BoolVarP(&w.quiet, "quiet", "q", false, "print nothing but warnings while waiting")
-	command.Flags().StringVar(&w.goal, "for", forConverged, "converged, or accepted: do not wait for a window, a hold or an approval")
+	selection := c.AddSelection(command, plugin.OptionalName)
+	command.RunE = func(command *cobra.Command, names []string) error { return o.wait(command.Context(), selection, names) }
+	command.Flags().DurationVar(&o.timeout, "timeout", 30*time.Minute, "how long to wait; 0 checks once")
+	command.Flags().BoolVarP(&o.quiet, "quiet", "q", false, "print nothing but warnings while waiting")
+	command.Flags().StringVar(&o.goal, "for", forConverged, "converged, or accepted: do not wait for a window, a hold or an approval")
 	_ = command.RegisterFlagCompletionFunc("for", cobra.FixedCompletions([]string{forConverged, forAccepted}, cobra.ShellCompDirectiveNoFileComp))
 	c.AddViaFlag(command)
 	return command
@@ -67,25 +76,43 @@ Exit codes:
 // not start, nor whether a member answers. Tests shorten it.
 var RereadEvery = 5 * time.Second
 
+func (o options) wait(ctx context.Context, selection *plugin.Selection, names []string) error {
+	if o.timeout < 0 {
+		return fmt.Errorf("--timeout=%s must not be negative: use 0 to check once", o.timeout)
+	}
+	if o.goal != forConverged && o.goal != forAccepted {
+		return fmt.Errorf("--for=%s is unknown: use converged or accepted", o.goal)
+	}
+	if len(names) == 0 && !selection.IsSeveral(names) {
+		_, only, err := o.ConnectTo(ctx, "")
+		if err != nil {
+			return err
+		}
+		names = []string{only.Name}
+	}
+	cluster, names, err := selection.Connect(ctx, names)
+	switch {
+	case err != nil:
+		return err
+	case len(names) > 1:
+		return o.waitForAll(ctx, cluster, names)
+	}
+	w := waiter{options: o, cluster: cluster, name: names[0]}
+	return w.run(ctx)
+}
+
 // run returns nil once the StatefulSet has converged, and no member is down. Otherwise the error has the exit code.
-func (w *waiter) run(ctx context.Context, name string) error {
-	if w.timeout < 0 {
-		return fmt.Errorf("--timeout=%s must not be negative: use 0 to check once", w.timeout)
-	}
-	if w.goal != forConverged && w.goal != forAccepted {
-		return fmt.Errorf("--for=%s is unknown: use converged or accepted", w.goal)
-	}
-	cluster, set, err := w.ConnectTo(ctx, name)
+func (w *waiter) run(ctx context.Context) error {
+	set, err := w.cluster.ManagedStatefulSet(ctx, w.name)
 	if err != nil {
 		return err
 	}
-	w.cluster, name = cluster, set.Name
 	if done, err := w.check(ctx, set); done {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.timeout)
 	defer cancel()
-	watch := plugin.WatchSets(ctx, w.cluster, plugin.OnlyNamed(name))
+	watch := plugin.WatchSets(ctx, w.cluster, plugin.OnlyNamed(w.name))
 	reread := time.Tick(RereadEvery)
 	for {
 		select {
@@ -94,7 +121,7 @@ func (w *waiter) run(ctx context.Context, name string) error {
 		case <-reread:
 		case <-watch.Changed: // the watch can show an old state, so it only says when to read
 		}
-		set, err := w.cluster.ManagedStatefulSet(ctx, name)
+		set, err := w.cluster.ManagedStatefulSet(ctx, w.name)
 		switch {
 		case ctx.Err() != nil:
 			return w.timeOver(ctx)
@@ -117,90 +144,67 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 		return true, w.timeOver(ctx)
 	}
 	w.latest = &s
-	w.printNewRemarks(s)
+	w.tell(w.narrator.Past(s))
+	for _, line := range s.Remarks() {
+		w.remark(line)
+	}
 	isResumed := observe.Read(set, nil, w.cluster.Clock()).ResumedByAnnotation()
 	switch {
 	case s.Converged && !s.IsDegraded():
-		health := "all pods are Ready"
-		if s.Healthy {
-			health = "all members are healthy"
-		}
-		w.Printf("%s/%s has converged: all pods run revision %s, and %s", s.Namespace, s.Name, s.UpdateRevision, health)
-		if warning := s.AfterRollout(w.Style()); len(warning) > 0 {
-			w.PrintLines(warning)
-		}
-		return true, nil
-	case s.Refused:
-		return true, stopped(s, "is refused")
-	case s.Phase == roll.PhaseHalted && !isResumed && !s.AutoResumes:
-		return true, stopped(s, "has halted")
+		w.printConverged(s)
+	case s.Refused, s.Phase == roll.PhaseHalted && !isResumed && !s.AutoResumes:
+		return true, s.Problem().Fail(plugin.ExitStop)
 	case w.goal == forAccepted && s.Accepted != nil:
 		w.printAccepted(s)
-		return true, nil
+	case w.timeout == 0:
+		return true, w.unfinished(w.notInTime())
+	default:
+		w.tell(w.narrator.Present(w.narrator.Believe(s)))
+		return false, nil
 	}
-	w.printIfNew(s)
-	return false, nil
-}
-
-func stopped(s report.Status, how string) error {
-	why, advice := ": "+sentence(cmp.Or(s.Cause, s.Message)), cmp.Or(s.Advice, s.Remedy)
-	if s.CauseGone { // the remedy says so too
-		why = "."
-	} else if s.HaltID != "" && s.Cause == "" {
-		advice = sentence(advice) + " " + s.ResumeAdvice()
-	}
-	if s.Phase == roll.PhasePaused { // its reason is the pause, and not what is wrong
-		return plugin.Fail(plugin.ExitStop, "%s. The rollout of %s/%s is paused, and %s%s What to do: %s", s.Health, s.Namespace, s.Name, how, why, advice)
-	}
-	return plugin.Fail(plugin.ExitStop, "%s. The rollout of %s/%s %s: %s%s What to do: %s", s.Health, s.Namespace, s.Name, how, s.Reason, why, advice)
-}
-
-// sentence adds a full stop if the text has none.
-func sentence(text string) string {
-	if text == "" || text[len(text)-1] == '.' {
-		return text
-	}
-	return text + "."
+	w.warn(ctx, set, s)
+	return true, nil
 }
 
 // timeOver returns the error for a wait that ended by --timeout or by a signal such as Ctrl-C.
 func (w *waiter) timeOver(ctx context.Context) error {
-	s := w.latest
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return w.unfinished(w.notInTime())
+	}
+	return w.unfinished("the wait for " + w.subject() + " was interrupted")
+}
+
+func (w *waiter) notInTime() string {
+	what := " has not converged"
 	switch {
-	case !errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return plugin.Fail(plugin.ExitError, "interrupted: %s", s.Line())
-	case s.IsDegraded() && s.Cause != "":
-		return plugin.Fail(plugin.ExitError, "not healthy within %s: %s", w.timeout, s.Line())
-	case s.IsDegraded():
-		return plugin.Fail(plugin.ExitError, "not healthy within %s: %s For more, run: %s", w.timeout, sentence(s.Line()), s.Command("status"))
+	case w.latest.IsDegraded():
+		what = " is not healthy"
+	case w.goal == forAccepted:
+		what = " has not accepted its template"
+	}
+	if w.timeout == 0 {
+		return w.subject() + what
+	}
+	return w.subject() + what + " within " + w.timeout.String()
+}
+
+// unfinished says whether the rollout needs a person, or only more time.
+func (w *waiter) unfinished(what string) error {
+	s := w.latest.Calm()
+	p := s.Problem()
+	switch {
+	case p.What != "":
 	case s.Doubt != "":
-		return plugin.Fail(plugin.ExitError, "not %s within %s: the template of %s/%s had passed, but this command now finds %s For more, run: %s",
-			w.goal, w.timeout, s.Namespace, s.Name, sentence(terminal.OneLine(s.Doubt)), s.Command("plan"))
-	case terminal.HasCommand(s.Line()): // nothing may follow it, so that it can be pasted
-		return plugin.Fail(plugin.ExitError, "not %s within %s: %s", w.goal, w.timeout, s.Line())
+		p.Evidence = []string{"the template had passed, but this command now finds " + terminal.OneLine(s.Doubt)}
+		p.Advice = []guard.Advice{guard.Say("").Run("For the remedy", s.Command("plan"))}
 	case s.Accepted != nil:
-		return plugin.Fail(plugin.ExitError, "not converged within %s: %s The template has passed. If that is enough for a pipeline, add --for=accepted",
-			w.timeout, sentence(s.Line()))
+		p.Advice = append(p.Advice, guard.Say("The template has passed. If that is enough for a pipeline, add --for=accepted."))
+	case s.Phase == roll.PhaseRolling:
+		p.Code, p.Evidence = "", []string{s.Awaited()}
+		p.Advice = []guard.Advice{guard.Say("The rollout goes on by itself.").Run("To wait longer", s.Command("wait"))}
+	case s.Reason == "":
+		p.Advice = append(p.Advice, guard.Say("").Run("To see what etcdroll waits for", s.Command("plan")))
 	}
-	return plugin.Fail(plugin.ExitError, "not %s within %s: %s To see what etcdroll waits for, run: %s", w.goal, w.timeout, sentence(s.Line()), s.Command("plan"))
-}
-
-// printIfNew writes the status to the error output if it has changed.
-func (w *waiter) printIfNew(s report.Status) {
-	text := fmt.Sprint(s.Health, s.Phase, s.Reason, s.Updated, s.Lock, s.WaitsFor, s.Down, s.Advice, s.LastResort)
-	if w.quiet || text == w.printed {
-		return
-	}
-	w.printed = text
-	_, _ = fmt.Fprintln(w.ErrOut, s.Line())
-}
-
-// printNewRemarks also prints with --quiet, because the log of a pipeline may be the only place where somebody looks.
-func (w *waiter) printNewRemarks(s report.Status) {
-	for _, line := range s.Remarks() {
-		if !slices.Contains(w.remarked, line) {
-			w.remarked = append(w.remarked, line)
-			_, _ = fmt.Fprintln(w.ErrOut, line)
-		}
-	}
+	p.What = fmt.Sprintf("%s: %s, %d of %d pods updated", what, s.Phase, s.Updated, s.Replicas)
+	return p.Fail(plugin.ExitError)
 }

@@ -1,0 +1,87 @@
+package report
+
+import (
+	"fmt"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// Journal is the Narrator of status --watch, which goes on between rollouts. The zero value is ready.
+type Journal struct {
+	Narrator
+	// last has the latest state of each topic.
+	last   map[string]string
+	screen []string
+}
+
+func (j *Journal) isNew(topic, state string) bool {
+	if j.last == nil {
+		j.last = map[string]string{}
+	}
+	before := j.last[topic]
+	j.last[topic] = state
+	return state != before
+}
+
+// HasChanged says that more than a duration is different from the last call.
+func (j *Journal) HasChanged(s Status) bool {
+	state := fmt.Sprint(s.Health.State, s.Phase, s.Reason, s.Updated, s.Lock, s.Partition, s.HaltID, s.Converged,
+		s.IsDegraded(), s.notRunning, s.Advice, s.LastResort)
+	for _, m := range s.Members {
+		state += m.logLine()
+	}
+	return j.isNew("everything", state)
+}
+
+func (m memberStatus) logLine() string {
+	return fmt.Sprintf("%s: template %s, ready %s, %s", m.Pod, m.Revision, m.Ready, m.shownRole())
+}
+
+func (j *Journal) pastWithResult(s Status) []Told {
+	lines := j.Past(s)
+	if result := j.Result(s); result != "" && j.isNew("result", j.rollout) {
+		lines = append(lines, Told{At: s.now, Text: result})
+	}
+	return lines
+}
+
+// News returns the next lines of a log. During a rollout, its story says what happens to the members.
+func (j *Journal) News(s Status) []Told {
+	s = j.Believe(s)
+	lines := j.pastWithResult(s)
+	if _, isTold := s.story(); !isTold || s.Converged {
+		state := s.phaseText().Text + ", " + s.progress()
+		if s.Health.State != healthUnknown {
+			state += "; " + s.Health.String()
+		}
+		if j.isNew("state", state) {
+			lines = append(lines, Told{At: s.now, Text: state})
+		}
+	}
+	lines = append(lines, j.Present(s)...)
+	if s.Phase == roll.PhaseRolling || s.RestartsAsPlanned() {
+		return lines
+	}
+	for _, m := range s.Members {
+		if j.isNew(m.Pod, m.logLine()) {
+			lines = append(lines, Told{At: s.now, Text: m.logLine()})
+		}
+	}
+	return lines
+}
+
+// Latest returns the end of the story, as much as a small screen has room for below the members.
+func (j *Journal) Latest(s Status) []string {
+	const room = 5
+	before := j.rollout
+	lines := j.pastWithResult(s)
+	if j.rollout != before {
+		// The screen shows the change already, so the title is left out.
+		j.screen, lines = nil, lines[1:]
+	}
+	for _, line := range lines {
+		j.screen = append(j.screen, fmt.Sprintf(" %5s  %s", line.Clock, line.Text))
+	}
+	j.screen = j.screen[max(0, len(j.screen)-room):]
+	return j.screen
+}

@@ -1,0 +1,247 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+const (
+	// longWait is the silence after which a reader wonders what the rollout waits for.
+	longWait = 20 * time.Second
+	// The StatefulSet, its pods and its members are read one after the other. If a step begins or ends in between, they
+	// show a fault that never existed. So while members are being replaced, a fault must last to be believed.
+	believedAfter = 4 * time.Second
+)
+
+// Narrator follows one StatefulSet, and says each thing once. The zero value is ready.
+type Narrator struct {
+	began, lastLine, faultSince time.Time
+
+	// rollout names the one that is being told, and oldRollout one that had ended before the first look.
+	rollout, oldRollout string
+	told                map[string]bool
+	present             string
+}
+
+// Told is one line of a Narrator.
+type Told struct {
+	At time.Time
+	// Clock is the time since the rollout began, such as 1:05. A title has none.
+	Clock string
+	Text  string
+}
+
+// Believe returns the status without what only looks like a fault.
+func (n *Narrator) Believe(s Status) Status {
+	if s = s.Calm(); s.Cause == "" {
+		n.faultSince = time.Time{}
+		return s
+	}
+	n.faultSince = cmp.Or(n.faultSince, s.now)
+	if s.Phase == roll.PhaseRolling && s.now.Sub(n.faultSince) < believedAfter {
+		return s.undiagnosed()
+	}
+	return s
+}
+
+// story is about the present template. It is not found before etcdroll has seen that.
+func (s Status) story() (_ Story, found bool) {
+	o := s.observed
+	if last := o.Record.Last(); s.Converged && last != nil {
+		return StoryOf(*last, o), last.Target == s.UpdateRevision && !last.Superseded
+	}
+	if !IsRolling(o) || !s.recordIsCurrent() {
+		return Story{}, false
+	}
+	story := StoryOf(o.Record.Summary(), o)
+	if o.Probed {
+		story.watches = o.Limits.ReadyTime(o.Set.MinReady)
+	}
+	// The record learns that a pod is Ready only with its next write, which may come after the cool-down.
+	story.Pods = maps.Clone(story.Pods)
+	for i, times := range story.Pods {
+		if pod := o.Pod(i); times.Ready.IsZero() && pod.Usable() && pod.Revision == story.Target {
+			times.Ready = pod.ReadyChanged
+			story.Pods[i] = times
+		}
+	}
+	return story, true
+}
+
+// recordIsCurrent is false after a change of the spec that was not etcdroll's own, until Kubernetes has named its revision.
+func (s Status) recordIsCurrent() bool {
+	o := s.observed
+	return o.Record.Target == s.UpdateRevision && (o.Set.StatusCurrent() || o.Record.Generation == o.Set.Generation)
+}
+
+func (s Story) name() string { return fmt.Sprint(s.Target, " ", s.Started.Unix()) }
+
+// Past returns what has happened since the last call. It leaves a stop that lasts to Present or to the caller's error.
+func (n *Narrator) Past(s Status) (lines []Told) {
+	story, found := s.story()
+	if n.told == nil {
+		n.began, n.lastLine, n.told = s.now, s.now, map[string]bool{}
+		if last := s.observed.Record.Last(); last != nil {
+			n.oldRollout = Story{Summary: *last}.name()
+		}
+	}
+	if !found || s.Converged && story.name() == n.oldRollout {
+		return nil
+	}
+	if story.name() != n.rollout {
+		n.rollout, n.told, n.present = story.name(), map[string]bool{}, ""
+		n.began, n.lastLine = story.Started, story.Started
+		lines = append(lines, Told{At: story.Started, Text: s.purpose(story)})
+	}
+	for _, h := range story.Happenings() {
+		lasts := h.Stop != nil && h.Stop.Until.IsZero()
+		if !n.told[h.id] && !lasts {
+			lines = append(lines, n.line(h.At, h.Text))
+		}
+		n.told[h.id] = true
+	}
+	return lines
+}
+
+func (s Status) purpose(story Story) string {
+	switch {
+	case story.restarts == 0, len(story.Pods) == 0 && s.Updated == s.Replicas:
+		return "no pod needs a restart; checking the members"
+	case s.observed.Record.Base == story.Target:
+		return "going back to revision " + story.Target
+	case len(s.Changes) > 0:
+		return "rolling out " + safetext.OneLine(strings.Join(s.Changes, ", "), 160)
+	}
+	return "rolling out revision " + story.Target
+}
+
+// line never goes back in time, although the times come from the clocks of several machines.
+func (n *Narrator) line(at time.Time, text string) Told {
+	if at.After(n.lastLine) {
+		n.lastLine = at
+	}
+	seconds := int(n.lastLine.Sub(n.began).Seconds())
+	clock := fmt.Sprintf("%d:%02d", seconds/60, seconds%60)
+	if seconds >= 3600 {
+		clock = fmt.Sprintf("%d:%02d:%02d", seconds/3600, seconds/60%60, seconds%60)
+	}
+	return Told{n.lastLine, clock, text}
+}
+
+// Present says at once why the rollout stands still or what is wrong, and after a silence what it waits for. It follows Past.
+func (n *Narrator) Present(s Status) (lines []Told) {
+	gist, texts := s.standstill()
+	if gist == "" {
+		n.present = ""
+		return n.longWait(s)
+	}
+	if gist == n.present {
+		return nil
+	}
+	n.present = gist
+	for _, text := range texts {
+		lines = append(lines, n.line(s.now, text))
+	}
+	return lines
+}
+
+func (n *Narrator) longWait(s Status) []Told {
+	awaited, detail := s.awaited()
+	id := fmt.Sprint(awaited, len(s.observed.Record.Pods))
+	if awaited == "" || n.told[id] || s.now.Sub(n.lastLine) < longWait {
+		return nil
+	}
+	n.told[id] = true
+	return []Told{n.line(s.now, withDetail(awaited, terminal.OneLine(detail)))}
+}
+
+// standstill describes a stop or a fault. The gist leaves out the measurements, which differ at each look.
+func (s Status) standstill() (gist string, texts []string) {
+	isStopped := s.Reason != "" && s.Phase != roll.PhaseRolling && !s.Converged
+	record := s.observed.Record
+	isOutdated := record.Target != "" && !s.recordIsCurrent() && !s.Paused
+	if isOutdated && !s.notRunning || s.observed.ResumedByAnnotation() {
+		return "", nil
+	}
+	p := s.Problem()
+	switch {
+	case p.What != "" && s.Phase == roll.PhaseRolling && s.Cause == "":
+		return "", nil
+	case p.What != "":
+		title := "problem"
+		if isStopped {
+			title = stopWords(s.Phase, s.Reason)
+		}
+		texts = []string{withDetail(title, terminal.OneLine(strings.Join(p.Evidence, "; "))), "  etcd: " + s.Health.String()}
+		texts = append(texts, p.WhatToDo(terminal.Style{})...)
+	case s.Phase == roll.PhasePaused && s.Paused:
+		return "paused", []string{"paused; to continue, run: " + s.Command("resume")}
+	case s.Reason == roll.ReasonNotApproved:
+		texts = []string{stopWords(s.Phase, s.Reason) + "; to approve, run: " + s.Command("approve")}
+	case isStopped && s.Reason != roll.ReasonPaused:
+		texts = []string{withDetail(stopWords(s.Phase, s.Reason), s.Message)}
+	default:
+		return "", nil
+	}
+	gist = fmt.Sprint(s.Phase, s.Reason, s.WaitsFor, s.WaitsUntil, s.CauseGone, s.Cause != "", s.Health.State == noQuorum)
+	for _, f := range s.Faults {
+		gist += fmt.Sprint(f.Subject, f.Cause)
+	}
+	return gist + fmt.Sprint(record.BlockedBy, record.Findings), texts
+}
+
+// awaited is what a rollout without a fault waits for. It is empty during a cool-down that a line has announced.
+func (s Status) awaited() (text, detail string) {
+	o := s.observed
+	index, restarts := s.plannedRestart()
+	pod, name := o.Pod(index), o.Set.PodName(index)
+	switch {
+	case s.Converged:
+		return "", ""
+	case restarts && len(o.Pods) == 0:
+		return "waiting until " + name + " is Ready and its cool-down is over", ""
+	case restarts && pod.Missing():
+		return WhyNotReady(name, pod), ""
+	case restarts && !pod.Ready:
+		return "waiting until " + name + " is Ready", pod.Detail
+	case s.Phase == phaseNew:
+		return "waiting until etcdroll has found all members healthy", ""
+	case !s.recordIsCurrent(), s.awaitsEtcdroll:
+		return "waiting until etcdroll has seen the change", ""
+	case len(s.Down) > 0:
+		return "waiting until all members are healthy", ""
+	case restarts && o.Probed && guard.ReadyFor(o.Snapshot, index) <= o.Limits.ReadyTime(o.Set.MinReady)+believedAfter:
+		return "", ""
+	case s.Job != nil:
+		return "waiting for " + s.Job.For, "Job " + s.Job.Name
+	case s.Reason == roll.ReasonReconnecting:
+		return "waiting until clients and peers have found the restarted member", ""
+	case s.Reason == roll.ReasonNotHealthy, s.Reason == roll.ReasonMemberBusy:
+		message, _ := plugin.SplitMessage(s.Message)
+		return "waiting until all members are healthy", message
+	}
+	return "waiting until all members are healthy and the cool-down is over", ""
+}
+
+// Awaited says what a rollout waits for that has neither stopped nor met a fault.
+func (s Status) Awaited() string {
+	text, detail := s.awaited()
+	return withDetail(cmp.Or(text, CoolingDown), terminal.OneLine(detail))
+}
+
+// Result ends the story of a StatefulSet that has converged. It is empty if no rollout was told.
+func (n *Narrator) Result(s Status) string {
+	if story, found := s.story(); found && s.Converged && story.name() == n.rollout {
+		return story.Result()
+	}
+	return ""
+}

@@ -1,0 +1,56 @@
+package resume
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/report"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// endPause resumes one StatefulSet of a selection. One person can pause many for one reason. But each halt and each
+// difference in the data has a cause of its own, at which somebody must look, so these are only listed.
+func endPause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name string) error {
+	set, err := cluster.ManagedStatefulSet(ctx, name)
+	if err != nil {
+		return err
+	}
+	s := report.Of(cluster, set)
+	if s.Paused {
+		warning, err := report.BeforeGoingOn(ctx, cluster, set)
+		if err != nil {
+			return err
+		}
+		if err := cluster.Annotate(ctx, set, map[string]any{events.AnnotationPaused: nil}); err != nil {
+			return err
+		}
+		c.Printf("%s/%s is no longer paused", s.Namespace, name)
+		if warning != nil {
+			c.PrintLines(warning.Lines(c.Style()))
+		}
+	}
+	o := observe.Read(set, nil, cluster.Clock())
+	stays := func(state, purpose, command string) error {
+		return fmt.Errorf("%s/%s %s, and a selection ends only pauses. %s, run: %s", s.Namespace, name, state, purpose, command)
+	}
+	switch resume := s.Command("resume"); {
+	case s.HaltID != "":
+		return stays("is halted ("+string(s.Reason)+")", "When the cause is fixed", resume)
+	case o.MismatchToken() != "":
+		return stays("has had members with different data", "To compare them", s.Command("status"))
+	case s.Paused:
+		return nil
+	case s.Reason == roll.ReasonWaitingForWindow:
+		return stays("waits for a window", "To roll it out now", resume+" --now")
+	case s.Reason == roll.ReasonLastMemberHeld:
+		return stays("waits before its last member", "To let it read its settings again", resume)
+	case s.Reason == roll.ReasonRehearsalFailed:
+		return stays("is blocked by its rehearsal", "To repeat that", resume)
+	case o.Record.BlockedWhile != "":
+		return stays("is blocked by its template", "To have that judged again", resume)
+	}
+	return nothingToResume(s)
+}
