@@ -54,3 +54,10 @@ export async function reader(connection: Connection): Promise<(set: { namespace:
     }
   };
 }
+
+/** Returns the data of a ConfigMap. */
+export async function readConfigMap(connection: Connection, namespace: string, name: string): Promise<Record<string, string> | undefined> {
+  const { CoreV1Api } = await import("@kubernetes/client-node");
+  const api = (await kubeConfig(connection)).makeApiClient(CoreV1Api);
+  return (await api.readNamespacedConfigMap({ namespace, name })).data;
+}

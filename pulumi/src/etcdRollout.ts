@@ -1,12 +1,14 @@
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { checkedIfGiven, truth } from "./checks";
-import { connectionOf, providerOf, reader } from "./cluster";
+import { connectionOf, providerOf, readConfigMap, reader } from "./cluster";
 import { DependsOn, resourcesIn, waitUntilApplied } from "./dependencies";
-import { managedLabel, skipAwaitAnnotation } from "./keys";
+import { configAnnotation, managedLabel, skipAwaitAnnotation } from "./keys";
+import { Connection } from "./kubeconfig";
 import { underMocks } from "./mocks";
 import { checkPreview, setsNamed } from "./preview";
-import { Applied, waitUntilConverged } from "./wait";
+import { mistakesInSettings } from "./settings";
+import { Applied, noAnswer, waitUntilConverged } from "./wait";
 import { fail, messageOf, settled, Waiter } from "./waiter";
 import { defaultTimeoutSeconds } from "./waiting";
 
@@ -77,11 +79,26 @@ async function wait(self: pulumi.Resource, owner: pulumi.Resource, args: EtcdRol
   }
   const read = await reader(connection);
   const times = { timeoutSeconds: args.timeoutSeconds ?? defaultTimeoutSeconds, silenceSeconds: 300, pollSeconds: 2 };
-  const managed = await Promise.all(sets.map((set) =>
-    waitUntilConverged(set, () => read(set), times, (text) => void pulumi.log.info(`${set.name}: ${text}`, self, undefined, true))
-      .catch((error: Error) => { throw new Error(`StatefulSet ${set.namespace}/${set.name}: ${error.message}`); })));
+  const managed = await Promise.all(sets.map(async (set) => {
+    const tell = (text: string) => void pulumi.log.info(`${set.name}: ${text}`, self);
+    const live = await waitUntilConverged(set, () => read(set), times, tell)
+      .catch((error: Error) => { throw new Error(`StatefulSet ${set.namespace}/${set.name}: ${error.message}`); });
+    const settings = live?.metadata?.annotations?.[configAnnotation];
+    if (settings) {
+      await warnOfSettings(self, connection, set, settings);
+    }
+    return live !== undefined;
+  }));
   if (!managed.includes(true)) {
     throw new Error(noLabel);
+  }
+}
+
+async function warnOfSettings(self: pulumi.Resource, connection: Connection, set: Applied, configMap: string): Promise<void> {
+  const mistakes = await mistakesInSettings(() => Promise.race([readConfigMap(connection, set.namespace, configMap), noAnswer()]));
+  if (mistakes.length > 0) {
+    await pulumi.log.warn(`StatefulSet ${set.namespace}/${set.name}: ConfigMap ${configMap} would block its next rollout: `
+      + `${mistakes.join("; ")}. For more, run: kubectl etcdroll plan ${set.name} -n ${set.namespace}`, self);
   }
 }
 

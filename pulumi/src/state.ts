@@ -1,7 +1,10 @@
+import { recordIn, Rollout } from "./record";
+import { stopWords } from "./story";
+
 /** The fields of a StatefulSet that say how far its rollout is. */
 export interface StatefulSet {
   metadata?: { name?: string; namespace?: string; uid?: string; generation?: number; labels?: Record<string, string>; annotations?: Record<string, string> };
-  spec?: { replicas?: number };
+  spec?: { replicas?: number; ordinals?: { start?: number } };
   status?: { observedGeneration?: number; updateRevision?: string; readyReplicas?: number };
 }
 
@@ -12,6 +15,8 @@ export interface State {
   text: string;
   /** What to do if the phase does not change. */
   remedy?: string;
+  /** Set if the text is told at once, and not only after a long wait. It is told again when this changes. */
+  urgent?: string;
 }
 
 /**
@@ -36,11 +41,17 @@ export function stateOf({ metadata = {}, spec = {}, status = {} }: StatefulSet):
   if (phase === "Paused" && !["", "false"].includes(written("paused"))) {
     return { phase: "stopped", text: "the rollout is paused", remedy: `To continue, ${command("resume")}` };
   }
+  const record = recordIn(metadata.annotations);
+  const stop = { text: `${stopWords(phase, written("reason"))}: ${written("message")}`, urgent: written("reason") };
   if (phase === "Paused" && written("reason") === "NotApproved") { // a person may approve while Pulumi waits
-    return { phase: "unfinished", text: reason, remedy: `To see how to approve the template, ${command("status")}` };
+    return { phase: "unfinished", ...stop, remedy: `To see how to approve the template, ${command("status")}` };
   }
   if (phase === "Rolling" || phase === "Blocked" || phase === "Pending") {
-    return { phase: "unfinished", text: reason, remedy: `To see why, ${command("plan")}` };
+    const unfinished = { phase: "unfinished", remedy: `To see why, ${command("plan")}` } as const;
+    if (record.target && record.target !== revision) {
+      return { ...unfinished, text: "waiting until etcdroll has seen the change" };
+    }
+    return { ...unfinished, ...phase === "Rolling" ? { text: awaited({ metadata, spec }, record, written("reason")) } : stop };
   }
   const [ready, replicas] = [status.readyReplicas ?? 0, spec.replicas ?? 1];
   if (ready < replicas) {
@@ -53,4 +64,21 @@ export function stateOf({ metadata = {}, spec = {}, status = {} }: StatefulSet):
     phase: "silent", text: "etcdroll has not acted on the latest change",
     remedy: `To check whether it is installed and runs, run: kubectl etcdroll doctor -n ${metadata.namespace}`,
   };
+}
+
+export function podName({ metadata, spec }: StatefulSet, index: number): string {
+  return `${metadata?.name}-${(spec?.ordinals?.start ?? 0) + index}`;
+}
+
+/** What a rollout without a fault waits for. Its message is about the last write, which may be long ago. */
+function awaited(set: StatefulSet, { step, pods, jobs }: Rollout, reason: string): string {
+  if (step && pods?.[step.index] && !pods[step.index]?.ready) {
+    return `waiting until ${podName(set, step.index)} is Ready`;
+  }
+  if (jobs?.current && !jobs.current.over) {
+    return `waiting for Job ${jobs.current.name}`;
+  }
+  return reason === "Reconnecting"
+    ? "waiting until clients and peers have found the restarted member"
+    : "waiting until all members are healthy and the cool-down is over";
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { managedLabel } from "./keys";
+import { Narrator } from "./narrator";
 import { State, StatefulSet, stateOf } from "./state";
 
 /** A StatefulSet that Pulumi has applied. */
@@ -24,24 +25,26 @@ export interface Times {
  * Waits until the rollout of the latest template has converged.
  *
  * @param read reads the StatefulSet from the API server.
- * @param report gets the state each time it changes.
- * @returns false if the StatefulSet is known only by name, and etcdroll does not manage it.
+ * @param report gets a line for each thing that happens, and the result.
+ * @returns the converged StatefulSet, or nothing if it is known only by name, and etcdroll does not manage it.
  * @throws if waiting longer would not help, or the time is over.
  */
-export async function waitUntilConverged(set: Applied, read: () => Promise<StatefulSet>, times: Times, report: (text: string) => void): Promise<boolean> {
+export async function waitUntilConverged(set: Applied, read: () => Promise<StatefulSet>, times: Times,
+  report: (text: string) => void): Promise<StatefulSet | undefined> {
   const began = Date.now();
   const passed = (seconds: number, since: number) => Date.now() - since >= seconds * 1000;
   let lastSign = began;
-  let lastReport = "";
+  const narrator = new Narrator();
   for (; ; await sleep(times.pollSeconds * 1000)) {
     const state = await look(set, read);
     if (!state) {
-      return false;
+      return undefined;
     }
-    const { phase, text, remedy } = state;
+    const { phase, text, remedy, live } = state;
+    narrator.news(state, live, Date.now()).forEach((line) => report(line));
     const advice = remedy ? `\n${remedy}` : "";
     if (phase === "converged") {
-      return true;
+      return live;
     }
     if (phase !== "silent") {
       lastSign = Date.now();
@@ -52,22 +55,18 @@ export async function waitUntilConverged(set: Applied, read: () => Promise<State
     if (passed(times.timeoutSeconds, began)) {
       throw new Error(`not converged within ${times.timeoutSeconds} seconds: ${text}${advice}`);
     }
-    if (text !== lastReport) {
-      report(text);
-      lastReport = text;
-    }
   }
 }
 
 /** Reads the StatefulSet once. An unmanaged one has no state. */
-async function look(set: Applied, read: () => Promise<StatefulSet>): Promise<State | undefined> {
+async function look(set: Applied, read: () => Promise<StatefulSet>): Promise<State & { live?: StatefulSet } | undefined> {
   const gone: State = { phase: "stopped", text: "Pulumi has applied it, but it does not exist any more", remedy: "To update Pulumi's state, run: pulumi refresh" };
   try {
     const live = await Promise.race([read(), noAnswer()]);
     if (set.uid === undefined) {
-      return live.metadata?.labels?.[managedLabel] === "true" ? stateOf(live) : undefined;
+      return live.metadata?.labels?.[managedLabel] === "true" ? { ...stateOf(live), live } : undefined;
     }
-    return live.metadata?.uid === set.uid ? stateOf(live) : gone;
+    return live.metadata?.uid === set.uid ? { ...stateOf(live), live } : gone;
   } catch (error) {
     const { code, message } = error as { code?: unknown; message?: string };
     switch (code) {
@@ -81,14 +80,14 @@ async function look(set: Applied, read: () => Promise<StatefulSet>): Promise<Sta
       case 403:
         return { phase: "stopped", text: `the user of the Kubernetes provider has no permission to get this StatefulSet (HTTP ${code})` };
       case "login": // this may also pass, for example with a network fault
-        return { phase: "silent", text: `the login of the Kubernetes provider has expired or fails: ${message}`, remedy: "Log in again" };
+        return { phase: "silent", urgent: code, text: `the login of the Kubernetes provider has expired or fails: ${message}`, remedy: "Log in again" };
       default:
-        return { phase: "silent", text: `the API server does not answer: ${message}` };
+        return { phase: "silent", urgent: "no answer", text: `the API server does not answer: ${message}` };
     }
   }
 }
 
-async function noAnswer(): Promise<never> {
+export async function noAnswer(): Promise<never> {
   const seconds = 10;
   await sleep(seconds * 1000, undefined, { ref: false });
   throw new Error(`no answer within ${seconds} seconds`);

@@ -48,6 +48,11 @@ test("the package in the root of the repository is this package", () => {
   assert.deepEqual(shared(), shared("pulumi"));
 });
 
+// npm packs the LICENSE beside package.json, but follows no link.
+test("the package has the license of the repository", () => {
+  assert.equal(read("pulumi", "LICENSE"), read("LICENSE"));
+});
+
 test("the modules import each other without a cycle", () => {
   const visit = (module: string, importers: string[]) => {
     assert.ok(!importers.includes(module), [...importers, module].join(" imports "));

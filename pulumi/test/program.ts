@@ -11,7 +11,10 @@ export const api = { answers: {} as Record<string, (object | number)[]>, request
 export const setPath = "/apis/apps/v1/namespaces/prod/statefulsets/etcd";
 
 const server = createServer((request, response) => {
-  api.requests.push(`${request.headers.authorization} ${request.url}`);
+  // The check of the settings follows each wait, and has its own tests.
+  if (!request.url?.endsWith("/configmaps/etcd-roll")) {
+    api.requests.push(`${request.headers.authorization} ${request.url}`);
+  }
   const answers = api.answers[request.url!.split("?")[0]!] ?? [404];
   const answer = answers.length > 1 ? answers.shift() : answers[0];
   response.writeHead(typeof answer === "number" ? answer : 200, { "Content-Type": "application/json" }).end(JSON.stringify(answer));

@@ -18,8 +18,8 @@ const annotate = (name: string, value: string) => (set: any) => { set.metadata.a
 for (const [name, phase, text] of [
   ["converged", "converged", /^converged at etcd-/],
   ["halted", "stopped", /^Halted: PodBroken: etcd-2 is not Ready 10s after its replacement began/],
-  ["rolling", "unfinished", /^Rolling: Relocked/],
-  ["blocked", "unfinished", /^Blocked: GatesFailed: UpgradeSupported/],
+  ["rolling", "unfinished", /^waiting until etcd-1 is Ready/],
+  ["blocked", "unfinished", /^blocked \(GatesFailed\): UpgradeSupported/],
   ["paused", "stopped", /is paused/],
   ["unmarked", "unfinished", /^2 of 3 pods are ready/],
 ] as const) {

@@ -33,7 +33,8 @@ const http = (code: number) => Object.assign(new Error("the answer of the API se
 
 test("it ends when the rollout has converged, and reports each change once", async () => {
   const reports = await wait(["blocked", "blocked", "rolling", "rolling", "converged"]);
-  assert.equal(reports.length, 2);
+  assert.deepEqual(reports, [...new Set(reports)]);
+  assert.match(reports.join("\n"), /blocked \(GatesFailed\)[^]*restarting etcd-1 \(2 of 3\)/);
 });
 
 test("it fails as soon as the rollout is halted, with the reason and what to do", async () => {
@@ -50,7 +51,7 @@ test("it fails if etcdroll does not react, because it may not be installed", asy
 });
 
 test("it fails when the time is over, with the last state", async () => {
-  await assert.rejects(wait(["blocked"], { timeoutSeconds: 0.1 }), /not converged within 0.1 seconds: Blocked: GatesFailed[^]*kubectl etcdroll plan etcd -n etcd/);
+  await assert.rejects(wait(["blocked"], { timeoutSeconds: 0.1 }), /not converged within 0.1 seconds: blocked \(GatesFailed\)[^]*kubectl etcdroll plan etcd -n etcd/);
 });
 
 test("it goes on after the API server did not answer", async () => {
