@@ -112,11 +112,11 @@ func (s *shell) cli() *plugin.CLI {
 	return cli
 }
 
-// run returns what the command prints. The person interrupts it after ten minutes.
+// run returns what the command prints. The person interrupts it after four minutes.
 func (s *shell) run(wantCode int, line string) string {
 	s.t.Helper()
 	fmt.Fprintf(&s.screen, "$ kubectl etcdroll %s\n", line)
-	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Minute)
+	ctx, cancel := context.WithTimeout(s.t.Context(), 4*time.Minute)
 	defer cancel()
 	s.clock.Store(new(s.now))
 	cli, before := s.cli(), s.screen.Len()

@@ -2,8 +2,8 @@ import { lastInHistory, recordIn, Rollout } from "./record";
 import { podName, State, StatefulSet } from "./state";
 import { clock, happenings, result } from "./story";
 
-/** The silence after which a reader wonders what the rollout waits for, in milliseconds. */
-const longWait = 20_000;
+/** The time after which a reader wonders what the rollout waits for, in milliseconds. */
+const longWait = 15_000;
 
 const nameOf = (rollout?: Rollout) => `${rollout?.target} ${rollout?.started}`;
 
@@ -13,8 +13,8 @@ export class Narrator {
   private rollout?: string;
   private oldRollout?: string;
   private readonly told = new Set<string>();
-  private present?: string;
-  private lastLine?: number;
+  /** What the rollout waits for. */
+  private present?: { gist: string; since: number; isTold: boolean };
 
   /** Returns the lines that are new. Without a set, the API server has not answered. */
   news(state: State, set: StatefulSet | undefined, now: number): string[] {
@@ -24,16 +24,15 @@ export class Narrator {
     } catch {
       // A record that a person has damaged costs the story, and must not fail the update.
     }
-    if (lines.length > 0 || this.lastLine === undefined) {
-      this.lastLine = now;
-      this.present = undefined;
+    const gist = state.urgent ?? state.text;
+    if (this.present?.gist !== gist) {
+      this.present = { gist, since: now, isTold: false };
     }
     const isOver = state.phase === "converged" || state.phase === "stopped";
-    const isDue = state.urgent !== undefined || now - this.lastLine >= longWait;
-    const gist = state.urgent ?? state.text;
-    if (!isOver && isDue && gist !== this.present) {
+    const isDue = state.urgent !== undefined || now - this.present.since >= longWait;
+    if (isDue && !isOver && !this.present.isTold) {
       lines.push(state.text);
-      [this.present, this.lastLine] = [gist, now];
+      this.present.isTold = true;
     }
     return lines;
   }
@@ -58,7 +57,7 @@ export class Narrator {
       }
       this.told.add(id);
     }
-    return state.phase === "converged" && rollout.finished ? [...lines, result(rollout)] : lines;
+    return state.phase === "converged" && rollout.finished ? [...lines, restarts > 0 ? result(rollout) : state.text] : lines;
   }
 }
 

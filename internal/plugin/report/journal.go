@@ -54,12 +54,13 @@ func (j *Journal) News(s Status) []Told {
 		if s.Health.State != healthUnknown {
 			state += "; " + s.Health.String()
 		}
-		if j.isNew("state", state) {
+		if j.isNew("state", state) && s.Cause == "" {
 			lines = append(lines, Told{At: s.now, Text: state})
 		}
 	}
 	lines = append(lines, j.Present(s)...)
-	if s.Phase == roll.PhaseRolling || s.RestartsAsPlanned() {
+	nothingIsKnown := !s.observed.Probed && s.Ready == s.Replicas
+	if nothingIsKnown || s.Phase == roll.PhaseRolling || s.RestartsAsPlanned() {
 		return lines
 	}
 	for _, m := range s.Members {

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// longWait is the silence after which a reader wonders what the rollout waits for.
-	longWait = 20 * time.Second
+	// longWait is the time after which a reader wonders what the rollout waits for.
+	longWait = 15 * time.Second
 	// The StatefulSet, its pods and its members are read one after the other. If a step begins or ends in between, they
 	// show a fault that never existed. So while members are being replaced, a fault must last to be believed.
 	believedAfter = 4 * time.Second
@@ -29,7 +29,13 @@ type Narrator struct {
 	// rollout names the one that is being told, and oldRollout one that had ended before the first look.
 	rollout, oldRollout string
 	told                map[string]bool
-	present             string
+
+	// present is the gist of the stop or the fault that was told last, and openStop the id of the stop that lasts.
+	present, openStop string
+	toldAFault        bool
+
+	awaited      string
+	awaitedSince time.Time
 }
 
 // Told is one line of a Narrator.
@@ -99,15 +105,17 @@ func (n *Narrator) Past(s Status) (lines []Told) {
 	}
 	if story.name() != n.rollout {
 		n.rollout, n.told, n.present = story.name(), map[string]bool{}, ""
+		n.toldAFault = false
 		n.began, n.lastLine = story.Started, story.Started
 		lines = append(lines, Told{At: story.Started, Text: s.purpose(story)})
 	}
 	for _, h := range story.Happenings() {
-		lasts := h.Stop != nil && h.Stop.Until.IsZero()
-		if !n.told[h.id] && !lasts {
+		if h.Stop != nil && h.Stop.Until.IsZero() {
+			n.openStop = h.id
+		} else if !n.told[h.id] {
+			n.told[h.id] = true
 			lines = append(lines, n.line(h.At, h.Text))
 		}
-		n.told[h.id] = true
 	}
 	return lines
 }
@@ -137,17 +145,24 @@ func (n *Narrator) line(at time.Time, text string) Told {
 	return Told{n.lastLine, clock, text}
 }
 
-// Present says at once why the rollout stands still or what is wrong, and after a silence what it waits for. It follows Past.
+// Present says at once why the rollout stands still or what is wrong, and later what it waits for. It follows Past.
 func (n *Narrator) Present(s Status) (lines []Told) {
 	gist, texts := s.standstill()
-	if gist == "" {
-		n.present = ""
-		return n.longWait(s)
+	if gist == "" && len(s.Down) == 0 {
+		if n.toldAFault {
+			lines = append(lines, n.line(s.now, "the problem is gone"))
+		}
+		n.present, n.toldAFault = "", false
 	}
+	if gist == "" {
+		return append(lines, n.longWait(s)...)
+	}
+	n.told[n.openStop], n.awaited = true, ""
 	if gist == n.present {
 		return nil
 	}
-	n.present = gist
+	// The end of a stop has a line of its own in the story.
+	n.present, n.toldAFault = gist, !s.isStopped() && !s.Paused
 	for _, text := range texts {
 		lines = append(lines, n.line(s.now, text))
 	}
@@ -157,16 +172,23 @@ func (n *Narrator) Present(s Status) (lines []Told) {
 func (n *Narrator) longWait(s Status) []Told {
 	awaited, detail := s.awaited()
 	id := fmt.Sprint(awaited, len(s.observed.Record.Pods))
-	if awaited == "" || n.told[id] || s.now.Sub(n.lastLine) < longWait {
+	if id != n.awaited {
+		n.awaited, n.awaitedSince = id, s.now
+	}
+	if awaited == "" || n.told[id] || s.now.Sub(n.awaitedSince) < longWait {
 		return nil
 	}
 	n.told[id] = true
 	return []Told{n.line(s.now, withDetail(awaited, terminal.OneLine(detail)))}
 }
 
+func (s Status) isStopped() bool {
+	return s.Reason != "" && s.Phase != roll.PhaseRolling && !s.Converged
+}
+
 // standstill describes a stop or a fault. The gist leaves out the measurements, which differ at each look.
 func (s Status) standstill() (gist string, texts []string) {
-	isStopped := s.Reason != "" && s.Phase != roll.PhaseRolling && !s.Converged
+	isStopped := s.isStopped()
 	record := s.observed.Record
 	isOutdated := record.Target != "" && !s.recordIsCurrent() && !s.Paused
 	if isOutdated && !s.notRunning || s.observed.ResumedByAnnotation() {
@@ -174,8 +196,10 @@ func (s Status) standstill() (gist string, texts []string) {
 	}
 	p := s.Problem()
 	switch {
-	case p.What != "" && s.Phase == roll.PhaseRolling && s.Cause == "":
-		return "", nil
+	case s.Cause != "" && s.Phase == roll.PhaseRolling && s.onlyTheNewPodFails():
+		// It may still start. If it does not, the halt has the advice.
+		evidence := strings.TrimSuffix(terminal.OneLine(strings.Join(p.Evidence, "; ")), ".")
+		texts = []string{evidence + "; if this lasts, the rollout halts"}
 	case p.What != "":
 		title := "problem"
 		if isStopped {
@@ -215,6 +239,8 @@ func (s Status) awaited() (text, detail string) {
 		return "waiting until " + name + " is Ready", pod.Detail
 	case s.Phase == phaseNew:
 		return "waiting until etcdroll has found all members healthy", ""
+	case !s.recordIsCurrent() && s.Updated == s.Replicas:
+		// After a revert that restarts no pod, the function writes nothing before the end.
 	case !s.recordIsCurrent(), s.awaitsEtcdroll:
 		return "waiting until etcdroll has seen the change", ""
 	case len(s.Down) > 0:
@@ -238,9 +264,10 @@ func (s Status) Awaited() string {
 	return withDetail(cmp.Or(text, CoolingDown), terminal.OneLine(detail))
 }
 
-// Result ends the story of a StatefulSet that has converged. It is empty if no rollout was told.
+// Result ends the story of a StatefulSet that has converged. It is empty if no restart was told.
 func (n *Narrator) Result(s Status) string {
-	if story, found := s.story(); found && s.Converged && story.name() == n.rollout {
+	story, found := s.story()
+	if isTold := found && story.name() == n.rollout; isTold && s.Converged && len(story.Pods)+len(story.Unguarded) > 0 {
 		return story.Result()
 	}
 	return ""

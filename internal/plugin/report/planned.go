@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -36,9 +37,21 @@ func (s Status) RestartsAsPlanned() bool {
 	if len(s.Faults) == 0 {
 		return s.Cause == ""
 	}
+	// An autoscaler adds a node only once the pod is there, so a template is not wrong because none fits yet.
+	waitsForANode := s.observed.Pod(index).Trouble == guard.Unschedulable
 	return !slices.ContainsFunc(s.Faults, func(f fault) bool {
-		return f.Subject != s.observed.Set.PodName(index) || !slices.Contains(partOfARestart, f.Cause)
+		isNormal := slices.Contains(partOfARestart, f.Cause) || f.Cause == diagnosis.BadTemplate && waitsForANode
+		return f.Subject != s.observed.Set.PodName(index) || !isNormal
 	})
+}
+
+// onlyTheNewPodFails says that each fault is one of the pod of the step, which is not Ready and has time left.
+func (s Status) onlyTheNewPodFails() bool {
+	index, found := s.plannedRestart()
+	if !found || s.Step == nil || s.observed.Pod(index).Ready {
+		return false
+	}
+	return len(s.Faults) > 0 && !slices.ContainsFunc(s.Faults, func(f fault) bool { return f.Subject != s.Step.Pod })
 }
 
 // Calm leaves out the diagnosis of a planned restart. The step still says what the pod waits for.
