@@ -18,6 +18,10 @@ export async function mistakesInSettings(read: () => Promise<Record<string, stri
   if (text === undefined) {
     return [`it has no key ${configKey}`];
   }
+  // loadYaml refuses an empty document, which means the defaults.
+  if (text.split("\n").every((line) => /^\s*(---|null|~)?\s*(#.*)?$/.test(line.trimEnd()))) {
+    return [];
+  }
   const { loadYaml } = await import("@kubernetes/client-node");
   try {
     return mistakesAt("", loadYaml<unknown>(text));

@@ -182,6 +182,14 @@ func (n *Narrator) longWait(s Status) []Told {
 	return []Told{n.line(s.now, withDetail(awaited, terminal.OneLine(detail)))}
 }
 
+// IsOutdated says that a person has answered what the status shows, with another template or a resume.
+func (s Status) IsOutdated() bool {
+	if s.notRunning || s.Paused {
+		return false
+	}
+	return s.observed.Record.Target != "" && !s.recordIsCurrent() || s.observed.ResumedByAnnotation()
+}
+
 func (s Status) isStopped() bool {
 	return s.Reason != "" && s.Phase != roll.PhaseRolling && !s.Converged
 }
@@ -190,8 +198,7 @@ func (s Status) isStopped() bool {
 func (s Status) standstill() (gist string, texts []string) {
 	isStopped := s.isStopped()
 	record := s.observed.Record
-	isOutdated := record.Target != "" && !s.recordIsCurrent() && !s.Paused
-	if isOutdated && !s.notRunning || s.observed.ResumedByAnnotation() {
+	if s.IsOutdated() {
 		return "", nil
 	}
 	p := s.Problem()

@@ -192,7 +192,14 @@ func (w *waiter) notInTime() string {
 func (w *waiter) unfinished(what string) error {
 	s := w.latest.Calm()
 	p := s.Problem()
+	patience := []guard.Advice{
+		guard.Say("").Run("To wait longer", s.Command("wait")),
+		guard.Say("").Run("If nothing has happened for minutes", s.Command("plan")),
+	}
 	switch {
+	case s.IsOutdated() && s.Cause == "" && p.What != "":
+		s.Phase = roll.PhasePending
+		p = plugin.Problem{Evidence: []string{"etcdroll has not reported on the latest change yet"}, Etcd: p.Etcd, Advice: patience}
 	case p.What != "":
 	case s.Doubt != "":
 		p.Evidence = []string{"the template had passed, but this command now finds " + terminal.OneLine(s.Doubt)}
@@ -200,8 +207,7 @@ func (w *waiter) unfinished(what string) error {
 	case s.Accepted != nil:
 		p.Advice = append(p.Advice, guard.Say("The template has passed. If that is enough for a pipeline, add --for=accepted."))
 	case s.Phase == roll.PhaseRolling:
-		p.Code, p.Evidence = "", []string{s.Awaited()}
-		p.Advice = []guard.Advice{guard.Say("The rollout goes on by itself.").Run("To wait longer", s.Command("wait"))}
+		p.Code, p.Evidence, p.Advice = "", []string{s.Awaited()}, patience
 	case s.Reason == "":
 		p.Advice = append(p.Advice, guard.Say("").Run("To see what etcdroll waits for", s.Command("plan")))
 	}
