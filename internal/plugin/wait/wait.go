@@ -51,14 +51,14 @@ each thing that happens. An alarm, a Service without members or a wrong setting 
 With --for=accepted, it also succeeds once the template has passed, and only a window, a hold or
 an approval is left. The members then still need their old nodes, Secrets and ConfigMaps.
 
+It waits for several StatefulSets at the same time, and exits with 0 only if each would alone.
+Otherwise 2 comes before 3, and 3 before 1.
+
 Exit codes:
   0  the rollout has finished, or with --for=accepted only has to wait
   1  it has not finished within --timeout, or a member is still down
   2  it has halted, or its template is refused; the error says why and what to do
-  3  the command cannot wait, for example because the StatefulSet does not exist
-
-It waits for several StatefulSets at the same time, and exits with 0 only if each would alone.
-Otherwise 2 comes before 3, and 3 before 1.`,
+  3  the command cannot wait, for example because the StatefulSet does not exist`,
 		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m\n  kubectl etcdroll wait etcd -n prod --for=accepted\n" +
 			"  kubectl etcdroll wait --all -n prod",
 	}
