@@ -12,7 +12,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
-	"github.com/etcdroll/etcdroll/internal/plugin/offline"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -21,7 +20,7 @@ import (
 // holds a changed template back, or gives it to a broken pod.
 
 // runsEtcd keeps the command from connecting to the pods of another program, and from advising on them.
-func runsEtcd(set *appsv1.StatefulSet) bool { return offline.IsForEtcdroll(set, manifest.Objects{}) }
+func runsEtcd(set *appsv1.StatefulSet) bool { return manifest.Objects{}.IsForEtcdroll(set) }
 
 // addWhoManages offers adopt only for a healthy etcd, because adopt refuses any other.
 func (s *Status) addWhoManages() {

@@ -21,6 +21,7 @@ const (
 	walks     = "test/config/walkthroughs_test.go: TestTheWalkThroughs"
 	kustomize = "test/config/kustomize_test.go: TestTheKustomizeCommandsInstallFromARegistry"
 	knative   = "test/knative/commands_test.go: TestTheDocumentedCommandsInstallTheBroker"
+	immutable = "test/e2e/adopt_advice_test.go: TestTheRecipeChangesImmutableFieldsAndRestartsNoPod"
 	checksum  = "test/e2e/checksum_test.go: TestAChecksumRestartsTheMembersWhenTheirSettingsChange"
 )
 
@@ -98,6 +99,14 @@ var Registry = map[string]Proof{
 	"config/README.md | Let only etcdroll unlock the StatefulSet | kubectl apply -k config/components/lock-policy": {
 		Test: "test/config/lock_policy_test.go: TestTheMutatingLockPolicy", MustContain: []string{`"lock-policy"`}},
 
+	`docs/adopt.md | Change an immutable field | kubectl patch statefulset NAME -p '{"spec":{"template":{"metadata":{"labels":{"component":"etcd"}}}}}' &&`: runs(
+		immutable, "component"),
+	`docs/adopt.md | Change an immutable field | for i in 0 1 2; do kubectl patch pvc data-NAME-$i -p '{"spec":{"resources":{"requests":{"storage":"20Gi"}}}}'; done`: runs(
+		immutable, "patch pvc"),
+	"docs/adopt.md | Change an immutable field | kubectl delete statefulset NAME --cascade=orphan &&": runs(
+		immutable, "kubectl apply -f statefulset.yaml"),
+	"docs/adopt.md | With Pulumi | kubectl delete statefulset NAME --cascade=orphan &&": {
+		Test: "test/pulumi/preview_test.go: TestAnOrphanedStatefulSetGetsALargerVolumeAndKeepsItsPods", MustContain: []string{"--cascade=orphan"}},
 	"docs/adopt.md | Adopt an existing etcd | kubectl etcdroll adopt NAME": {
 		Test: "test/charts/charts_test.go: TestChartsAreRolledOrRefused", MustContain: []string{"s.adopt(exitCommands)"}},
 	"docs/adopt.md | Check a chart before you install it | helm template etcd ./chart | kubectl etcdroll adopt -f -": {
