@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -49,18 +50,41 @@ func (m Member) mayHave(c *corev1.Container, capability string) bool {
 	return slices.ContainsFunc(changed.Add, names) || !slices.ContainsFunc(changed.Drop, names)
 }
 
-// MayChangeOwner reports whether an init container runs chown, and may be allowed to.
-func (m Member) MayChangeOwner() bool {
-	isChown := func(call script.Call) bool { return len(call.Words) > 0 && path.Base(call.Words[0]) == "chown" }
+// MayGiveFilesTo reports whether an init container runs chown for this user, and may be allowed to. nil is any user.
+func (m Member) MayGiveFilesTo(user *int64) bool {
 	for i := range m.Spec().InitContainers {
 		c := &m.Spec().InitContainers[i]
 		line := commandLine(c)
-		runsIt := strings.Contains(strings.Join(line, " "), "chown") || slices.ContainsFunc(m.Pod.calls(c, line), isChown)
-		if runsIt && m.mayHave(c, "CHOWN") {
+		calls := m.Pod.calls(c, line)
+		runsIt := strings.Contains(strings.Join(line, " "), "chown") || len(callsOf("chown", calls)) > 0
+		isForAnother := user != nil && onlyServesOthers(calls, *user)
+		if runsIt && !isForAnother && m.mayHave(c, "CHOWN") {
 			return true
 		}
 	}
 	return false
+}
+
+func callsOf(program string, calls []script.Call) []script.Call {
+	return slices.DeleteFunc(slices.Clone(calls), func(call script.Call) bool {
+		return !slices.ContainsFunc(call.Words, func(word string) bool { return path.Base(word) == program })
+	})
+}
+
+// onlyServesOthers needs proof: each chown names another user by number, and no chmod opens the files to more users.
+func onlyServesOthers(calls []script.Call, user int64) bool {
+	mayName := func(chown script.Call) bool {
+		for _, word := range chown.Words[1:] {
+			if !strings.HasPrefix(word, "-") {
+				name, _, _ := strings.Cut(word, ":")
+				id, err := strconv.ParseInt(name, 10, 64)
+				return err != nil || id == user
+			}
+		}
+		return true
+	}
+	chowns := callsOf("chown", calls)
+	return len(chowns) > 0 && !slices.ContainsFunc(chowns, mayName) && len(callsOf("chmod", calls)) == 0
 }
 
 // DataSources says what each of the DataVolumes is.

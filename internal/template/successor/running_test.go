@@ -82,6 +82,7 @@ func TestARemedyForAnotherUserCountsOnlyWhereItWorks(t *testing.T) {
 		"no fsGroup on a disk":       {disk, first, second, true, "set securityContext.fsGroup"},
 		"a policy that skips files":  {local, first, security("runAsUser: 2, fsGroup: 1, fsGroupChangePolicy: OnRootMismatch"), true, "OnRootMismatch"},
 		"chown without root":         {hostPath, first, all(second, chown("")), true, "as root"},
+		"chown to another user":      {hostPath, first, all(security("runAsUser: 3"), chown("securityContext: {runAsUser: 0}")), true, "to user 3"},
 		"root without capabilities":  {hostPath, first, all(security("runAsUser: 0"), powerless), true, "user 0"},
 
 		"fsGroup on a local volume":    {local, first, withGroup, false, ""},

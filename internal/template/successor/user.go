@@ -21,7 +21,7 @@ func (c *comparison) user() {
 	}
 	owner, user := c.owner(), cmp.Or(c.next.User(), c.userOfNewImage())
 	switch {
-	case c.next.MayChangeOwner():
+	case c.next.MayGiveFilesTo(user):
 	case user != nil && *user == 0 && c.next.MayOpenAnyFile():
 	case isOfImage && (user == nil || owner == nil):
 		c.userUnknown()
@@ -50,7 +50,7 @@ func (c *comparison) otherUser(owner *int64, user int64) {
 	if c.next.User() == nil {
 		who, keep = who+", that of its image", fmt.Sprintf("set securityContext.runAsUser: %d", *owner)
 	}
-	byChown := keep + ", or let an init container that runs as root chown the data directory"
+	byChown := fmt.Sprintf("%s, or let an init container that runs as root chown the data directory to user %d", keep, user)
 	refuse := func(detail, safeWay string) {
 		c.conflict(guard.CodeDataNotWritable, "runAsUser",
 			"the new %s would run as %s, and only the present user may open its data directory%s", c.pod(), who, detail)
