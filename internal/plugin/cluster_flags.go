@@ -25,11 +25,6 @@ func (c *CLI) ClusterFlags() ClusterFlags {
 	return given("kubeconfig", f.KubeConfig) + given("context", f.Context) + given("cluster", f.ClusterName) + given("server", f.APIServer)
 }
 
-// AddTo adds the flags after each word kubectl.
-func (f ClusterFlags) AddTo(text string) string {
-	return strings.NewReplacer("kubectl etcdroll ", "kubectl etcdroll"+string(f)+" ", "kubectl ", "kubectl"+string(f)+" ").Replace(text)
-}
-
 // oneCommand matches up to the next && that the shell takes as such. One in quotes is part of a user's text.
 var oneCommand = regexp.MustCompile(`(?s)(?:'[^']*'|"[^"]*"|\\.|.)+?(?: && |$)`)
 

@@ -128,17 +128,6 @@ func (s Status) noteLines(style terminal.Style, p plugin.Problem) (lines []strin
 	return lines
 }
 
-// ReasonAndCause begins with the reason of a block or a halt, under which the runbooks list it.
-func (s Status) ReasonAndCause() string {
-	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted {
-		return string(s.Reason) + ": " + s.Cause
-	}
-	if s.cause.key != "" {
-		return "the new template does not pass: " + s.Cause
-	}
-	return s.Cause
-}
-
 func (s Status) isInStep() bool { return s.Step != nil && s.Phase == roll.PhaseRolling }
 
 func (s Status) title(style terminal.Style) string {
@@ -282,24 +271,6 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 		row = append(row, terminal.Cell{Text: cmp.Or(text, "-")})
 	}
 	return row
-}
-
-// Line shows the StatefulSet in one line of a log.
-func (s Status) Line() string {
-	line := fmt.Sprintf("%s; %s/%s: %s, %s", s.Health.State, s.Namespace, s.Name, s.phaseText().Text, s.progress())
-	if s.Cause != "" {
-		return line + ": " + strings.TrimSuffix(s.ReasonAndCause(), ".") + ". " + s.Advice
-	}
-	if len(s.Down) > 0 { // before the message, which can end with a command
-		line += " (" + strings.Join(s.Down, "; ") + ")"
-	}
-	switch {
-	case s.Converged:
-		return line
-	case s.Reason != "":
-		return line + ": " + string(s.Reason) + ": " + s.Message
-	}
-	return withDetail(line, s.Message)
 }
 
 // ShortDuration returns text such as 45s, 4m12s or 1h20m.

@@ -7,7 +7,6 @@ import (
 	"math"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -96,9 +95,6 @@ func (s Style) Screen(lines []string) (screen []string) {
 	}
 	return screen
 }
-
-// HasCommand reports whether the text has a kubectl command.
-func HasCommand(text string) bool { return slices.Contains(strings.Fields(text), "kubectl") }
 
 // rows is how many rows of the terminal the line takes.
 func (s Style) rows(line string) int {
