@@ -28,7 +28,7 @@ export function stateOf({ metadata = {}, spec = {}, status = {} }: StatefulSet):
   const command = (verb: string) => `run: kubectl etcdroll ${verb} ${metadata.name} -n ${metadata.namespace}`;
   const revision = status.updateRevision;
   const phase = written("phase");
-  const reason = `${phase}: ${written("reason")}: ${written("message")}`;
+  const reason = `${phase}: ${written("reason")}\n  cause: ${written("message")}`;
   if (!revision || status.observedGeneration !== metadata.generation) {
     return { phase: "unfinished", text: "Kubernetes has not processed the latest change yet" };
   }

@@ -42,7 +42,9 @@ export async function waitUntilConverged(set: Applied, read: () => Promise<State
     }
     const { phase, text, remedy, live } = state;
     narrator.news(state, live, Date.now()).forEach((line) => report(line));
-    const advice = remedy ? `\n${remedy}` : "";
+    // Pulumi does not reach the members, so it knows only what their pods show.
+    const pods = live ? `\n  etcd: ${live.status?.readyReplicas ?? 0} of ${live.spec?.replicas ?? 1} pods are Ready` : "";
+    const advice = pods + (remedy ? `\n  what to do: ${remedy}` : "");
     if (phase === "converged") {
       return live;
     }

@@ -78,7 +78,7 @@ test("a halted rollout is a resource that cannot be created", async () => {
   api.answers[setPath] = [inState("halted")];
   const { problems } = await run(() => new EtcdRollout("etcd", { statefulSet: statefulSet({ provider: provider() }) }));
   assert.equal(problems.length, 1);
-  assert.match(problems[0]!, /^StatefulSet prod\/etcd: Halted: PodBroken/);
+  assert.match(problems[0]!, /^StatefulSet prod\/etcd: Halted: PodBroken\n {2}cause: .*\n {2}etcd: \d of 3 pods are Ready\n {2}what to do: /);
 });
 
 for (const [change, problem] of [

@@ -17,7 +17,7 @@ const annotate = (name: string, value: string) => (set: any) => { set.metadata.a
 
 for (const [name, phase, text] of [
   ["converged", "converged", /^converged at etcd-/],
-  ["halted", "stopped", /^Halted: PodBroken: etcd-2 is not Ready 10s after its replacement began/],
+  ["halted", "stopped", /^Halted: PodBroken\n {2}cause: etcd-2 is not Ready 10s after its replacement began/],
   ["rolling", "unfinished", /^waiting until etcd-1 is Ready/],
   ["blocked", "unfinished", /^blocked \(GatesFailed\): UpgradeSupported/],
   ["paused", "stopped", /is paused/],
