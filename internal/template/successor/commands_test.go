@@ -149,3 +149,19 @@ func TestACommandProbeIsUnprovenInOtherSurroundings(t *testing.T) {
 		}
 	})
 }
+
+func TestNoConfigMapCuresTheModeOfAStartScript(t *testing.T) {
+	scripts := func(fields string) edit {
+		return mounted("/scripts", parsed[corev1.VolumeSource](t, "configMap: {name: scripts, "+fields+"}"))
+	}
+	var text string
+	byScript := container(func(c *corev1.Container) {
+		text = "#!/bin/sh\nexec etcd " + strings.NewReplacer("$(", "${", ")", "}").Replace(strings.Join(c.Args, " "))
+		c.Command, c.Args = []string{"/scripts/start.sh"}, nil
+	})
+	c := changeWithFiles(t, all(scripts("defaultMode: 0755"), byScript), scripts(""))
+	c.ConfigMaps["scripts"].Data["start.sh"] = text
+	if d := c.expect("CommandCannotRun/command"); d.Write.Record.Refused == "" {
+		t.Errorf("a pipeline would wait for its timeout: %s", d)
+	}
+}

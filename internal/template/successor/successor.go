@@ -184,7 +184,8 @@ func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Star
 	one.blameLostFlags()
 	one.remarks()
 	for i, found := range one.result.Conflicts {
-		one.result.Conflicts[i].MayEnd = found.MayEnd || one.assumesDefault
+		isAboutAFile := found.Code == guard.CodeCommandCannotRun || found.Code == guard.CodeFileMissing
+		one.result.Conflicts[i].MayEnd = found.MayEnd || one.assumesDefault && !isAboutAFile
 	}
 	return one.result
 }

@@ -50,7 +50,8 @@ func (c *comparison) otherUser(owner *int64, user int64) {
 	if c.next.User() == nil {
 		who, keep = who+", that of its image", fmt.Sprintf("set securityContext.runAsUser: %d", *owner)
 	}
-	byChown := fmt.Sprintf("%s, or let an init container that runs as root chown the data directory to user %d", keep, user)
+	byChown := fmt.Sprintf("%s, or let an init container chown the data directory to user %d, as root and with the capability CHOWN",
+		keep, user)
 	refuse := func(detail, safeWay string) {
 		c.conflict(guard.CodeDataNotWritable, "runAsUser",
 			"the new %s would run as %s, and only the present user may open its data directory%s", c.pod(), who, detail)
