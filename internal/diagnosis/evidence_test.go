@@ -124,3 +124,11 @@ func TestAPolicyIsTheCauseOnlyIfNoPacketArrives(t *testing.T) {
 		}
 	}
 }
+
+func TestNoRestartIsAdvisedForACAThatRefusesThePeers(t *testing.T) {
+	f := withSilentMember()
+	f.Signs = map[string]Signs{"etcd-0": {NewCA: NewCA{Source: "Secret tls", Refusal: "unknown authority"}}}
+	if note := Join(f).newCANote(); note.Command != "" || !strings.Contains(note.Text, "unknown authority") {
+		t.Error(note)
+	}
+}

@@ -67,6 +67,8 @@ type NewCA struct {
 	Source     string
 	Issued     time.Time
 	IsForPeers bool
+	// Refusal is why it does not verify the peer certificate beside it; "" if it does, or that is not known.
+	Refusal string
 }
 
 // Policy says how NetworkPolicies separate a member from a peer, if they are enforced. The zero value: they do not.

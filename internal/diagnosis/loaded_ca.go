@@ -96,6 +96,9 @@ func (c Cluster) newCANote() (note guard.Advice) {
 		names(behind) + " started, and " + loadsOnce + ". "
 	const restart = "Restart the members before the old CA expires."
 	switch isUpdated := func(r Row) bool { return !c.Set.Outdated(r.Pod) }; {
+	case ca.Refusal != "":
+		return guard.Say(text + "It does not verify the peer certificate (" + ca.Refusal + "), so a member that restarts " +
+			"cannot join. First put the old CA beside it, or renew an expired certificate.")
 	case !slices.ContainsFunc(behind, isUpdated):
 		return guard.Say(text + "Let the rollout finish before the old CA expires.")
 	case !c.Set.Managed:

@@ -108,7 +108,14 @@ func (c Cluster) whyNoKeeper(r Row) string {
 }
 
 func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
+	listed := len(c.Member(c.Leader).Peers)
+	allListedAreHealthy := listed > 0 && len(keepers) == listed
 	switch {
+	case allListedAreHealthy && listed < c.quorum():
+		advice := guard.Say("If the members have your data, add the other pods one at a time with etcdctl member add, " +
+			"or take the scale-up back. Both are in " + Runbooks + "add-members")
+		return obstacle(ReplaceByHand.With(advice), "etcd lists members for only %d of the %d pods, and more replicas add none",
+			listed, c.Set.Replicas)
 	case c.Set.Replicas < 3:
 		return obstacle(RestoreSnapshot.With(guard.Say("Restore a snapshot instead.")), "with fewer than three members, the others are no quorum")
 	case c.Leader < 0:

@@ -17,13 +17,14 @@ var allowedImports = []string{
 	"github.com/etcdroll/etcdroll/pkg/guard", "k8s.io/apimachinery/pkg/util/sets", "k8s.io/apimachinery/pkg/util/version",
 	"github.com/etcdroll/etcdroll/internal/deletion", "github.com/etcdroll/etcdroll/internal/quorum",
 	"github.com/etcdroll/etcdroll/internal/template/etcdflags",
+	"github.com/etcdroll/etcdroll/internal/repeat", "github.com/etcdroll/etcdroll/internal/safetext",
 	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "regexp", "slices", "sort", "strconv", "strings", "time",
 }
 
 // The packages guard and roll decide whether a pod is replaced. Their decisions must depend only on their input,
 // so that a test can repeat each of them.
 func TestGuardAndRollImportOnlyPackagesThatCompute(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/deletion", "../../internal/quorum").CombinedOutput()
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/deletion", "../../internal/quorum", "../../internal/repeat").CombinedOutput()
 	if err != nil {
 		t.Fatalf("go list: %v\n%s", err, out)
 	}

@@ -120,6 +120,8 @@ func (v *view) gateReason(verdict guard.Verdict) Reason {
 	answering := v.o.podsWhere(func(i int) bool { return v.o.Member(i).Reached })
 	namesAnotherLeader := func(i int) bool { return v.o.Member(i).Leader != v.o.Member(answering[0]).Leader }
 	neverStarted := func(p guard.Peer) bool { return p.Name == "" } // a member gets its name when it starts
+	// After a scale-up that has added no member, etcd has its quorum with a minority of the pods.
+	allListedAnswer := len(answering) > 0 && len(answering) == len(v.o.Member(v.o.LeaderIndex()).Peers)
 	switch {
 	case v.onlyBusyMembersFail():
 		return ReasonMemberBusy
@@ -127,7 +129,7 @@ func (v *view) gateReason(verdict guard.Verdict) Reason {
 		return ReasonNoMemberAnswers
 	case len(answering) == 0 && !v.o.HasFormed():
 		return ReasonNeverBootstrapped
-	case len(answering) < quorum.OfPods(v.o.Set.Replicas):
+	case len(answering) < quorum.OfPods(v.o.Set.Replicas) && !allListedAnswer:
 		return ReasonNoQuorum
 	case slices.ContainsFunc(answering, namesAnotherLeader):
 		return ReasonMembersDisagree

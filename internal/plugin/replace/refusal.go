@@ -5,6 +5,8 @@ import (
 	"errors"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
@@ -62,6 +64,9 @@ func endsTheWork(err error) bool {
 // inOneLine is for the log of the work.
 func inOneLine(err error) string {
 	var refused refusal
+	if apierrors.IsConflict(err) {
+		return "the object has changed meanwhile, so this command looks again"
+	}
 	if !errors.As(err, &refused) {
 		return plugin.ErrorText(err)
 	}

@@ -155,9 +155,10 @@ func readFailure(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod, histor
 			return diagnosis.Failure{}
 		}
 	}
-	// So many lines hold the stacks of all goroutines, which can follow the error.
-	log := readLog(ctx, c, pod, corev1.PodLogOptions{Container: failed.Name, Previous: again != nil, TailLines: new(int64(2000))})
-	failure := diagnosis.ReadLog(log + "\n" + ended.Message) // which has the error of a start that failed
+	failure := errorOfLastRun(*failed, func(previous bool) string {
+		// So many lines hold the stacks of all goroutines, which can follow the error.
+		return readLog(ctx, c, pod, corev1.PodLogOptions{Container: failed.Name, Previous: previous, TailLines: new(int64(2000))})
+	})
 	if etcd := podspec.OfPod(pod, podspec.NoConfigMaps).Etcd().Container; etcd != nil && etcd.Name != failed.Name {
 		failure = diagnosis.Failure{Error: failure.Error} // it may be about other files, such as a backup
 	}
@@ -169,6 +170,21 @@ func readFailure(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod, histor
 		failure.Kind, failure.Error = diagnosis.ProbeFailed, safetext.EachCause(probe, diagnosis.ErrorWidth)
 	}
 	failure.Container = failed.Name
+	return failure
+}
+
+// errorOfLastRun allows for a crash loop that has moved on since the status was written. The run that has failed is
+// then in the other log.
+func errorOfLastRun(s corev1.ContainerStatus, log func(previous bool) string) diagnosis.Failure {
+	runsAgain := s.State.Running != nil
+	// The message has the error of a start that failed.
+	failure := diagnosis.ReadLog(log(runsAgain) + "\n" + lastEnd(s).Message)
+	if failure.Error != "" || s.State.Terminated != nil {
+		return failure
+	}
+	if other := diagnosis.ReadLog(log(!runsAgain)); other.Kind != diagnosis.Unexplained {
+		return other
+	}
 	return failure
 }
 

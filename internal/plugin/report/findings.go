@@ -78,7 +78,7 @@ func overrideCommands(flags plugin.ClusterFlags, observed roll.Observed, f guard
 func overridesOf(findings []Finding) (list []guard.Advice) {
 	for _, f := range findings {
 		if f.Override != "" {
-			list = append(list, guard.Say("If "+f.Key+" does no harm, set REASON to why.").Run("Then", f.overrideByPerson))
+			list = append(list, guard.Say("If "+f.Key+" does no harm, set REASON to why.").Run("To override it", f.overrideByPerson))
 		}
 	}
 	return list

@@ -15,6 +15,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/netpolicy"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -49,7 +50,11 @@ func addCAs(signs *diagnosis.Signs, read func(flag string) ([]*x509.Certificate,
 	if source.Name == "" {
 		chain, _ = read("peer-cert-file")
 	}
-	signs.HasValidPeerCertificate = credentials.VerifyChain(chain, credentials.PoolOf(cas), now, x509.ExtKeyUsageClientAuth) == nil
+	err := credentials.VerifyChain(chain, credentials.PoolOf(cas), now, x509.ExtKeyUsageClientAuth)
+	signs.HasValidPeerCertificate = err == nil
+	if err != nil && len(chain) > 0 && signs.NewCA.IsForPeers {
+		signs.NewCA.Refusal = safetext.Verification(err, now)
+	}
 }
 
 // readPolicies has an entry for each pod that the policies separate from another.

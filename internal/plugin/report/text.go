@@ -96,6 +96,9 @@ func (s Status) activity(p plugin.Problem) string {
 	return text + " (" + string(s.Reason) + ")"
 }
 
+// betweenRestarts are the waits of a healthy rollout outside a step.
+var betweenRestarts = []roll.Reason{roll.ReasonReconnecting, roll.ReasonRehearsing, roll.ReasonRunningHook, roll.ReasonCoolingDown}
+
 // whyNoAction is for the states that look like a fault or a standstill, and are none. It is "" once a step is overdue.
 func (s Status) whyNoAction() string {
 	isOnTime := s.isInStep() && s.Step.Left > 0
@@ -104,6 +107,8 @@ func (s Status) whyNoAction() string {
 	case isOnTime && s.onlyRestarts():
 		return "this restart is planned, and within its time"
 	case len(s.Down) > 0:
+	case s.Phase == roll.PhaseRolling && !s.isInStep() && slices.Contains(betweenRestarts, s.Reason):
+		return "this is a normal part of a rollout"
 	case isOnTime, s.WaitsUntil.After(s.now) && s.Reason == roll.ReasonWaitingForWindow:
 		return "the rollout continues by itself"
 	}
