@@ -222,12 +222,17 @@ func (c Cluster) outrunLeader() *Finding {
 
 // tooFewPods finds a StatefulSet that was scaled down further than its members can bear.
 func (c Cluster) tooFewPods() []Finding {
-	for _, m := range c.Members {
-		voters := where(m.Peers, func(p guard.Peer) bool { return !p.Learner && !c.mayBeOfAnyPod(p) })
-		if c.QuorumLost && len(voters) >= 2*c.Set.Replicas {
+	for _, r := range c.Rows {
+		voters := len(where(r.Member.Peers, func(p guard.Peer) bool { return !p.Learner && !c.mayBeOfAnyPod(p) }))
+		// After a restart without a quorum, a member answers nobody. Its log has the voters, and names a pod that it misses.
+		missesPods := !r.Member.Reached && r.isCutOff() && strings.Contains(r.Run.PeerError, "lookup "+c.Set.Name+"-")
+		if missesPods {
+			voters = r.Run.Voters
+		}
+		if (c.QuorumLost || missesPods) && voters >= 2*c.Set.Replicas {
 			advice := guard.Say("To shrink etcd, remove each member before its pod.").
-				Run("To bring the pods back", fmt.Sprintf("kubectl scale statefulset NAME --replicas=%d", len(voters)))
-			evidence := fmt.Sprintf("it lists %d voters, and replicas is %d", len(voters), c.Set.Replicas)
+				Run("To bring the pods back", fmt.Sprintf("kubectl scale statefulset NAME --replicas=%d", voters))
+			evidence := fmt.Sprintf("it lists %d voters, and replicas is %d", voters, c.Set.Replicas)
 			return []Finding{{"etcd", TooFewPods, evidence, ScaleUp.With(advice)}}
 		}
 	}

@@ -16,6 +16,7 @@ type Run struct {
 	Revision  int64 // at its start
 	Joining   bool  // it still tries to announce itself to its cluster
 	HasServed bool
+	Voters    int    // in its last configuration
 	HasLeader bool   // as far as the log goes
 	PeerError string // the last one
 	Warning   string // the last one of any kind
@@ -28,6 +29,7 @@ var (
 	memberField  = regexp.MustCompile(`"local-member-id": ?"([0-9a-f]+)"`)
 	peerField    = regexp.MustCompile(`"remote-(?:peer|member)-id": ?"([0-9a-f]+)"`)
 	peerLine     = regexp.MustCompile(`prober detected unhealthy status|failed to reach the peer URL`)
+	votersLine   = regexp.MustCompile(`switched to configuration voters=\(([\d ]*)\)`)
 	warningLine  = regexp.MustCompile(`"level":"(warn|error)"`)
 )
 
@@ -45,6 +47,8 @@ func ReadRun(start, end string) Run {
 			run.HasLeader = true
 		case strings.Contains(line, " lost leader "):
 			run.HasLeader = false
+		case votersLine.MatchString(line):
+			run.Voters = len(strings.Fields(votersLine.FindStringSubmatch(line)[1]))
 		case peerLine.MatchString(line):
 			if entry := parseLine(line); entry.Error != "" {
 				run.PeerError = safetext.EachCause(entry.Error, ErrorWidth)

@@ -85,7 +85,8 @@ const symptomWidth = ErrorWidth + 30
 func (c Cluster) Troubles() []Finding {
 	first, later := c.outdatedCAs(), []Finding(nil)
 	for _, r := range c.Rows {
-		if WhyDown(c.Snapshot, r.Index) == "" || c.IsRestarting(r.Index) || c.onlySuffers(r) {
+		isDown := WhyDown(c.Snapshot, r.Index) != "" || r.isCutOff()
+		if !isDown || c.IsRestarting(r.Index) || c.onlySuffers(r) {
 			continue
 		}
 		if c.hasOutdatedCA(r) || c.isKeptOut(r) {

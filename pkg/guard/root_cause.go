@@ -26,8 +26,17 @@ func (v Verdict) rootOf(f Finding, s Snapshot, p Plan) Gate {
 		return v.firstFailed(PodsReady, MembersReachable, LinearizableRead, MembershipMatches, NoLearners)
 	case f.Gate == TemplateSafe && onlyLosesDataFlag(s, p):
 		return v.firstFailed(ChangeSafe)
+	case slices.Contains(needALeader, f.Gate) && v.excusesAllMembers(s):
+		return v.firstFailed(QuorumRemains)
 	}
 	return v.rootAmongMembers(f, s)
+}
+
+var needALeader = []Gate{LeaderAgreed, CaughtUp, NoAlarms}
+
+// excusesAllMembers says that no member answers, and that the plan expects this of each, because all need a repair.
+func (v Verdict) excusesAllMembers(s Snapshot) bool {
+	return v.Get(MembersReachable).Passed && !slices.ContainsFunc(s.Members, func(m Member) bool { return m.Reached })
 }
 
 func (v Verdict) rootAmongMembers(f Finding, s Snapshot) Gate {

@@ -51,6 +51,9 @@ func (p proposal) problemLines(style terminal.Style) []string {
 		findings, keys = append(findings, f.Finding), append(keys, f.Key)
 	}
 	refused := plugin.Problem{What: "the change of " + p.Namespace + "/" + p.Name + " is refused", Etcd: p.etcd}
+	if p.onlyMembersFail() {
+		refused.What = "the state of its members would block a rollout of " + p.Namespace + "/" + p.Name
+	}
 	lines := append(check.ListLines(style, problems, refused), report.OverrideLines(style, findings)...)
 	if p.basis == liveMembers || len(keys) == 0 {
 		return lines
@@ -60,9 +63,18 @@ func (p proposal) problemLines(style terminal.Style) []string {
 	return append(lines, style.WrapCommand("  last resort: ", "    ", when, flag)...)
 }
 
+// onlyMembersFail says that no finding is about the change, which may even be the cure.
+func (p proposal) onlyMembersFail() bool {
+	ofMembers := []guard.Gate{guard.PodsReady, guard.MembersReachable, guard.LinearizableRead, guard.LeaderAgreed, guard.QuorumRemains}
+	isAboutMore := func(f finding) bool { return !slices.Contains(ofMembers, f.Gate) || f.Setting.Key != "" }
+	return p.basis == liveMembers && !slices.ContainsFunc(p.Findings, isAboutMore)
+}
+
 // verdict promises a rollout only if the members were asked, and etcdroll guards them.
 func (p proposal) verdict(style terminal.Style) string {
 	switch {
+	case p.Blocked && p.onlyMembersFail():
+		return style.Paint(terminal.Bad, "do not apply this, unless it repairs the members. status has their fault and the next step")
 	case p.Blocked:
 		return style.Paint(terminal.Bad, "do not apply this")
 	case p.basis == noSuccessor:

@@ -276,8 +276,9 @@ func (e *Evidence) runsOf(o roll.Observed) map[string]diagnosis.Run {
 	for i, pod := range o.Pods {
 		name := o.Set.PodName(i)
 		hasHadTime := !pod.Started.IsZero() && o.Now.Sub(pod.Started) >= usualStart
-		// The pod of a member that waits for its peers can be Ready, and then only the other pods show a fault.
-		showsFault := len(e.failures) > 0 || diagnosis.WhyDown(o.Snapshot, i) != ""
+		// The pod of a member that waits for its peers can be Ready, and then only the other pods show a fault. If all
+		// members wait, nothing but their logs tells that from a network that drops the calls of this command.
+		showsFault := len(e.failures) > 0 || diagnosis.WhyDown(o.Snapshot, i) != "" || o.Member(i).Problem == guard.TimedOut
 		isDown := o.Member(i).Read != guard.Yes && showsFault
 		canBeRead := e.runs[name] != nil && !pod.NodeSilent && !pod.Terminating
 		if hasHadTime && isDown && canBeRead {

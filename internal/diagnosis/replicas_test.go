@@ -24,3 +24,21 @@ func TestPodsThatNobodyHasAddedDoNotWaitForEachOther(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLogsTellWhyReadyPodsAnswerNobody(t *testing.T) {
+	const log = `{"msg":"1 switched to configuration voters=()"}
+{"msg":"1 switched to configuration voters=(1 2 3)"}
+{"msg":"prober detected unhealthy status","error":"dial tcp: lookup etcd-2.etcd.db.svc: no such host"}
+{"msg":"failed to publish local member to cluster through raft"}`
+	for replicas, want := range map[int]Cause{1: TooFewPods, 3: CutOff} {
+		f := withSilentMember()
+		f.Set.Replicas, f.Pods, f.Members, f.Runs = replicas, f.Pods[:replicas], f.Members[:replicas], map[string]Run{}
+		for i := range replicas {
+			f.Pods[i].Ready, f.Members[i], f.Runs[f.Set.PodName(i)] = true, guard.Member{Problem: guard.TimedOut}, ReadRun(log, log)
+		}
+		c := Join(f)
+		if found := append(c.Findings(), c.Troubles()...); len(found) == 0 || found[0].Cause != want || found[0].Remedy.Risk != Harmless {
+			t.Errorf("%d replicas: %v", replicas, found)
+		}
+	}
+}
