@@ -112,8 +112,8 @@ func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
 	allListedAreHealthy := listed > 0 && len(keepers) == listed
 	switch {
 	case allListedAreHealthy && listed < c.quorum():
-		advice := guard.Say("If the members have your data, add the other pods one at a time with etcdctl member add, " +
-			"or take the scale-up back. Both are in " + Runbooks + "add-members")
+		advice := guard.Say(fmt.Sprintf("Add no voter now: one that does not start can cost the quorum. If you have scaled up, "+
+			"set replicas back to %d. Then let one pod after the other join as a learner: %sadd-members", listed, Runbooks))
 		return obstacle(ReplaceByHand.With(advice), "etcd lists members for only %d of the %d pods, and more replicas add none",
 			listed, c.Set.Replicas)
 	case c.Set.Replicas < 3:

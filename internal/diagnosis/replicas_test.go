@@ -19,7 +19,7 @@ func TestPodsThatNobodyHasAddedDoNotWaitForEachOther(t *testing.T) {
 		for i := size.members; i < size.replicas; i++ {
 			f.Failures[f.Set.PodName(i)] = Failure{Container: "etcd"}
 		}
-		if found := Join(f).Findings()[0]; !strings.Contains(found.Remedy.Text, "etcdctl member add") {
+		if found := Join(f).Findings()[0]; !strings.Contains(found.Remedy.Text, "join as a learner") {
 			t.Errorf("%+v: %s. %s", size, found, found.Remedy)
 		}
 	}
@@ -39,6 +39,23 @@ func TestTheLogsTellWhyReadyPodsAnswerNobody(t *testing.T) {
 		c := Join(f)
 		if found := append(c.Findings(), c.Troubles()...); len(found) == 0 || found[0].Cause != want || found[0].Remedy.Risk != Harmless {
 			t.Errorf("%d replicas: %v", replicas, found)
+		}
+	}
+}
+
+func TestAColdStartUnderOrderedReadyNamesItsDeadlock(t *testing.T) {
+	for _, first := range []guard.Member{{Problem: guard.TimedOut}, {Reached: true}} {
+		for _, isOrdered := range []bool{true, false} {
+			f := withSilentMember()
+			f.Set.Management, f.QuorumLost = guard.Parallel, true
+			if isOrdered {
+				f.Set.Management = guard.OrderedReady
+			}
+			f.Pods, f.Members = []guard.Pod{f.Pods[2], {}, {}}, []guard.Member{first, {}, {}}
+			f.Runs = map[string]Run{"etcd-0": {Joining: true}}
+			if remedy := firstTrouble(f).Remedy; strings.Contains(remedy.Text, "Parallel") != isOrdered {
+				t.Errorf("%+v, OrderedReady: %t: %s", first, isOrdered, remedy)
+			}
 		}
 	}
 }

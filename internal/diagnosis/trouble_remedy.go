@@ -13,7 +13,7 @@ func (c Cluster) explain(r Row) (Cause, Remedy) {
 	if c.busyWith(r) != "" {
 		return Busy, Investigate.With(guard.Say("Wait, and do not restart it. If this takes more than 30 minutes, check its disk."))
 	}
-	for _, stage := range []func(Row) (Cause, Remedy){c.explainAbsence, c.explainPlace, c.explainStart, c.explainEnd} {
+	for _, stage := range []func(Row) (Cause, Remedy){c.explainOrder, c.explainAbsence, c.explainPlace, c.explainStart, c.explainEnd} {
 		if cause, remedy := stage(r); cause != "" {
 			return cause, remedy
 		}

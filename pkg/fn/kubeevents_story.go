@@ -44,7 +44,7 @@ func (v *Reconciliation) progressEvents() (texts []kubeEventText) {
 	if record.LeaderMoves > before.LeaderMoves && v.Decision.Reason != roll.ReasonLeaderMoveFailed {
 		texts = append(texts, kubeEventText{"LeaderMoved", "MoveLeader", v.lastMove(after.Elections), normal})
 	}
-	if record.UnplannedElections > before.UnplannedElections {
+	if record.UnplannedElections > before.UnplannedElections && o.HasFormed() {
 		texts = append(texts, kubeEventText{"UnplannedElection", "Observe", "unplanned election; " + v.whoLeads(), warning})
 	}
 	return texts

@@ -309,3 +309,17 @@ func BenchmarkPlanWithoutACluster(b *testing.B) {
 		}
 	}
 }
+
+func TestAWaiverTakesNoFindingWithTheSameRootAlong(t *testing.T) {
+	next := exampleWith(t, "command: [etcd]", "command: [etcd, --config-file=/conf/etcd.yaml]",
+		"volumeMounts:\n", "volumeMounts:\n        - {name: conf, mountPath: /conf}\n",
+		"      containers:\n", "      volumes: [{name: conf, configMap: {name: conf}}]\n      containers:\n") +
+		"\n---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: conf, namespace: db}, data: {etcd.yaml: 'log-level: warn'}}\n"
+	shown := against(t, next, exampleWith(t)).keys()
+	if len(shown) != 1 {
+		t.Fatalf("want one finding: %q", shown)
+	}
+	if got := against(t, next, exampleWith(t), "--waive", shown[0]); len(got.keys()) == 0 {
+		t.Error(got.out)
+	}
+}

@@ -188,7 +188,8 @@ func containerTrouble(s corev1.ContainerStatus) (guard.Trouble, string) {
 	last := ""
 	if t := s.LastTerminationState.Terminated; t != nil {
 		last = fmt.Sprintf("; last exit code %d (%s)", t.ExitCode, t.Reason)
-		if t.Message != "" {
+		// Any other message can be the end of the container's log, which not every reader of the annotations may see.
+		if isOfRuntime := t.Reason == "StartError" || t.Reason == "ContainerCannotRun"; isOfRuntime && t.Message != "" {
 			last += ": " + safetext.BothEnds(t.Message, detailLength/2)
 		}
 	}

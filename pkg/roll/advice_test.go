@@ -39,11 +39,3 @@ func TestTheStatusShowsTheCooldownAndItsEndOnce(t *testing.T) {
 		t.Errorf("status %+v, then %s", o.Status, Next(o))
 	}
 }
-
-func TestAClusterThatLosesAMemberIsNotForming(t *testing.T) {
-	o := with(converged(3), down(1), later(pastReadyTimeout))
-	o.Release = "v2"
-	if d := Next(o); d.Reason != ReasonMemberUnhealthy {
-		t.Errorf("got %s", d)
-	}
-}

@@ -72,7 +72,6 @@ const (
 	ReasonRecordLost             Reason = "RecordLost"
 	ReasonWriteUndone            Reason = "WriteUndone"
 	ReasonHookStuck              Reason = "HookStuck"
-	ReasonMemberUnhealthy        Reason = "MemberUnhealthy"
 )
 
 // Explanation tells people what a Reason says about the rollout, and what they should do. Its command has placeholders;
@@ -130,10 +129,8 @@ var Reasons = []Explanation{
 	normal(ReasonReconnecting, "The members are healthy. etcdroll waits until clients and peers have found the new address of a restarted member."),
 	because(ReasonRevisionNotCurrent, "All pods run the latest template, but the status of the StatefulSet does not show this yet.",
 		guard.Say(waitForKubernetes)),
-	because(ReasonForming, "The cluster is new, restored or scaled up, and not all members are healthy yet.",
+	because(ReasonForming, "No pod has an old template, but not all members are healthy.",
 		guard.Say("Wait until all pods are Ready.").Run("If a pod does not start", "kubectl describe pod POD")),
-	because(ReasonMemberUnhealthy, "No pod has an old template, but a member that has been healthy no longer is.",
-		guard.Say("Wait if its pod is starting, as after a drain. Otherwise repair the member.").Run("To see its pod", "kubectl describe pod POD")),
 	because(ReasonWriteUndone, "Something has undone a write of etcdroll, which repeats it after a pause.",
 		guard.Say("Wait. If the write is undone again and again, a Warning says what to do.").Run("To see it", "kubectl describe statefulset NAME")),
 	normal(ReasonResumed, "The rollout continues after a halt, or after it has waited for other StatefulSets or for its time. etcdroll checks all members again."),

@@ -38,20 +38,11 @@ func nothingOutdated(v *view) (Decision, bool) {
 	changedLately := func(p guard.Pod) bool { return v.since(p.UpSince()) < v.o.Limits.ReadyTimeout }
 	switch {
 	case slices.ContainsFunc(v.o.Pods, changedLately) && !slices.ContainsFunc(v.o.Pods, v.cannotStart) && !v.o.membersWereExchanged():
-		return v.wait(v.whyNotHealthy(), noPod, inASecond, explain(verdict)), true
+		return v.wait(ReasonForming, noPod, inASecond, explain(verdict)), true
 	case v.gateReason(verdict) == ReasonNeverBootstrapped:
 		return v.blockWithWayOut(ReasonNeverBootstrapped, verdict, "no pod has become Ready and no member answers: "+explain(verdict)), true
 	}
-	return v.blockWithWayOut(v.whyNotHealthy(), verdict, explain(verdict)), true
-}
-
-// whyNotHealthy tells a cluster that has new members from one that has lost one.
-func (v *view) whyNotHealthy() Reason {
-	hasNewMembers := v.rec.ScaledFrom > 0 || v.rec.Woke || v.o.membersWereExchanged()
-	if v.o.HasFormed() && !hasNewMembers {
-		return ReasonMemberUnhealthy
-	}
-	return ReasonForming
+	return v.blockWithWayOut(ReasonForming, verdict, explain(verdict)), true
 }
 
 // cannotStart says that the pod will not start by waiting. In a new cluster, members exit because their peers have no DNS

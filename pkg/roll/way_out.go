@@ -191,6 +191,9 @@ func (v *view) withAcceptance(d Decision) Decision {
 	for i, m := range v.o.Members {
 		isNew := known.Members[i] != 0 && known.Members[i] != m.ID
 		if isNew && m.Cluster == known.Cluster {
+			if m.Read != guard.Yes { // the command would plan another replacement
+				return d
+			}
 			return v.withCommand(d, "if you have replaced the member, to accept it, run",
 				fmt.Sprintf("kubectl etcdroll replace-member %s -n %s %s", set.Name, set.Namespace, set.PodName(i)))
 		}

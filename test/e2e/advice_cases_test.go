@@ -127,7 +127,7 @@ var mishaps = map[string]mishap{
 	},
 	"member: script fails": {
 		prepare: withStartScript, strike: crashesWith(1, "echo the vault is sealed >error"),
-		needs: []need{{"what the error names", func(p *person) { p.onVolume(1, "rm error") }}},
+		needs: []need{{"Remove the cause of this error in etcd-1", func(p *person) { p.onVolume(1, "rm error") }}},
 		cause: "Crashes", words: []string{"vault is sealed"}, actions: []string{"RepairContainer"}, inRollout: true,
 	},
 
@@ -153,7 +153,7 @@ var mishaps = map[string]mishap{
 	},
 	"pod: quota": {
 		strike: typed("kubectl create quota few --hard=pods=2 && kubectl delete pod etcd-1"),
-		needs:  []need{{"what the error names", typed("kubectl delete quota few")}},
+		needs:  []need{{"the API server refuses etcd-1", typed("kubectl delete quota few")}},
 		cause:  "PodNotCreated", words: []string{"quota: few"}, actions: []string{"AllowCreation"}, inRollout: true,
 	},
 	"pod: Secret deleted": {
@@ -162,7 +162,7 @@ var mishaps = map[string]mishap{
 			return etcdset.Template(withSecret("extra"))
 		},
 		strike: typed("kubectl delete secret extra && kubectl delete pod etcd-1"),
-		needs:  []need{{"what the error names", typed("kubectl create secret generic extra")}},
+		needs:  []need{{"object or network that etcd-1 waits for", typed("kubectl create secret generic extra")}},
 		cause:  "SetUpFails", words: []string{`"extra" not found`}, actions: []string{"SupplyObject"}, inRollout: true,
 	},
 

@@ -25,6 +25,7 @@ func judgeAgainst(ctx context.Context, c *plugin.CLI, source, against manifest.S
 	if err != nil {
 		return err
 	}
+	s.waives = len(waived) > 0
 	notes := s.newer.Notes()
 	for _, note := range s.older.Notes() {
 		if !slices.Contains(notes, note) {
@@ -126,6 +127,13 @@ func (s sides) compare(ctx context.Context, flags plugin.ClusterFlags, one pair)
 	}
 	if err := s.against.Refusal(cluster.Faults()...); err != nil {
 		return proposal{}, err
+	}
+	if s.waives { // a waiver is for one conflict, and must not take along those that have the same root
+		for _, successor := range observed.Successors {
+			for i := range successor.Conflicts {
+				successor.Conflicts[i].Root = ""
+			}
+		}
 	}
 	p := change.describe(ctx, basis, observed.Observation)
 	forecast := change.predict(observed.Observation)

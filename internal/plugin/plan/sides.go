@@ -18,6 +18,7 @@ type sides struct {
 	newer, older     manifest.Objects
 	against          manifest.Source
 	guessesNamespace bool // neither -n nor a StatefulSet names one
+	waives           bool
 }
 
 // readSides reads no kubeconfig, so that the verdict is the same on each machine. An object without a namespace gets

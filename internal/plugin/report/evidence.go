@@ -50,8 +50,15 @@ type Evidence struct {
 	pinning      pins
 }
 
-// ReadEvidence reads the templates during a rollout, and the log, the Events and the claims of each pod that is down.
+// ReadEvidence reads all that the diagnosis can use.
 func ReadEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) Evidence {
+	e := readOwnEvidence(ctx, c, set, pods)
+	e.readSurroundings(ctx, c, set, pods)
+	return e
+}
+
+// readOwnEvidence reads the templates during a rollout, and the log, the Events and the claims of each pod that is down.
+func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) Evidence {
 	e := Evidence{
 		failures: map[string]diagnosis.Failure{}, claims: map[string]diagnosis.Claim{},
 		signs: map[string]diagnosis.Signs{}, runs: map[string]func() diagnosis.Run{}, missed: map[string]func() []guard.ID{},
@@ -84,7 +91,6 @@ func ReadEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 			e.signs[name] = whyAbsent(ctx, c, set, name)
 		}
 	}
-	e.readSurroundings(ctx, c, set, pods)
 	return e
 }
 

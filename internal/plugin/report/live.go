@@ -26,6 +26,8 @@ import (
 // ages: the StatefulSet comes from the watch, the pods are read after a change, and the
 // members are asked every second.
 type LiveSet struct {
+	looksOften bool
+
 	Cluster    *plugin.Cluster
 	Set        *appsv1.StatefulSet
 	Pods       map[string]*corev1.Pod // by name
@@ -50,7 +52,7 @@ func NewLiveSet(ctx context.Context, c *plugin.Cluster, name string) (*LiveSet, 
 // WithPods returns what the StatefulSet, its pods and its members show. It leaves
 // out what it cannot read, because a pipeline often has only the right to read the StatefulSet.
 func WithPods(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, compared *Comparison) Status {
-	v := &LiveSet{Cluster: c, Set: set}
+	v := &LiveSet{Cluster: c, Set: set, looksOften: true}
 	if v.listPods(ctx) != nil || len(v.Pods) == 0 {
 		return Of(c, set)
 	}
@@ -100,7 +102,12 @@ func (v *LiveSet) readPods(ctx context.Context) error {
 }
 
 func (v *LiveSet) readEvidence(ctx context.Context) {
-	v.evidence = ReadEvidence(ctx, v.Cluster, v.Set, slices.Collect(maps.Values(v.Pods)))
+	read := ReadEvidence
+	// A pipeline looks every few seconds, maybe for days. A fault of the surroundings ends in a block or a halt.
+	if phase := roll.Phase(v.Set.Annotations[events.AnnotationPhase]); v.looksOften && (phase == roll.PhaseRolling || phase == roll.PhasePending) {
+		read = readOwnEvidence
+	}
+	v.evidence = read(ctx, v.Cluster, v.Set, slices.Collect(maps.Values(v.Pods)))
 	v.restarts = readRestarts(ctx, v.Cluster, v.Pods)
 }
 

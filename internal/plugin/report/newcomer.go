@@ -49,6 +49,8 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 	n.Member = e.memberOn(n.Revision, r.Index)
 	n.PeerURLs = peerURLs(c, r, n.Member)
 	unsafe := objectionsTo(n.Member, c.Snapshot, r.Index)
+	// Even the same template does not start if one of its objects has changed, such as a Secret.
+	risksGoodCopy := moves && len(unsafe.Only(guard.ChangeSafe)) > 0
 	ruling := c.JudgeReplacement(r, n.Revision == update)
 	if ruling.Answer == deletion.Choice {
 		n.Caution = "Risk: " + strings.Join(ruling.Losses, ", and ") + "."
@@ -61,10 +63,10 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 		n.Obstacle = MissingLock(c.Set)
 	case ruling.Answer == deletion.Forbidden:
 		n.Obstacle = &diagnosis.Obstacle{Why: ruling.Why, Remedy: diagnosis.Investigate.With(guard.Say("Wait until that is over."))}
-	case keepsCurrent:
+	case keepsCurrent && (!risksGoodCopy || !changesNothing):
 	case lackedBy(update) != nil:
 		n.Obstacle = withoutFlags(c, r.Index, n.Member, lackedBy(update))
-	case changesNothing && !c.Set.Managed:
+	case changesNothing && !c.Set.Managed && !risksGoodCopy:
 	case len(unsafe) > 0:
 		why := "the new pod would get a template that is not safe: " + unsafe[0].Measured
 		n.Obstacle = &diagnosis.Obstacle{Why: why, Remedy: diagnosis.RepairContainer.With(unsafe[0].Advice)}

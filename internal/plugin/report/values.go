@@ -322,7 +322,10 @@ func (s *Status) addPrediction(observed roll.Observed) {
 	}
 	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted || s.objects {
 		s.blocking = prediction.Verdict.Causes()
-		for _, f := range s.blocking {
+		for _, f := range prediction.Verdict.Objections() { // programs also get the gates that follow from another
+			if f.BecauseUnreachable {
+				continue
+			}
 			s.Gates = append(s.Gates, failedGate{Name: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, CanBeOverridden: f.Kind == guard.Soft})
 		}
 		s.Findings = Findings(s.Flags, observed, prediction)

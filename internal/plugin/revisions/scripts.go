@@ -20,16 +20,20 @@ func (c Change) isOfScript() bool {
 }
 
 // mayHaveCredential matches the lines that a log of a pull request should not have.
-var mayHaveCredential = regexp.MustCompile(`(?i)passw|(pass|pwd?|secret|token|credentials?|_key)["']?\s*[=:]|` +
+var mayHaveCredential = regexp.MustCompile(`(?i)passw|secret|token|credential|api.?key|bearer|(pass|pwd?|_key|auth)["']?\s*[=:]|` +
 	`--user|\s-u\s*\S+:|_user=|user add|root:|authorization|://[^/\s]+@|^\s*[a-z0-9+/=]{40,}\s*$`)
+
+var flagWithoutValue = regexp.MustCompile(`-[\w-]+\s*\\$`)
 
 // OfScript shows the first line in which two different scripts differ, and says whether there are more.
 func OfScript(field, from, to string) Change {
 	before, after := strings.Split(from, "\n"), strings.Split(to, "\n")
 	first := commonStart(before, after)
+	// A value can stand on the line after its flag.
+	isHidden := first > 0 && mayHaveCredential.MatchString(flagWithoutValue.FindString(before[first-1]))
 	before, after = before[first:], after[first:]
 	older, newer := takeChangedLine(before, after)
-	c := Change{Field: field, From: shownLine(first+1, older, newer), To: shownLine(first+1, newer, older)}
+	c := Change{Field: field, From: shownLine(first+1, older, newer, isHidden), To: shownLine(first+1, newer, older, isHidden)}
 	if !slices.Equal(before[len(older):], after[len(newer):]) {
 		c.To += " (and later lines)"
 	}
@@ -51,13 +55,13 @@ func takeChangedLine(before, after []string) (older, newer []string) {
 }
 
 // shownLine cuts a long line so that its difference from the other stays.
-func shownLine(number int, own, other []string) string {
+func shownLine(number int, own, other []string, isHidden bool) string {
 	const context, width = 40, 120
 	if len(own) == 0 {
 		return "(no line)"
 	}
 	line, otherLine := own[0], strings.Join(other, "")
-	if mayHaveCredential.MatchString(line) || mayHaveCredential.MatchString(otherLine) {
+	if isHidden || mayHaveCredential.MatchString(line) || mayHaveCredential.MatchString(otherLine) {
 		return fmt.Sprintf("line %d (hidden)", number)
 	}
 	// A space after a backslash ends the command.

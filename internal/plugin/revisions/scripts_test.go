@@ -19,6 +19,8 @@ func TestAChangedScriptShowsItsChangedLine(t *testing.T) {
 		"a lost line":      {script, edit("set -e\n", ""), "line 1: set -e -> (no line)"},
 		"two places":       {script, edit("-e", "-x", "=a", "=b"), "line 1: set -e -> line 1: set -x (and later lines)"},
 		"a password":       {"a\netcdctl --user=me:one", "a\netcdctl --user=me:two", "line 2 (hidden) -> line 2 (hidden)"},
+		"a token":          {"a\nx --token one", "a\nx --token two", "line 2 (hidden) -> line 2 (hidden)"},
+		"on the next line": {"x --password \\\none", "x --password \\\ntwo", "line 2 (hidden) -> line 2 (hidden)"},
 		"one long line":    {long + "etcd --name=a", long + "etcd --name=b", "true; etcd --name=b"},
 	} {
 		with := func(text string) corev1.Container { return corev1.Container{Command: []string{"sh", "-c", text}} }

@@ -192,8 +192,12 @@ func (w *waiter) notInTime() string {
 func (w *waiter) unfinished(what string) error {
 	s := w.latest.Calm()
 	p := s.Problem()
+	again := s.Command("wait")
+	if w.goal == forAccepted {
+		again += " --for=accepted"
+	}
 	patience := []guard.Advice{
-		guard.Say("").Run("To wait longer", s.Command("wait")),
+		guard.Say("").Run("To wait longer", again),
 		guard.Say("").Run("If nothing has happened for minutes", s.Command("plan")),
 	}
 	switch {
