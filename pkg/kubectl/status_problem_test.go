@@ -161,7 +161,7 @@ func TestStatusSaysWhichTemplateADeletedPodGets(t *testing.T) {
 		"locked":              {set: newStatefulSet(changeTemplate, blocked), once: old},
 		"OnDelete":            {set: newStatefulSet(changeTemplate, blocked, onDelete), once: latest},
 		"locked and promoted": {set: newStatefulSet(changeTemplate, blocked, promoted), once: latest},
-		"a lower partition":   {set: newStatefulSet(changeTemplate, leftToKubernetes, staged), once: []string{"below etcd-2"}},
+		"a lower partition":   {set: newStatefulSet(changeTemplate, leftToKubernetes, staged), once: []string{"from etcd-2 up"}},
 		"nothing held back":   {set: newStatefulSet(markConverged), never: []string{"deleted"}},
 	})
 }

@@ -64,7 +64,7 @@ func TestAPodPassesOnTheWordsOfKubernetes(t *testing.T) {
 		"status: {phase: Failed, reason: Evicted, message: WORDS, containerStatuses: [{state: {terminated: {exitCode: 137}}}]}",
 		"status: {phase: Running, conditions: [{type: Ready, message: WORDS}]}",
 		"status: {phase: Running, conditions: [{type: lb, message: WORDS}]}, spec: {readinessGates: [{conditionType: lb}]}",
-		"status: {containerStatuses: [{state: {waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {message: WORDS}}}]}",
+		"status: {containerStatuses: [{state: {waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {reason: StartError, message: WORDS}}}]}",
 		"status: {conditions: [{type: DisruptionTarget, status: 'True', message: WORDS}]}",
 		"status: {conditions: [{type: PodScheduled, status: 'False', message: '" + strings.Repeat("1 node(s) had a taint, ", 15) + "WORDS'}]}",
 	} {

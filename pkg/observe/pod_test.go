@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -46,6 +47,17 @@ func TestTheTroubleOfASidecarIsNotThatOfTheMember(t *testing.T) {
 		pod.Status.ContainerStatuses = append(pod.Status.ContainerStatuses, corev1.ContainerStatus{Name: "backup", State: c.sidecar, Ready: c.sidecarReady})
 		if got := Pod(pod, observetest.SetUID); got.SidecarFails != c.sidecarFails || got.FirstRun != c.firstRun || got.Trouble != c.trouble {
 			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+func TestOnlyTheRuntimesMessageOfACrashIsPassedOn(t *testing.T) {
+	for reason, isShown := range map[string]bool{"StartError": true, "Error": false} {
+		var s corev1.ContainerStatus
+		s.State.Waiting = &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}
+		s.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Reason: reason, Message: "its words"}
+		if _, detail := containerTrouble(s); strings.Contains(detail, "its words") != isShown {
+			t.Errorf("%s: %s", reason, detail)
 		}
 	}
 }

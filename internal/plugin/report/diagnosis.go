@@ -95,7 +95,7 @@ func (d causeFinder) alarm() cause {
 			Run("To change the flag without your deployment tool", "kubectl edit statefulset NAME")
 	}
 	largest := slices.MaxFunc(d.o.Members, func(a, b guard.Member) int { return cmp.Compare(a.DBSize, b.DBSize) })
-	fact := fmt.Sprintf("a database has reached its quota; the largest has %d bytes, %d of them in use", largest.DBSize, largest.DBInUse)
+	fact := fmt.Sprintf("etcd has raised the alarm for a full database; now the largest has %d bytes, %d of them in use", largest.DBSize, largest.DBInUse)
 	return cause{predicate: "is out of space", code: "NOSPACE", evidence: []string{fact}, advice: advice}
 }
 

@@ -15,7 +15,7 @@ func whatADeletedPodGets(o roll.Observed, phase roll.Phase) string {
 	old := "the old template (" + set.CurrentRevision + ")"
 	switch allGetLatest := o.RecreatesWithNewTemplate() || set.Partition == 0; {
 	case !allGetLatest && set.Unlocked():
-		return old + " below " + set.PodName(set.Partition) + ", and otherwise the latest"
+		return old + "; from " + set.PodName(set.Partition) + " up, the latest"
 	case !allGetLatest:
 		return old
 	case len(o.Outdated()) == 0, phase == roll.PhaseRolling:

@@ -256,6 +256,8 @@ func (s Status) awaited() (text, detail string) {
 		return "", ""
 	case s.Job != nil:
 		return "waiting for " + s.Job.For, "Job " + s.Job.Name
+	case s.Reason == roll.ReasonMovingLeader:
+		return "waiting until the leadership has moved, and clients have followed", ""
 	case s.Reason == roll.ReasonReconnecting:
 		return "waiting until clients and peers have found the restarted member", ""
 	case s.Reason == roll.ReasonNotHealthy, s.Reason == roll.ReasonMemberBusy:

@@ -106,6 +106,8 @@ func (s Status) whyNoAction() string {
 	case s.Paused:
 	case isOnTime && s.onlyRestarts():
 		return "this restart is planned, and within its time"
+	case s.onlyRestarts() && s.observed.Record.Eviction != nil:
+		return "etcdroll has allowed this eviction, and the restart is within its time"
 	case len(s.Down) > 0:
 	case s.Phase == roll.PhaseRolling && !s.isInStep() && slices.Contains(betweenRestarts, s.Reason):
 		return "this is a normal part of a rollout"
