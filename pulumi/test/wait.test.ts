@@ -38,7 +38,7 @@ test("it ends when the rollout has converged, and reports each change once", asy
 });
 
 test("it fails as soon as the rollout is halted, with the reason and what to do", async () => {
-  await assert.rejects(wait(["rolling", "halted"]), /PodBroken: etcd-2 is not Ready[^]*kubectl etcdroll resume etcd -n etcd/);
+  await assert.rejects(wait(["rolling", "halted"]), /PodBroken\n {2}cause: etcd-2 is not Ready[^]*kubectl etcdroll resume etcd -n etcd/);
 });
 
 test("it fails if the rollout is paused", async () => {
