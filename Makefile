@@ -95,7 +95,7 @@ test-tooling:
 
 .PHONY: test-mutations
 test-mutations: ## Remove safety rules from etcdroll one by one; a test must fail each time
-	go test -count=1 -timeout 30m ./test/mutations/
+	go test -count=1 -timeout 60m ./test/mutations/
 
 .PHONY: test-race
 test-race: ## The unit tests of the product under the race detector

@@ -80,6 +80,7 @@ func TestARestartIsAFaultOnlyAfterItsTime(t *testing.T) {
 	}
 }
 
+// Case ET-16 in test/cases.
 func TestMembersWithAnOutdatedCAAreRestartedOneAtATime(t *testing.T) {
 	// A member serves (s), refuses clients (c), serves with an old CA for peers (p), is kept out by its peers (k),
 	// hangs (h), or terminates (t).

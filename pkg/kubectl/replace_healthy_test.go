@@ -92,6 +92,7 @@ func TestAHealthyLeaderMovesToWhereTheNewTemplateWantsIt(t *testing.T) {
 	}
 }
 
+// Case ET-16 in test/cases.
 func TestAGoodCopyStaysUnlessAllElseIsWell(t *testing.T) {
 	for words, fault := range map[string]func(*dataWorld){
 		"etcd-4 did not answer": func(w *dataWorld) { w.places[4].down = true },
@@ -124,6 +125,7 @@ func TestAGoodCopyStaysUnlessAllElseIsWell(t *testing.T) {
 	})
 }
 
+// Case ET-16 in test/cases.
 func TestAGoodCopyStaysIfTheNewPodCouldNotStart(t *testing.T) {
 	members := &metav1.LabelSelector{}
 	for name, change := range map[string]func(*corev1.PodSpec){
@@ -161,6 +163,7 @@ func TestAGoodCopyStaysIfTheNewPodCouldNotStart(t *testing.T) {
 }
 
 // The function may have asked the members just before the removal, when all gates still passed.
+// Case ET-16 in test/cases.
 func TestNoDrainTakesASecondVoterWhileAHealthyOneIsRemoved(t *testing.T) {
 	inWorld(t, 3, []int{1}, func(w *dataWorld) {
 		w.hasRoom()

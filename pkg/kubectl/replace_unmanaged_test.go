@@ -76,6 +76,7 @@ func leavesAtStop(spec *corev1.PodSpec) {
 	spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: hook}}
 }
 
+// Case ET-16 in test/cases.
 func TestAnUnmanagedSetMustBeLockedForAReplacement(t *testing.T) {
 	partition := func(n int32) func(*appsv1.StatefulSet) {
 		return func(set *appsv1.StatefulSet) { set.Spec.UpdateStrategy.RollingUpdate.Partition = &n }
@@ -96,6 +97,7 @@ func TestAnUnmanagedSetMustBeLockedForAReplacement(t *testing.T) {
 	})
 }
 
+// Case ET-16 in test/cases.
 func TestAReplacementLeavesAnUnmanagedSetAsItWas(t *testing.T) {
 	for changes := range 8 {
 		inWorld(t, 3, []int{1}, func(w *dataWorld) {
@@ -121,6 +123,7 @@ func TestAReplacementLeavesAnUnmanagedSetAsItWas(t *testing.T) {
 	}
 }
 
+// Case ET-16 in test/cases.
 func TestReplaceMemberLeavesAnOperatorsSetAlone(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {
 		w.edit(func(set *appsv1.StatefulSet) {

@@ -92,6 +92,7 @@ func TestASelectionPausesEachSetAndResumesOnlyPauses(t *testing.T) {
 	}
 }
 
+// Case ET-16 in test/cases.
 func TestASelectionOfOneSetEndsNoHalt(t *testing.T) {
 	c := newTestCluster(newStatefulSet(markHalted))
 	if code, text := c.run(t, "resume", "--all"); code != 1 || c.setsWith(t, events.AnnotationResume) != "" {

@@ -23,6 +23,7 @@ func TestARevisionThatKubernetesResetsHoldsNoDrain(t *testing.T) {
 	}
 }
 
+// Case SS-32 in test/cases.
 func TestALoopIsShownAndKeepsTheTriggerAwakeUntilItsWriteLasts(t *testing.T) {
 	triggerRests := func(o Observed) bool {
 		o.OnlyMetadata, o.Probed, o.Members = true, false, nil

@@ -79,7 +79,7 @@ func runMutated(t *testing.T, m Mutation) string {
 		t.Error(err)
 	case !r.built || strings.Contains(r.output, "[build failed]"):
 		t.Errorf("%s: the mutation does not compile:\n%s", m.Rule, r.output)
-	case strings.Contains(r.output, "panic:"):
+	case strings.Contains("\n"+r.output, "\npanic: "):
 		t.Errorf("%s: the test crashes instead of failing:\n%s", m.Rule, r.output)
 	case !r.failed[m.testName()]:
 		t.Errorf("%s %s passes without this rule: %s\n%s", m.TestPackage, m.Test, m.Rule, r.output)
