@@ -45,7 +45,7 @@ install: ## Build etcdroll and its plugin, and install them (REGISTRY=registry.e
 	@deploy/install.sh
 
 .PHONY: demo
-demo: ## An upgrade of etcd and a harmful template under load, with etcdroll and without (Docker, or root, or KUBECONFIG=FILE for your own cluster)
+demo: ## A node upgrade, a bad template and a halt, while clients write (Docker, or root, or KUBECONFIG=FILE for your own cluster; MODE=knative)
 	test/demo/run.sh
 
 # Which rollouts make test-ci makes: one for each guarantee in docs/evidence.md, or all with ROLLOUTS=test-e2e.

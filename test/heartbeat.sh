@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# heartbeat.sh COMMAND...: runs the command, and says every 30 seconds that it still runs.
+# heartbeat.sh COMMAND...: runs the command, and says every 30 seconds that it still runs. HEARTBEAT_NAME names it in that line.
 # Go prints nothing while it compiles, or while the tests of a package run.
 set -u
 
 # beat reads from a pipe to which nobody writes, and which closes when the command ends. A daemon that the command has
 # started could keep it open, so beat also looks for the command's process.
 beat() {
-  local line=$* every=${HEARTBEAT_SECONDS:-30} last=$SECONDS
+  local line=${HEARTBEAT_NAME:-$*} every=${HEARTBEAT_SECONDS:-30} last=$SECONDS
   ((${#line} <= 80)) || line="${line:0:77}..."
   while pipe_stays_open && kill -0 $$ 2>/dev/null; do
     if ((SECONDS - last >= every)); then

@@ -19,6 +19,7 @@ has_conda() { has micromamba || has mamba || has conda; }
 
 case $target in
 --packages) echo "${needed[@]#*:}" && exit ;;
+demo) needed+=(curl:curl) ;;
 test-vm)
   needed+=(qemu-system-x86_64:qemu-system-x86 mmdebstrap:mmdebstrap mke2fs:e2fsprogs useradd:passwd)
   needed+=(/usr/share/keyrings/debian-archive-keyring.gpg:debian-archive-keyring) # Ubuntu lacks it

@@ -1,68 +1,72 @@
 package main
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
-	"github.com/etcdroll/etcdroll/test/upgrade"
 )
 
-// There are 100 writes per second for three seconds, except in the second one. Each bar stands for half a
-// second.
-func TestBarsShowWhenNobodyCouldWrite(t *testing.T) {
-	began := time.Now()
-	var writes []writer.Write
-	for at := time.Duration(0); at < 3*time.Second; at += 10 * time.Millisecond {
-		if at < time.Second || at >= 2*time.Second {
-			writes = append(writes, writer.Write{At: began.Add(at)})
-		}
+func words(text string) string {
+	return strings.Join(strings.Fields(strings.ReplaceAll(text, "\\\n", "")), " ")
+}
+
+func TestEachEventThatTakesAStepGetsOneLineInTheOrderOfTheSteps(t *testing.T) {
+	logged := func(at string, seq int, event, step, outcome, result string) string {
+		return fmt.Sprintf(`{"time":"2030-01-01T%sZ","seq":%d,"event":%q,"step":%q,"outcome":%q,"result":%q,"message":"m%[2]d"}`+"\n",
+			at, seq, event, step, outcome, result)
 	}
-	if got := bars(writes, began, 3*time.Second, 100); got != "██  ██" {
-		t.Errorf("%q", got)
+	log := logged("09:59:59", 1, "diverged", "converge", "Converged", "written") +
+		"a line of another kind\n" +
+		logged("10:01:05", 5, "diverged", "note", "Blocked", "written") +
+		logged("10:00:02", 2, "diverged", "create-job", "Stepped", "written") +
+		logged("10:00:03", 3, "continue", "note", "Waiting", "written") +
+		logged("10:00:04", 3, "continue", "replace", "Stepped", "conflict")
+	var out strings.Builder
+	events := &eventLog{out: &out, began: time.Date(2030, 1, 1, 10, 0, 0, 0, time.UTC)}
+	events.show([]byte(log))
+	events.show([]byte(log + logged("10:00:09", 4, "continue", "replace", "Stepped", "written")))
+	if want := "0:02 diverged create-job m2 1:05 diverged note m5 0:09 continue replace m4"; words(out.String()) != want {
+		t.Errorf("%s\nwant %s", &out, want)
 	}
 }
 
-var withEtcdroll = upgrade.Method{Etcdroll: true, Recommended: true}
-
-func TestTheClosingWordsFollowFromTheFigures(t *testing.T) {
-	paused := func(m upgrade.Method, seconds float64, took time.Duration) result {
-		pause := writer.Pause{Took: time.Duration(seconds * float64(time.Second))}
-		return result{m, upgrade.Result{Took: took, Worst: "pod names", Writes: writer.Stats{LongestPause: pause}}}
-	}
-	for _, c := range []struct {
-		native, etcdroll float64
-		want             string
-	}{
-		{21, 0.1, "The tuned native update stopped the client that uses the pod names for 21.0 s. etcdroll's longest pause was 0.1 s."},
-		{1, 0.1, "stopped the client that uses the pod names for 1.0 s"},
-		{0.2, 0.1, "paused about as long as etcdroll: 0.2 s against 0.1 s."},
-		{0.1, 1, "paused for less time than etcdroll: 0.1 s against 1.0 s."},
-		{4.1, 4, "Clients noticed both: the tuned native update stopped one for 4.1 s, and etcdroll for 4.0 s."},
-		{21, 4, "Clients noticed both"},
-		{0, 0, "etcdroll took 0.50 times as long: 25s against 50s."},
-	} {
-		got := verdict(paused(upgrade.Tuned, c.native, 50*time.Second), paused(withEtcdroll, c.etcdroll, 25*time.Second))
-		if !strings.Contains(got, c.want) {
-			t.Errorf("%s\nwant %s", got, c.want)
-		}
+func TestAnUnexpectedExitCodeEndsTheStoryWithTheCommandsOutput(t *testing.T) {
+	s := &stage{ctx: t.Context()}
+	err := perform(func() {
+		s.output(2, "exit 2")
+		s.output(2, "echo $((6 * 7))")
+		t.Error("the story goes on")
+	})
+	if err == nil || !strings.Contains(err.Error(), "42\nThis command has exited with 0 instead of 2") {
+		t.Error(err)
 	}
 }
 
-func TestThePictureHasARowForEachUpgrade(t *testing.T) {
-	began := time.Now()
-	report := observer.Report{To: began.Add(time.Minute)}
-	paused := result{upgrade.Ordinary, upgrade.Result{Began: began, Report: report,
-		Writes: writer.Stats{LongestPause: writer.Pause{Took: 4 * time.Second}, Pauses: []writer.Pause{{From: began.Add(time.Second), Took: 4 * time.Second}}}}}
-	picture := demo{}.draw([]result{paused, {withEtcdroll, upgrade.Result{Began: began, Report: report}}}, []result{{upgrade.Tuned, paused.Result}})
-	for _, want := range []string{"A bad day", "tuned native update", "ordinary native update", "longest pause: 4.0 s", "etcdroll, cool-down 0 s, recommended template", "longest pause: under 0.1 s"} {
-		if !strings.Contains(picture, want) {
-			t.Errorf("the picture does not say %q", want)
-		}
+func TestTheDemoResumesWithTheCommandsOfTheReadme(t *testing.T) {
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil || !strings.Contains(words(string(readme)), words(resumeCommands)) {
+		t.Errorf("the README lacks these commands (%v):\n%s", err, resumeCommands)
 	}
-	if got := strings.Count(picture, `class="pause"`); got != 2 {
-		t.Errorf("%d pauses, want 2", got)
+}
+
+func TestTheTableAndThePictureHaveARowForEachTwin(t *testing.T) {
+	began := time.Now()
+	seen := twins{
+		guarded: measurement{From: began, To: began.Add(time.Minute), Restarts: 3, Planned: 2},
+		native: measurement{From: began, To: began.Add(time.Minute), Restarts: 3, Unplanned: 1, FailedWrites: 7,
+			LongestPause: 4 * time.Second, Pauses: []writer.Pause{{From: began.Add(time.Second), Took: 4 * time.Second}}},
+	}
+	if got := words(seen.table()); !strings.HasSuffix(got, "native update 3 1 0 4.0 s 7 etcdroll 3 0 2 under 0.1 s 0") {
+		t.Error(got)
+	}
+	picture := draw(seen, seen)
+	for _, want := range []string{">native update<", ">etcdroll<", "unplanned elections: 1, longest pause: 4.0 s", `class="pause"`} {
+		if got := strings.Count(picture, want); got != 2 {
+			t.Errorf("the picture has %q %d times, want once for each day", want, got)
+		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcdroll/etcdroll/test/e2e/dnscache"
 )
 
 const (
@@ -23,7 +25,8 @@ type picture struct {
 
 // draw draws the picture for the README. Each upgrade is a bar, which is red while
 // a client could not write.
-func (d demo) draw(good, bad []result) string {
+func draw(goodDay, badDay twins) string {
+	good, bad := goodDay.results(), badDay.results()
 	p := &picture{}
 	for _, r := range slices.Concat(good, bad) {
 		p.length = max(p.length, r.measuredFor())
@@ -32,8 +35,8 @@ func (d demo) draw(good, bad []result) string {
 	p.add(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="ui-sans-serif, system-ui, sans-serif" font-size="13">`, width, height)
 	p.add(`<style>text{fill:#57606a}.title{font-size:15px;font-weight:600}.strong{font-weight:600}.writes{fill:#2da44e}.pause{fill:#cf222e}
 @media (prefers-color-scheme: dark){text{fill:#9aa4af}}</style>`)
-	p.day(0, "A bad day: the new quota is below the size of the database, and nobody reverts it", bad)
-	p.day(titleHeight+len(bad)*rowHeight, "A good day: an upgrade to the next minor version", good)
+	p.day(0, "A node upgrade", good)
+	p.day(titleHeight+len(good)*rowHeight, "A quota below the size of the database: the pause lasts until a person ends it", bad)
 	step := 5 * time.Second
 	for p.length/step > 12 {
 		step *= 2
@@ -41,7 +44,7 @@ func (d demo) draw(good, bad []result) string {
 	for at := time.Duration(0); at <= p.length; at += step {
 		p.text(p.x(at), float64(height-32), "", "middle", fmt.Sprintf("%.0f s", at.Seconds()))
 	}
-	p.text(left, float64(height-8), "", "start", d.legend())
+	p.text(left, float64(height-8), "", "start", legend())
 	p.add("</svg>")
 	return p.String()
 }
@@ -51,27 +54,25 @@ func (p *picture) day(top int, title string, results []result) {
 	p.text(left, float64(top+22), "title", "start", title)
 	for i, r := range results {
 		y := float64(top + titleHeight + i*rowHeight)
-		p.text(left, y+12, "", "start", r.method.String())
-		p.text(width-right, y+12, "strong", "end", "longest pause: "+seconds(r.pause()))
+		p.text(left, y+12, "", "start", r.name)
+		p.text(width-right, y+12, "strong", "end", fmt.Sprintf("unplanned elections: %d, longest pause: %s", r.Unplanned, seconds(r.LongestPause)))
 		p.bar("writes", 0, r.measuredFor(), y+18)
-		for _, pause := range r.Writes.Pauses {
-			if pause.Took >= shortestDrawn {
-				p.bar("pause", pause.From.Sub(r.Began), pause.Took, y+18)
-			}
+		for _, pause := range r.Pauses {
+			p.bar("pause", pause.From.Sub(r.From), pause.Took, y+18)
 		}
 	}
 }
 
-func (d demo) legend() string {
-	setup := fmt.Sprintf("three clients, %d writes per second", d.writes)
-	if d.dnsCache > 0 {
-		setup += fmt.Sprintf(", %d s DNS cache", d.dnsCache)
+func legend() string {
+	setup := fmt.Sprintf("three clients, each with %d writes per second", writesOfEachClient)
+	if cache := dnscache.Current(); cache > 0 {
+		setup += fmt.Sprintf(", %.0f s DNS cache", cache.Seconds())
 	}
 	return "Red: a client cannot write (" + setup + ")"
 }
 
-// measuredFor can be longer than the upgrade, because a pause can outlast it.
-func (r result) measuredFor() time.Duration { return r.Report.To.Sub(r.Began) }
+// measuredFor is the same for both twins: until the later one has finished.
+func (r result) measuredFor() time.Duration { return r.To.Sub(r.From) }
 
 func (p *picture) add(format string, args ...any) { fmt.Fprintf(p, format+"\n", args...) }
 

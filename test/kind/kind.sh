@@ -50,6 +50,11 @@ demo() {
   trap 'down >"$work/log" 2>&1 || true; cat "$work/log" || true; rm -rf "$work"' EXIT
   trap 'exit 130' INT TERM HUP # only after the demo has ended, which may still use the cluster
   create "${KUBERNETES:-newest}"
+  if [[ ${MODE:-} == knative ]]; then
+    install_knative
+    KNATIVE_INGRESS=$(kubectl -n kourier-system get service kourier-internal -o 'jsonpath={.spec.clusterIP}')
+    export KNATIVE_INGRESS
+  fi
   test/demo/run.sh
 }
 
@@ -96,15 +101,19 @@ e2e() {
 # tests Knative Eventing, without Docker.
 knative() {
   copy_manifests
+  install_knative
+  roll_once test/kind/overlay-knative
+}
+
+install_knative() {
   local from=https://github.com/knative/serving/releases/download/$serving
   kubectl apply -f "$from/serving-crds.yaml"
   kubectl apply -f "$from/serving-core.yaml"
   kubectl apply -f "https://github.com/knative-extensions/net-kourier/releases/download/$kourier/kourier.yaml"
   kubectl -n knative-serving wait deployment/webhook --for=condition=Available --timeout=10m # it reviews the next two changes
   kubectl -n knative-serving patch configmap config-network --type=merge -p '{"data":{"ingress-class":"kourier.ingress.networking.knative.dev"}}'
-  kubectl -n knative-serving patch configmap config-deployment --type=merge -p '{"data":{"registries-skipping-tag-resolving":"ghcr.io"}}'
+  kubectl -n knative-serving patch configmap config-deployment --type=merge -p '{"data":{"registries-skipping-tag-resolving":"ghcr.io,index.docker.io"}}'
   kubectl -n knative-serving wait deployment --all --for=condition=Available --timeout=10m
-  roll_once test/kind/overlay-knative
 }
 
 down() { kind delete cluster --name "$KIND_CLUSTER_NAME"; }

@@ -17,7 +17,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/nodes/binaries"
 )
 
-// program is a program that the cluster needs. Only the demo needs etcd-3.5, to upgrade it.
+// program is a program that the cluster needs.
 type program struct {
 	name      string
 	buildName string  // its name in the package binaries; empty if it is the same
@@ -26,7 +26,7 @@ type program struct {
 
 // neededPrograms are in the order in which they are built.
 var neededPrograms = []program{
-	{"etcd", "etcd-v3.6.16", 5}, {"etcd-3.5", "etcd-v3.5.35", 1},
+	{"etcd", "etcd-v3.6.16", 5},
 	{"kube-apiserver", "", 12}, {"kube-controller-manager", "", 4}, {"kube-scheduler", "", 0.3}, {"kubectl", "", 0.5},
 	{"kubelet", "", 2}, {"kube-proxy", "", 0.5},
 	{"containerd", "", 4}, {"containerd-shim-runc-v2", "", 0.5}, {"ctr", "", 1},

@@ -29,3 +29,32 @@ func TestADemoWithoutRootAndDockerNamesEachWay(t *testing.T) {
 		}
 	}
 }
+
+func TestADemoRefusesAModeThatItCannotRunBeforeItBuilds(t *testing.T) {
+	for want, args := range map[string][]string{
+		"set it to direct or knative": {"demo", "MODE=broker"},
+		"needs a cluster of its own":  {"demo", "MODE=knative", "KUBECONFIG=mine"},
+	} {
+		out, err := makeWith(t, map[string]string{"go": "true"}, args...)
+		if err == nil || !strings.Contains(out, want) || strings.Contains(out, "Build 1") {
+			t.Errorf("want %q: %v\n%s", want, err, out)
+		}
+	}
+}
+
+func TestADemoOnTheUsersClusterCountsItsBuildsAndDeletesNothingThatWasThere(t *testing.T) {
+	out, err := makeWith(t, map[string]string{
+		"go": "true", "curl": "true", "minikube": "true",
+		"helm": `[ "$1" != uninstall ] || echo CHANGED >&2; echo --reset-then-reuse-values`,
+		"kubectl": `case "$1 $2" in "config current-context") echo minikube ;; "get namespace") echo namespace/native-demo ;;
+			get* | config*) ;; *) echo CHANGED >&2 ;; esac`,
+	}, "demo", "KUBECONFIG=mine")
+	if err == nil || strings.Contains(out, "CHANGED") {
+		t.Errorf("want a failure without a change: %v\n%s", err, out)
+	}
+	for _, want := range []string{"Build 1 of 3: Helm", "Build 3 of 3", "has found: namespace/native-demo"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("%q is missing in\n%s", want, out)
+		}
+	}
+}

@@ -12,7 +12,7 @@ import (
 func setup(t *testing.T, changes map[string]string, args ...string) (string, error) {
 	t.Helper()
 	programs := map[string]string{"uname": "echo Linux", "id": "echo 0", "apt-get": `echo "called: apt-get $*" >&2`}
-	for name := range strings.FieldsSeq("go runc nft ip sysctl mount nsenter unshare script tar git") {
+	for name := range strings.FieldsSeq("go runc nft ip sysctl mount nsenter unshare script tar git curl") {
 		programs[name] = "true"
 	}
 	maps.Copy(programs, changes)

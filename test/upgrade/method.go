@@ -84,16 +84,3 @@ func (m Method) configure(s *appsv1.StatefulSet) {
 
 // Noticeable is the longest pause that counts as unnoticed: gRPC waits about a second before it dials again.
 const Noticeable = 1200 * time.Millisecond
-
-// ComparePauses returns -1 if a is shorter than b, and 1 if it is longer. It returns 0 if they differ by less than
-// two runs of the same method do.
-func ComparePauses(a, b time.Duration) int {
-	const chance = 300 * time.Millisecond
-	switch {
-	case a < b-chance:
-		return -1
-	case a > b+chance:
-		return 1
-	}
-	return 0
-}

@@ -1,5 +1,5 @@
 // Package upgrade rolls out a change to an etcd cluster while three kinds of client use it, and measures what
-// they notice. The demo and the benchmark use it.
+// they notice. The benchmark uses it.
 package upgrade
 
 import (
@@ -58,14 +58,10 @@ type Rollout struct {
 	For time.Duration
 	// Recover ends the harm of the change after For, while the measurement goes on. It can be nil.
 	Recover func(context.Context) error
-	// Brief waits neither for the cluster to be at rest before the change, nor for the clients after For.
-	Brief bool
 	// Serial adds the two serial clients.
 	Serial bool
 	// Timeout is for a rollout that must finish, but needs longer than most.
 	Timeout time.Duration
-	// Began is called right before the change. It can be nil.
-	Began func(writer.Clients)
 }
 
 // Result is what happened during a rollout.
@@ -141,10 +137,8 @@ func (c *Cluster) endpoints() (urls []string) {
 func (c *Cluster) Measure(ctx context.Context, rollout Rollout) (Result, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if !rollout.Brief {
-		if err := c.WaitUntilAtRest(ctx); err != nil {
-			return Result{}, err
-		}
+	if err := c.WaitUntilAtRest(ctx); err != nil {
+		return Result{}, err
 	}
 	if err := c.set.MoveLeader(ctx, rollout.Leader); err != nil {
 		return Result{}, err
@@ -193,9 +187,6 @@ func (c *Cluster) Finished(v observer.View) bool {
 }
 
 func (c *Cluster) roll(ctx context.Context, rollout Rollout, clients writer.Clients) (r Result, err error) {
-	if rollout.Began != nil {
-		rollout.Began(clients)
-	}
 	mark, oldRevision := c.Observer.Mark(), c.Observer.Set().UpdateRevision
 	r.Began = time.Now()
 	if err := c.set.Edit(ctx, rollout.Change); err != nil {
@@ -216,7 +207,7 @@ func (c *Cluster) roll(ctx context.Context, rollout Rollout, clients writer.Clie
 	}
 	end := time.Now()
 	// After a timeout, the pause counts as far as it has come.
-	_ = poll(ctx, recoveryTimeout, func() bool { return rollout.Brief || clients.Writing(end) })
+	_ = poll(ctx, recoveryTimeout, func() bool { return clients.Writing(end) })
 	if r.Report, err = c.Observer.Report(mark); err != nil {
 		return r, err
 	}

@@ -23,7 +23,7 @@ echo "Debian $(</etc/debian_version), Linux $(uname -r), as $(id -un) in $(</pro
 sysctls=$(as_root test/nodes/sysctls.sh)
 before=$(belongings)
 
-as_root test/setup.sh demo
+as_root test/setup.sh test-e2e
 as_root bin/nodes up --nodes 1 sh -ec '
   bin/nodes load bin/trigger.tar bin/roll-fn.tar
   bin/nodes load quay.io/coreos/etcd:v3.6.16=etcd:bin/etcd-v3.6.16 quay.io/coreos/etcd:v3.7.3=etcd:bin/etcd-v3.7.3

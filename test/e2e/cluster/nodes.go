@@ -49,9 +49,22 @@ func findCluster(ctx context.Context, dir string) (*Cluster, error) {
 	if c.Kubeconfig != "" {
 		return c, c.connect()
 	}
-	c.Kubeconfig, c.nodesProgram = os.Getenv("KUBECONFIG"), os.Getenv(envNodes)
-	c.AuditLog = filepath.Join(c.nodesLogDir(), "audit.log")
-	return c, errors.Join(c.connect(), c.loadEtcdImages(ctx))
+	c, err := OfNodes()
+	if err != nil {
+		return nil, err
+	}
+	c.Dir = dir
+	return c, c.loadEtcdImages(ctx)
+}
+
+// OfNodes connects to the cluster of test/nodes in which this process runs. Its Dir goes away with the cluster.
+func OfNodes() (*Cluster, error) {
+	c := &Cluster{Kubeconfig: os.Getenv("KUBECONFIG"), nodesProgram: os.Getenv(envNodes)}
+	if !c.OnNodes() {
+		return nil, errors.New("this needs a cluster of test/nodes: run it with nodes up")
+	}
+	c.Dir, c.AuditLog = c.nodesLogDir(), filepath.Join(c.nodesLogDir(), "audit.log")
+	return c, c.connect()
 }
 
 // RunInNew starts a cluster with this DNS cache, runs this program again in it with some more arguments, and

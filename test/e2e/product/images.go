@@ -13,8 +13,7 @@ import (
 )
 
 // LoadImages builds the images that the manifests in config/ name, and loads them into
-// every node. Kubernetes always pulls images without a tag, so a policy sets
-// imagePullPolicy to IfNotPresent.
+// every node.
 func LoadImages(ctx context.Context, c *cluster.Cluster) error {
 	p, err := BuildShipped(ctx, ShippedDir(c))
 	if err != nil {
@@ -24,6 +23,11 @@ func LoadImages(ctx context.Context, c *cluster.Cluster) error {
 		"ghcr.io/etcdroll/kubectl-etcdroll:latest="+p.Plugin); err != nil {
 		return err
 	}
+	return UseLoadedImages(ctx, c)
+}
+
+// UseLoadedImages lets a policy set imagePullPolicy to IfNotPresent, because Kubernetes always pulls images without a tag.
+func UseLoadedImages(ctx context.Context, c *cluster.Cluster) error {
 	if _, err := c.Kubectl(ctx, []byte(useLoadedImages), "apply", "-f", "-"); err != nil {
 		return err
 	}

@@ -29,8 +29,9 @@ var Serving = Part{
 	manifests: []string{"serving/config/core", "networking/config", "caching/config"},
 	commands:  []string{"activator", "autoscaler", "controller", "queue", "webhook"},
 	settings: map[string]string{
-		// Knative asks the registries of all other images for digests.
-		"config-deployment": `{"registries-skipping-tag-resolving": "ko.local,ghcr.io"}`,
+		// Knative asks the registries of all other images for digests. It takes localhost/etcdroll, under which
+		// make install loads images, for a repository of Docker Hub.
+		"config-deployment": `{"registries-skipping-tag-resolving": "ko.local,ghcr.io,index.docker.io"}`,
 		// These are the shortest values that Knative accepts, so that the tests need not wait long for zero pods.
 		"config-autoscaler": `{"stable-window": "6s", "scale-to-zero-grace-period": "6s"}`,
 	},
@@ -62,7 +63,7 @@ func (p Part) Programs() (names []string) {
 func (p Part) image(command string) string { return registry + p.name + "/cmd/" + command }
 
 // Install installs a part of Knative and waits until it is ready. The nodes must use loaded images:
-// see product.LoadImages.
+// see product.UseLoadedImages.
 func (p Part) Install(ctx context.Context, c *cluster.Cluster) error {
 	load := []string{"load", "--user=65532"} // the manifests refuse programs that run as root
 	for i, name := range p.Programs() {

@@ -1,0 +1,1 @@
+cooldownSeconds: 0
