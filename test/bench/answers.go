@@ -18,6 +18,7 @@ var answers = []struct {
 	{"serial clients", serialTable},
 	{"faulty members", faultsTable},
 	{"time", timeTable},
+	{"restarts", restartsTable},
 	{"targets", targetsText},
 }
 

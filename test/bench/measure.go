@@ -192,7 +192,7 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 		Pause: seconds(m.Writes.LongestPause.Took), Client: m.Worst, FailedWrites: m.Writes.Failed,
 		LostWatchEvents: m.Lost.WatchEvents, LostLeases: m.Lost.Leases, Elections: m.Report.Unplanned,
 		Moves: m.Report.Planned, NeedlessMoves: max(0, m.Report.Planned-neededMoves), Replaced: len(m.Report.Deletions), Took: seconds(m.Took),
-		MemberDown: new(seconds(m.Report.MemberDown)), PeerDown: new(seconds(m.Report.PeerDown))}
+		MemberDown: new(seconds(m.Report.MemberDown)), PeerDown: new(seconds(m.Report.PeerDown)), Restarts: restartsOf(m.Report)}
 	if m.Took == 0 && row.day.bad() {
 		r.Unfinished = stateAtTheEnd(m.Report.Final.Set)
 	}

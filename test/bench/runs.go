@@ -37,6 +37,7 @@ type run struct {
 
 	WithoutWrites  float64      `json:",omitempty"`
 	Serial, Recipe upgrade.Felt `json:",omitzero"` // older runs lack them
+	Restarts       []restart    `json:",omitempty"`
 	Recovery
 }
 
@@ -52,8 +53,8 @@ func (all runs) of(rows ...row) runs {
 // withoutHalfPairs drops the run of a slow day whose other method has none, because the target compares two
 // rollouts that were measured together.
 func (all runs) withoutHalfPairs() runs {
-	halves := all.of(allRows(func(r row) bool { return r.day.slow() && len(all.of(r.rows()...)) < len(r.rows()) })...)
-	return slices.DeleteFunc(slices.Clone(all), func(r run) bool { return slices.Contains(halves, r) })
+	halves := allRows(func(r row) bool { return r.day.slow() && len(all.of(r.rows()...)) < len(r.rows()) })
+	return slices.DeleteFunc(slices.Clone(all), func(r run) bool { return len(runs{r}.of(halves...)) > 0 })
 }
 
 // sorted returns one value of each run, the smallest first.
@@ -65,10 +66,9 @@ func (all runs) sorted(value func(run) float64) (values []float64) {
 	return values
 }
 
-func (all runs) median(value func(run) float64) float64 {
-	v := all.sorted(value)
-	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
-}
+func (all runs) median(value func(run) float64) float64 { return median(all.sorted(value)) }
+
+func median(sorted []float64) float64 { return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2 }
 
 func pause(r run) float64 { return r.Pause }
 func took(r run) float64  { return r.Took }

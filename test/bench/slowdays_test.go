@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -70,7 +71,7 @@ func TestTheTablesHideNoMachineNoMissingRunAndNoMissedTarget(t *testing.T) {
 
 func TestAContinuedBenchmarkRepeatsBothRunsOfASlowDay(t *testing.T) {
 	whole := append(pair(slowPull, 100, 12), run{Row: tunedRow})
-	if got := append(pair(lateNode, 200, 12)[:1], whole...).withoutHalfPairs(); !slices.Equal(got, whole) {
+	if got := append(pair(lateNode, 200, 12)[:1], whole...).withoutHalfPairs(); !reflect.DeepEqual(got, whole) {
 		t.Errorf("%v, want %v", got, whole)
 	}
 }
