@@ -44,6 +44,24 @@ func (c Cluster) restart(r Row, text, aim string, otherwise Remedy) Remedy {
 	return RestartPod.With(advise(ruling, text, aim))
 }
 
+// orNewTemplate adds the way to a waiting template, if the logs show that no quorum has formed. Such members answer
+// nobody, so the function cannot tell them from a fault in its own network, and would hold a correction back for good.
+func (c Cluster) orNewTemplate(check Remedy) Remedy {
+	cutOff := where(c.Rows, Row.isCutOff)
+	if AnyAnswers(c.Snapshot) || len(c.Rows)-len(cutOff) >= c.quorum() {
+		return check
+	}
+	for _, r := range slices.Backward(cutOff) {
+		// Only the function takes a changed currentRevision back.
+		mayGetIt := c.Set.Managed || c.Deletion.Pod(r.Name).GetsNew
+		if ruling := c.judgeDeletion(deletion.Update, r); mayGetIt && ruling.Answer != deletion.Forbidden {
+			text := check.Text + " Only if the new template is the cure, give it to " + r.Name + ", and run status again."
+			return RestartPod.With(advise(ruling, text, "To do so"))
+		}
+	}
+	return check
+}
+
 func advise(ruling deletion.Ruling, text, aim string) guard.Advice {
 	return guard.Say(strings.TrimSpace(text+" "+ruling.Caution())).Run(ruling.Aim(aim), ruling.Command)
 }

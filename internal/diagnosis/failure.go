@@ -54,7 +54,8 @@ var (
 	// An etcd that is told to stop can end with such a line too.
 	signalLine = regexp.MustCompile(`received signal; shutting down`)
 	// The trace of a shell is no error, and can have a password.
-	routineLine  = regexp.MustCompile(`^\s*$|^\++ | [DINW] \| |"level":"(debug|info|warn)"`)
+	blankOrTrace = regexp.MustCompile(`^\s*$|^\++ `)
+	routineLine  = regexp.MustCompile(blankOrTrace.String() + `| [DINW] \| |"level":"(debug|info|warn)"`)
 	revisionLine = regexp.MustCompile(`kvstore restored.*"current-rev": ?(\d+)`)
 	// The function bootstrap itself only takes up what was stored. Those that it calls also ask the peers.
 	storageFrame = regexp.MustCompile(`go\.etcd\.io/bbolt|go\.etcd\.io/etcd/\S*/(mvcc|backend|wal|snap|schema)\.|` +

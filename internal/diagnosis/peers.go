@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -43,6 +44,24 @@ func (r Row) peerCheck() (text string, mayBeItsNetwork bool) {
 		return "Check the names of its peers: the headless Service, its publishNotReadyAddresses, and the cluster's DNS.", false
 	}
 	return "Check the network to its peers: NetworkPolicies, the headless Service, and the peer certificates.", true
+}
+
+// hasMoved says that the member's data has another address than its flags, as after a reinstallation on old volumes.
+// The short and the long form of a name are one address.
+func (r Row) hasMoved() bool {
+	if !plainURL.MatchString(r.Run.ListedURL) || !plainURL.MatchString(r.Signs.PeerURL) {
+		return false
+	}
+	host := func(url string) string { return strings.Split(url, ":")[1] + "." }
+	listed, advertised := host(r.Run.ListedURL), host(r.Signs.PeerURL)
+	return !strings.HasPrefix(listed, advertised) && !strings.HasPrefix(advertised, listed)
+}
+
+// bringAddressBack is for a cluster without a quorum, whose member list cannot be updated.
+func (r Row) bringAddressBack() Remedy {
+	return RepairNetwork.With(guard.Say("The data of " + r.Name + " lists it at " + r.Run.ListedURL + ", not at " +
+		r.Signs.PeerURL + " as its flags do. Peers call only the listed addresses, so make those reach the pods. " +
+		"If they are gone for good, restore a member's database with the new ones: " + Runbooks + "copy-a-members-database"))
 }
 
 // policyNote is for members that still have the connections from before the policy.

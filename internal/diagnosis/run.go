@@ -20,6 +20,10 @@ type Run struct {
 	HasLeader bool   // as far as the log goes
 	PeerError string // the last one
 	Warning   string // the last one of any kind
+	// LastLine shows how far a start has come. Neither etcd nor a script need warn of what it waits for.
+	LastLine string
+	// ListedURL is the member's peer URL in its own data; "" if the log does not say, or has several.
+	ListedURL string
 }
 
 const stillJoining = "failed to publish local member"
@@ -31,6 +35,9 @@ var (
 	peerLine     = regexp.MustCompile(`prober detected unhealthy status|failed to reach the peer URL`)
 	votersLine   = regexp.MustCompile(`switched to configuration voters=\(([\d ]*)\)`)
 	warningLine  = regexp.MustCompile(`"level":"(warn|error)"`)
+	listedLine   = regexp.MustCompile(`-peer-id": ?"([0-9a-f]+)", ?"[a-z-]+-peer-urls": ?\[(?:"([^"]+)"\])?`)
+	// Older versions of etcd do not say at which port they have rejected a caller.
+	rejectionLine = regexp.MustCompile(`rejected connection( on peer endpoint|".*does not match any of DNSNames)`)
 )
 
 // ReadRun takes the beginning of the log, and its end. They may overlap.
@@ -49,6 +56,8 @@ func ReadRun(start, end string) Run {
 			run.HasLeader = false
 		case votersLine.MatchString(line):
 			run.Voters = len(strings.Fields(votersLine.FindStringSubmatch(line)[1]))
+		case run.Member != 0 && firstID(listedLine, line) == run.Member:
+			run.ListedURL = listedLine.FindStringSubmatch(line)[2]
 		case peerLine.MatchString(line):
 			if entry := parseLine(line); entry.Error != "" {
 				run.PeerError = safetext.EachCause(entry.Error, ErrorWidth)
@@ -59,7 +68,37 @@ func ReadRun(start, end string) Run {
 		}
 	}
 	run.Joining = run.Joining && strings.Contains(end, stillJoining) // it may have succeeded between the two parts
+	run.LastLine = lastLine(end)
+	namesCause := tlsError.MatchString(run.PeerError) || strings.Contains(run.PeerError, "dial tcp")
+	if why := lastRejection(end); why != "" && !namesCause {
+		run.PeerError = "it rejects a caller: " + why
+	}
 	return run
+}
+
+// lastLine leaves out a line that is still being written.
+func lastLine(log string) string {
+	last := ""
+	for line := range strings.Lines(log) {
+		if strings.HasSuffix(line, "\n") && !blankOrTrace.MatchString(line) {
+			last = strings.TrimSpace(line)
+		}
+	}
+	text, _ := readLine(last)
+	return safetext.BothEnds(text, ErrorWidth)
+}
+
+// lastRejection says why TLS has failed for a peer that called. The caller may only see that its connection was closed.
+func lastRejection(log string) (why string) {
+	for line := range strings.Lines(log) {
+		if !rejectionLine.MatchString(line) {
+			continue
+		}
+		if text := parseLine(line).Error; tlsError.MatchString(text) && !strings.Contains(text, "remote error") {
+			why = text
+		}
+	}
+	return safetext.EachCause(why, ErrorWidth)
 }
 
 // MissedPeers returns the members that the writer of the log cannot reach.

@@ -156,6 +156,8 @@ func (c Cluster) symptom(r Row) string {
 		return withDetail("has no leader", r.Run.PeerError)
 	case c.hangs(r):
 		return withDetail("runs, but no longer answers", cmp.Or(r.Signs.Probe, r.Member.Detail))
+	case r.stillStarts():
+		return withDetail("is not Ready", cmp.Or(r.Signs.Probe, r.Pod.Detail)) + "; its log ends with: " + r.Run.LastLine
 	case r.Pod.Trouble == guard.NoTrouble && cmp.Or(r.Signs.SetUp, r.Signs.Probe) != "":
 		return "is not Ready: " + cmp.Or(r.Signs.SetUp, r.Signs.Probe)
 	case r.Run.Warning != "" && !r.Pod.Ready:
@@ -177,11 +179,21 @@ func (r Row) isCutOff() bool {
 
 func (r Row) doesNotFollow() bool { return !r.Member.Reached && r.Run.Joining && r.Run.HasLeader }
 
+func (r Row) isSilent() bool {
+	return !r.Member.Reached && (r.Member.Problem == guard.Unreachable || r.Member.Problem == guard.TimedOut)
+}
+
+// stillStarts says that the container runs, and that its log shows no etcd that has got as far as to call its peers.
+func (r Row) stillStarts() bool {
+	gotFurther := r.Run.HasServed || r.Run.Joining || WasReady(r.Pod)
+	etcdIsUnready := !r.Pod.Ready && !r.Pod.SidecarFails && r.isSilent()
+	return r.Run.LastLine != "" && etcdIsUnready && !gotFurther
+}
+
 // hangs needs a second witness, because this machine alone may be unable to reach the member.
 func (c Cluster) hangs(r Row) bool {
-	isSilent := r.Member.Problem == guard.Unreachable || r.Member.Problem == guard.TimedOut
 	switch {
-	case r.Member.Reached, !isSilent, !AnyAnswers(c.Snapshot), !c.hasSettled(r):
+	case !r.isSilent(), !AnyAnswers(c.Snapshot), !c.hasSettled(r):
 		return false
 	case r.Pod.Ready, r.Pod.SidecarFails:
 		hasStarted := r.Run.HasServed || c.Now.Sub(r.Pod.Started) >= time.Hour // an old log may lack its beginning

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -73,7 +74,7 @@ func (c Cluster) explainPlace(r Row) (Cause, Remedy) {
 	case r.Claim.State == ZoneEmpty, r.Claim.State == NodeGone:
 		return VolumeOutOfReach, SupplyNode.With(describePod("Add such a node, or wait for the autoscaler. Keep the claim."))
 	case r.Claim.State != Usable:
-		return VolumeOutOfReach, SupplyVolume.With(guard.Say("Supply a PersistentVolume, or repair the provisioner.").
+		return VolumeOutOfReach, SupplyVolume.With(guard.Say("Supply a PersistentVolume, or repair the provisioner."+c.otherClass()).
 			Run("To see what the claim waits for", "kubectl describe pvc "+r.Claim.Name+" -n "+c.Set.Namespace))
 	case c.suspectsTemplate(r):
 		return BadTemplate, c.revert("Add a node that fits, unless the template is wrong.")
@@ -84,6 +85,25 @@ func (c Cluster) explainPlace(r Row) (Cause, Remedy) {
 			"If its node pool is gone, select the new one in the template."))
 	}
 	return NoNode, SupplyNode.With(describePod("Add a node that fits, or make room on one."))
+}
+
+// otherClass continues the advice if no pod has got a volume, which points to the claims' template.
+func (c Cluster) otherClass() string {
+	if slices.ContainsFunc(c.Rows, func(r Row) bool { return r.Pod.Exists && r.Claim.State != Unbound }) {
+		return ""
+	}
+	return " If this etcd is new and needs another StorageClass, delete the StatefulSet with --cascade=orphan, " +
+		"create it with that class, and delete the claims that are still Pending, because they keep the old one."
+}
+
+// wayToItsFiles continues the advice for a member that does not start on a template that works for another. It offers no
+// replacement, because nothing shows that the data is damaged.
+func (c Cluster) wayToItsFiles(r Row) string {
+	hasWorkingTwin := slices.ContainsFunc(c.Rows, func(o Row) bool { return o.Serves() && o.Pod.Revision == r.Pod.Revision })
+	if !hasWorkingTwin || !c.Deletion.Pod(r.Name).OthersAreQuorum {
+		return ""
+	}
+	return " If its volume is the cause, see " + Runbooks + "a-member-is-down for the ways out."
 }
 
 func (c Cluster) majorityIsLost() bool {
@@ -136,7 +156,8 @@ func (c Cluster) explainEnd(r Row) (Cause, Remedy) {
 	case r.Pod.SidecarFails:
 		return SidecarFails, RepairContainer.With(r.readLog("Repair that container. The fault is not in etcd."))
 	case r.Failure.Error != "":
-		return Crashes, RepairContainer.With(r.readLog("Remove the cause of this error in " + r.Name + ". Kubernetes tries again within five minutes."))
+		text := "Remove the cause of this error in " + r.Name + ". Kubernetes tries again within five minutes."
+		return Crashes, RepairContainer.With(r.readLog(text + c.wayToItsFiles(r)))
 	case r.hasFailed():
 		return Crashes, Investigate.With(r.readLog(c.unknownCause(r)))
 	}
@@ -157,6 +178,7 @@ func (c Cluster) moreMemory(r Row) Remedy {
 func (c Cluster) explainRun(r Row) (Cause, Remedy) {
 	checkPeers, mayBeItsNetwork := r.peerCheck()
 	hasLostPeers := r.Member.Reached && r.isCutOff() && c.Leader >= 0
+	mayMissAddress := c.Leader < 0 && r.hasMoved() && !tlsError.MatchString(r.Run.PeerError)
 	lookCloser := Investigate.With(r.readLog(c.unknownCause(r) + " Check its disk, its CPU, and the network to its peers."))
 	if c.hangs(r) {
 		lookCloser = c.restart(r, "A slow disk can block it for a while.", "To restart it, which keeps its data", lookCloser)
@@ -170,8 +192,12 @@ func (c Cluster) explainRun(r Row) (Cause, Remedy) {
 		return NotFollowing, ChooseCopy.With(guard.Say("Wait while it gets a snapshot. Otherwise it may have another history. " + SaveBoth))
 	case hasLostPeers && mayBeItsNetwork:
 		return CutOff, c.restart(r, checkPeers, "If they are right, to give it a new network", RepairNetwork.With(r.readLog(checkPeers)))
+	case r.isCutOff() && mayMissAddress:
+		return CutOff, r.bringAddressBack()
+	case r.stillStarts():
+		return NotUp, Investigate.With(r.readLog(r.Name + " has not finished its start. Wait while its log moves on." + c.wayToItsFiles(r)))
 	case r.isCutOff():
-		return CutOff, RepairNetwork.With(r.readLog(checkPeers))
+		return CutOff, c.orNewTemplate(RepairNetwork.With(r.readLog(checkPeers)))
 	case r.Pod.SidecarFails:
 		return SidecarFails, RepairContainer.With(describePod("Repair the other container, or the readiness gate."))
 	case serves(r.Member) && r.Signs.Probe != "":
