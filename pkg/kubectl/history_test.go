@@ -106,3 +106,32 @@ func TestHistoryHasTheTimesOfAnElectionAndOfAReplacedMember(t *testing.T) {
 		t.Error(out)
 	}
 }
+
+func TestHistoryLeavesOutTheEventsThatItHasTold(t *testing.T) {
+	set := newStatefulSet(markConverged, func(s *appsv1.StatefulSet) { s.Annotations[events.AnnotationHistory] = twoRollouts })
+	inFirst, inSecond := noon.Add(-36*time.Hour), noon.Add(-59*time.Minute)
+	for _, test := range []struct {
+		text, kind string
+		at         time.Time
+		isShown    bool
+	}{
+		{"Replacing: restarting etcd-1 (2 of 2)", "Normal", inSecond, false},
+		{"Blocked: GatesFailed: NoAlarms: etcd-1 reports NOSPACE (needed: none)", "Warning", inFirst, false},
+		{"Blocked: GatesFailed: CaughtUp: etcd-1 is behind", "Warning", inFirst, true},
+		{"Relocked: FoundUnlocked: the StatefulSet was unlocked", "Warning", inSecond, true},
+		{"Evicting: etcd-2 may be evicted now", "Normal", inSecond, true},
+		{"LeaderMoved: leadership moved", "Normal", noon, true},
+	} {
+		event := testEvent("a", test.text, fn.ReportingController, uid, test.kind)
+		event.EventTime.Time = test.at
+		if out := showHistory(t, set, event); strings.Contains(out, test.text) != test.isShown {
+			t.Errorf("%s:\n%s", test.text, out)
+		}
+		for _, flag := range []string{"--events=5", "-o=json"} {
+			c := newTestCluster(set, event)
+			if c.run(t, "history", "etcd", flag); !strings.Contains(c.out.String(), event.Reason) {
+				t.Errorf("%s lacks %s", flag, test.text)
+			}
+		}
+	}
+}

@@ -41,6 +41,8 @@ type history struct {
 	Current *currentRollout `json:"current,omitempty"`
 
 	observed roll.Observed
+	// shownEvents are those of the text.
+	shownEvents []rolloutEvent
 }
 
 type currentRollout struct {
@@ -66,13 +68,14 @@ func Command(c *plugin.CLI) *cobra.Command {
 		Use: "history [NAME]", Short: "Show the last ten rollouts and the latest Events",
 		Long: `Shows the last ten rollouts, the latest at the end: how long each one took, when and why it
 stopped, how often the leader changed, and which pods restarted without the checks of etcdroll.
-Below them are the latest Events. Kubernetes deletes Events after about an hour.
+Below them are the latest Events that add something; with --events, also the others.
+Kubernetes deletes Events after about an hour.
 
 Exit codes: 0 shown, 1 error.`,
 		Example: "  kubectl etcdroll history etcd -n prod",
 		Args:    plugin.OptionalName, ValidArgsFunction: c.CompleteStatefulSet(events.ManagedSelector),
 		RunE: func(command *cobra.Command, args []string) error {
-			return printHistory(command.Context(), c, strings.Join(args, ""), maxEvents)
+			return printHistory(command.Context(), c, strings.Join(args, ""), maxEvents, command.Flags().Changed("events"))
 		},
 	}
 	command.Flags().IntVar(&maxEvents, "events", maxEvents, "how many of the latest Events to show")
@@ -80,7 +83,7 @@ Exit codes: 0 shown, 1 error.`,
 	return command
 }
 
-func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int) error {
+func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int, alsoTold bool) error {
 	cluster, set, err := c.ConnectTo(ctx, name)
 	if err != nil {
 		return err
@@ -120,10 +123,12 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 	if err != nil {
 		h.Notes = append(h.Notes, "earlier rollouts cannot be shown, because their annotation is damaged: "+terminal.OneLine(err.Error()))
 	}
-	h.Events, err = latestEvents(ctx, cluster, observed.Set, maxEvents)
+	all, err := readEvents(ctx, cluster, observed.Set)
 	if err != nil {
 		h.Notes = append(h.Notes, terminal.OneLine(plugin.WithRemedy("list events", err).Error()))
 	}
+	shown := slices.DeleteFunc(slices.Clone(all), func(e rolloutEvent) bool { return !alsoTold && h.tells(e) })
+	h.Events, h.shownEvents = latest(all, maxEvents), latest(shown, maxEvents)
 	return c.Print(h, h.lines(c.Style()))
 }
 
@@ -134,9 +139,9 @@ func dropOffers(stops []roll.Stop) {
 	}
 }
 
-// latestEvents returns the latest Events of roll-fn about the StatefulSet, the oldest first. It
+// readEvents returns the Events of roll-fn about the StatefulSet, the oldest first. It
 // leaves out those about an earlier StatefulSet with the same name.
-func latestEvents(ctx context.Context, c *plugin.Cluster, set guard.Set, maxEvents int) ([]rolloutEvent, error) {
+func readEvents(ctx context.Context, c *plugin.Cluster, set guard.Set) ([]rolloutEvent, error) {
 	found := []rolloutEvent{} // not nil, because JSON would show null
 	aboutSet := fields.Set{"involvedObject.kind": "StatefulSet", "involvedObject.name": set.Name}.AsSelector().String()
 	list, err := c.Client.CoreV1().Events(set.Namespace).List(ctx, metav1.ListOptions{FieldSelector: aboutSet})
@@ -152,8 +157,12 @@ func latestEvents(ctx context.Context, c *plugin.Cluster, set guard.Set, maxEven
 		found = append(found, rolloutEvent{At: at, Type: e.Type, Reason: e.Reason, Note: c.Flags.InMessage(note)})
 	}
 	slices.SortStableFunc(found, func(a, b rolloutEvent) int { return a.At.Compare(b.At) })
+	return found, nil
+}
+
+func latest(found []rolloutEvent, maxEvents int) []rolloutEvent {
 	count := min(len(found), max(0, maxEvents)) // the user may have given a negative number
-	return found[len(found)-count:], nil
+	return found[len(found)-count:]
 }
 
 func (h history) lines(style terminal.Style) []string {
@@ -180,10 +189,10 @@ func (h history) lines(style terminal.Style) []string {
 	for _, s := range h.Targets {
 		lines = append(lines, fmt.Sprintf("    the template became %s at %s", s.Target, timestamp(s.At)))
 	}
-	if len(h.Events) > 0 {
+	if len(h.shownEvents) > 0 {
 		lines = append(lines, "  latest Events")
 	}
-	for _, e := range h.Events {
+	for _, e := range h.shownEvents {
 		colour := terminal.Plain
 		if e.Type == corev1.EventTypeWarning {
 			colour = terminal.Warning
