@@ -48,7 +48,7 @@ spec:
 `
 
 // certificateManifest returns a Secret with a certificate for the DNS name.
-func certificateManifest(t *testing.T, dnsName string, usage x509.ExtKeyUsage) string {
+func certificateManifest(t *testing.T, dnsName string, usage x509.ExtKeyUsage, edits ...func(*x509.Certificate)) string {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -56,6 +56,9 @@ func certificateManifest(t *testing.T, dnsName string, usage x509.ExtKeyUsage) s
 	}
 	c := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{dnsName}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, usage},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true}
+	for _, edit := range edits {
+		edit(c)
+	}
 	der, err := x509.CreateCertificate(rand.Reader, c, c, &key.PublicKey, key)
 	if err != nil {
 		t.Fatal(err)
@@ -150,5 +153,20 @@ func TestAdoptChecksManifests(t *testing.T) {
 				t.Errorf("exit code %d, want %d:\n%s", code, c.code, text)
 			}
 		})
+	}
+}
+
+// etcd can take the common name for a user name, and the output of adopt ends up in pull requests.
+func TestAdoptDoesNotShowTheSubjectOfACertificate(t *testing.T) {
+	named := func(c *x509.Certificate) { c.Subject.CommonName = "alice" }
+	set := strings.Replace(etcdManifest, `"--listen-client-urls=http://0.0.0.0:2379"`, `"--listen-client-urls=https://0.0.0.0:2379", `+
+		`--cert-file=/tls/tls.crt, --key-file=/tls/tls.key, --trusted-ca-file=/tls/ca.crt`, 1)
+	const settings = "{apiVersion: v1, kind: ConfigMap, metadata: {name: etcd-etcdroll, namespace: db}, " +
+		"data: {config.yaml: 'tls: {caFile: /other/ca.crt}'}}"
+	secret := func() string { return certificateManifest(t, "*.etcd.db.svc", x509.ExtKeyUsageClientAuth, named) }
+	files := []string{set, settings, secret(), strings.Replace(secret(), "name: tls", "name: other", 1)}
+	out := withoutCluster(t, strings.Join(files, "\n---\n"), "adopt", "-f", "-").out
+	if !strings.Contains(out, "MemberCertificateInvalid") || strings.Contains(out, "alice") {
+		t.Error(out)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/client-go/util/cert"
 
@@ -37,7 +38,8 @@ func checkMemberCertificate(facts adoptFacts) []check.Finding {
 		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateName", What: refused + err.Error(), Remedy: remedy}}
 	}
 	if err := verifyServer(chain, config.RootCAs); err != nil {
-		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateInvalid", What: refused + err.Error(),
+		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateInvalid",
+			What:   refused + safetext.Verification(err, time.Now()),
 			Remedy: "issue a new certificate. If only its authority is unknown, put the CA into ca.crt of the Secret in tls.secretName. Without that setting, set tls.caFile in " + observe.ConfigKey}}
 	}
 	return nil
@@ -78,7 +80,11 @@ func checkClientCertificate(facts adoptFacts) []check.Finding {
 	found := check.Finding{Severity: check.Stop, Code: "ClientCertificateUntrusted", Remedy: useAnother,
 		What: refused + "the check against --trusted-ca-file says: " + safetext.Verification(err, o.Now)}
 	if invalid, is := errors.AsType[x509.CertificateInvalidError](err); is && invalid.Reason == x509.Expired {
-		found.Remedy = "renew the certificate of " + safetext.Quoted(invalid.Cert.Subject.String())
+		// The subject is left out, because etcd can use it as a user name.
+		found.Remedy = "renew the client certificate"
+		if invalid.Cert.IsCA {
+			found.Remedy = "renew its CA"
+		}
 	}
 	return []check.Finding{found}
 }

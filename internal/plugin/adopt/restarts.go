@@ -85,7 +85,8 @@ func (f adoptFacts) removeHook(r guard.Risk) string {
 	switch {
 	case f.member.MayAddItself():
 		replace = "Delete one old pod at a time, and only while `" + f.pluginCommand("status") + "` says that all " +
-			"members are up. The start script should add the member again. If it does not, status shows the way back"
+			"members are up, and shows no problem. The start script should add the member again. " +
+			"If it does not, status shows the way back"
 	case f.member.Value("initial-cluster-state").Text != "existing":
 		edit += " and etcd's --initial-cluster-state=existing"
 		finish += ". Then set the cluster state back"
