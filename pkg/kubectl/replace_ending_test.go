@@ -89,3 +89,12 @@ func TestAnUnfinishedReplacementNamesTheMissingVolume(t *testing.T) {
 		})
 	}
 }
+
+func TestAReplacementWarnsOfAPausedTemplateThatChangesMoreThanItNeeds(t *testing.T) {
+	inWorld(t, 3, nil, func(w *dataWorld) {
+		w.hasTwoTemplates(foundsCluster, func(spec *corev1.PodSpec) { spec.PriorityClassName = "high" })
+		w.edit(func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" })
+		w.places[1].disk = disk{}
+		w.expects(replaceSecond+" --dry-run", 0, "ahead of the end of the pause")
+	})
+}

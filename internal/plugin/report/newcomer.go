@@ -51,6 +51,11 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 	unsafe := objectionsTo(n.Member, c.Snapshot, r.Index)
 	// Even the same template does not start if one of its objects has changed, such as a Secret.
 	risksGoodCopy := moves && len(unsafe.Only(guard.ChangeSafe)) > 0
+	if r.Index < len(c.Deletion.Pods) && e.changesOnly(c.Set, lackedBy(current)) {
+		// The person holds this template back on our advice, so that no other pod gets it.
+		c.Deletion.Pods = slices.Clone(c.Deletion.Pods)
+		c.Deletion.Pods[r.Index].Hold = ""
+	}
 	ruling := c.JudgeReplacement(r, n.Revision == update)
 	if ruling.Answer == deletion.Choice {
 		n.Caution = "Risk: " + strings.Join(ruling.Losses, ", and ") + "."
@@ -72,6 +77,17 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 		n.Obstacle = &diagnosis.Obstacle{Why: why, Remedy: diagnosis.RepairContainer.With(unsafe[0].Advice)}
 	}
 	return n
+}
+
+// changesOnly says that the new template is known to differ from the current one in nothing but these flags.
+func (e *Evidence) changesOnly(set guard.Set, flags []flag) bool {
+	isAnother := func(field string) bool {
+		return !slices.ContainsFunc(flags, func(f flag) bool {
+			return strings.HasSuffix(field, "[--"+f.name+"]") || strings.HasSuffix(field, ".env["+f.variable()+"].value")
+		})
+	}
+	fields := e.templates.ChangedFields(set.CurrentRevision, set.UpdateRevision)
+	return len(fields) > 0 && !slices.ContainsFunc(fields, isAnother)
 }
 
 // isAboutTemplate says that a new pod on the current template would need another replacement: its volume could be tied
