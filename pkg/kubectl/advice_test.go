@@ -49,7 +49,7 @@ func TestCommandsThatLookAgainHashOnceOnSuspicion(t *testing.T) {
 			}
 			w.places[0].rot = 1
 			w.raiseAlarm(memberID(1))
-			if _, text := w.types(line); w.hashed != 1 || !strings.Contains(text, "etcd-0 has lost or damaged") {
+			if _, text := w.types(line); w.hashed != 1 || !strings.Contains(w.errOut.String()+text, "etcd-0 has lost or damaged") {
 				w.t.Errorf("%s, after %d hashes: %s", line, w.hashed, text)
 			}
 		})

@@ -11,6 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/plan"
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -159,6 +160,42 @@ func TestPlanCountsLeaderMoves(t *testing.T) {
 		p, _ := runPlan(t, clusterDuringRollout(c.newPods, c.leader))
 		if p.MovesToCome == nil || *p.MovesToCome != c.want || len(p.PodsToReplace) != 3-c.newPods {
 			t.Errorf("%d new pods, leader %d: leader moves to come %v, want %d; pods to replace %v", c.newPods, c.leader, p.MovesToCome, c.want, p.PodsToReplace)
+		}
+	}
+}
+
+func TestPlanNamesARefusalAsStatusDoes(t *testing.T) {
+	for _, phase := range []func(*appsv1.StatefulSet){changeTemplate, markRefused} {
+		c := newTestCluster(withPods(newStatefulSet(phase, withArguments("--wal-dir=/var/lib/etcd/w")), oldRevision)...)
+		_, failure := c.run(t, "plan", "etcd")
+		if !strings.HasSuffix(failure, ": DataMoves") || !strings.Contains(c.out.String(), "(DataMoves)") {
+			t.Error(c.out.String(), failure)
+		}
+	}
+}
+
+func markRefused(set *appsv1.StatefulSet) {
+	changeTemplate(set)
+	reportedAs("Blocked", "GatesFailed", "ChangeSafe: the template is wrong")(set)
+	set.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + newRevision + `","refused":"00000000"}`
+}
+
+func TestPlanDoesNotRepeatThePhase(t *testing.T) {
+	set := newStatefulSet(changeTemplateAndPause, reportedAs("Paused", "Paused", "paused"))
+	if text := planText(t, newTestCluster(withPods(set, oldRevision)...)); strings.Count(text, "Paused") != 1 {
+		t.Error(text)
+	}
+}
+
+func TestAMisspeltFlagGetsAnOverrideOnlyOnRequest(t *testing.T) {
+	for line, want := range map[string]bool{
+		"status": false, "plan": false, "wait --timeout=0": false, "status -o wide": true, "plan -o wide": true, "plan -o json": true,
+	} {
+		c := newTestCluster(withPods(newStatefulSet(markRefused, withArguments("--snapshot-cuont=5")), oldRevision)...)
+		_, failure := c.run(t, append(strings.Fields(line), "etcd")...)
+		text := c.out.String() + failure
+		if !strings.Contains(text, "--snapshot-count") || strings.Contains(text, "etcdroll.dev/override=") != want {
+			t.Errorf("%s: %s", line, text)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package kubectl
 import (
 	"strings"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -163,5 +164,44 @@ func TestStatusSaysWhichTemplateADeletedPodGets(t *testing.T) {
 		"locked and promoted": {set: newStatefulSet(changeTemplate, blocked, promoted), once: latest},
 		"a lower partition":   {set: newStatefulSet(changeTemplate, leftToKubernetes, staged), once: []string{"from etcd-2 up"}},
 		"nothing held back":   {set: newStatefulSet(markConverged), never: []string{"deleted"}},
+	})
+}
+
+func TestStatusSaysNoActionNeededOnlyWhileAllGoesAsPlanned(t *testing.T) {
+	const calm = "no action needed"
+	says, silent := func(why string) []string { return []string{calm + ": " + why} }, []string{calm}
+	evictedAt := func(at string) *appsv1.StatefulSet {
+		set := newStatefulSet(markConverged)
+		set.Annotations[events.AnnotationRollout] = strings.Replace(set.Annotations[events.AnnotationRollout], `"done":true`,
+			`"started":"`+at+`","eviction":{"index":2,"podUID":"uid-2","allowed":"a","at":"`+at+`"}`, 1)
+		return set
+	}
+	stopsBy := func(at time.Time) *corev1.Pod {
+		return newPod(2, oldRevision, func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: at} })
+	}
+	windowOpens := func(at string) *appsv1.StatefulSet {
+		waits := reportedAs(roll.PhasePending, roll.ReasonWaitingForWindow, "etcd-2 is next")
+		return newStatefulSet(rolling(`null,"waitsUntil":"`+at+`"`), waits)
+	}
+	rehearsing := newStatefulSet(rolling("null"), reportedAs(roll.PhaseRolling, roll.ReasonRehearsing, "the rehearsal runs"))
+	replacing, overdue := newStatefulSet(rolling(replaceStep)), newStatefulSet(rolling(replaceStep))
+	overdue.Annotations[events.AnnotationRollout] = strings.ReplaceAll(overdue.Annotations[events.AnnotationRollout], "T11:", "T10:")
+	evicting := evictedAt("2026-11-30T11:59:55Z")
+	secondIsSilent := func(c *testCluster) { c.members[1] = guard.Member{Problem: guard.Unreachable} }
+	checkStatusCases(t, map[string]statusCase{
+		"a restart":                  {set: replacing, down: stopsBy(noon), once: says("this restart is planned")},
+		"a restart that is overdue":  {set: overdue, down: stopsBy(noon.Add(-time.Hour)), never: silent},
+		"a restart that fails":       {set: replacing, down: newPod(2, newRevision, imageMissing), never: silent},
+		"a restart beside a fault":   {set: replacing, down: stopsBy(noon), prepare: secondIsSilent, never: silent},
+		"a rehearsal":                {set: rehearsing, once: says("this is a normal part")},
+		"a rehearsal beside a fault": {set: rehearsing, prepare: secondIsSilent, never: silent},
+		"a window":                   {set: windowOpens("2026-11-30T22:00:00Z"), once: says("the rollout continues")},
+		"a window that was missed":   {set: windowOpens("2026-11-30T11:00:00Z"), never: silent},
+		"an eviction that begins":    {set: evicting, once: says("this is no rollout")},
+		"an eviction that hangs":     {set: evictedAt("2026-11-30T11:00:00Z"), down: stopsBy(noon.Add(-time.Hour)), never: silent},
+		"an eviction": {
+			set: evicting, down: stopsBy(noon),
+			once: append(says("etcdroll has allowed"), "db/etcd  Evicting"), never: []string{"pods updated", "leader moves"},
+		},
 	})
 }

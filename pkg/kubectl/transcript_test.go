@@ -141,3 +141,43 @@ func TestResumeSaysThatAWaitEndsWhoseWindowWasRemoved(t *testing.T) {
 		s.wantNone("waits|--now", s.run(plugin.ExitDone, "resume etcd"))
 	})
 }
+
+func TestATimeoutDoesNotRepeatTheBlockAboveIt(t *testing.T) {
+	wantTranscript(t, "block", "readyTimeoutSeconds: 5m", func(s *shell) {
+		s.applyNew(moreMemory)
+		for _, flags := range []string{"--timeout=12s --quiet", "--timeout=12s", "--timeout=0"} {
+			out := s.run(plugin.ExitError, "wait etcd "+flags)
+			if strings.Count(out, `"5m"`) != 1 || strings.Count(out, "kubectl edit") != 1 {
+				s.t.Error(out)
+			}
+		}
+	})
+}
+
+// Only etcd-2 has to hand the leadership to an old pod, which hands it over again.
+func TestTheLeaderMovesKeepTheirSumThroughARollout(t *testing.T) {
+	for leader, want := range []int{1, 1, 2} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newShell(t, "")
+			s.leader = leader
+			s.applyNew(moreMemory)
+			moves, looks := regexp.MustCompile(`(\d) done, (\d) to come`), 0
+			for range 20 {
+				for _, advance := range []func(){s.pass, s.act} {
+					advance()
+					out := s.run(plugin.ExitDone, "status etcd")
+					found := moves.FindStringSubmatch(out)
+					if found == nil {
+						continue
+					}
+					if looks++; int(found[1][0]-'0'+found[2][0]-'0') != want {
+						t.Fatalf("want %d moves:\n%s", want, out)
+					}
+				}
+			}
+			if looks < 20 {
+				t.Errorf("only %d screens have shown the moves", looks)
+			}
+		})
+	}
+}

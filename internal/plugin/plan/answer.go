@@ -15,6 +15,8 @@ type answer struct {
 	problem plugin.Problem
 	// step is what etcdroll does, or waits for. It is "" if the problem says that already.
 	step string
+	// phase is the word that status shows.
+	phase string
 
 	// The problem includes these, so they are not shown again.
 	toldGates []string
@@ -24,7 +26,7 @@ type answer struct {
 // newAnswer prefers the problem that status shows. But status reports the function's last decision, and a plan makes
 // the next one, so it may know of a block that is not recorded yet. causes are the gates that fail by themselves.
 func (p Plan) newAnswer(s report.Status, offer report.Offer, causes guard.Verdict) answer {
-	var a answer
+	a := answer{phase: s.PhaseWord()}
 	fact, offered := plugin.SplitMessage(offer.Message)
 	isStopped := p.Next.Outcome == roll.Blocked.String() || p.Next.Outcome == roll.Halted.String()
 	takesStep := p.Next.Outcome == roll.Stepped.String()
@@ -54,12 +56,18 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, causes guard.Verdic
 		}
 		if p.Next.Reason == string(roll.ReasonGatesFailed) && len(causes) > 0 {
 			a.blame(causes, offered)
+			if i := slices.IndexFunc(p.Findings, report.Finding.IsAboutTemplate); i >= 0 {
+				a.problem.Code = p.Findings[i].Key
+			}
 		}
 		return a
 	default:
 		a.problem = plugin.Problem{Flags: s.Flags, Advice: []guard.Advice{p.Next.advice, offered}}
 	}
-	a.step = p.Next.Reason + ": " + fact
+	a.step = fact
+	if isInTitle := p.Next.Reason == a.phase; !isInTitle {
+		a.step = p.Next.Reason + ": " + fact
+	}
 	return a
 }
 

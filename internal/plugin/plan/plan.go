@@ -206,7 +206,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 		p.answer = p.newAnswer(s, offer, nil)
 		return p
 	}
-	prediction := roll.Predict(observed.Observed)
+	prediction := report.Predict(observed.Observed)
 	p.PodsToReplace, p.MovesToCome = podsAndMoves(observed.Set, prediction)
 	if prediction.Plan.Pod >= 0 {
 		p.GatesFor = observed.Set.PodName(prediction.Plan.Pod)
@@ -310,15 +310,17 @@ func newGateResult(f guard.Finding, flags plugin.ClusterFlags) gateResult {
 	return g
 }
 
-// blockingReason returns why the rollout cannot continue, or "" if it can.
+// blockingReason returns why the rollout cannot continue, or "" if it can. It repeats the code that was shown.
 func (p Plan) blockingReason() string {
 	switch {
+	case p.Problem != nil && p.Problem.Reason == p.Next.Reason:
+		return p.Problem.Reason
 	case p.Next.Outcome == roll.Blocked.String(), p.Next.Outcome == roll.Halted.String(), p.Phase == roll.PhaseHalted:
-		return p.Next.Reason
+		return cmp.Or(p.answer.problem.Code, p.Next.Reason)
 	case p.Problem != nil:
 		return p.Problem.Reason
 	case p.Next.refused:
-		return "its template is refused"
+		return cmp.Or(p.answer.problem.Code, "its template is refused")
 	}
 	return ""
 }

@@ -48,13 +48,16 @@ func (p proposal) problemLines(style terminal.Style) []string {
 	var keys []string
 	for _, f := range p.Findings {
 		problems = append(problems, check.Finding{Severity: check.Stop, Code: guard.Code(f.Key), What: f.What, Remedy: f.Remedy})
-		findings, keys = append(findings, f.Finding), append(keys, f.Key)
+		findings = append(findings, f.Finding)
+		if f.MayBeHarmless() {
+			keys = append(keys, f.Key)
+		}
 	}
 	refused := plugin.Problem{What: "the change of " + p.Namespace + "/" + p.Name + " is refused", Etcd: p.etcd}
 	if p.onlyMembersFail() {
 		refused.What = "the state of its members would block a rollout of " + p.Namespace + "/" + p.Name
 	}
-	lines := append(check.ListLines(style, problems, refused), report.OverrideLines(style, findings)...)
+	lines := append(check.ListLines(style, problems, refused), report.OverrideLines(style, findings, false)...)
 	if p.basis == liveMembers || len(keys) == 0 {
 		return lines
 	}

@@ -13,7 +13,7 @@ import (
 
 // Lines shows the next step and the gates that prevent it. If all is true, it shows every gate and every setting.
 func (p Plan) Lines(style terminal.Style, all bool) []string {
-	lines := []string{p.Health.Line(style), fmt.Sprintf("%s  %s  %d of %d pods updated", style.Paint(terminal.Bold, p.Namespace+"/"+p.Name), style.Paint(report.PhaseColours[p.Phase], string(p.Phase)), p.Updated, p.Replicas)}
+	lines := []string{p.Health.Line(style), fmt.Sprintf("%s  %s  %d of %d pods updated", style.Paint(terminal.Bold, p.Namespace+"/"+p.Name), style.Paint(report.PhaseColours[p.Phase], cmp.Or(p.answer.phase, string(p.Phase))), p.Updated, p.Replicas)}
 	add := func(label, text string) { lines = append(lines, style.Wrap("  "+label+": ", "    ", text)...) }
 	// These texts can end with a command, which must stay in one line.
 	addWhole := func(label, text string) { lines = append(lines, "  "+label+": "+terminal.OneLine(text)) }
@@ -36,7 +36,7 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 	}
 	lines = append(lines, p.gateLines(style, all)...)
 	isOffered := func(f report.Finding) bool { return f.Key == p.answer.problem.Code && p.answer.offersLastResort() }
-	lines = append(lines, report.OverrideLines(style, slices.DeleteFunc(slices.Clone(p.Findings), isOffered))...)
+	lines = append(lines, report.OverrideLines(style, slices.DeleteFunc(slices.Clone(p.Findings), isOffered), all)...)
 	if all && len(p.Configuration) > 0 {
 		lines = append(append(lines, "  settings"), p.configurationTable(style)...)
 	}

@@ -171,9 +171,7 @@ func (d causeFinder) rolloutFault() (string, guard.Advice) {
 
 // templateFinding is the first objection of a gate to the new template; nil if there is none.
 func (d causeFinder) templateFinding() *Finding {
-	return lookup.Find(d.Findings, func(f Finding) bool {
-		return f.Gate == guard.ChangeSafe || f.Gate == guard.UpgradeSupported || f.Code == guard.CodeFlagRemoved
-	})
+	return lookup.Find(d.Findings, Finding.IsAboutTemplate)
 }
 
 // waitBeforeRepair is for a pod that is down and lacks the new template, while the function waits for a person. It then

@@ -75,16 +75,26 @@ func overrideCommands(flags plugin.ClusterFlags, observed roll.Observed, f guard
 		command + plugin.ShellQuoted(before) + `"${REASON:?}"` + plugin.ShellQuoted(after)
 }
 
-func overridesOf(findings []Finding) (list []guard.Advice) {
+// MayBeHarmless is false if etcd would not start. Only a build of etcd with other flags needs to waive such a finding.
+func (f Finding) MayBeHarmless() bool {
+	return f.Code != guard.CodeFlagsInvalid && f.Code != guard.CodeFlagRemoved
+}
+
+// IsAboutTemplate says that a gate objects to the new template. The key of the first such finding names the refusal.
+func (f Finding) IsAboutTemplate() bool {
+	return f.Gate == guard.ChangeSafe || f.Gate == guard.UpgradeSupported || f.Code == guard.CodeFlagRemoved
+}
+
+func overridesOf(findings []Finding, wide bool) (list []guard.Advice) {
 	for _, f := range findings {
-		if f.Override != "" {
+		if f.Override != "" && (wide || f.MayBeHarmless()) {
 			list = append(list, guard.Say("If "+f.Key+" does no harm, set REASON to why.").Run("To override it", f.overrideByPerson))
 		}
 	}
 	return list
 }
 
-// OverrideLines shows the commands that waive the findings.
-func OverrideLines(style terminal.Style, findings []Finding) []string {
-	return plugin.Problem{LastResorts: overridesOf(findings)}.WhatToDo(style)
+// OverrideLines shows the commands that waive the findings. Unless wide, only those that may be harmless get one.
+func OverrideLines(style terminal.Style, findings []Finding, wide bool) []string {
+	return plugin.Problem{LastResorts: overridesOf(findings, wide)}.WhatToDo(style)
 }

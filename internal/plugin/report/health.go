@@ -78,5 +78,13 @@ func (s Status) phaseText() terminal.Cell {
 	if hasFault := s.IsDegraded() && !s.onlyRestarts(); hasFault || s.Converged && s.Health.State == writesRefused {
 		return terminal.Cell{Text: string(s.Phase) + ", but not healthy", Colour: terminal.Warning}
 	}
-	return terminal.Cell{Text: string(s.Phase), Colour: PhaseColours[s.Phase]}
+	return terminal.Cell{Text: s.PhaseWord(), Colour: PhaseColours[s.Phase]}
+}
+
+// PhaseWord is the phase for people, to whom Pending would announce a rollout.
+func (s Status) PhaseWord() string {
+	if onlyEvicts(s.observed) {
+		return string(roll.ReasonEvicting)
+	}
+	return string(s.Phase)
 }

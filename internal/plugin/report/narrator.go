@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +34,8 @@ type Narrator struct {
 	// present is the gist of the stop or the fault that was told last, and openStop the id of the stop that lasts.
 	present, openStop string
 	toldAFault        bool
+	// justTold is the problem in the latest lines. It is empty once another line has followed.
+	justTold plugin.Problem
 
 	awaited      string
 	awaitedSince time.Time
@@ -105,7 +108,7 @@ func (n *Narrator) Past(s Status) (lines []Told) {
 	}
 	if story.name() != n.rollout {
 		n.rollout, n.told, n.present = story.name(), map[string]bool{}, ""
-		n.toldAFault = false
+		n.toldAFault, n.justTold = false, plugin.Problem{}
 		n.began, n.lastLine = story.Started, story.Started
 		lines = append(lines, Told{At: story.Started, Text: s.purpose(story)})
 	}
@@ -122,6 +125,8 @@ func (n *Narrator) Past(s Status) (lines []Told) {
 
 func (s Status) purpose(story Story) string {
 	switch {
+	case onlyEvicts(s.observed):
+		return s.Message
 	case story.restarts == 0, len(story.Pods) == 0 && s.Updated == s.Replicas:
 		return "no pod needs a restart; checking the members"
 	case s.observed.Record.Base == story.Target:
@@ -134,6 +139,7 @@ func (s Status) purpose(story Story) string {
 
 // line never goes back in time, although the times come from the clocks of several machines.
 func (n *Narrator) line(at time.Time, text string) Told {
+	n.justTold = plugin.Problem{}
 	if at.After(n.lastLine) {
 		n.lastLine = at
 	}
@@ -166,7 +172,32 @@ func (n *Narrator) Present(s Status) (lines []Told) {
 	for _, text := range texts {
 		lines = append(lines, n.line(s.now, text))
 	}
+	if p := s.Problem(); p.What != "" && !s.mayStillStart() {
+		n.justTold = p
+	}
 	return lines
+}
+
+// Untold leaves out the parts of a problem that stand unchanged in the latest lines.
+func (n *Narrator) Untold(p plugin.Problem) plugin.Problem {
+	told := n.justTold
+	if told.What == "" || told.Code != p.Code {
+		return p
+	}
+	if slices.Equal(p.Evidence, told.Evidence) {
+		p.Evidence = nil
+	}
+	if p.Etcd == told.Etcd {
+		p.Etcd = ""
+	}
+	if plain := (terminal.Style{}); slices.Equal(p.WhatToDo(plain), told.WhatToDo(plain)) {
+		p.Advice, p.LastResorts, p.Runbook = []guard.Advice{guard.Say("See above.")}, nil, ""
+	}
+	return p
+}
+
+func (s Status) mayStillStart() bool {
+	return s.Cause != "" && s.Phase == roll.PhaseRolling && s.onlyTheNewPodFails()
 }
 
 func (n *Narrator) longWait(s Status) []Told {
@@ -203,8 +234,8 @@ func (s Status) standstill() (gist string, texts []string) {
 	}
 	p := s.Problem()
 	switch {
-	case s.Cause != "" && s.Phase == roll.PhaseRolling && s.onlyTheNewPodFails():
-		// It may still start. If it does not, the halt has the advice.
+	case s.mayStillStart():
+		// If it does not, the halt has the advice.
 		evidence := strings.TrimSuffix(terminal.OneLine(strings.Join(p.Evidence, "; ")), ".")
 		texts = []string{evidence + "; if this lasts, the rollout halts"}
 	case p.What != "":
@@ -233,7 +264,7 @@ func (s Status) standstill() (gist string, texts []string) {
 // awaited is what a rollout without a fault waits for. It is empty during a cool-down that a line has announced.
 func (s Status) awaited() (text, detail string) {
 	o := s.observed
-	index, restarts := s.plannedRestart()
+	index, restarts := plannedRestart(o, 0)
 	pod, name := o.Pod(index), o.Set.PodName(index)
 	switch {
 	case s.Converged:

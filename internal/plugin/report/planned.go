@@ -2,24 +2,48 @@ package report
 
 import (
 	"slices"
+	"time"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// plannedRestart is the pod that etcdroll replaces or has let go, while it has time left. A pause lets it finish.
-func (s Status) plannedRestart() (index int, found bool) {
-	o := s.observed
+// This file says which restart etcdroll has planned. For that pod, diagnosis.Cluster.IsRestarting decides whether there
+// is anything to diagnose. A log is more patient than a person who asks for the status: Calm also keeps quiet about a
+// diagnosis that often ends by itself, such as a missing node.
+
+// plannedRestart is the pod that etcdroll replaces, or whose eviction it has allowed. A pause lets it finish. A function
+// that has died leaves its record behind, so it counts only until the pod should be Ready, plus the grace for a step.
+func plannedRestart(o roll.Observed, grace time.Duration) (index int, found bool) {
 	step, eviction := o.Record.Step, o.Record.Eviction
+	isAllowed := eviction != nil && eviction.AllowedRequest != ""
 	switch {
-	case s.Phase == roll.PhaseHalted, s.Phase == roll.PhaseBlocked:
-	case s.Step != nil && step.PodUID != "" && step.Kind != roll.StepMove:
-		return step.Index, s.now.Before(o.Record.ReadyDeadline(*step, o.Snapshot))
-	case eviction != nil:
-		return eviction.Index, s.now.Sub(eviction.At) < o.Limits.ReadyTimeout
+	case IsHalted(o):
+		return 0, false
+	case isAllowed && o.Now.Before(eviction.At.Add(o.Limits.ReadyTimeout)):
+		return eviction.Index, true
+	case step == nil, !IsRolling(o), o.Blocked():
+		return 0, false
+	case step.Kind == roll.StepMove, step.Kind == roll.StepAwaitMissingPod:
+		return 0, false
 	}
-	return 0, false
+	return step.Index, o.Now.Before(o.Record.ReadyDeadline(*step, o.Snapshot).Add(grace))
+}
+
+// restartingPod names the pod of plannedRestart, whose member may still have to join; "" if there is none.
+func restartingPod(o roll.Observed) string {
+	if index, found := plannedRestart(o, o.Limits.HealthTimeout); found {
+		return o.Set.PodName(index)
+	}
+	return ""
+}
+
+// onlyEvicts says that a pod of a converged StatefulSet is being evicted. The record then looks like that of a rollout.
+func onlyEvicts(o roll.Observed) bool {
+	isUnchanged := o.Set.StatusCurrent() && o.Status.ConvergedRevision == o.Set.UpdateRevision
+	hasReopened := o.Status.Phase == roll.PhaseConverged && phaseOf(o) == roll.PhasePending
+	return o.Record.Eviction != nil && isUnchanged && hasReopened
 }
 
 // partOfARestart are the causes that a sound pod also shows while it stops, waits for a node, or joins its peers.
@@ -30,7 +54,7 @@ var partOfARestart = []diagnosis.Cause{
 
 // RestartsAsPlanned says that a pod is being replaced, that it has not failed, and that nothing else is wrong.
 func (s Status) RestartsAsPlanned() bool {
-	index, found := s.plannedRestart()
+	index, found := plannedRestart(s.observed, 0)
 	if !found || s.objects || len(s.Down) > 1 {
 		return false
 	}
@@ -47,7 +71,7 @@ func (s Status) RestartsAsPlanned() bool {
 
 // onlyTheNewPodFails says that each fault is one of the pod of the step, which is not Ready and has time left.
 func (s Status) onlyTheNewPodFails() bool {
-	index, found := s.plannedRestart()
+	index, found := plannedRestart(s.observed, 0)
 	if !found || s.Step == nil || s.observed.Pod(index).Ready {
 		return false
 	}

@@ -35,7 +35,7 @@ func (s Status) Problem() plugin.Problem {
 	default:
 		p.Evidence, p.Advice = s.lastReport()
 	}
-	p.LastResorts = append(p.LastResorts, overridesOf(findings)...)
+	p.LastResorts = append(p.LastResorts, overridesOf(findings, false)...)
 	switch {
 	case s.Health.State == noQuorum && s.Replicas > 0:
 		if s.operator == "" {

@@ -36,7 +36,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	}
 	p := s.Problem()
 	if wide {
-		p.LastResorts = append(p.LastResorts, overridesOf(s.Findings)...)
+		p.LastResorts = append(p.LastResorts, overridesOf(s.Findings, wide)...)
 	}
 	// The first line has the state of etcd, and nobody is sent to the command that they have just run.
 	p.Etcd = ""
@@ -75,7 +75,8 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	if s.Lock == "open" && s.Step == nil && s.Phase != phaseUnmanaged { // otherwise the step says why
 		lines = append(lines, fmt.Sprintf("  unlocked, so Kubernetes may replace pods now (partition %d)", s.Partition))
 	}
-	if hasRollout := s.Started != nil || s.MovesToCome != nil; hasRollout && (wide || p.What == "") {
+	hasRollout := s.Started != nil && !onlyEvicts(s.observed) || s.MovesToCome != nil
+	if hasRollout && (wide || p.What == "") {
 		lines = append(lines, "  "+s.leaderMoves())
 	}
 	lines = append(lines, s.memberTable(wide).Lines(style, wide)...)
@@ -109,6 +110,8 @@ func (s Status) whyNoAction() string {
 	case s.onlyRestarts() && s.observed.Record.Eviction != nil:
 		return "etcdroll has allowed this eviction, and the restart is within its time"
 	case len(s.Down) > 0:
+	case onlyEvicts(s.observed) && s.now.Sub(s.observed.Record.Eviction.At) < s.observed.Limits.ReadyTimeout:
+		return "this is no rollout, and no member is down"
 	case s.Phase == roll.PhaseRolling && !s.isInStep() && slices.Contains(betweenRestarts, s.Reason):
 		return "this is a normal part of a rollout"
 	case isOnTime, s.WaitsUntil.After(s.now) && s.Reason == roll.ReasonWaitingForWindow:
@@ -139,8 +142,11 @@ func (s Status) isInStep() bool { return s.Step != nil && s.Phase == roll.PhaseR
 
 func (s Status) title(style terminal.Style) string {
 	phase := s.phaseText()
-	title := fmt.Sprintf("%s  %s  %s  %s", style.Paint(terminal.Bold, s.Namespace+"/"+s.Name), style.Paint(phase.Colour, phase.Text),
-		style.Bar(s.Updated, s.Replicas, 12), s.progress())
+	title := style.Paint(terminal.Bold, s.Namespace+"/"+s.Name) + "  " + style.Paint(phase.Colour, phase.Text)
+	if onlyEvicts(s.observed) {
+		return title
+	}
+	title += "  " + style.Bar(s.Updated, s.Replicas, 12) + "  " + s.progress()
 	if s.Started != nil {
 		title += " after " + ShortDuration(s.Seconds)
 	}
@@ -265,6 +271,8 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 		reason, message = "Paused", "to allow the next rollout, run: "+s.Command("resume")
 	case s.Converged:
 		reason, message = "", ""
+	case onlyEvicts(s.observed):
+		reason = s.PhaseWord()
 	case s.isInStep():
 		message = s.Step.String()
 	}

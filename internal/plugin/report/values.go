@@ -163,7 +163,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		s.Notes = append(s.Notes, unauthenticated)
 	}
 	if observed.Record.Target == observed.Set.UpdateRevision { // otherwise the record is about an earlier rollout
-		s.Moves, s.Unplanned = observed.Record.LeaderMoves, observed.Record.UnplannedElections
+		s.Moves, s.Unplanned = movesDone(observed), observed.Record.UnplannedElections
 	}
 	if s.runsEtcd = observed.Set.Managed || runsEtcd(set); !observed.Set.Managed {
 		s.operator = plugin.OperatorOf(set)
@@ -315,7 +315,7 @@ func (s *Status) addPrediction(observed roll.Observed) {
 		}
 		return
 	}
-	prediction := roll.Predict(observed)
+	prediction := Predict(observed)
 	movesKnown := prediction.Moves >= 0
 	if movesKnown && len(prediction.Order) > 0 {
 		s.MovesToCome = &prediction.Moves
