@@ -61,11 +61,14 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 		n.Caution = "Risk: " + strings.Join(ruling.Losses, ", and ") + "."
 	}
 	switch _, err := volumes.WithData(n.Member); {
-	case err != nil:
-		advice := guard.Say("Replace the member by hand: " + diagnosis.Runbooks + "a-member-has-lost-its-data")
-		n.Obstacle = &diagnosis.Obstacle{Why: err.Error(), Remedy: diagnosis.ReplaceByHand.With(advice)}
 	case MissingLock(c.Set) != nil: // before any advice to change the template
 		n.Obstacle = MissingLock(c.Set)
+	case err != nil:
+		advice := guard.Say("Replace the member by hand: " + diagnosis.Runbooks + "a-member-has-lost-its-data")
+		if c.Template.Data == guard.Ephemeral {
+			advice.Text = "Let no other pod restart, also afterwards: it would lose its data too. " + advice.Text
+		}
+		n.Obstacle = &diagnosis.Obstacle{Why: err.Error(), Remedy: diagnosis.ReplaceByHand.With(advice)}
 	case ruling.Answer == deletion.Forbidden:
 		n.Obstacle = &diagnosis.Obstacle{Why: ruling.Why, Remedy: diagnosis.Investigate.With(guard.Say("Wait until that is over."))}
 	case keepsCurrent && (!risksGoodCopy || !changesNothing):
