@@ -29,7 +29,7 @@ func TestEachEventThatTakesAStepGetsOneLineInTheOrderOfTheSteps(t *testing.T) {
 	events := &eventLog{out: &out, began: time.Date(2030, 1, 1, 10, 0, 0, 0, time.UTC)}
 	events.show([]byte(log))
 	events.show([]byte(log + logged("10:00:09", 4, "continue", "replace", "Stepped", "written")))
-	if want := "0:02 diverged create-job m2 1:05 diverged note m5 0:09 continue replace m4"; words(out.String()) != want {
+	if want := "0:02 diverged create-job m2 1:05 diverged blocked m5 0:09 continue replace m4"; words(out.String()) != want {
 		t.Errorf("%s\nwant %s", &out, want)
 	}
 }

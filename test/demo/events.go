@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -35,6 +36,14 @@ func (h handled) ends(outcome roll.Outcome) bool { return h.Outcome == outcome.S
 func (h handled) isStep() bool {
 	onlyNotes := h.Step == roll.StepNote && h.ends(roll.Waiting)
 	return h.Result == "written" && !onlyNotes
+}
+
+// stepName is "blocked" or "halted" for a note of that.
+func (h handled) stepName() string {
+	if h.Step == roll.StepNote {
+		return strings.ToLower(h.Outcome)
+	}
+	return string(h.Step)
 }
 
 // eventLog prints a line for each CloudEvent that takes a step. It reads them from the logs of the function's pods.
@@ -93,18 +102,16 @@ func (l *eventLog) show(log []byte) {
 		if json.Unmarshal(line, &h) != nil || h.Time.Before(l.began) {
 			continue
 		}
-		if h.isStep() && !l.has(func(other handled) bool { return other.Seq == h.Seq }) {
+		if h.isStep() && !slices.ContainsFunc(l.shown, func(other handled) bool { return other.Seq == h.Seq }) {
 			steps = append(steps, h)
 		}
 	}
 	slices.SortFunc(steps, func(a, b handled) int { return cmp.Compare(a.Seq, b.Seq) })
 	for _, h := range steps {
-		l.print(h.Time, h.Event, string(h.Step), h.Message)
+		l.print(h.Time, h.Event, h.stepName(), h.Message)
 	}
 	l.shown = append(l.shown, steps...)
 }
-
-func (l *eventLog) has(wanted func(handled) bool) bool { return slices.ContainsFunc(l.shown, wanted) }
 
 func (l *eventLog) print(at time.Time, event, step, text string) {
 	elapsed := int(max(0, at.Sub(l.began)).Seconds())

@@ -25,3 +25,14 @@ func hang(label, text string) string {
 	}
 	return label + strings.Join(lines, "\n"+strings.Repeat(" ", len(label)))
 }
+
+// fit breaks the long lines of a command's output, which a command leaves whole for a pipe.
+func fit(output string) string {
+	lines := strings.Split(output, "\n")
+	for i, line := range lines {
+		if indent := len(line) - len(strings.TrimLeft(line, " ")); len(line) > columns {
+			lines[i] = strings.TrimPrefix(hang(line[:indent]+"  ", line), "  ")
+		}
+	}
+	return strings.Join(lines, "\n")
+}

@@ -95,7 +95,7 @@ func (s *stage) run(line string) {
 // show shows a command and its output.
 func (s *stage) show(code int, line string) {
 	fmt.Println("$", line)
-	fmt.Println(s.output(code, line))
+	fmt.Println(fit(s.output(code, line)))
 }
 
 // until waits for a condition.
@@ -111,11 +111,14 @@ func (s *stage) follow(what string, wanted func(handled) bool) {
 	before := len(s.events.shown)
 	s.until(patience, what, func() bool {
 		must(s.events.catchUp(s.ctx))
-		if s.events.has(wanted) {
-			return true
-		}
+		isKnown := before > 0 && s.events.shown[before-1].ends(roll.Halted)
 		for _, h := range s.events.shown[before:] {
-			if h.ends(roll.Halted) {
+			if wanted(h) {
+				return true
+			}
+			// A halt that is known may get a new message until the resume.
+			isKnown = isKnown && h.ends(roll.Halted)
+			if h.ends(roll.Halted) && !isKnown {
 				must(fmt.Errorf("wait until %s: the rollout has halted: %s", what, h.Message))
 			}
 		}

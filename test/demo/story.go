@@ -47,6 +47,7 @@ func (s *stage) install() {
 		"watch, and hold a lease. Kubernetes alone updates the twin in the namespace %s.", writesOfEachClient, native)
 	s.offerPool("v1")
 	s.run("kubectl apply -k test/demo")
+	say("The README's installation builds the images, and installs the chart. This can take a minute.")
 	install := "make install NAMESPACE=" + guarded + " SET=recommended=true"
 	if s.knative {
 		s.run(install + ",mode=knative")
@@ -135,6 +136,7 @@ func (s *stage) haltAndResume() {
 	say("The next node upgrade begins well.")
 	s.offerPool("v3")
 	s.events.restart(s.ask(guarded, askBegin).From)
+	node := s.output(0, "kubectl -n "+guarded+" get pod etcd-1 -o jsonpath={.spec.nodeName}")
 	s.selectPool(guarded, "v3")
 	s.events.printHead()
 	s.follow("etcd-1 stops", func(h handled) bool { return h.Step == roll.StepReplace && h.Pod == "etcd-1" })
@@ -146,6 +148,8 @@ func (s *stage) haltAndResume() {
 	fmt.Println()
 	s.show(0, "kubectl etcdroll status etcd -n "+guarded)
 	say("Nothing is rolled back, and no other member stops. Once the pool has nodes again, a person posts a CloudEvent.")
+	// The waiting pod takes the first node that gets the label, even one with another member.
+	s.output(0, "kubectl label node "+node+" demo-pool=v3")
 	s.offerPool("v3")
 	s.run("kubectl -n " + guarded + " wait pod/etcd-1 --for=condition=Ready --timeout=3m")
 	must(s.events.catchUp(s.ctx))

@@ -36,7 +36,7 @@ var Registry = map[string]Proof{
 		Test: "pkg/kubectl/plan_against_test.go: TestTheExampleOfAPullRequestIsRefused", MustContain: []string{"examples/pull-request/new.yaml", "examples/pull-request/old.yaml"}},
 	"README.md | How it works | HALT=$(kubectl -n \"$NS\" get statefulset \"$SET\" -o jsonpath='{.metadata.annotations.etcdroll\\.dev/halt-id}')": {
 		WhyUntested: "it is a copy of the block in docs/events.md, which a test runs"},
-	"README.md | Try it | make demo    # a good day and a bad day under load, with etcdroll and without": {
+	"README.md | Try it | make demo    # a node upgrade, a bad template and a halt, beside a native update": {
 		WhyUntested: "the demo measures upgrades and needs the machine for itself; CI runs make test"},
 	"README.md | Install | make install SET=recommended=true":                                                                  {Test: install, MustContain: []string{"s.installs[0]"}},
 	"README.md | Install | kubectl etcdroll adopt etcd --namespace etcd":                                                       {Test: install, MustContain: []string{"s.adopts[0]"}},
