@@ -51,14 +51,21 @@ func (c Cluster) orNewTemplate(check Remedy) Remedy {
 	if AnyAnswers(c.Snapshot) || len(c.Rows)-len(cutOff) >= c.quorum() {
 		return check
 	}
+	whyNot := ""
 	for _, r := range slices.Backward(cutOff) {
+		pod := c.Deletion.Pod(r.Name)
 		// Only the function takes a changed currentRevision back.
-		mayGetIt := c.Set.Managed || c.Deletion.Pod(r.Name).GetsNew
-		if ruling := c.judgeDeletion(deletion.Update, r); mayGetIt && ruling.Answer != deletion.Forbidden {
+		if mayGetIt := c.Set.Managed || pod.GetsNew; !mayGetIt || !pod.NeedsNew {
+			continue
+		}
+		ruling := c.judgeDeletion(deletion.Update, r)
+		if ruling.Answer != deletion.Forbidden {
 			text := check.Text + " Only if the new template is the cure, give it to " + r.Name + ", and run status again."
 			return RestartPod.With(advise(ruling, text, "To do so"))
 		}
+		whyNot = " No pod gets the new template: " + ruling.Why + "."
 	}
+	check.Text += whyNot
 	return check
 }
 

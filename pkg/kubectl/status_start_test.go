@@ -113,3 +113,15 @@ func TestACorrectedTemplateIsOfferedOnlyIfTheLogsShowNoQuorum(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusSaysWhyMembersWithoutAQuorumGetNoNewTemplate(t *testing.T) {
+	const joining = `{"level":"warn","msg":"failed to publish local member to cluster through raft"}`
+	c := clusterThatLogs([]string{joining}, 3, func(*corev1.Pod) {})
+	set := newStatefulSet(markConverged, changeTemplate)
+	set.Spec.Template.Spec.TerminationGracePeriodSeconds = new(int64(2))
+	c.updateStatefulSet(t, set)
+	c.run(t, "status", "etcd")
+	if out := c.out.String(); strings.Contains(out, "delete pod") || !strings.Contains(out, "No pod gets the new template: ") {
+		t.Errorf("want the cause, and no offer:\n%s", out)
+	}
+}
