@@ -71,8 +71,7 @@ func (c Cluster) contradicting(r Row) []Row {
 // otherHistory returns the evidence that the copy has not come from the same writes as those of a quorum, or "".
 func (c Cluster) otherHistory(r Row) string {
 	if r.Foreign {
-		return fmt.Sprintf("it is in another cluster than %s, with ID %s and a member list of %d",
-			c.Rows[c.Leader].Name, r.Member.Cluster, len(r.Member.Peers))
+		return c.otherCluster(r)
 	}
 	if own := r.Run.Cluster; own != 0 && own != c.Member(c.Leader).Cluster {
 		return fmt.Sprintf("its log shows another cluster than that of %s, with ID %s", c.Rows[c.Leader].Name, own)
@@ -89,6 +88,18 @@ func (c Cluster) otherHistory(r Row) string {
 		return ""
 	}
 	return fmt.Sprintf("it is at revision %d, and %s at %d", r.revision(), others[0].Name, others[0].revision())
+}
+
+// otherCluster gives the revisions, by which a person can tell an empty cluster, and names each further copy to save.
+func (c Cluster) otherCluster(r Row) string {
+	leader := c.Rows[c.Leader]
+	text := fmt.Sprintf("it is in another cluster than %s, with ID %s and a member list of %d; "+
+		"it is at revision %d, and %[1]s at %[5]d",
+		leader.Name, r.Member.Cluster, len(r.Member.Peers), r.revision(), leader.revision())
+	if more := where(c.Rows, func(other Row) bool { return other.Foreign && other.Index != r.Index }); len(more) > 0 {
+		text += "; also apart from " + leader.Name + ": " + names(more)
+	}
+	return text
 }
 
 // ownerOf returns the pod at whose address the member is listed, or "".

@@ -58,6 +58,8 @@ type Signs struct {
 	PeerListeners string
 	NewCA         NewCA
 	Policy        Policy
+	// Injected has the names of the containers that admission has added, with spaces between them.
+	Injected string
 	// HasValidPeerCertificate says that the CA for peers in its own files verifies it.
 	HasValidPeerCertificate bool
 }

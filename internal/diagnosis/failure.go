@@ -17,6 +17,10 @@ type Failure struct {
 	Kind      Kind
 	Error     string // in the words of the container or the kubelet
 	Revision  int64  // that etcd found in its database; 0 if the log does not say
+	// IsBesideEtcd says that the container is an init container or a sidecar.
+	IsBesideEtcd bool
+	// Run says how far an etcd has come that has ended without an error of its own.
+	Run Run
 }
 
 // Kind is what an error says about its cause.
@@ -36,6 +40,8 @@ const (
 	NoMemory         // the kernel has
 	DiskFull
 	NoAccess // to a file
+	// URLsDiffer is the error of a new member whose --initial-cluster lacks a URL of the member list.
+	URLsDiffer
 )
 
 // IsOfData says that the member cannot start on its files, whatever its surroundings.
@@ -67,6 +73,7 @@ var kinds = []struct {
 	kind  Kind
 	words *regexp.Regexp
 }{
+	{URLsDiffer, regexp.MustCompile(`no match found for existing member|unmatched member while checking`)},
 	// The storage layer also fails on sound files, if its surroundings or the version of etcd do not fit.
 	{DiskFull, regexp.MustCompile(`(?i)no space left|disk quota exceeded`)},
 	{NoAccess, regexp.MustCompile(`(?i)/\S*: (permission denied|operation not permitted|read-only file)`)},
@@ -98,6 +105,7 @@ func ReadLog(log string) (f Failure) {
 		at = slices.IndexFunc(lines, fatalLine.MatchString)
 	}
 	if at < 0 {
+		f.Run = ReadRun("", strings.Join(lines, "\n"))
 		const nearTheEnd = 8 // an earlier line did not end the container
 		lines = slices.DeleteFunc(lines[max(0, len(lines)-nearTheEnd):], routineLine.MatchString)
 		for _, line := range lines[max(0, len(lines)-2):] {
@@ -109,6 +117,19 @@ func ReadLog(log string) (f Failure) {
 	text, stack := readLine(lines[at])
 	f.Kind, f.Error = kindOf(text, cmp.Or(stack, firstStack(lines[at:]))), safetext.EachCause(text, ErrorWidth)
 	return f
+}
+
+var (
+	colourCode = regexp.MustCompile(`\x1b\[[\d;]*m`)
+	jsonEntry  = regexp.MustCompile(`\{"level":.*\}`)
+)
+
+// ReadProbe drops the colours and log fields from the output of a probe, which would push its error out of a report.
+func ReadProbe(output string) string {
+	return jsonEntry.ReplaceAllStringFunc(colourCode.ReplaceAllString(output, ""), func(line string) string {
+		entry := parseLine(line)
+		return cmp.Or(entry.Error, entry.Msg, line)
+	})
 }
 
 func restoredRevision(log string) (revision int64) {
@@ -130,7 +151,7 @@ func parseLine(line string) (entry logEntry) {
 func readLine(line string) (text, stack string) {
 	entry := parseLine(line)
 	if entry.Msg == "" {
-		return line, ""
+		return colourCode.ReplaceAllString(line, ""), ""
 	}
 	return strings.TrimSuffix(entry.Msg+": "+entry.Error, ": "), entry.Stacktrace
 }

@@ -70,6 +70,9 @@ func (c Cluster) Findings() (list []Finding) {
 		return []Finding{*found}
 	}
 	if c.Leader < 0 {
+		if found := c.awaitedVoter(); found != nil {
+			return []Finding{*found}
+		}
 		return c.tooFewPods()
 	}
 	for _, r := range c.Rows {
@@ -96,6 +99,9 @@ func (c Cluster) rank(f Finding) int {
 
 func (c Cluster) findingOf(r Row) Finding {
 	cause, evidence := c.Judge(r)
+	if found := r.wronglyAdded(); found != nil && cause == "" {
+		return *found
+	}
 	if cause == "" && r.Name == c.Note.Pod {
 		cause, evidence = c.judgeNote(r)
 	}

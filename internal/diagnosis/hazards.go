@@ -15,13 +15,16 @@ const WrongPeerURL Cause = "WrongPeerURL"
 func (c Cluster) Hazards() (list []Finding) {
 	for _, r := range c.Rows {
 		if r.isListedAtAClosedPort() {
-			command := "etcdctl member update " + r.Entry.ID.String() + " --peer-urls=" + r.Signs.PeerURL
 			evidence := "is listed with the peer URL " + r.Entry.URLs + ", where it does not listen"
-			advice := guard.Say("").Run("To list the URL that it advertises", command)
+			advice := guard.Say("").Run("To list the URL that it advertises", r.updateOfURL())
 			list = append(list, Finding{r.Name, WrongPeerURL, evidence, UpdatePeerURL.With(advice)})
 		}
 	}
 	return list
+}
+
+func (r Row) updateOfURL() string {
+	return "etcdctl member update " + r.Entry.ID.String() + " --peer-urls=" + r.Signs.PeerURL
 }
 
 // plainURL matches one URL that a shell leaves as it is.

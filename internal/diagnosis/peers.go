@@ -36,11 +36,11 @@ func (r Row) allowPeers() Remedy {
 }
 
 // peerCheck says where to look. mayBeItsNetwork is false if the error shows that a new pod would meet it too.
-func (r Row) peerCheck() (text string, mayBeItsNetwork bool) {
+func (r Run) peerCheck() (text string, mayBeItsNetwork bool) {
 	switch {
-	case tlsError.MatchString(r.Run.PeerError):
+	case tlsError.MatchString(r.PeerError):
 		return "It reaches its peers, and TLS fails. Check the peer certificates and the CAs of both sides.", false
-	case lookupError.MatchString(r.Run.PeerError):
+	case lookupError.MatchString(r.PeerError):
 		return "Check the names of its peers: the headless Service, its publishNotReadyAddresses, and the cluster's DNS.", false
 	}
 	return "Check the network to its peers: NetworkPolicies, the headless Service, and the peer certificates.", true

@@ -110,8 +110,11 @@ func (c Cluster) whyNoKeeper(r Row) string {
 func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
 	listed := len(c.Member(c.Leader).Peers)
 	allListedAreHealthy := listed > 0 && len(keepers) == listed
+	hasTooFewMembers := allListedAreHealthy && listed < c.quorum()
 	switch {
-	case allListedAreHealthy && listed < c.quorum():
+	case hasTooFewMembers && len(c.rowsWith(Diverged)) > 0:
+		return obstacle(ChooseCopy.With(guard.Say(SaveBoth)), "the pods have different data, and no quorum of them is one cluster")
+	case hasTooFewMembers:
 		advice := guard.Say(fmt.Sprintf("Add no voter now: one that does not start can cost the quorum. If you have scaled up, "+
 			"set replicas back to %d. Then let one pod after the other join as a learner: %sadd-members", listed, Runbooks))
 		return obstacle(ReplaceByHand.With(advice), "etcd lists members for only %d of the %d pods, and more replicas add none",
@@ -152,6 +155,9 @@ func (c Cluster) repairFirst(r Row) Remedy {
 
 // cannotJoin finds what would stop the new member only after the old one is gone.
 func (c Cluster) cannotJoin(index int, others []Row) *Obstacle {
+	if found := c.Rows[index].wronglyAdded(); found != nil {
+		return &Obstacle{found.String(), found.Remedy}
+	}
 	if strays := c.strayFindings(); len(strays) > 0 {
 		return &Obstacle{strays[0].String(), strays[0].Remedy}
 	}

@@ -21,8 +21,11 @@ var (
 	hostField     = regexp.MustCompile(`\.(hostPort|hostNetwork|runtimeClassName|persistentVolumeClaim|ephemeral\.|resourceClaims)`)
 	metadataField = regexp.MustCompile(`metadata\.(?:labels|annotations)\.(.*)`)
 	// Such a key stands for the content of a ConfigMap, or asks a webhook or the network plugin to change the pod.
-	activeKey = regexp.MustCompile(`(?i)checksum|hash|sha\d|config|inject|sidecar|mesh|istio|linkerd|vault|cni|apparmor`)
+	activeKey      = regexp.MustCompile(`(?i)checksum|hash|sha\d|config|cni|apparmor|` + injectors)
+	injectionField = regexp.MustCompile(`(?i)metadata\.(labels|annotations)\..*(` + injectors + `)`)
 )
+
+const injectors = `inject|sidecar|mesh|istio|linkerd|vault`
 
 // These match the words of the scheduler and of the controller that attaches volumes.
 var (

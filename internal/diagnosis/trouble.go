@@ -92,7 +92,7 @@ func (c Cluster) Troubles() []Finding {
 		if c.hasOutdatedCA(r) || c.isKeptOut(r) {
 			continue
 		}
-		f := Finding{Subject: r.Name, Evidence: safetext.EachCause(c.symptom(r), symptomWidth)}
+		f := Finding{Subject: r.Name, Evidence: safetext.EachCause(c.symptom(r), symptomWidth) + c.injectionNote(r)}
 		f.Cause, f.Remedy = c.explain(r)
 		f.Remedy.Advice = f.Remedy.For(guard.Subject{Set: c.Set, Pod: r.Name, Node: cmp.Or(r.Claim.Node, r.Pod.Node)})
 		if r.hasLostData() && f.Cause == Crashes { // its replacement needs the others
@@ -144,9 +144,11 @@ func (c Cluster) symptom(r Row) string {
 	case r.Pod.Trouble == guard.ImageTrouble && r.Signs.Pull != "":
 		return "waits in ImagePullBackOff: " + r.Signs.Pull
 	case r.Pod.Trouble == guard.ImageTrouble, r.Pod.Trouble == guard.ConfigTrouble && r.Failure.Error == "":
+	case r.isKilledWithoutPeers():
+		return "is killed by a probe while it has no leader: " + r.Failure.Run.PeerError
 	case r.Failure.Kind == ProbeFailed:
 		return "is killed: " + r.Failure.Error
-	case r.Failure.Error != "" && r.Pod.SidecarFails:
+	case r.Failure.Error != "" && (r.Pod.SidecarFails || r.Failure.IsBesideEtcd):
 		return "has a container " + r.Failure.Container + " that crashes: " + r.Failure.Error
 	case r.Failure.Error != "":
 		return "crashes: " + r.Failure.Error
@@ -175,6 +177,13 @@ func (r Row) isCutOff() bool {
 		return r.Member.Leader == 0
 	}
 	return r.Run.Joining && !r.Run.HasLeader
+}
+
+// isKilledWithoutPeers says that the failed probe is only a consequence: etcd was still waiting for its cluster.
+func (r Row) isKilledWithoutPeers() bool {
+	last := r.Failure.Run
+	missedPeers := last.Joining && !last.HasLeader && last.PeerError != ""
+	return r.Failure.Kind == ProbeFailed && missedPeers && !serves(r.Member)
 }
 
 func (r Row) doesNotFollow() bool { return !r.Member.Reached && r.Run.Joining && r.Run.HasLeader }

@@ -14,7 +14,9 @@ func (c Cluster) explain(r Row) (Cause, Remedy) {
 	if c.busyWith(r) != "" {
 		return Busy, Investigate.With(guard.Say("Wait, and do not restart it. If this takes more than 30 minutes, check its disk."))
 	}
-	for _, stage := range []func(Row) (Cause, Remedy){c.explainOrder, c.explainAbsence, c.explainPlace, c.explainStart, c.explainEnd} {
+	for _, stage := range []func(Row) (Cause, Remedy){
+		c.explainOrder, c.explainAbsence, c.explainPlace, c.explainStart, c.explainInjection, c.explainEnd,
+	} {
 		if cause, remedy := stage(r); cause != "" {
 			return cause, remedy
 		}
@@ -124,6 +126,10 @@ func (c Cluster) explainStart(r Row) (Cause, Remedy) {
 		return Edited, undoEdit
 	case !lacksImage && !lacksObject:
 		return "", Remedy{}
+	case stillAttached.MatchString(r.Signs.SetUp):
+		advice := guard.Say("Keep the claim: the pod starts once the former node has released the volume. If that takes " +
+			"over six minutes, check that node, the pods on it that use the claim, and the storage driver.")
+		return SetUpFails, RepairVolume.With(advice.Run("To see which node has it", "kubectl get volumeattachments"))
 	case c.suspectsTemplate(r):
 		return BadTemplate, c.revert("")
 	case lacksImage:
@@ -133,7 +139,6 @@ func (c Cluster) explainStart(r Row) (Cause, Remedy) {
 }
 
 func (c Cluster) explainEnd(r Row) (Cause, Remedy) {
-	const slowStart = "If it only needs longer to start, allow for that with a startupProbe."
 	switch kind := r.Failure.Kind; {
 	case !r.hasFailed() && r.Pod.Trouble == guard.NoTrouble:
 		return "", Remedy{}
@@ -143,12 +148,12 @@ func (c Cluster) explainEnd(r Row) (Cause, Remedy) {
 	case kind == DiskFull:
 		return VolumeUnusable, RepairVolume.With(r.readLog("Enlarge its volume, or delete files on it that are not etcd's."))
 	case kind == ProbeFailed && c.suspectsTemplate(r):
-		return BadTemplate, c.revert(slowStart)
+		return BadTemplate, c.revert(r.probeAdvice())
 	case c.suspectsTemplate(r):
 		return BadTemplate, c.revert("")
 	case kind == ProbeFailed:
 		command := "kubectl logs POD -c " + r.Failure.Container + " --previous --tail=50"
-		return ProbeFails, RepairProbe.With(guard.Say(slowStart).Run("To see how far it gets", command))
+		return ProbeFails, RepairProbe.With(guard.Say(r.probeAdvice()).Run("To see how far it gets", command))
 	case kind == NoMemory:
 		return OutOfMemory, c.moreMemory(r)
 	case kind == NoAccess:
@@ -164,6 +169,20 @@ func (c Cluster) explainEnd(r Row) (Cause, Remedy) {
 	return Crashes, Investigate.With(describePod(c.unknownCause(r)))
 }
 
+// probeAdvice follows how far etcd had come when a probe had it killed.
+func (r Row) probeAdvice() string {
+	switch {
+	case r.isKilledWithoutPeers():
+		check, _ := r.Failure.Run.peerCheck()
+		return check + " A liveness probe should not need a quorum."
+	case r.Failure.Run.HasServed:
+		// Behind a script that ignores the signal, a slow etcd can finish its start during the grace period.
+		return "etcd had begun to serve, so check the probe: its timeout, its credentials, and whether it needs a quorum. " +
+			"A late start needs a startupProbe."
+	}
+	return "If it only needs longer to start, allow for that with a startupProbe."
+}
+
 func (c Cluster) moreMemory(r Row) Remedy {
 	advice := guard.Say("Give the container more memory in the template.")
 	if !c.Rollout.ByKubectl || r.Signs.MemoryLimit == 0 {
@@ -176,7 +195,7 @@ func (c Cluster) moreMemory(r Row) Remedy {
 }
 
 func (c Cluster) explainRun(r Row) (Cause, Remedy) {
-	checkPeers, mayBeItsNetwork := r.peerCheck()
+	checkPeers, mayBeItsNetwork := r.Run.peerCheck()
 	hasLostPeers := r.Member.Reached && r.isCutOff() && c.Leader >= 0
 	mayMissAddress := c.Leader < 0 && r.hasMoved() && !tlsError.MatchString(r.Run.PeerError)
 	lookCloser := Investigate.With(r.readLog(c.unknownCause(r) + " Check its disk, its CPU, and the network to its peers."))

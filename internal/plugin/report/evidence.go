@@ -166,7 +166,7 @@ func readFailure(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod, histor
 		return readLog(ctx, c, pod, corev1.PodLogOptions{Container: failed.Name, Previous: previous, TailLines: new(int64(2000))})
 	})
 	if etcd := podspec.OfPod(pod, podspec.NoConfigMaps).Etcd().Container; etcd != nil && etcd.Name != failed.Name {
-		failure = diagnosis.Failure{Error: failure.Error} // it may be about other files, such as a backup
+		failure = diagnosis.Failure{Error: failure.Error, IsBesideEtcd: true} // it may be about other files, such as a backup
 	}
 	switch probe := fatalProbe(history, *failed); {
 	case failure.Kind != diagnosis.Unexplained:
@@ -231,7 +231,7 @@ func fatalProbe(history []corev1.Event, s corev1.ContainerStatus) string {
 	}
 	for _, probe := range []string{"liveness probe", "startup probe"} {
 		if kill := event("Killing", probe); kill != nil && !kill.LastTimestamp.Before(&lastEnd(s).StartedAt) {
-			return cmp.Or(event("Unhealthy", probe), kill).Message
+			return diagnosis.ReadProbe(cmp.Or(event("Unhealthy", probe), kill).Message)
 		}
 	}
 	return ""

@@ -1,7 +1,9 @@
 package report
 
 import (
+	"cmp"
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -45,17 +47,35 @@ func whyAbsent(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, 
 
 // warningsOf takes from the Events what the status of the pod lacks.
 func warningsOf(pod *corev1.Pod, history []corev1.Event) diagnosis.Signs {
-	last := func(reasons ...string) string {
-		if e := lookup.Find(history, func(e corev1.Event) bool { return slices.Contains(reasons, e.Reason) }); e != nil {
+	if pod.Status.PodIP == "" {
+		return diagnosis.Signs{SetUp: setUpError(history)}
+	}
+	signs := diagnosis.Signs{Pull: pullError(pod, history)}
+	if e := lookup.Find(history, func(e corev1.Event) bool { return e.Reason == "Unhealthy" }); e != nil {
+		signs.Probe = diagnosis.ReadProbe(e.Message)
+	}
+	return signs
+}
+
+// setUpError prefers an Event with a cause to the later ones in which the kubelet only says that it still waits.
+func setUpError(history []corev1.Event) string {
+	timeout, isAttached := "", false
+	for _, e := range history {
+		switch {
+		case e.Reason == "SuccessfulAttachVolume":
+			isAttached = true
+		case e.Reason == "FailedMount" && onlyTimesOut.MatchString(e.Message):
+			timeout = cmp.Or(timeout, e.Message)
+		case e.Reason == "FailedMount", e.Reason == "FailedCreatePodSandBox":
+			return e.Message
+		case e.Reason == "FailedAttachVolume" && !isAttached:
 			return e.Message
 		}
-		return ""
 	}
-	if pod.Status.PodIP == "" {
-		return diagnosis.Signs{SetUp: last("FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox")}
-	}
-	return diagnosis.Signs{Probe: last("Unhealthy"), Pull: pullError(pod, history)}
+	return timeout
 }
+
+var onlyTimesOut = regexp.MustCompile(`^Unable to (attach or )?mount volumes.*(timed out|timeout expired|deadline exceeded)`)
 
 // pullError is for older kubelets, which leave the error out of the pod's status while they back off.
 func pullError(pod *corev1.Pod, history []corev1.Event) string {

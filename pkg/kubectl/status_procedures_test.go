@@ -1,0 +1,161 @@
+package kubectl
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// statusSays ignores where the lines break.
+func (c *testCluster) statusSays(t *testing.T, wanted, unwanted string) {
+	t.Helper()
+	c.out.Reset()
+	c.run(t, "status", "etcd")
+	t.Log(c.out.String())
+	if text := strings.Join(strings.Fields(c.out.String()), " "); !strings.Contains(text, wanted) || strings.Contains(text, unwanted) {
+		t.Errorf("want %q, and not %q", wanted, unwanted)
+	}
+}
+
+// kubeletReports adds an Event, which the fake client returns for every pod.
+func (c *testCluster) kubeletReports(t *testing.T, minutesAgo int, reason, message string) {
+	t.Helper()
+	err := c.client.Tracker().Add(&corev1.Event{
+		ObjectMeta:     metav1.ObjectMeta{Namespace: "db", Name: fmt.Sprint(reason, minutesAgo)},
+		InvolvedObject: corev1.ObjectReference{FieldPath: "spec.containers{etcd}"},
+		LastTimestamp:  metav1.NewTime(noon.Add(-time.Duration(minutesAgo) * time.Minute)), Reason: reason, Message: message,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// haltedAtFirstPod has the change only in etcd-2, whose member has no leader.
+func haltedAtFirstPod(change func(*appsv1.StatefulSet), inOld, inNew func(*corev1.Pod)) *testCluster {
+	c := newTestCluster(newStatefulSet(markHalted, change), revision(oldRevision, 1), revision(newRevision, 2, change),
+		newPod(0, oldRevision, inOld), newPod(1, oldRevision, inOld), newPod(2, newRevision, inNew))
+	c.members[0].Leader, c.members[1].Leader = memberID(0), memberID(0)
+	c.members[2].Leader, c.members[2].Read = 0, guard.No
+	return c
+}
+
+func TestStatusNamesAnInjectionThatTheWorkingPodsLack(t *testing.T) {
+	const created = `{"f:spec":{"f:dnsPolicy":{},"f:containers":{"k:{\"name\":\"etcd\"}":{}}}}`
+	injected := func(p *corev1.Pod) {
+		fields := &metav1.FieldsV1{}
+		if err := fields.UnmarshalJSON([]byte(created)); err != nil {
+			t.Fatal(err)
+		}
+		p.ManagedFields = []metav1.ManagedFieldsEntry{{
+			Manager: "controller", Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: "v1", FieldsType: "FieldsV1", FieldsV1: fields,
+		}}
+		p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: "proxy", Image: "proxy"})
+	}
+	plain, harmless := func(*corev1.Pod) {}, withArguments("--snapshot-count=5000")
+	asksForIt := func(s *appsv1.StatefulSet) { s.Spec.Template.Labels["sidecar.istio.io/inject"] = "true" }
+	haltedAtFirstPod(harmless, plain, injected).statusSays(t, "has injected proxy", "rollout undo")
+	haltedAtFirstPod(harmless, injected, injected).statusSays(t, "rollout undo", "inject")
+	haltedAtFirstPod(asksForIt, plain, injected).statusSays(t, "rollout undo", "Turn it off")
+}
+
+func TestStatusNamesAnAttachmentUntilItHasSucceeded(t *testing.T) {
+	moves := func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.NodeSelector = map[string]string{"pool": "new"} }
+	c := haltedAtFirstPod(moves, func(*corev1.Pod) {}, func(p *corev1.Pod) { p.Status = corev1.PodStatus{Phase: corev1.PodPending} })
+	c.members[2] = guard.Member{Problem: guard.Unreachable}
+	c.kubeletReports(t, 5, "FailedAttachVolume", `Multi-Attach error for volume "pvc-1"`)
+	c.kubeletReports(t, 1, "FailedMount", "Unable to attach or mount volumes: timed out waiting for the condition")
+	c.statusSays(t, "kubectl get volumeattachments", "rollout undo")
+	c.kubeletReports(t, 3, "SuccessfulAttachVolume", "")
+	c.statusSays(t, "timed out waiting", "Multi-Attach")
+}
+
+func TestStatusNamesHowFarAKilledMemberHadCome(t *testing.T) {
+	const missesPeers = `{"level":"warn","msg":"prober detected unhealthy status","error":"lookup etcd-1.etcd: no such host"}
+{"level":"warn","msg":"failed to publish local member to cluster through raft"}`
+	for _, test := range []struct{ log, wanted, unwanted string }{
+		{missesPeers, "no such host", "startupProbe"},
+		{`{"level":"info","msg":"ready to serve client requests"}`, "check the probe", "no leader"},
+		{`{"level":"info","msg":"opened backend db"}`, "startupProbe", "check the probe"},
+	} {
+		c := clusterThatLogs([]string{test.log}, 3, crashing(137, ""))
+		c.kubeletReports(t, 2, "Unhealthy", "Liveness probe failed: command timed out")
+		c.kubeletReports(t, 1, "Killing", "Container etcd failed liveness probe, will be restarted")
+		c.statusSays(t, test.wanted, test.unwanted)
+	}
+}
+
+func TestStatusNamesTheErrorInTheOutputOfAProbe(t *testing.T) {
+	const output = `Readiness probe failed: {"level":"warn","ts":"2026-11-30T11:59:00.000000Z","logger":"client",` +
+		`"caller":"v3/retry_interceptor.go:63","msg":"retrying of unary invoker failed","attempt":0,` +
+		`"error":"rpc error: code = InvalidArgument desc = etcdserver: user name is empty"}
+etcd-0.etcd.db.svc.cluster.local:2379 is unhealthy: failed to commit proposal: etcdserver: user name is empty
+Error: unhealthy cluster
+` + "\x1b[38;5;6metcd \x1b[38;5;5m11:59:00.00 \x1b[0m\x1b[38;5;1mERROR\x1b[0m ==> Unhealthy endpoint!"
+	unready := func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse }
+	c := newTestCluster(newStatefulSet(markConverged), newPod(0, oldRevision, unready), newPod(1, oldRevision), newPod(2, oldRevision))
+	c.kubeletReports(t, 1, "Unhealthy", output)
+	c.statusSays(t, "user name is empty", "replace-member")
+}
+
+func TestStatusNamesTheInitContainerThatFails(t *testing.T) {
+	c := clusterThatLogs(nil, 3, func(p *corev1.Pod) {
+		crashing(1, "Error: data-dir not empty")(p)
+		p.Status.InitContainerStatuses, p.Status.ContainerStatuses = p.Status.ContainerStatuses, nil
+		p.Status.InitContainerStatuses[0].Name = "restore"
+	})
+	c.statusSays(t, "container restore that crashes: Error: data-dir not empty", "replace-member")
+}
+
+func TestStatusNamesTheAddedVoterThatCostsTheQuorum(t *testing.T) {
+	single := func(s *appsv1.StatefulSet) { *s.Spec.Replicas, s.Status.Replicas = 1, 1 }
+	c := newTestCluster(newStatefulSet(markConverged, single), newPod(0, oldRevision))
+	c.members = c.members[:1]
+	only := &c.members[0]
+	only.Leader, only.Read, only.Peers = 0, guard.No, append(peers(1), guard.Peer{ID: 7, URLs: peerURL(1)})
+	c.statusSays(t, "added at http://etcd-1.etcd:2380, and has never started", "kubectl scale")
+	only.Peers[1].Name = "etcd-1"
+	c.statusSays(t, "kubectl scale", "never started")
+}
+
+func TestStatusNamesAMemberThatWasAddedWithAWrongURL(t *testing.T) {
+	const refusal = `{"level":"fatal","msg":"discovery failed","error":"PeerURLs: no match found for existing member"}`
+	for _, isLearner := range []bool{false, true} {
+		inWorld(t, 3, nil, func(w *dataWorld) {
+			w.remove(1)
+			w.list = append(w.list, guard.Peer{ID: 7, URLs: "http://etcd-1:2380", Learner: isLearner})
+			w.places[1].disk, w.crashesAt = disk{}, time.Now().Add(time.Hour)
+			w.editPod = func(i int, p *corev1.Pod) {
+				p.Spec.Containers = w.storedSet().Spec.Template.Spec.Containers
+				if i == 1 {
+					crashing(1, refusal)(p)
+				}
+			}
+			cure := "etcdctl member update 7 --peer-urls=http://etcd-1.etcd:2380"
+			if isLearner {
+				cure = "etcdctl member remove 7"
+			}
+			w.expects("status etcd", 0, "http://etcd-1:2380", cure)
+			w.expects(replaceSecond, 2, cure)
+		})
+	}
+}
+
+func TestStatusNamesEachOfThreeClustersAndNoCommandChoosesOne(t *testing.T) {
+	c := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
+	for i := range c.members {
+		m := &c.members[i]
+		m.Cluster, m.Leader, m.Peers = guard.ID(70+i), m.ID, m.Peers[i:i+1]
+	}
+	c.members[0].First.Revision, c.members[0].Last.Revision = 1, 1
+	c.statusSays(t, "revision 90, and etcd-0 at 1; also apart from etcd-0: etcd-2", "replace-member")
+	if code, text := runCLI(t.Context(), c.cli(), strings.Fields(replaceSecond)...); code != 2 || !strings.Contains(text, "Save each copy") {
+		t.Errorf("exit code %d: %s", code, text)
+	}
+}
