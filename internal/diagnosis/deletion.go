@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -25,6 +26,9 @@ func (c Cluster) DeletionFacts() deletion.Facts {
 	}
 	return f
 }
+
+// StopHazard says how a member can lose its data or its membership when its pod ends; "" if nothing shows that.
+func (c Cluster) StopHazard() string { return cmp.Or(c.Deletion.Hazard, c.Deletion.AcceptedHazard) }
 
 func (c Cluster) judgeDeletion(action deletion.Action, r Row) deletion.Ruling {
 	return deletion.Judge(deletion.Proposal{Action: action, Pod: r.Name}, c.DeletionFacts())

@@ -68,6 +68,11 @@ var (
 		`\[running\]:\n\S*/etcdserver\.bootstrap\(`)
 )
 
+// systemError matches how Go words the failed calls to a file system. It gives a number if it has no words.
+var systemError = regexp.MustCompile(`(?i)errno \d+|(input/output|remote I/O) error|stale .*handle|no such device|` +
+	`operation not supported|function not implemented|no locks available|bad file descriptor|resource busy|` +
+	`interrupted system call|host is down|file too large`)
+
 // kinds is read from the top.
 var kinds = []struct {
 	kind  Kind
@@ -78,8 +83,9 @@ var kinds = []struct {
 	{DiskFull, regexp.MustCompile(`(?i)no space left|disk quota exceeded`)},
 	{NoAccess, regexp.MustCompile(`(?i)/\S*: (permission denied|operation not permitted|read-only file)`)},
 	{Unexplained, regexp.MustCompile(`(?i)permission denied|not permitted|read-only file|quota exceeded|` +
-		`too many open|allocate memory|out of memory|timeout|locked|temporarily unavailable|input/output error|` +
-		`stale .*handle|not connected|no such device|invalid argument|downgrade|schema|(storage|cluster) version|v2store`)},
+		`too many open|allocate memory|out of memory|timeout|locked|temporarily unavailable|` +
+		`not connected|invalid argument|downgrade|schema|(storage|cluster) version|v2store`)},
+	{Unexplained, systemError},
 	{Rejected, removedLine},
 	{Outrun, regexp.MustCompile(`need non-empty snapshot`)},
 	{Conflicting, regexp.MustCompile(`conflicts? with committed entry|data inconsistency with peers`)},

@@ -109,7 +109,7 @@ func (c Cluster) findingOf(r Row) Finding {
 	switch {
 	case cause == "" && c.mayPromote(r):
 		f.Cause, f.Evidence = Learner, "its member is a learner"
-		f.Remedy = PromoteLearner.With(guard.Say("").Run("Once it has caught up", "etcdctl member promote "+r.Entry.ID.String()))
+		f.Remedy = promotion(r)
 	case cause == "":
 	case cause == StaleNote:
 		drop := "kubectl annotate statefulset NAME " + events.AnnotationReplacing + "-"
@@ -243,6 +243,10 @@ func (c Cluster) tooFewPods() []Finding {
 		}
 	}
 	return nil
+}
+
+func promotion(r Row) Remedy {
+	return PromoteLearner.With(guard.Say("").Run("Once it has caught up", "etcdctl member promote "+r.Entry.ID.String()))
 }
 
 func removal(p guard.Peer) string { return "etcdctl member remove " + p.ID.String() }

@@ -102,7 +102,7 @@ func (c Cluster) newCANote() (note guard.Advice) {
 	case !slices.ContainsFunc(behind, isUpdated):
 		return guard.Say(text + "Let the rollout finish before the old CA expires.")
 	case !c.Set.Managed:
-		return guard.Say(text + restart)
+		return guard.Say(text + restart + " Take one at a time, and run status after each.")
 	}
 	return guard.Say(text+restart).Run("For a guarded restart", "kubectl rollout restart statefulset NAME")
 }

@@ -20,13 +20,35 @@ func (c Cluster) holdsTheQuorumBack() *Row {
 	return first
 }
 
+// awaitedBefore names the lower pod for which Kubernetes holds back one that the quorum lacks, or is "". No Event says so.
+func (c Cluster) awaitedBefore(r Row) string {
+	isUnexplained := !r.Pod.Exists && r.Signs.NotCreated == ""
+	if c.Set.Management != guard.OrderedReady || !c.QuorumLost || !isUnexplained {
+		return ""
+	}
+	first := lookup.Find(c.Rows[:r.Index], func(lower Row) bool { return !lower.Pod.Ready })
+	if first == nil || first.Pod.Missing() {
+		return ""
+	}
+	return first.Name
+}
+
+// changeToParallel allows for a pending update, which under Parallel no longer waits for a lower pod that is down.
+func (c Cluster) changeToParallel() string {
+	text := "Change to podManagementPolicy: Parallel by the runbook, which keeps pods and claims."
+	if !c.Set.Managed && c.Set.Unlocked() {
+		text += " Set the update strategy OnDelete with it, or Kubernetes may restart a member that runs."
+	}
+	return text
+}
+
 func (c Cluster) explainOrder(r Row) (Cause, Remedy) {
 	first := c.holdsTheQuorumBack()
 	if first == nil {
 		return "", Remedy{}
 	}
 	remedy := Investigate.With(guard.Say("Under OrderedReady, Kubernetes creates the other pods only when " + first.Name +
-		" is Ready, and it waits for them. Change to podManagementPolicy: Parallel by the runbook, which keeps pods and claims."))
+		" is Ready, and it waits for them. " + c.changeToParallel()))
 	switch {
 	case r.Index == first.Index:
 		return CutOff, remedy

@@ -84,8 +84,10 @@ func (a Action) With(advice guard.Advice) Remedy {
 	return Remedy{advice, a, risk}
 }
 
+const manual = "https://github.com/etcdroll/etcdroll/blob/main/docs/"
+
 // Runbooks is the address of the runbooks, up to the name of a section.
-const Runbooks = "https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#"
+const Runbooks = manual + "runbooks.md#"
 
 // SaveBoth is the advice for copies between which only a person can choose.
 const SaveBoth = "Restart and delete nothing. Save each copy, and then choose one: " + Runbooks + "the-members-have-different-data"

@@ -120,7 +120,9 @@ func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
 		return obstacle(ReplaceByHand.With(advice), "etcd lists members for only %d of the %d pods, and more replicas add none",
 			listed, c.Set.Replicas)
 	case c.Set.Replicas < 3:
-		return obstacle(RestoreSnapshot.With(guard.Say("Restore a snapshot instead.")), "with fewer than three members, the others are no quorum")
+		advice := guard.Say("Keep a member whose data is sound: status shows its repair. Otherwise, or for a new volume, " +
+			"stop the clients, save the data that is left, and restore that or a snapshot: " + Runbooks + "restore-a-snapshot")
+		return obstacle(RestoreSnapshot.With(advice), "with fewer than three members, the others are no quorum")
 	case c.Leader < 0:
 		advice := guard.Say("").Run("To see why", "kubectl etcdroll status NAME")
 		return obstacle(Investigate.With(advice), "no member answers as the leader of a quorum")
@@ -169,8 +171,7 @@ func (c Cluster) cannotJoin(index int, others []Row) *Obstacle {
 		isWaitedFor := c.Set.Management == guard.OrderedReady && r.Index < index
 		switch {
 		case r.Entry.Learner:
-			remedy := PromoteLearner.With(guard.Say("Promote or remove it first."))
-			return obstacle(remedy, "%s is a learner, and etcd allows only one by default", r.Name)
+			return obstacle(c.settleLearner(r), "%s is a learner, and etcd allows only one by default", r.Name)
 		case r.Serves():
 		case isWaitedFor && !r.Pod.Usable():
 			return obstacle(c.repairFirst(r), "Kubernetes would not create the pod again while %s is not Ready", r.Name)
@@ -181,6 +182,14 @@ func (c Cluster) cannotJoin(index int, others []Row) *Obstacle {
 		}
 	}
 	return nil
+}
+
+func (c Cluster) settleLearner(r Row) Remedy {
+	if c.mayPromote(r) {
+		return promotion(r)
+	}
+	advice := guard.Say("Do not promote it while it is silent or the data is in doubt.")
+	return RemoveMember.With(advice.Run("To remove it, which costs no vote", removal(r.Entry)))
 }
 
 // needsAllVoters says that this etcd adds a member, even a learner, only while it is connected to every voter.

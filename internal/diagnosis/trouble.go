@@ -95,13 +95,19 @@ func (c Cluster) Troubles() []Finding {
 		f := Finding{Subject: r.Name, Evidence: safetext.EachCause(c.symptom(r), symptomWidth) + c.injectionNote(r)}
 		f.Cause, f.Remedy = c.explain(r)
 		f.Remedy.Advice = f.Remedy.For(guard.Subject{Set: c.Set, Pod: r.Name, Node: cmp.Or(r.Claim.Node, r.Pod.Node)})
-		if r.hasLostData() && f.Cause == Crashes { // its replacement needs the others
+		if f.Cause == Crashes && c.needsOthersFirst(r) {
 			later = append(later, f)
 		} else {
 			first = append(first, f)
 		}
 	}
 	return append(first, later...)
+}
+
+// needsOthersFirst is for a pod that crashes. A replacement needs a quorum, and many start scripts give up without peers.
+func (c Cluster) needsOthersFirst(r Row) bool {
+	lacksNode := func(other Row) bool { return other.Pod.Trouble == guard.Unschedulable }
+	return r.hasLostData() || c.QuorumLost && slices.ContainsFunc(c.Rows, lacksNode)
 }
 
 // onlySuffers says that the member runs, and is down only because of an alarm or of the others.
@@ -130,6 +136,8 @@ func (c Cluster) symptom(r Row) string {
 	switch {
 	case r.Signs.LostLabels != "":
 		return "lacks the labels by which its StatefulSet selects it"
+	case c.awaitedBefore(r) != "":
+		return state + ": under OrderedReady, Kubernetes waits until " + c.awaitedBefore(r) + " is Ready"
 	case !r.Pod.Exists:
 		return withDetail(state, r.Signs.NotCreated)
 	case r.Pod.Terminating:
@@ -160,6 +168,8 @@ func (c Cluster) symptom(r Row) string {
 		return withDetail("runs, but no longer answers", cmp.Or(r.Signs.Probe, r.Member.Detail))
 	case r.stillStarts():
 		return withDetail("is not Ready", cmp.Or(r.Signs.Probe, r.Pod.Detail)) + "; its log ends with: " + r.Run.LastLine
+	case r.Member.Reached && r.Signs.Probe != "" && r.Run.Warning != "":
+		return "is not Ready: " + r.Signs.Probe + "; its last warning: " + r.Run.Warning
 	case r.Pod.Trouble == guard.NoTrouble && cmp.Or(r.Signs.SetUp, r.Signs.Probe) != "":
 		return "is not Ready: " + cmp.Or(r.Signs.SetUp, r.Signs.Probe)
 	case r.Run.Warning != "" && !r.Pod.Ready:

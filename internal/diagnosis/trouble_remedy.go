@@ -42,7 +42,14 @@ func (c Cluster) explainAbsence(r Row) (Cause, Remedy) {
 		return Disowned, RestoreLabels.With(guard.Say("").Run("To put them back", command))
 	case r.Signs.NotCreated != "":
 		advice := guard.Say("Remove the cause for which the API server refuses " + r.Name + ". Kubernetes tries again, ever more rarely.")
+		if strings.Contains(strings.ToLower(r.Signs.NotCreated), "persistentvolumeclaim") {
+			advice.Text += " If volumeClaimTemplates must change, see " + manual + "adopt.md#change-an-immutable-field first."
+		}
 		return NotCreated, AllowCreation.With(advice.Run("To see the whole error", "kubectl describe statefulset NAME"))
+	case c.awaitedBefore(r) != "" && !c.majorityIsLost():
+		// Two pods that turn out to be empty could found a cluster, and outvote the survivor.
+		return NotCreated, Investigate.With(guard.Say("If " + c.awaitedBefore(r) + " cannot be repaired, save a survivor's data, " +
+			"and let " + r.Name + " start without it. " + c.changeToParallel()))
 	case !r.Pod.Exists:
 		advice := guard.Say("").Run("To see why Kubernetes does not create it", "kubectl describe statefulset NAME")
 		return NotCreated, Investigate.With(advice)
@@ -109,7 +116,10 @@ func (c Cluster) wayToItsFiles(r Row) string {
 }
 
 func (c Cluster) majorityIsLost() bool {
-	lost := where(c.Rows, func(r Row) bool { return r.hasLostData() && !c.templateExplains(r) })
+	lost := where(c.Rows, func(r Row) bool {
+		wentWithPod := !r.Pod.Exists && c.Template.Data == guard.Ephemeral
+		return wentWithPod || r.hasLostData() && !c.templateExplains(r)
+	})
 	return c.QuorumLost && len(c.Rows)-len(lost) < c.quorum()
 }
 
@@ -120,6 +130,9 @@ func (c Cluster) explainStart(r Row) (Cause, Remedy) {
 	if r.Signs.Edit != "" && (lacksImage || r.hasFailed()) {
 		differs := "Its " + r.Signs.Edit + " differs from that of a pod that works on the same template."
 		undoEdit = c.restart(r, differs, "To create it from the template again", Remedy{})
+		if isForbidden := undoEdit.Action == "" && undoEdit.Text != ""; isForbidden && !r.hasLostData() {
+			return Edited, RepairContainer.With(describePod(differs + " " + undoEdit.Text))
+		}
 	}
 	switch {
 	case undoEdit.Action == RestartPod:
@@ -162,6 +175,9 @@ func (c Cluster) explainEnd(r Row) (Cause, Remedy) {
 		return SidecarFails, RepairContainer.With(r.readLog("Repair that container. The fault is not in etcd."))
 	case r.Failure.Error != "":
 		text := "Remove the cause of this error in " + r.Name + ". Kubernetes tries again within five minutes."
+		if systemError.MatchString(r.Failure.Error) {
+			text += " The error comes from the operating system, so check the storage and its mount."
+		}
 		return Crashes, RepairContainer.With(r.readLog(text + c.wayToItsFiles(r)))
 	case r.hasFailed():
 		return Crashes, Investigate.With(r.readLog(c.unknownCause(r)))
@@ -184,6 +200,12 @@ func (r Row) probeAdvice() string {
 }
 
 func (c Cluster) moreMemory(r Row) Remedy {
+	awaitsOtherLimit := r.Signs.MemoryLimit == 0 && c.Deletion.Pod(r.Name).NeedsNew
+	if awaitsOtherLimit && slices.ContainsFunc(c.Changed, func(field string) bool {
+		return strings.HasSuffix(field, "["+r.Failure.Container+"].resources.limits.memory")
+	}) {
+		return RaiseMemory.With(guard.Say("It needs more memory. The latest template has another limit, which it has yet to get."))
+	}
 	advice := guard.Say("Give the container more memory in the template.")
 	if !c.Rollout.ByKubectl || r.Signs.MemoryLimit == 0 {
 		return RaiseMemory.With(advice)

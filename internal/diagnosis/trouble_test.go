@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -103,5 +104,13 @@ func TestAReadyPodThatRefusesConnectionsPointsToTheNetwork(t *testing.T) {
 	f.Pods[2].Ready, f.Members[2].Problem = true, guard.Unreachable
 	if remedy := Join(f).Troubles()[0].Remedy; remedy.Action != RepairNetwork {
 		t.Error(remedy)
+	}
+}
+
+func TestUnguardedRestartsForANewCAComeOneAtATime(t *testing.T) {
+	f := withSilentMember()
+	f.Signs = map[string]Signs{"etcd-0": {NewCA: NewCA{Source: "Secret tls"}}}
+	if notes := Join(f).Notes(); len(notes) != 1 || !strings.Contains(notes[0].Text, "one at a time") {
+		t.Error(notes)
 	}
 }

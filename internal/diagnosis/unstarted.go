@@ -54,7 +54,7 @@ func (c Cluster) awaitedVoter() *Finding {
 			awaited[0].ID, safetext.OneLine(awaited[0].URLs, ErrorWidth))
 		advice := guard.Say(fmt.Sprintf("Without its vote, etcd cannot remove it. To start it, set in one apply: "+
 			"replicas %d, --initial-cluster-state=existing, and all members in --initial-cluster. "+
-			"If no pod can have that URL, save a snapshot of %s, and restore it: %srestore-a-snapshot",
+			"If no pod can have that URL, save a snapshot of %s, and restore it: see %srestore-a-snapshot for how.",
 			len(voters), r.Name, Runbooks))
 		return &Finding{"etcd", TooFewPods, evidence, SetJoinFlags.With(advice)}
 	}

@@ -8,6 +8,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -40,6 +41,7 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 	d := causeFinder{s, e, set, o, cluster, e.faultsOf(cluster)}
 	if !o.Set.Managed {
 		d.withoutEtcdroll(set, cluster)
+		s.addStopHazard(cluster)
 	}
 	if len(o.Pods) > 0 {
 		s.deletionFacts = cluster.DeletionFacts
@@ -112,6 +114,10 @@ func (d causeFinder) membersDown() cause {
 	if d.Reason == roll.ReasonPodNotRecreated && first.Remedy.Action == diagnosis.Investigate {
 		c.evidence = append(c.evidence, d.wordsOfFunction()) // it has read the Events
 	}
+	// A probe or a script that asks all members fails for one that has no pod.
+	if stray := lookup.Find(d.leftOver, func(f diagnosis.Finding) bool { return f.Cause == diagnosis.Stray }); stray != nil {
+		c.evidence = append(c.evidence, stray.String())
+	}
 	ofOffer := cmp.Or(lookup.Find(d.troubles, func(f diagnosis.Finding) bool { return f.Subject == d.offer.pod }), &first)
 	mayHelp := d.offer.Text != "" && !ofOffer.Cause.OutlastsTemplate()
 	if mayHelp && !d.offer.isRisky {
@@ -129,6 +135,8 @@ func (d causeFinder) membersDown() cause {
 		c.evidence = append(c.evidence, fault)
 	case isStranded && wait.Command != "":
 		c.advice = guard.Advice{}
+	case !mayHelp:
+		c.evidence = append(c.evidence, d.whyNoOffer(first)...)
 	}
 	if d.Health.State == noQuorum {
 		c.advice.Text = strings.TrimSpace("Do not restart a member that answers. " + c.advice.Text)
@@ -142,6 +150,18 @@ func (d causeFinder) membersDown() cause {
 		c.lastResort = wait
 	}
 	return c
+}
+
+// whyNoOffer is for a corrected template that reaches no pod. Without a quorum, only a person's deletion could bring it.
+func (d causeFinder) whyNoOffer(f diagnosis.Finding) []string {
+	if !d.o.Set.Managed || d.Health.State != noQuorum || !isStuckOnEarlierTemplate(f, d.cluster) {
+		return nil
+	}
+	ruling := deletion.Judge(deletion.Proposal{Action: deletion.Update, Pod: f.Subject}, d.cluster.DeletionFacts())
+	if ruling.Answer != deletion.Forbidden {
+		return nil
+	}
+	return []string{f.Subject + " does not get the new template: " + ruling.Why}
 }
 
 // wordsOfFunction is its message without the command.

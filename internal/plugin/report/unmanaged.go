@@ -60,38 +60,62 @@ func (found faults) withoutEtcdroll(set *appsv1.StatefulSet, c diagnosis.Cluster
 	}
 }
 
+const setOnDelete = `kubectl patch statefulset NAME -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'`
+
 // byHand adds the steps that the function would take.
 func byHand(f diagnosis.Finding, c diagnosis.Cluster) diagnosis.Remedy {
-	if isStuckOnEarlierTemplate(f, c) {
+	remedy, pod := f.Remedy, c.Deletion.Pod(f.Subject)
+	isStuck, hasEarlier := isStuckOnEarlierTemplate(f, c), f.Subject+" still has an earlier template"
+	findsNoQuorum := f.Cause == diagnosis.CutOff && pod.NeedsNew && !diagnosis.AnyAnswers(c.Snapshot)
+	switch {
+	case (isStuck || findsNoQuorum) && !pod.GetsNew:
+		remedy.Text += " " + hasEarlier + ", because of the partition. If the latest one is the cure, " +
+			"set the update strategy OnDelete, which restarts no pod, and run status again."
+		return remedy
+	case isStuck:
 		ruling := deletion.Judge(deletion.Proposal{Action: deletion.Delete, Pod: f.Subject}, c.DeletionFacts())
 		if ruling.Answer != deletion.Forbidden {
-			text := strings.TrimSpace(f.Subject + " still has an earlier template. " + ruling.Caution())
+			text := strings.TrimSpace(hasEarlier + ". " + ruling.Caution())
 			return diagnosis.RestartPod.With(guard.Say(text).Run(ruling.Aim("If the latest one is the cure"), ruling.Command))
 		}
+		remedy.Text += " " + hasEarlier + ", but do not delete it: " + ruling.Why + "."
 	}
-	changesTemplate := f.Remedy.Action == diagnosis.RaiseMemory
-	if !changesTemplate || !c.Set.Unlocked() {
-		return f.Remedy
+	// Under OnDelete, nothing would give a corrected probe to a member that serves.
+	needsRollout := pod.Serves && remedy.Action == diagnosis.RepairProbe
+	if !slices.Contains(editsOfTemplate, remedy.Action) || !c.Set.Unlocked() || needsRollout {
+		return remedy
 	}
-	const onDelete = `kubectl patch statefulset NAME -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'`
-	remedy := f.Remedy
-	remedy.Text += " First set the update strategy OnDelete, until all members are back. " +
+	until := ", until all members are back"
+	if c.StopHazard() != "" {
+		until = ", and keep it"
+	}
+	remedy.Text += " First set the update strategy OnDelete" + until + ". " +
 		"Otherwise Kubernetes may restart a healthy member for that change."
-	if remedy.Command != "" {
-		remedy.Command = onDelete + " && " + remedy.Command
+	if remedy.Action == diagnosis.RaiseMemory && remedy.Command != "" {
+		remedy.Command = setOnDelete + " && " + remedy.Command
 	}
 	return remedy
 }
+
+// editsOfTemplate leaves out a revert, which restarts only the pods that have the bad template.
+var editsOfTemplate = []diagnosis.Action{diagnosis.RaiseMemory, diagnosis.RepairProbe, diagnosis.SetJoinFlags}
 
 // isStuckOnEarlierTemplate finds the pod that Kubernetes leaves broken after the template was corrected or reverted.
 func isStuckOnEarlierTemplate(f diagnosis.Finding, c diagnosis.Cluster) bool {
 	curable := []diagnosis.Cause{
 		diagnosis.NoNode, diagnosis.ImageMissing, diagnosis.SetUpFails, diagnosis.OutOfMemory, diagnosis.ProbeFails,
-		diagnosis.Crashes,
+		diagnosis.Crashes, diagnosis.VolumeUnusable, diagnosis.SidecarFails,
 	}
 	pod := c.Deletion.Pod(f.Subject)
-	wouldChange := pod.NeedsNew && pod.GetsNew
-	return wouldChange && !pod.Serves && slices.Contains(curable, f.Cause)
+	return pod.NeedsNew && !pod.Serves && slices.Contains(curable, f.Cause)
+}
+
+// addStopHazard qualifies all advice that leads to a restart, such as for a CA, the quota or the nodes. On a managed
+// StatefulSet, the gates do that.
+func (s *Status) addStopHazard(c diagnosis.Cluster) {
+	if hazard := c.StopHazard(); hazard != "" && s.operator == "" {
+		s.addNote(guard.Say("save a snapshot before you restart a pod or change the template, which can cost members: " + hazard + "."))
+	}
 }
 
 // replacedByKubernetes names the pod that an ordinary rolling update is replacing; "" if there is none.
