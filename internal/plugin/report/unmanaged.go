@@ -76,6 +76,10 @@ func byHand(f diagnosis.Finding, c diagnosis.Cluster) diagnosis.Remedy {
 		ruling := deletion.Judge(deletion.Proposal{Action: deletion.Delete, Pod: f.Subject}, c.DeletionFacts())
 		if ruling.Answer != deletion.Forbidden {
 			text := strings.TrimSpace(hasEarlier + ". " + ruling.Caution())
+			// Few templates cure a volume, so its own repair comes first.
+			if f.Cause == diagnosis.VolumeUnusable {
+				text = remedy.Text + " " + text
+			}
 			return diagnosis.RestartPod.With(guard.Say(text).Run(ruling.Aim("If the latest one is the cure"), ruling.Command))
 		}
 		remedy.Text += " " + hasEarlier + ", but do not delete it: " + ruling.Why + "."
