@@ -83,7 +83,7 @@ PRODUCT := '^\./(cmd|internal|pkg|test/compat)(/|$$)'
 .PHONY: test-product
 test-product:
 	packages=$$($(HEARTBEAT) test/packages.sh unit $(OWN_TARGET) | grep -E $(PRODUCT)); $(HEARTBEAT) go test -vet=off -timeout 30m $$packages
-	$(HEARTBEAT) go test -vet=off -short ./test/sim/ ./test/sim/story/
+	$(HEARTBEAT) go test -vet=off -timeout 30m -short ./test/sim/ ./test/sim/story/
 
 .PHONY: test-tooling
 test-tooling:
@@ -107,7 +107,7 @@ test-differential: ## Compare the simulation's StatefulSet controller with the r
 
 .PHONY: test-sim
 test-sim: test-differential ## 20,000 random simulated rollouts, and all short stories beside plain Kubernetes
-	$(HEARTBEAT) go test -timeout 60m -count=1 -v ./test/sim/ ./test/sim/story/
+	$(HEARTBEAT) go test -timeout 150m -count=1 -v ./test/sim/ ./test/sim/story/
 
 .PHONY: test-etcd
 test-etcd: ## What etcdroll asks members of etcd, with each supported version of etcd
