@@ -51,6 +51,15 @@ check_cluster() {
 # The build takes minutes, during which the current context may change.
 kube() { kubectl --context "$context" --namespace "$namespace" --request-timeout=15s "$@"; }
 
+# runs_on_knative also asks the cluster, because an upgrade keeps the mode. Values that the chart refuses fail later.
+runs_on_knative() {
+  local rendered
+  rendered=$(helm template etcdroll deploy/charts/etcdroll --namespace "$namespace" \
+    ${values:+"--values=$values"} ${SET:+"--set=$SET"} 2>/dev/null) || true
+  [[ $rendered == *'apiVersion: serving.knative.dev/'* ]] ||
+    [[ $(kube get services.serving.knative.dev etcdroll-roll-fn -o name 2>/dev/null) == service.serving.knative.dev/* ]]
+}
+
 # choose_bindir prefers a directory in which kubectl finds the plugin.
 choose_bindir() {
   for dir in "$HOME/.local/bin" "$HOME/bin" "$(go env GOPATH)/bin" /usr/local/bin; do
@@ -112,6 +121,8 @@ check_tools
 check_cluster
 if [[ -n $loader ]]; then
   registry=localhost/etcdroll # only a name: no node may pull somebody else's image instead
+  # Knative asks each registry for the digest of an image, except for a few names that stand for loaded images.
+  if runs_on_knative; then registry=dev.local/etcdroll; fi
   platforms=${platforms:-linux/$(go env GOHOSTARCH)}
 fi
 first_platform=${platforms:-linux/amd64} first_platform=${first_platform%% *}

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -81,7 +80,11 @@ func (s *stage) output(code int, line string) string {
 	c := s.shell(line)
 	out, err := c.CombinedOutput()
 	if got := c.ProcessState.ExitCode(); got != code {
-		must(errors.Join(fmt.Errorf("%s\n%sThis command has exited with %d instead of %d", line, out, got, code), err))
+		must(s.ctx.Err())
+		if c.ProcessState == nil {
+			must(err)
+		}
+		must(fmt.Errorf("%s\n%sThis command has exited with %d instead of %d", line, out, got, code))
 	}
 	return strings.TrimRight(string(out), "\n")
 }

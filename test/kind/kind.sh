@@ -112,7 +112,7 @@ install_knative() {
   kubectl apply -f "https://github.com/knative-extensions/net-kourier/releases/download/$kourier/kourier.yaml"
   kubectl -n knative-serving wait deployment/webhook --for=condition=Available --timeout=10m # it reviews the next two changes
   kubectl -n knative-serving patch configmap config-network --type=merge -p '{"data":{"ingress-class":"kourier.ingress.networking.knative.dev"}}'
-  kubectl -n knative-serving patch configmap config-deployment --type=merge -p '{"data":{"registries-skipping-tag-resolving":"ghcr.io,index.docker.io"}}'
+  kubectl -n knative-serving patch configmap config-deployment --type=merge -p '{"data":{"registries-skipping-tag-resolving":"dev.local,ghcr.io"}}'
   kubectl -n knative-serving wait deployment --all --for=condition=Available --timeout=10m
 }
 

@@ -29,9 +29,8 @@ var Serving = Part{
 	manifests: []string{"serving/config/core", "networking/config", "caching/config"},
 	commands:  []string{"activator", "autoscaler", "controller", "queue", "webhook"},
 	settings: map[string]string{
-		// Knative asks the registries of all other images for digests. It takes localhost/etcdroll, under which
-		// make install loads images, for a repository of Docker Hub.
-		"config-deployment": `{"registries-skipping-tag-resolving": "ko.local,ghcr.io,index.docker.io"}`,
+		// Knative asks the registries of all other images for digests.
+		"config-deployment": `{"registries-skipping-tag-resolving": "ko.local,dev.local,ghcr.io"}`,
 		// These are the shortest values that Knative accepts, so that the tests need not wait long for zero pods.
 		"config-autoscaler": `{"stable-window": "6s", "scale-to-zero-grace-period": "6s"}`,
 	},

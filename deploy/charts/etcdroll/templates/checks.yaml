@@ -42,7 +42,7 @@
 {{- if lt (int .Values.function.replicas) 1 }}
 {{- fail (printf "with mode=%s, function.replicas is the upper limit, and Knative reads 0 as no limit. Set 1 or more: the function scales to zero by itself" $new.mode) }}
 {{- end }}
-{{- /* make install gives this name to the images that it loads into the nodes. */}}
+{{- /* With mode=direct, make install gives this name to the images that it loads into the nodes. */}}
 {{- if hasPrefix "localhost/" (print .Values.image.registry "/") }}
 {{- fail (printf "with mode=%s, image.registry cannot be %s: Knative would look the image up on Docker Hub. Push the images to a registry, for example with make install REGISTRY=registry.example/etcdroll" $new.mode .Values.image.registry) }}
 {{- end }}
