@@ -117,6 +117,20 @@ func TestInstallLoadsTheImagesIntoALocalCluster(t *testing.T) {
 	}
 }
 
+func TestInstallLoadsImagesForKnativeUnderANameThatItDoesNotResolve(t *testing.T) {
+	for program, script := range map[string]string{
+		// The user's values ask for Knative.
+		"helm": `echo --reset-then-reuse-values; [ "$1" != template ] || echo 'apiVersion: serving.knative.dev/v1'`,
+		// An earlier installation has.
+		"kubectl": `case "$*" in config*) echo kind-dev ;; *services.serving*) echo service.serving.knative.dev/etcdroll-roll-fn ;; esac`,
+	} {
+		w := newWorkstation(t, "kind-dev")
+		w.standIn(program, script)
+		out, tag := w.install()
+		w.wants(out, "dev.local/etcdroll/roll-fn:"+tag, "image.registry=dev.local/etcdroll|")
+	}
+}
+
 func TestASecondInstallReplacesThePodsAfterAnUncommittedChange(t *testing.T) {
 	w := newWorkstation(t, "kind-dev")
 	_, first := w.install("VERSION=v1")
