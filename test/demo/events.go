@@ -34,8 +34,8 @@ func (h handled) ends(outcome roll.Outcome) bool { return h.Outcome == outcome.S
 
 // isStep leaves out the events after which the function only waits, or notes what it waits for.
 func (h handled) isStep() bool {
-	onlyNotes := h.Step == roll.StepNote && h.ends(roll.Waiting)
-	return h.Result == "written" && !onlyNotes
+	stops := h.ends(roll.Blocked) || h.ends(roll.Halted)
+	return h.Result == "written" && (h.Step != roll.StepNote || stops)
 }
 
 // stepName is "blocked" or "halted" for a note of that.

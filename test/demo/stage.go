@@ -114,14 +114,11 @@ func (s *stage) follow(what string, wanted func(handled) bool) {
 	before := len(s.events.shown)
 	s.until(patience, what, func() bool {
 		must(s.events.catchUp(s.ctx))
-		isKnown := before > 0 && s.events.shown[before-1].ends(roll.Halted)
 		for _, h := range s.events.shown[before:] {
 			if wanted(h) {
 				return true
 			}
-			// A halt that is known may get a new message until the resume.
-			isKnown = isKnown && h.ends(roll.Halted)
-			if h.ends(roll.Halted) && !isKnown {
+			if h.ends(roll.Halted) {
 				must(fmt.Errorf("wait until %s: the rollout has halted: %s", what, h.Message))
 			}
 		}

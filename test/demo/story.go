@@ -98,8 +98,9 @@ func (s *stage) upgradeNodes() twins {
 	s.until(patience, "the native update has finished", func() bool { return s.ask(native, askLook).Settled })
 	seen := s.askBoth(askLook)
 	fmt.Print("\n", seen.table())
-	say("A native leader hands over as it stops, which counts as an unplanned election. With a probe on /readyz and " +
-		"minReadySeconds, a native update pauses about as little as etcdroll; docs/evidence.md compares them.")
+	say("A native leader hands over as it stops, which counts as an unplanned election. A write can fail at any " +
+		"hand-over, so clients must retry. Pauses vary from run to run; docs/evidence.md has more runs, and a native " +
+		"update that is tuned to pause about as little as etcdroll.")
 	s.showZeroPods()
 	return seen
 }
@@ -152,7 +153,6 @@ func (s *stage) haltAndResume() {
 	s.output(0, "kubectl label node "+node+" demo-pool=v3")
 	s.offerPool("v3")
 	s.run("kubectl -n " + guarded + " wait pod/etcd-1 --for=condition=Ready --timeout=3m")
-	must(s.events.catchUp(s.ctx))
 	s.postResume()
 	s.followUntil(roll.Converged)
 	fmt.Println()
