@@ -20,7 +20,13 @@ var unreachableBecause = map[string]string{
 	"reason " + string(roll.ReasonNoCandidate):   "the gates CaughtUp and LinearizableRead fail before this rule",
 	"failed gate " + string(guard.ChangeSafe):    "the simulation has no pod specs to compare; pkg/observe tests it",
 	"failed gate " + string(guard.StatusCurrent): "etcdroll waits for a new status before it checks the gates",
+
+	"rule another tool has dropped the annotations":    noMemory,
+	"reason " + string(roll.ReasonRecordLost):          noMemory,
+	"reason " + string(roll.ReasonWaitingForNamespace): "the simulation has one namespace; pkg/roll tests it",
 }
+
+const noMemory = "the trigger of the simulation remembers no annotations; pkg/trigger and pkg/roll test that"
 
 const noClaims = "the simulation has no claims; pkg/roll and internal/deletion test them"
 
