@@ -56,6 +56,9 @@ func (c Cluster) awaitedVoter() *Finding {
 			"replicas %d, --initial-cluster-state=existing, and all members in --initial-cluster. "+
 			"If no pod can have that URL, save a snapshot of %s, and restore it: see %srestore-a-snapshot for how.",
 			len(voters), r.Name, Runbooks))
+		if c.Set.Management == guard.OrderedReady && !r.Pod.Ready {
+			advice.Text += " Kubernetes adds no pod while " + r.Name + " is not Ready. " + c.changeToParallel()
+		}
 		return &Finding{"etcd", TooFewPods, evidence, SetJoinFlags.With(advice)}
 	}
 	return nil

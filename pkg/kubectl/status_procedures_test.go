@@ -124,6 +124,23 @@ func TestStatusNamesTheAddedVoterThatCostsTheQuorum(t *testing.T) {
 	c.statusSays(t, "kubectl scale", "never started")
 }
 
+func TestStatusSaysThatOrderedReadyKeepsTheAddedVoterFromGettingAPod(t *testing.T) {
+	single := func(s *appsv1.StatefulSet) {
+		*s.Spec.Replicas, s.Status.Replicas, s.Spec.PodManagementPolicy = 1, 1, appsv1.OrderedReadyPodManagement
+	}
+	unready := newPod(0, oldRevision)
+	for i := range unready.Status.Conditions {
+		if unready.Status.Conditions[i].Type == corev1.PodReady {
+			unready.Status.Conditions[i].Status = corev1.ConditionFalse
+		}
+	}
+	c := newTestCluster(newStatefulSet(markConverged, single), unready)
+	c.members = c.members[:1]
+	only := &c.members[0]
+	only.Leader, only.Read, only.Peers = 0, guard.No, append(peers(1), guard.Peer{ID: 7, URLs: peerURL(1)})
+	c.statusSays(t, "Kubernetes adds no pod while etcd-0 is not Ready", "kubectl scale")
+}
+
 func TestStatusNamesAMemberThatWasAddedWithAWrongURL(t *testing.T) {
 	const refusal = `{"level":"fatal","msg":"discovery failed","error":"PeerURLs: no match found for existing member"}`
 	for _, isLearner := range []bool{false, true} {

@@ -70,7 +70,8 @@ func byHand(f diagnosis.Finding, c diagnosis.Cluster) diagnosis.Remedy {
 	switch {
 	case (isStuck || findsNoQuorum) && !pod.GetsNew:
 		remedy.Text += " " + hasEarlier + ", because of the partition. If the latest one is the cure, " +
-			"set the update strategy OnDelete, which restarts no pod, and run status again."
+			"set the update strategy OnDelete, which restarts no pod, and run status again. " +
+			"Any pod that is deleted or evicted then gets it too."
 		return remedy
 	case isStuck:
 		ruling := deletion.Judge(deletion.Proposal{Action: deletion.Delete, Pod: f.Subject}, c.DeletionFacts())
