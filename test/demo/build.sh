@@ -54,7 +54,13 @@ if [[ $1 == --only ]]; then
 fi
 
 # Meanwhile, this downloads the modules of the later builds. They report any error themselves.
-for module in .:./test/demo .:./cmd/... tools/release:.; do go list -C "${module%:*}" -deps "${module#*:}" || true; done &>/dev/null &
+# Job control gives it a process group, so that it can end with this script.
+set -m
+for module in .:./test/demo .:./cmd/... tools/release:.; do go list -C "${module%:*}" -deps "${module#*:}" || true; done </dev/null &>/dev/null &
+downloads=$!
+disown
+set +m
+trap 'kill -- "-$downloads" 2>/dev/null || true' EXIT
 
 echo 'With empty caches, the builds take some minutes.'
 number=0

@@ -110,6 +110,9 @@ install_knative() {
   kubectl apply -f "$from/serving-crds.yaml"
   kubectl apply -f "$from/serving-core.yaml"
   kubectl apply -f "https://github.com/knative-extensions/net-kourier/releases/download/$kourier/kourier.yaml"
+  for namespace in knative-serving kourier-system; do # so that a node with two CPUs has room for etcd
+    kubectl -n $namespace set resources deployment --all --requests=cpu=1m
+  done
   kubectl -n knative-serving wait deployment/webhook --for=condition=Available --timeout=10m # it reviews the next two changes
   kubectl -n knative-serving patch configmap config-network --type=merge -p '{"data":{"ingress-class":"kourier.ingress.networking.knative.dev"}}'
   kubectl -n knative-serving patch configmap config-deployment --type=merge -p '{"data":{"registries-skipping-tag-resolving":"dev.local,ghcr.io"}}'

@@ -45,7 +45,7 @@ spec:
       tcpSocket: {port: 8080}
       periodSeconds: 2
     resources:
-      requests: {cpu: 100m}
+      requests: {cpu: 25m}
     securityContext:
       allowPrivilegeEscalation: false
       capabilities: {drop: [ALL]}
