@@ -82,7 +82,8 @@ func TestStatusSaysWhatKeepsACorrectedTemplateFromAPod(t *testing.T) {
 	}
 	corrected(1, "bad flag", neverAdopted).statusSays(t, "because of the partition", "delete pod")
 	corrected(1, "bad flag", rolledByKubernetes, removesMemberAtStop).statusSays(t, "but do not delete it: ", "delete pod")
-	corrected(1, "panic: open /data: permission denied", rolledByKubernetes).statusSays(t, "delete pod etcd-0", "Give etcd access")
+	corrected(1, "panic: open /data: permission denied", rolledByKubernetes).statusSays(t, "Give etcd access", "do not delete")
+	corrected(1, "panic: open /data: permission denied", rolledByKubernetes).statusSays(t, "delete pod etcd-0", "do not delete")
 	corrected(3, "bad flag", markConverged, removesMemberAtStop).statusSays(t, "does not get the new template: ", "delete pod")
 }
 
