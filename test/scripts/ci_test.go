@@ -45,7 +45,7 @@ func TestMakeTestNeedsOnlyGoAndSaysWhatItLeavesOut(t *testing.T) {
 	out, err := makeWith(t, programs, "test")
 	tests, rest, _ := strings.Cut(out, "\nmake test has passed. It has left out:\n")
 	const want = "go test -vet=off -timeout 30m ./cmd/trigger ./internal/stored ./pkg/roll ./test/compat\n" +
-		"go test -vet=off -short ./test/sim/ ./test/sim/story/\n"
+		"go test -vet=off -timeout 30m -short ./test/sim/ ./test/sim/story/\n"
 	if err != nil || tests != want || !strings.Contains(rest, "make test-ci") || !strings.Contains(rest, "make test-all") {
 		t.Errorf("%v\n%s", err, out)
 	}
