@@ -248,7 +248,7 @@ type Record struct {
 	BlockedWhile Reason `json:"blockedWhile,omitempty"` // the window or the hold that lasts behind a block of the template
 
 	// VerdictIsDue says that the status shows a wait, but that Target has not been judged. A write that keeps the status
-	// has brought the record to Target, or the Job of an earlier template has stood in the way of a trial.
+	// has brought the record to Target, or a Job that gives no verdict has stood in the way of a trial.
 	VerdictIsDue bool `json:"verdictIsDue,omitempty"`
 
 	Spread   bool     `json:"spread,omitempty"` // see beginsSpread

@@ -120,10 +120,15 @@ func (v *view) noteJob(job *Job, message string) Decision {
 	if v.rec.Target == v.o.Record.Target || v.o.StandsStill() && v.o.Status.Phase != PhaseHalted {
 		d.Write.Status = v.o.Status
 	}
-	if v.rec.Jobs.Current.Target != v.target() && v.o.StandsStill() {
+	if v.givesNoVerdict(*v.rec.Jobs.Current) && v.o.StandsStill() {
 		d.Write.Record.VerdictIsDue = true
 	}
 	return d
+}
+
+// givesNoVerdict is true for the Job of an earlier template, and for an early trial whose member has left its pod.
+func (v *view) givesNoVerdict(job Job) bool {
+	return job.Target != v.target() || job.Early && v.o.Pod(job.Index).UID != job.PodUID
 }
 
 func (v *view) jobPassed(job Job) Decision {
