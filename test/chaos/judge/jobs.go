@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -48,7 +49,8 @@ func (c *analysis) missingJobs(p takenDownPod, earlier []takenDownPod) (missing 
 			since = max(since, version(other.cause))
 		}
 	}
-	if f.Rehearse && !c.jobPassed(since, now, func(j observer.JobState) bool { return j.Kind == rehearsalJob }) {
+	rehearses := func(j observer.JobState) bool { return j.Kind == rehearsalJob && !c.isEarlyTrial(j.Name) }
+	if f.Rehearse && !c.jobPassed(since, now, rehearses) {
 		missing = append(missing, "its rehearsal")
 	}
 	if f.Before && !c.jobPassed(0, now, func(j observer.JobState) bool { return j.Kind == beforeJob && j.Revision == p.target() }) {
@@ -105,4 +107,20 @@ func (c *analysis) checkNoJobIsLeft(v *Verdict) {
 			v.addFinding("Jobs", c.Report.To, "Job "+name+" is left")
 		}
 	}
+}
+
+// isEarlyTrial says that the Job was announced as a trial before the window. It tries no node, so it counts for no member.
+func (c *analysis) isEarlyTrial(name string) bool {
+	return slices.ContainsFunc(c.History.Sets, func(s observer.SetState) bool {
+		var record struct {
+			Jobs struct {
+				Current struct {
+					Name  string `json:"name"`
+					Early bool   `json:"early"`
+				} `json:"current"`
+			} `json:"jobs"`
+		}
+		err := json.Unmarshal([]byte(s.Annotations[events.AnnotationRollout]), &record)
+		return err == nil && record.Jobs.Current.Name == name && record.Jobs.Current.Early
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/chaos/plan"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
@@ -69,4 +70,15 @@ func TestAJobThatIsLeftIsReported(t *testing.T) {
 	r := rolloutWithJobs("", nil)
 	r.History.Jobs = slices.DeleteFunc(r.History.Jobs, func(j observer.JobState) bool { return j.Deleted && j.Name == "before 2" })
 	checkFindings(t, r, "Job before 2 is left", "Jobs")
+}
+
+func TestAnEarlyTrialDoesNotCountAsARehearsal(t *testing.T) {
+	announcing := func(job string) Record {
+		r := rolloutWithJobs("", nil)
+		r.History.Sets[1].Annotations[events.AnnotationRollout] = `{"jobs": {"current": ` + job + `}}`
+		return r
+	}
+	checkFindings(t, announcing(`{"name": "rehearsal 2"}`), "")
+	checkFindings(t, announcing(`{"name": "another", "early": true}`), "")
+	checkFindings(t, announcing(`{"name": "rehearsal 2", "early": true}`), "pod 2 was unlocked before its rehearsal had passed", "Jobs")
 }

@@ -27,6 +27,7 @@ var All = []Sabotage{
 	{"waiting", "A pod is taken down only after the previous one is back and all others are healthy.", "I1", []mutations.Edit{
 		{Func: "pkg/roll.replacedPod", First: "if s := v.rec.Step; s.replaces() && !v.o.Pod(s.Index).Missing() { return Decision{}, false }"},
 		{Func: "pkg/roll.failedGates", First: "return Decision{}, false"},
+		{Func: "pkg/roll.forbiddenDeletion", First: "return Decision{}, false"},
 		mutations.Of("Every gate is asked again until the pod is replaced."),
 		mutations.Of("The other pods are read once more right before the write."),
 	}, hasSeveralMembers},
