@@ -86,10 +86,11 @@ func (r reader) checkPullRequests() {
 	edited := func(block, edit string) string {
 		return strings.Replace(r.command(page, block), "|", "| sed '"+edit+"' |", 1) + asCI + fromOutside
 	}
+	const fromPipe = " - " // the page also has commands that compare two files, without a cluster
 	const upgrade, misspell = "s/v3.6.16/v3.7.3/", "s/--peer-client-cert-auth/--peer-client-certs-auth/"
-	r.reads(r.types(edited("plan -f", upgrade)), "would roll this out")
-	r.reads(r.typesAndGets(exitStop, edited("plan -f", misspell)), "do not apply this", "peer-client-certs-auth")
-	r.reads(r.typesAndGets(1, edited("plan -f", "s/^  name: etcd$/  name: other/")), "is not in the cluster")
+	r.reads(r.types(edited("plan -f"+fromPipe, upgrade)), "would roll this out")
+	r.reads(r.typesAndGets(exitStop, edited("plan -f"+fromPipe, misspell)), "do not apply this", "peer-client-certs-auth")
+	r.reads(r.typesAndGets(1, edited("plan -f"+fromPipe, "s/^  name: etcd$/  name: other/")), "is not in the cluster")
 
 	var verdicts []struct{ Blocked bool }
 	out := r.typesAndGets(exitStop, edited("-o json", misspell)+" 2>/dev/null")
