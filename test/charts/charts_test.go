@@ -41,7 +41,7 @@ type chart struct {
 type refusal struct {
 	code   guard.Code // of the finding of adopt
 	cause  string     // the name of a variable, script or field, which adopt and the function must show
-	advice string     // a flag or value in what adopt tells people to do
+	advice string     // a flag, value or step in what adopt tells people to do
 	wrong  string     // a name that they would show for a similar cause; can be empty
 }
 
@@ -55,6 +55,12 @@ var autoTLS = refusal{code: guard.Code(roll.ReasonConfigInvalid), cause: "ETCD_A
 // unreadableHook is a preStop hook that runs a script which etcdroll cannot read.
 func unreadableHook(script string) refusal {
 	return refusal{code: guard.CodeRestartRisk, cause: script, advice: "OnDelete"}
+}
+
+// hookWithHiddenData is such a hook in a pod whose data directory etcdroll cannot see. replace-member
+// would refuse that pod, so only a restore removes the hook safely.
+func hookWithHiddenData(script string) refusal {
+	return refusal{code: guard.CodeRestartRisk, cause: script, advice: "restore it into a StatefulSet without it"}
 }
 
 // harmfulHook is a preStop hook whose script etcdroll can read. The message then says what the script
@@ -77,7 +83,7 @@ var charts = []chart{
 		doFirst: "Turn `useAutoTLS` off, and set `auth.client.existingSecret` to a Secret with a certificate. etcdroll cannot check the certificates that etcd creates itself"},
 	{Name: "bitnami-11", Charts: "bitnami etcd before version 12, and charts that contain it, for example Milvus", manifest: "bitnami", Replicas: 3, Scheme: "http", refused: unreadableHook("prestop.sh"),
 		doFirst: "Remove the `preStop` hook with `removeMemberOnContainerTermination: false`. With the hook, each member leaves the cluster when its pod stops"},
-	{Name: "piraeus", Charts: "piraeus", Replicas: 3, Scheme: "http", refused: unreadableHook("prestop-etcd.sh"), doFirst: removeHook + ". The data is in a directory of the node, so restore a snapshot into a new StatefulSet with PersistentVolumeClaims"},
+	{Name: "piraeus", Charts: "piraeus", Replicas: 3, Scheme: "http", refused: hookWithHiddenData("prestop-etcd.sh"), doFirst: removeHook + ". The data is in a directory of the node, so restore a snapshot into a new StatefulSet with PersistentVolumeClaims"},
 	{Name: "marketplace", Charts: "Google Cloud Marketplace", Replicas: 3, Scheme: "http", refused: harmfulHook("pre-stop.sh"), doFirst: removeHook},
 	{Name: "kamaji-etcd", Charts: "kamaji-etcd", Replicas: 3, Scheme: "https", upgrade: official, config: "tls: {secretName: etcd-root-client-certs}"},
 	{Name: "kcp", Charts: "kcp", Replicas: 3, Scheme: "https", upgrade: official},
