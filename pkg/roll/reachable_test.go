@@ -53,6 +53,20 @@ func TestWithoutACooldownTheRolloutWaitsForClientsAndSaysSoOnce(t *testing.T) {
 	}
 }
 
+func TestARefusalIsReportedOnceAndWithoutTheShortWaits(t *testing.T) {
+	justStarted := func(o *Observed) { o.Pods[1].ReadyChanged, o.DNS.CacheTime = noon, 5*time.Second }
+	if d := Next(arrived(justStarted)); d.Reason != ReasonCoolingDown {
+		t.Fatalf("without a mistake: %s", d)
+	}
+	o := afterStep(arrived(justStarted, conflict(guard.CodeFlagsInvalid)))
+	if !slices.Equal(o.Record.BlockedBy, []string{"ChangeSafe"}) || strings.Contains(o.Status.Message, "etcd-1") {
+		t.Errorf("blocked by %q: %s", o.Record.BlockedBy, o.Status.Message)
+	}
+	if d := Next(with(o, later(time.Minute))); d.Outcome != Blocked || d.Write != nil {
+		t.Errorf("after the waits: %s, want a block without a write", d)
+	}
+}
+
 func TestAnEvictionWaitsForClientsToo(t *testing.T) {
 	o := with(converged(3), withoutCooldown)
 	o.Pods[2].ReadyChanged = noon

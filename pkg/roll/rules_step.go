@@ -60,8 +60,11 @@ func failedGates(v *view) (Decision, bool) {
 	if verdict.Allows() {
 		return Decision{}, false
 	}
-	needsMoreThanTime := func(f guard.Finding) bool { return !f.Temporary }
-	if slices.ContainsFunc(verdict.Without(guard.ReadyLongEnough).Objections(), needsMoreThanTime) {
+	lasting := slices.DeleteFunc(verdict.Without(guard.ReadyLongEnough), func(f guard.Finding) bool { return f.Temporary })
+	if isFinal(lasting) { // beside a refusal, a short wait is no news, and its end would report the refusal again
+		verdict = lasting
+	}
+	if !lasting.Allows() {
 		return v.blockWithWayOut(v.gateReason(verdict), verdict, explain(verdict)), true
 	}
 	if cooldown := verdict.Get(guard.ReadyLongEnough); cooldown.Blocks() {
