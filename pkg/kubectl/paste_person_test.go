@@ -154,9 +154,9 @@ var knownCommands = []struct {
 		delete(w.annotations, found[0])
 		return nil
 	}},
-	{regexp.MustCompile(`^kubectl annotate statefulset etcd (?:--\S+ )*(etcdroll.dev/override)='(.*)'$`),
+	{regexp.MustCompile(`^kubectl annotate statefulset etcd (?:--\S+ )*(etcdroll.dev/override)='(.*)'("\$\{REASON:\?\}")?$`),
 		func(w *pasteWorld, found []string) error {
-			if shellRefuses := strings.Contains(found[1], "${REASON:?}"); !shellRefuses {
+			if shellRefuses := strings.Contains(found[1]+found[2], "${REASON:?}"); !shellRefuses {
 				w.annotations[found[0]] = found[1]
 			}
 			if w.hookIsWaived() { // the function will now end pods

@@ -71,8 +71,11 @@ func overrideCommands(flags plugin.ClusterFlags, observed roll.Observed, f guard
 	value := stored.FormatOverrides(overrides)
 	before := strings.TrimSuffix(value, `"}]`)
 	after := value[len(before):]
-	return command + plugin.ShellQuoted(before+defaultReason+after),
-		command + plugin.ShellQuoted(before) + `"${REASON:?}"` + plugin.ShellQuoted(after)
+	forPeople = command + plugin.ShellQuoted(before) + `"${REASON:?}"`
+	if after != "" {
+		forPeople += plugin.ShellQuoted(after)
+	}
+	return command + plugin.ShellQuoted(before+defaultReason+after), forPeople
 }
 
 // MayBeHarmless is false if etcd would not start. Only a build of etcd with other flags needs to waive such a finding.
