@@ -162,7 +162,8 @@ func (r release) downloadTo(ctx context.Context, to io.Writer, progress io.Write
 	default:
 		return "", fmt.Errorf("sum %q is neither sha256 nor sha512", r.Sum)
 	}
-	meter := &meter{to: progress, name: path.Base(r.URL), total: answer.ContentLength, began: time.Now(), stalled: stalled}
+	now := time.Now()
+	meter := &meter{to: progress, name: path.Base(r.URL), total: answer.ContentLength, began: now, last: now, stalled: stalled}
 	_, err = io.Copy(io.MultiWriter(to, sum, meter), answer.Body)
 	meter.end()
 	return kind + ":" + hex.EncodeToString(sum.Sum(nil)), err
@@ -242,6 +243,9 @@ func save(file string, from io.Reader) error {
 	return f.Close()
 }
 
+// meterInterval is long, because each report has a line of its own, so that it also reads well in a file.
+const meterInterval = 15 * time.Second
+
 // meter prints the progress of a download and the remaining time. It is an io.Writer that counts the bytes
 // of the download.
 type meter struct {
@@ -255,15 +259,15 @@ type meter struct {
 func (m *meter) Write(p []byte) (int, error) {
 	m.stalled.Reset(patience)
 	m.done += int64(len(p))
-	if now := time.Now(); now.Sub(m.last) > time.Second && m.total > 0 {
+	if now := time.Now(); now.Sub(m.last) > meterInterval && m.total > 0 {
 		m.last = now
 		left := time.Duration(float64(now.Sub(m.began)) * float64(m.total-m.done) / float64(m.done))
-		_, _ = fmt.Fprintf(m.to, "\r%s: %d of %d MB, %s left   ", m.name, m.done>>20, m.total>>20, left.Round(time.Second))
+		_, _ = fmt.Fprintf(m.to, "%s: %d of %d MB, %s left\n", m.name, m.done>>20, m.total>>20, left.Round(time.Second))
 	}
 	return len(p), nil
 }
 
-func (m *meter) end() { _, _ = fmt.Fprintf(m.to, "\r%s: %d MB\n", m.name, m.done>>20) }
+func (m *meter) end() { _, _ = fmt.Fprintf(m.to, "%s: %d MB\n", m.name, m.done>>20) }
 
 // writeChecksums downloads every release and writes its checksum into releases.json. Before
 // you commit the file, compare the checksums with the published ones.
