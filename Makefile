@@ -57,13 +57,14 @@ ROLLOUTS ?= test-promises
 test: $(if $(GIVEN_ROLLOUTS),needs-root) test-product $(GIVEN_ROLLOUTS) ## The product's unit, property and compatibility tests, and short simulations (needs only Go)
 ifeq ($(filter test-ci test-all,$(MAKECMDGOALS)),)
 	@printf '%s\n' '' 'make test has passed. It has left out:' \
-	  '  make test-ci   linters; tests of the documents, the chart, the release and the test tools; mutations; alerts;' \
+	  '  make test-ci   all cases of the slowest property tests; two slow tests of whole programs; removed safety rules;' \
+	  '                 linters; tests of the documents, the chart, the release and the test tools; alerts;' \
 	  '                 the npm package; real etcd; $(if $(GIVEN_ROLLOUTS),a rollout with Knative,real rollouts, also with Knative) (needs root)' \
 	  '  make test-all  also the race detector, long simulations and the other suites in test/README.md (hours, root)'
 endif
 
 .PHONY: test-ci
-test-ci: needs-root lint test-tooling test-mutations test-alerts test-npm test-etcd $(ROLLOUTS) test-knative-serving ## What CI runs besides make test: linters, the other fast tests, a real rollout for each guarantee in docs/evidence.md, and one with Knative (root)
+test-ci: needs-root lint test-unabridged test-tooling test-mutations test-alerts test-npm test-etcd $(ROLLOUTS) test-knative-serving ## What CI runs besides make test: linters, the other fast tests, a real rollout for each guarantee in docs/evidence.md, and one with Knative (root)
 
 .PHONY: needs-root
 needs-root:
@@ -74,16 +75,28 @@ needs-root:
 test-all: lint test-unit test-mutations test-race test-sim test-nodes test-vm test-e2e test-oldest test-upgrade test-mistakes test-charts test-etcd test-scale test-gitops test-alerts test-knative test-network-policies test-pulumi ## All tests (hours, root)
 
 .PHONY: test-unit
-test-unit: test-product test-tooling ## make test, and the tests of the documents, the chart, the release and the test tools (npm)
+test-unit: test-product test-unabridged test-tooling ## make test with all cases, and the tests of the documents, the chart, the release and the test tools (npm)
 
 # The packages of test-product, as a pattern for grep.
 PRODUCT := '^\./(cmd|internal|pkg|test/compat)(/|$$)'
 
+# These tests show that the simulation notices a removed rule, and that the real product passes in the same worlds.
+BROKEN_PRODUCTS := 'TestTheSimulationFinds|TestTheRealProductIsSafe|TestLockingAtOnce|TestLivenessFinds|TestRepairWalksNotice'
+
 # vet would analyse each dependency, which is slow with an empty cache. test-tooling runs it.
+# The tests and the compiler allocate much and keep little, so they are faster with fewer garbage collections.
+TEST_PRODUCT := GOGC=300 $(HEARTBEAT) go test -vet=off -timeout 30m
+
 .PHONY: test-product
 test-product:
-	packages=$$($(HEARTBEAT) test/packages.sh unit $(OWN_TARGET) | grep -E $(PRODUCT)); $(HEARTBEAT) go test -vet=off -timeout 30m $$packages
-	$(HEARTBEAT) go test -vet=off -timeout 30m -short ./test/sim/ ./test/sim/story/
+	packages=$$($(HEARTBEAT) test/packages.sh unit $(OWN_TARGET) | grep -E $(PRODUCT)); \
+	  $(TEST_PRODUCT) -skip $(BROKEN_PRODUCTS) -short ./test/sim/ ./test/sim/story/ $$packages
+
+# What test-product shortens or skips. The long simulations are in test-sim.
+.PHONY: test-unabridged
+test-unabridged:
+	packages=$$(grep -rl --include='*_test.go' testing.Short ./cmd ./internal ./pkg ./test/compat | xargs -n1 dirname | sort -u); $(TEST_PRODUCT) $$packages
+	$(TEST_PRODUCT) -run $(BROKEN_PRODUCTS) ./test/sim/
 
 .PHONY: test-tooling
 test-tooling:

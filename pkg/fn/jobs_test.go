@@ -80,6 +80,10 @@ func playWithFault(t *testing.T, name string, fault func(c *jobCluster, checkpoi
 // Case SS-42 in test/cases.
 func TestAKilledFunctionCreatesNoJobTwiceAndLeavesNone(t *testing.T) {
 	const near = 20
+	stride := 1
+	if testing.Short() {
+		stride = 11
+	}
 	for name := range jobScenarios {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -88,7 +92,7 @@ func TestAKilledFunctionCreatesNoJobTwiceAndLeavesNone(t *testing.T) {
 			if lastAct > 0 {
 				first, last = max(1, lastAct-near), min(last, lastAct+near)
 			}
-			for at := first; at <= last; at++ {
+			for at := first; at <= last; at += stride {
 				playWithFault(t, name, func(_ *jobCluster, checkpoint int) {
 					if checkpoint == at {
 						t.Logf("killed at checkpoint %d", at)

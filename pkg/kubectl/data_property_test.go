@@ -88,7 +88,10 @@ func (w *dataWorld) personObjects(f shownFault) bool {
 
 // The world itself fails the test.
 func TestFollowingTheAdviceNeverDeletesTheLastGoodCopy(t *testing.T) {
-	const seeds = 120
+	seeds := 120
+	if testing.Short() {
+		seeds = 30
+	}
 	stories, deletions, causes := 0, 0, []string{}
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -22,7 +22,11 @@ var (
 func TestNoPastedCommandDoesHarmThatItDoesNotName(t *testing.T) {
 	seedsOf, shortest, pasted, healthy := map[string][]uint64{}, map[string]pasteFinding{}, 0, 0
 	shortestSeed := map[string]uint64{}
-	for seed := *pasteFrom; seed < *pasteFrom+*pasteSeeds; seed++ {
+	seeds := *pasteSeeds
+	if testing.Short() {
+		seeds = min(seeds, 8)
+	}
+	for seed := *pasteFrom; seed < *pasteFrom+seeds; seed++ {
 		dice := rand.New(rand.NewPCG(seed, 0))
 		told := runInBubble(t, randomStory(dice), dice)
 		for _, f := range told.findings {
@@ -39,8 +43,8 @@ func TestNoPastedCommandDoesHarmThatItDoesNotName(t *testing.T) {
 		t.Errorf("in %d stories, %s. Seeds: %v\nThe shortest is -paste.from=%d -paste.seeds=1:\n%s",
 			len(seedsOf[kind]), kind, seedsOf[kind], shortestSeed[kind], shortest[kind])
 	}
-	t.Logf("%d stories, %d commands pasted, %d end healthy", *pasteSeeds, pasted, healthy)
-	if enoughToTell := *pasteSeeds >= 30; enoughToTell && uint64(pasted) < *pasteSeeds/2 {
+	t.Logf("%d stories, %d commands pasted, %d end healthy", seeds, pasted, healthy)
+	if enoughToTell := seeds >= 30; enoughToTell && uint64(pasted) < seeds/2 {
 		t.Error("the person has found too few commands, so perhaps their form has changed")
 	}
 }

@@ -46,7 +46,11 @@ const (
 // One goroutine takes all turns, so the seed decides everything.
 // Cases KN-04 and SS-29 in test/cases.
 func TestPropertyRolloutsKeepTheirOrderWhateverHappensToEvents(t *testing.T) {
-	for seed := range uint64(*orderSeeds) {
+	seeds := uint64(*orderSeeds)
+	if testing.Short() {
+		seeds = min(seeds, 4)
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFleet(t, seed)

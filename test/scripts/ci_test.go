@@ -44,14 +44,29 @@ func TestMakeTestNeedsOnlyGoAndSaysWhatItLeavesOut(t *testing.T) {
 	programs := map[string]string{"go": fewPackages, "id": "echo 1000", "npm": "false", "node": "false"}
 	out, err := makeWith(t, programs, "test")
 	tests, rest, _ := strings.Cut(out, "\nmake test has passed. It has left out:\n")
-	const want = "go test -vet=off -timeout 30m ./cmd/trigger ./internal/stored ./pkg/roll ./test/compat\n" +
-		"go test -vet=off -timeout 30m -short ./test/sim/ ./test/sim/story/\n"
-	if err != nil || tests != want || !strings.Contains(rest, "make test-ci") || !strings.Contains(rest, "make test-all") {
+	want := regexp.MustCompile(`^go test -vet=off -timeout 30m -skip \S+ -short ./test/sim/ ./test/sim/story/ ` +
+		`./cmd/trigger ./internal/stored ./pkg/roll ./test/compat\n$`)
+	namesTheRest := strings.Contains(rest, "make test-ci") && strings.Contains(rest, "make test-all")
+	if err != nil || !want.MatchString(tests) || !namesTheRest {
 		t.Errorf("%v\n%s", err, out)
 	}
 	programs["go"] = `[ "$1" != test ] || exit 1; ` + fewPackages
 	if out, err := makeWith(t, programs, "test"); err == nil || strings.Contains(out, "has passed") {
 		t.Errorf("after a failed test: %v\n%s", err, out)
+	}
+}
+
+func TestWhatMakeTestShortensOrSkipsAlsoRunsInFull(t *testing.T) {
+	out, err := makeWith(t, map[string]string{"go": fewPackages}, "test-product", "test-unabridged")
+	short, full, _ := strings.Cut(out, "\n")
+	skipped := regexp.MustCompile(`-skip (\S+)`).FindStringSubmatch(short)
+	if err != nil || skipped == nil || strings.Contains(full, "-short") {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for _, want := range []string{" ./pkg/fn/serve ", " ./pkg/roll ", " -run " + skipped[1] + " ./test/sim/"} {
+		if !strings.Contains(full, want) {
+			t.Errorf("%q is missing:\n%s", want, full)
+		}
 	}
 }
 
@@ -91,7 +106,7 @@ func TestCIRunsEachSuiteOnce(t *testing.T) {
 		for _, suite := range []string{
 			"test/lint/new-files.sh", "| grep -E", "| grep -vE", "-short ./test/sim/", "go test -C $m",
 			"go test -C tools/release", "./test/mutations/", "./test/monitoring/", "npm npm test", "ETCDROLL_ETCD=",
-			"./test/knative -serving", rollouts,
+			"./test/knative -serving", "testing.Short", rollouts,
 		} {
 			if n := count(commands, suite); n != 1 {
 				t.Errorf("with %v, %q runs %d times", variables, suite, n)
