@@ -193,7 +193,7 @@ type Record struct {
 	MoveTries       map[string]int    `json:"moveTries,omitempty"`  // failed leader moves, by id of the member that should lead
 	Contention      int               `json:"contention,omitempty"` // how often another tool changed partition during a step
 	RecentRevisions []SeenRevision    `json:"recent,omitempty"`     // templates of the last hour; each was replaced before it was rolled out
-	BlockedBy       []string          `json:"blockedBy,omitempty"`  // names of the gates that fail
+	BlockedBy       []string          `json:"blockedBy,omitempty"`  // names of the gates that the block reports
 	Findings        []string          `json:"findings,omitempty"`   // keys of the causes, of those gates that have several
 	Refused         string            `json:"refused,omitempty"`    // if waiting cannot end the block: the OverrideDigest with which this was found
 	Starts          map[int]Start     `json:"starts,omitempty"`     // by index

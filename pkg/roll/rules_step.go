@@ -52,7 +52,7 @@ func (v *view) cannotStart(pod guard.Pod) bool {
 	return pod.Trouble != guard.NoTrouble && (v.o.HasFormed() || !normalAtFirst || v.since(pod.Created) >= v.o.Limits.HealthTimeout)
 }
 
-// failedGates reports every gate that does not pass. If only the cool-down is not over
+// failedGates reports the gates that block the step. If only the cool-down is not over
 // yet, or clients and peers are still reconnecting, it waits.
 func failedGates(v *view) (Decision, bool) {
 	next := v.next.pod
