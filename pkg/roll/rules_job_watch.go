@@ -120,15 +120,20 @@ func (v *view) noteJob(job *Job, message string) Decision {
 	if v.rec.Target == v.o.Record.Target || v.o.StandsStill() && v.o.Status.Phase != PhaseHalted {
 		d.Write.Status = v.o.Status
 	}
-	if v.givesNoVerdict(*v.rec.Jobs.Current) && v.o.StandsStill() {
+	if v.leavesVerdictDue(job == nil) {
 		d.Write.Record.VerdictIsDue = true
 	}
 	return d
 }
 
-// givesNoVerdict is true for the Job of an earlier template, and for an early trial whose member has left its pod.
-func (v *view) givesNoVerdict(job Job) bool {
-	return job.Target != v.target() || job.Early && v.o.Pod(job.Index).UID != job.PodUID
+// leavesVerdictDue says that the status shows a wait, and that the Job in the record has not cleared the template for it:
+// it belongs to an earlier template, or it is an early trial that is gone without a pass, for whatever cause.
+func (v *view) leavesVerdictDue(isGone bool) bool {
+	jobs := v.rec.Jobs
+	if jobs.Current.Target != v.target() {
+		return v.o.StandsStill()
+	}
+	return isGone && jobs.Current.Early && jobs.awaitsEarlyTrial() && v.o.Status.Phase == PhasePending
 }
 
 func (v *view) jobPassed(job Job) Decision {
