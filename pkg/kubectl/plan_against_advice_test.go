@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -21,6 +22,11 @@ func TestFilesWarnOfWhatCannotWork(t *testing.T) {
 		warning string
 	}{
 		"a wrong selector of the Service":   {[]string{"  selector: {app: etcd}", "  selector: {app: etdc}"}, false, "lead to no member"},
+		"a renamed Service":                 {[]string{"kind: Service\nmetadata: {name: etcd", "kind: Service\nmetadata: {name: peers"}, false, "only --against has it"},
+		"a Service that gets an address":    {[]string{"  clusterIP: None\n", ""}, false, "DNS names"},
+		"no replicas":                       {[]string{"replicas: 3", "replicas: 0"}, false, "stops all members"},
+		"a mount without a volume":          {[]string{mounts, mounts + "\n        - {name: certs, mountPath: /certs}"}, false, "volume certs"},
+		"the same at a first start":         {[]string{mounts, mounts + "\n        - {name: certs, mountPath: /certs}"}, true, "volume certs"},
 		"half a byte of memory":             {resources("{limits: {memory: 512m}}"), false, "Check its unit"},
 		"a request above the limit":         {resources("{limits: {memory: 1Gi}, requests: {memory: 2Gi}}"), false, "above the limit"},
 		"a usual limit":                     {resources("{limits: {memory: 512M}, requests: {memory: 512M}}"), false, ""},
@@ -65,5 +71,47 @@ func TestAConfigurationFileThatIsNoYAMLHidesTheSettingsThatItLoses(t *testing.T)
 	}
 	if keys := against(t, restarted+file("a: &x 1\nb: *x\n"), set+file("")).keys(); slices.Contains(keys, "FlagsInvalid/config-file") {
 		t.Errorf("etcd reads an alias, but the findings are %q", keys)
+	}
+}
+
+func TestTheFirstLineGivesNoAllClearIfThereIsADoubt(t *testing.T) {
+	for want, c := range map[string]struct{ newer, older string }{
+		"read the warning":     {exampleWith(t, "env:\n", "env:\n        - {name: GOMEMLIMIT, value: 3Gi}\n"), oldExample},
+		"nothing was compared": {exampleWith(t), os.DevNull},
+	} {
+		got := withoutCluster(t, c.newer, "plan", "-f", "-", "--against", c.older)
+		if first, _, _ := strings.Cut(got.out, "\n"); got.code != 0 || !strings.Contains(first, want) {
+			t.Errorf("exit code %d, want %q in the first line: %s %s", got.code, want, got.out, got.err)
+		}
+	}
+}
+
+// exampleWithVariables lets etcd take its variables from a ConfigMap with this data.
+func exampleWithVariables(t *testing.T, data string, edit ...string) string {
+	t.Helper()
+	return exampleWith(t, append(edit, "        ports:\n", "        envFrom: [{configMapRef: {name: env}}]\n        ports:\n")...) +
+		"{apiVersion: v1, kind: ConfigMap, metadata: {name: env, namespace: db}, data: " + data + "}"
+}
+
+func TestANewStatefulSetIsCheckedWithItsOwnConfigMaps(t *testing.T) {
+	got := against(t, exampleWithVariables(t, "{ETCD_SNAPSHOT_COUNT: 10k}"), "")
+	if !slices.Equal(got.keys(), []string{"FlagsInvalid/snapshot-count"}) {
+		t.Errorf("exit code %d: %s %s", got.code, got.out, got.err)
+	}
+}
+
+func TestTheRemedyNamesWhatToCorrect(t *testing.T) {
+	const fromKey = "env:\n        - {name: X, valueFrom: {configMapKeyRef: {name: env, key: nope}}}\n"
+	for want, newer := range map[string]string{
+		"equals sign after --log-level": exampleWith(t, "args:\n", "args:\n        - --log-level debug\n"),
+		"in its ConfigMap":              exampleWithVariables(t, "{ETCD_SNAPSHOT_COUNT: 10k}"),
+		"etcd in the pod template":      exampleWithVariables(t, "{}", "args:\n", "args:\n        - --snapshot-count=10k\n"),
+		"add that key":                  exampleWithVariables(t, "{}", "env:\n", fromKey),
+		"other pods can reach":          exampleWith(t, "0.0.0.0:2380", "127.0.0.1:2380"),
+		"three steps":                   exampleWith(t, "0.0.0.0:2380", "0.0.0.0:2390"),
+	} {
+		if got := against(t, newer, exampleWith(t)); len(got.keys()) != 1 || !strings.Contains(got.out, want) {
+			t.Errorf("want one finding with %q: %s %s", want, got.out, got.err)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -88,7 +89,9 @@ func (s sides) judge(ctx context.Context, flags plugin.ClusterFlags, one pair, a
 	s.warnOfPolicies(&p, one)
 	if one.older == nil {
 		p.excuse("this would keep etcdroll from rolling it out: ", p.onlyHindersEtcdroll)
-		p.Notes = append(p.Notes, "--against lacks this StatefulSet, so it got only the checks for a first start. adopt -f also checks whether etcdroll can manage it",
+		p.doubt = cmp.Or(p.doubt, "--against lacks this StatefulSet, so nothing was compared")
+		p.Notes = append(p.Notes, "it got only the checks for a first start. If it is not new, check what you have passed to --against. "+
+			"adopt -f also checks whether etcdroll can manage it",
 			"not checked: whether etcd really starts, and the images, nodes, admission policies and other objects of the cluster")
 		return p, nil
 	}

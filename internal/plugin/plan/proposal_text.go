@@ -73,7 +73,7 @@ func (p proposal) onlyMembersFail() bool {
 	return p.basis == liveMembers && !slices.ContainsFunc(p.Findings, isAboutMore)
 }
 
-// verdict promises a rollout only if the members were asked, and etcdroll guards them.
+// verdict promises a rollout only if the members were asked, and there is no warning, such as that nothing guards them.
 func (p proposal) verdict(style terminal.Style) string {
 	switch {
 	case p.Blocked && p.onlyMembersFail():
@@ -84,16 +84,16 @@ func (p proposal) verdict(style terminal.Style) string {
 		return style.Paint(terminal.Warning, "only --against has this StatefulSet")
 	case p.doubt != "":
 		return style.Paint(terminal.Warning, "nothing is refused, but "+p.doubt)
+	case len(p.Warnings) == 1:
+		return style.Paint(terminal.Warning, "nothing is refused, but read the warning")
+	case len(p.Warnings) > 1:
+		return style.Paint(terminal.Warning, "nothing is refused, but read the warnings")
 	case len(p.Waived) > 0:
 		return style.Paint(terminal.Warning, "the files show no mistake but what you have waived")
-	case p.basis == noPredecessor:
-		return "the files show no mistake in this new StatefulSet"
 	case len(p.PodsToReplace) == 0:
 		return "no pod would be replaced"
 	case p.basis == olderFiles:
 		return "the files show no mistake in this change"
-	case p.Unguarded:
-		return "this command has found no mistake in the change"
 	}
 	return style.Paint(terminal.Good, "etcdroll would roll this out")
 }

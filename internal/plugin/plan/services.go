@@ -20,10 +20,15 @@ func (s sides) warnOfBrokenServices(p *proposal, one pair) {
 	newer, _ := s.newer.Services(one.newer.Namespace)
 	for _, before := range older {
 		after := lookup.Find(newer, func(other *corev1.Service) bool { return other.Name == before.Name })
-		if after == nil || !oldPod.IsServedBy(before) {
-			continue
-		}
-		if !oldPod.IsServedBy(*after) && !newPod.IsServedBy(*after) {
+		namesThePods := before.Name == one.newer.Spec.ServiceName && before.Spec.ClusterIP == corev1.ClusterIPNone
+		switch {
+		case !namesThePods && !oldPod.IsServedBy(before):
+		case !s.newer.Creates("Service", before.Namespace, before.Name):
+			p.warn(fmt.Sprintf("Service %s leads to the members, and only --against has it. Make sure that your tool does not prune it while it is in use", before.Name))
+		case after == nil:
+		case namesThePods && (*after).Spec.ClusterIP != corev1.ClusterIPNone:
+			p.warn(fmt.Sprintf("Service %s gives the pods their DNS names only with clusterIP: None. Keep that field", before.Name))
+		case oldPod.IsServedBy(before) && !oldPod.IsServedBy(*after) && !newPod.IsServedBy(*after):
 			p.warn(fmt.Sprintf("Service %s would lead to no member as soon as it is applied. Check its selector and its ports", before.Name))
 		}
 	}

@@ -82,10 +82,13 @@ func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snaps
 // judgeReplicas objects only where the quorum is certain to be lost.
 func (p *proposal) judgeReplicas(before, after, voters int) {
 	p.Changes = append(p.Changes, revisions.Change{Field: "spec.replicas", From: fmt.Sprint(before), To: fmt.Sprint(after)})
-	stopsOnPurpose := after == 0
+	if after == 0 { // probably on purpose
+		p.warn("with 0 replicas, Kubernetes stops all members, and etcd serves no client")
+		return
+	}
 	mayHaveVotersElsewhere := voters > before
 	keepsMajority := after > voters/2
-	if stopsOnPurpose || mayHaveVotersElsewhere || keepsMajority {
+	if mayHaveVotersElsewhere || keepsMajority {
 		p.Notes = append(p.Notes, "the new number of replicas was not judged. etcdroll adds and removes no members")
 		return
 	}

@@ -238,3 +238,16 @@ func isAtOrBelow(file, pattern string) bool {
 		}
 	}
 }
+
+// UndefinedVolumes returns the names that a container mounts, and that are neither a volume nor a claim template.
+func UndefinedVolumes(set *appsv1.StatefulSet) (names []string) {
+	spec := &set.Spec.Template.Spec
+	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
+		for _, m := range c.VolumeMounts {
+			if volumeNamed(spec, m.Name) == nil && !hasClaimTemplate(set, m.Name) && !slices.Contains(names, m.Name) {
+				names = append(names, m.Name)
+			}
+		}
+	}
+	return names
+}

@@ -38,6 +38,15 @@ func (c *comparison) hopelessMemory() {
 	}
 }
 
+// missingVolumes is silent about a volume that the running pod's template lacks too, because admission evidently adds it.
+func (c *comparison) missingVolumes() {
+	for _, name := range podspec.UndefinedVolumes(c.next.Set) {
+		if c.isNewMember || !slices.Contains(podspec.UndefinedVolumes(c.old.Set), name) {
+			c.warn("a container mounts volume %s, which the template does not define. Kubernetes refuses the pod, unless admission adds the volume", name)
+		}
+	}
+}
+
 // bootstrapFlaw says why a member without data would not find its place in --initial-cluster; "" if nothing shows that.
 func bootstrapFlaw(m podspec.Member) string {
 	if reference := m.Unexpanded("name"); reference != "" {

@@ -35,6 +35,9 @@ func (c *comparison) peerURLs() {
 	if listen := c.next.Value(listenFlag); !c.serves(listed) {
 		c.conflict(guard.CodePeerURLMismatch, "", "the others dial %s at the peer URL %s, and the new pod would listen on %s",
 			c.pod(), entry.URLs, cmp.Or(listen.Text, defaultPeers))
+		if isOnlyLocal(cmp.Or(listen.Text, defaultPeers)) {
+			c.latest().SafeWay = "give --" + listenFlag + " an address that other pods can reach, such as 0.0.0.0"
+		}
 	}
 	text, changed, known := c.value(advertiseFlag)
 	advertised := podspec.ParseClientURLs(text)
@@ -54,6 +57,11 @@ func (c *comparison) peerURLs() {
 	if c.old.Spec().HostNetwork != c.next.Spec().HostNetwork && net.ParseIP(listed[0].Host) != nil {
 		c.conflict(guard.CodePeerURLMismatch, "", "the others dial %s at the peer URL %s, and hostNetwork would change its address", c.pod(), entry.URLs)
 	}
+}
+
+func isOnlyLocal(urls string) bool {
+	list := podspec.ParseClientURLs(urls)
+	return len(list) > 0 && !slices.ContainsFunc(list, func(u podspec.ClientURL) bool { return !u.Loopback })
 }
 
 // isSameAddress is true for two forms of the pod's name in the cluster's DNS, such as with and without .cluster.local.

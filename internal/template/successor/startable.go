@@ -31,9 +31,7 @@ func (c *comparison) startable() {
 	for _, f := range newFlaws(settingFlaws(c.next, table), settingFlaws(old, oldTable)) {
 		if covers {
 			c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
-			if meant := lookup.Closest(f.kind, table.Flags()); meant != "" && !table.Has(f.kind) {
-				c.latest().SafeWay = "remove that argument, or write --" + meant + " if you have meant that"
-			}
+			c.latest().SafeWay = c.correctionOf(f.kind, table)
 		} else {
 			c.unreadable(false, "", "", "whether this version of etcd accepts --"+f.kind)
 		}
@@ -52,6 +50,20 @@ func (c *comparison) startable() {
 		c.conflict(guard.CodeProbeCannotPass, f.kind, "the %s of the new %s could not pass: %s", f.kind, c.pod(), f.what)
 	}
 	c.result.Probation = probation(old, c.next, c.PodObjects)
+}
+
+// correctionOf is "" if the general remedy for an invalid flag says it all.
+func (c *comparison) correctionOf(flag string, table etcdflags.Table) string {
+	name, _, hasSpace := strings.Cut(flag, " ")
+	switch meant := lookup.Closest(flag, table.Flags()); {
+	case hasSpace && table.Has(name):
+		return "write an equals sign after --" + name + ", in place of the space"
+	case meant != "" && !table.Has(flag):
+		return "remove that argument, or write --" + meant + " if you have meant that"
+	case c.next.Value(flag).Text != c.next.WithoutConfigMaps().Value(flag).Text:
+		return "correct that setting of etcd in its ConfigMap"
+	}
+	return ""
 }
 
 // dropsAdvertisedURLs asks the old pod too, because an image or a script may supply the setting.

@@ -112,6 +112,7 @@ func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) 
 
 // CompareNewMembers judges a StatefulSet without pods. There is no stored state, but the members must accept each other.
 func (c *Cluster) CompareNewMembers() []guard.Successor {
+	c.Present = c.Future // no member has started with older objects
 	results, get := make([]guard.Successor, len(c.Running)), c.Future.Get
 	c.Future.Get = func(kind, name string) Object { // an object may still be created, or be in other files
 		if object := get(kind, name); object.Exists == guard.Yes {
@@ -195,6 +196,7 @@ func (c *comparison) remarks() {
 	if c.next.Etcd.Container != nil {
 		c.knownCorruption()
 		c.hopelessMemory()
+		c.missingVolumes()
 		c.ignoredSettings()
 		c.overruledSettings()
 		c.snapshotBeforeUpgrade()
