@@ -63,10 +63,11 @@ type dataWorld struct {
 	serial  int
 
 	hashesFail  bool
-	hashed      int    // how often a command has compared the members
-	hashesOf    [5]int // by place
-	deleted     []int  // the places whose claims a command has deleted
-	afterChange func() // by a command
+	hashed      int      // how often a command has compared the members
+	hashesOf    [5]int   // by place
+	refusals    [5]error // by place: its answer to a change of the members
+	deleted     []int    // the places whose claims a command has deleted
+	afterChange func()   // by a command
 	afterHash   func()
 	interrupt   func()
 	crashesAt   time.Time // until then, no pod shows that its member cannot run
@@ -330,9 +331,15 @@ func (w *dataWorld) Hashes(_ context.Context, endpoints []etcd.Endpoint, _ etcd.
 	return hashes
 }
 
-func (w *dataWorld) Administer(_ context.Context, _ etcd.Endpoint, _ etcd.Credentials, request any) error {
+func (w *dataWorld) Administer(_ context.Context, e etcd.Endpoint, _ etcd.Credentials, request any) error {
 	if w.leader < 0 {
 		return errors.New("no leader")
+	}
+	switch request.(type) {
+	case *pb.MemberAddRequest, *pb.MemberRemoveRequest:
+		if err := w.refusals[e.Index]; err != nil {
+			return err
+		}
 	}
 	defer w.changed()
 	has := func(id uint64) func(guard.Peer) bool { return func(p guard.Peer) bool { return p.ID == guard.ID(id) } }

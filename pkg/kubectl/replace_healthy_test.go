@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
@@ -198,6 +199,26 @@ func TestStatusOffersAMoveOnlyIfTheVolumeIsInTheWay(t *testing.T) {
 			if _, text := w.types("status etcd"); strings.Contains(text, "etcd-2 --healthy") != offers {
 				w.t.Errorf("%s:\n%s", node, text)
 			}
+		})
+	}
+}
+
+func TestAFollowerChangesTheMembersOnlyIfTheLeaderMissesAPeer(t *testing.T) {
+	for name, c := range map[string]struct {
+		refusals [5]error
+		deleted  []int
+		code     int
+	}{
+		"only the leader misses a peer":    {[5]error{0: rpctypes.ErrUnhealthy}, []int{1}, 0},
+		"both that stay miss each other":   {[5]error{0: rpctypes.ErrUnhealthy, 2: rpctypes.ErrUnhealthy}, nil, 1},
+		"the leader has another objection": {[5]error{0: rpctypes.ErrMemberNotEnoughStarted}, nil, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, 3, c.deleted, func(w *dataWorld) {
+				w.hasRoom()
+				w.refusals = c.refusals
+				w.expects(moveSecond, c.code)
+			})
 		})
 	}
 }

@@ -102,9 +102,12 @@ func crashesWith(index int, commands string) func(*person) {
 }
 
 // administers repeats a command of etcdctl, because etcd changes no member within seconds of a new connection.
+// It takes turns with the last member, because the leader can miss a restarted peer for good (etcd-io/etcd#14523).
 func (p *person) administers(arguments string) {
 	p.Helper()
-	p.types("for try in $(seq 30); do etcdctl " + arguments + " && exit; sleep 2; done; false")
+	hosts := p.set.HostNames()
+	p.types(fmt.Sprintf("for try in $(seq 30); do etcdctl %[1]s && exit; ETCDCTL_ENDPOINTS=http://%[2]s.cluster.local:2379 etcdctl %[1]s && exit; sleep 2; done; false",
+		arguments, hosts[len(hosts)-1]))
 }
 
 func (p *person) peerURL(index int) string {

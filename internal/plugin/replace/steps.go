@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -77,11 +78,22 @@ type administrator interface {
 	Administer(ctx context.Context, e etcd.Endpoint, login etcd.Credentials, request any) error
 }
 
-// ask goes to the leader, because only it knows whether a learner has caught up.
+// ask goes to the leader, because only it knows whether a learner has caught up. But after a peer's restart, a leader can
+// take that peer for disconnected for good, and refuse each change of the members (etcd-io/etcd#14523). The other voters
+// that stay are then asked, and each makes the same check with its own connections.
 func (f *facts) ask(request any) func(context.Context) error {
 	return func(ctx context.Context) error {
 		c := f.Connection()
-		return c.API.(administrator).Administer(ctx, c.Endpoints[f.joined.Leader], c.Login, request)
+		sendTo := func(index int) error {
+			return c.API.(administrator).Administer(ctx, c.Endpoints[index], c.Login, request)
+		}
+		err := sendTo(f.joined.Leader)
+		for _, keeper := range f.rest.Keepers {
+			if errors.Is(err, rpctypes.ErrUnhealthy) && keeper.Index != f.joined.Leader {
+				err = sendTo(keeper.Index)
+			}
+		}
+		return err
 	}
 }
 
