@@ -20,8 +20,8 @@ const secretName = "etcd-certs"
 // wantReply is for events.Sender.Send: etcdroll's function puts the next event into its answer.
 const wantReply = true
 
-// reconcileFakeSet creates a StatefulSet and sends one event about it to etcdroll's function. It
-// returns the answer, and the function's log until it has handled the event.
+// reconcileFakeSet creates a StatefulSet and sends events about it to etcdroll's function, which only waits in its first
+// seconds if no member answers. It returns the answer that follows, and the function's log until then.
 func reconcileFakeSet(t *testing.T, p *product.Installation) (events.Response, string) {
 	t.Helper()
 	createFakeSet(t, p.Namespace)
@@ -29,12 +29,17 @@ func reconcileFakeSet(t *testing.T, p *product.Installation) (events.Response, s
 	sender, err := p.Sender(t.Context(), function.URL, product.TriggerAccount)
 	must(t, err)
 	target := events.Target{Namespace: p.Namespace, Name: "etcd"}
-	answer, err := sender.Send(t.Context(), events.NewDiverged(target, events.Diverged{Reason: "test"}, time.Now()), wantReply)
-	must(t, err)
+	var answer events.Response
+	eventually(t, "the function only waits", func() bool {
+		time.Sleep(answer.RetryAfter)
+		answer, err = sender.Send(t.Context(), events.NewDiverged(target, events.Diverged{Reason: "test"}, time.Now()), wantReply)
+		must(t, err)
+		return !answer.Accepted() || annotations(t, p)[events.AnnotationPhase] != ""
+	})
 	var log string
 	eventually(t, "the function has not logged the reconciliation", func() bool {
 		log = read(t, function.Log())
-		return strings.Contains(log, `"msg":"reconciliation"`)
+		return strings.Count(log, `"msg":"reconciliation"`) > strings.Count(log, `"outcome":"Waiting"`)
 	})
 	return answer, log
 }
