@@ -54,7 +54,7 @@ func runOnTwoClusters() (exitCode int) {
 
 // selectedTests returns the names of the top-level tests that -run selects.
 func selectedTests() ([]string, error) {
-	topLevel := regexp.MustCompile(`/[^|]*`).ReplaceAllString(flag.Lookup("test.run").Value.String(), "")
+	topLevel := regexp.MustCompile(`/(\([^)]*\)|[^|])*`).ReplaceAllString(flag.Lookup("test.run").Value.String(), "")
 	out, err := exec.Command(os.Args[0], "-test.list="+cmp.Or(topLevel, ".")).Output()
 	return regexp.MustCompile(`(?m)^Test\w*$`).FindAllString(string(out), -1), err
 }
