@@ -25,7 +25,7 @@ func (s sides) warnOfBrokenServices(p *proposal, one pair) {
 		case !namesThePods && !oldPod.IsServedBy(before):
 		case !s.newer.Creates("Service", before.Namespace, before.Name):
 			p.warn(fmt.Sprintf("Service %s leads to the members, and only --against has it. Make sure that your tool does not prune it while it is in use", before.Name))
-		case after == nil:
+		case after == nil: // it is faulty
 		case namesThePods && (*after).Spec.ClusterIP != corev1.ClusterIPNone:
 			p.warn(fmt.Sprintf("Service %s gives the pods their DNS names only with clusterIP: None. Keep that field", before.Name))
 		case oldPod.IsServedBy(before) && !oldPod.IsServedBy(*after) && !newPod.IsServedBy(*after):

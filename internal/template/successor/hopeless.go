@@ -38,12 +38,9 @@ func (c *comparison) hopelessMemory() {
 	}
 }
 
-// missingVolumes is silent about a volume that the running pod's template lacks too, because admission evidently adds it.
 func (c *comparison) missingVolumes() {
 	for _, name := range podspec.UndefinedVolumes(c.next.Set) {
-		if c.isNewMember || !slices.Contains(podspec.UndefinedVolumes(c.old.Set), name) {
-			c.warn("a container mounts volume %s, which the template does not define. Kubernetes refuses the pod, unless admission adds the volume", name)
-		}
+		c.warn("a container mounts volume %s, which the template does not define. Kubernetes refuses the pod, unless admission adds the volume", name)
 	}
 }
 
