@@ -128,7 +128,7 @@ func (s *testbed) runRehearsal(name string, f rehearsal.Facts) (result rehearsal
 		s.must(err)
 		warnings, err := core.Events(s.namespace).List(s.ctx, metav1.ListOptions{FieldSelector: "type=Warning"})
 		s.must(err)
-		result = rehearsal.Judge(rehearsal.Evidence{Job: job, Pods: pods.Items, Events: warnings.Items, Now: time.Now(), Earlier: f.Earlier})
+		result = rehearsal.Judge(rehearsal.Evidence{Job: job, Pods: pods.Items, Events: warnings.Items, Now: time.Now(), Earlier: f.Earlier, Member: f.Pod})
 		return result.State != rehearsal.Running
 	})
 	s.kubectl("delete", "job", job.Name, "--cascade=foreground")
