@@ -167,11 +167,18 @@ func downgradeProblem(s Snapshot, p Plan, lowest, target Version) string {
 		}
 		return ""
 	})
+	if notEnabled && !reportsDowngradeTo(target) {
+		return fmt.Sprintf("%s to %s is below the cluster version, and members of %s do not say whether they are ready for that",
+			lowest, target, lowest.MajorMinor())
+	}
 	if notEnabled {
 		return fmt.Sprintf("%s to %s is below the cluster version and no downgrade is enabled: run etcdctl downgrade enable %s first", lowest, target, to)
 	}
 	return joined(notConverted)
 }
+
+// reportsDowngradeTo is false where the gate would never pass: members before 3.6 do not report a downgrade.
+func reportsDowngradeTo(target Version) bool { return !target.Before(Version{3, 5, 0}) }
 
 // downgradeAdvice has the steps for these two versions.
 func downgradeAdvice(s Snapshot, lowest, target Version) Advice {
@@ -179,8 +186,7 @@ func downgradeAdvice(s Snapshot, lowest, target Version) Advice {
 	switch {
 	case mayBecomeSupported(s, lowest, target):
 		return Say("Wait until each member has converted its data to " + to + ".")
-	case target.Before(Version{3, 5, 0}):
-		// Members before 3.6 do not report a downgrade, so this gate would never pass.
+	case !reportsDowngradeTo(target):
 		return Say(keep + "To go back, restore a snapshot that " + to + " has saved.")
 	case lowest.minorsAbove(target) > 1:
 		to = Version{Major: lowest.Major, Minor: lowest.Minor - 1}.MajorMinor()

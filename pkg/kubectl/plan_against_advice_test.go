@@ -33,6 +33,7 @@ func TestFilesWarnOfWhatCannotWork(t *testing.T) {
 		"Kubernetes' unit for Go":           {goLimit("400Mi"), false, "GOMEMLIMIT=400Mi"},
 		"Go's unit":                         {goLimit("400MiB"), false, ""},
 		"a first start":                     {nil, true, ""},
+		"peers only on loopback":            {[]string{"0.0.0.0:2380", "127.0.0.1:2380"}, true, "only on loopback"},
 		"a name that the list lacks":        {[]string{"--name=$(POD_NAME)", "--name=etcd"}, true, "no member with its name"},
 		"more replicas than the list has":   {[]string{"replicas: 3", "replicas: 5"}, true, "etcd-4 cannot start"},
 		"another URL than the list has":     {[]string{"$(POD_NAME).etcd.db.svc:2380", "$(POD_NAME).etcd.prod.svc:2380"}, true, "it advertises"},
@@ -113,5 +114,12 @@ func TestTheRemedyNamesWhatToCorrect(t *testing.T) {
 		if got := against(t, newer, exampleWith(t)); len(got.keys()) != 1 || !strings.Contains(got.out, want) {
 			t.Errorf("want one finding with %q: %s %s", want, got.out, got.err)
 		}
+	}
+}
+
+func TestADowngradeThatNoMemberWouldReportGetsOneAnswer(t *testing.T) {
+	got := against(t, exampleWith(t, "3.6.16", "3.4.38"), exampleWith(t, "3.6.16", "3.5.35"))
+	if !strings.Contains(got.out, "restore a snapshot") || strings.Contains(got.out, "downgrade enable") || strings.Contains(got.out, "without --against") {
+		t.Errorf("want only the snapshot as the way back: %s %s", got.out, got.err)
 	}
 }

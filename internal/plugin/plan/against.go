@@ -190,8 +190,9 @@ func (p *proposal) setAsideUnproven(observed offline.Observation) {
 // explainDowngrade says why the finding stays after the user has followed its remedy.
 func (p *proposal) explainDowngrade(s guard.Snapshot) {
 	running, target := guard.ParseVersion(s.Member(0).Version), s.TargetVersion()
+	membersCanShowIt := running.AtLeast(guard.Version{Major: 3, Minor: 6})
 	for i, f := range p.Findings {
-		if f.Gate == guard.UpgradeSupported && target.Minor == running.Minor-1 {
+		if f.Gate == guard.UpgradeSupported && target.Minor == running.Minor-1 && membersCanShowIt {
 			p.Findings[i].Remedy += " Files cannot show that you have done so: then run plan -f without --against."
 		}
 	}

@@ -83,7 +83,7 @@ func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snaps
 func (p *proposal) judgeReplicas(before, after, voters int) {
 	p.Changes = append(p.Changes, revisions.Change{Field: "spec.replicas", From: fmt.Sprint(before), To: fmt.Sprint(after)})
 	if after == 0 { // probably on purpose
-		p.warn("with 0 replicas, Kubernetes stops all members, and etcd serves no client")
+		p.warn("with 0 replicas, Kubernetes stops all members of this StatefulSet")
 		return
 	}
 	mayHaveVotersElsewhere := voters > before

@@ -1,7 +1,9 @@
 package successor
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -35,8 +37,17 @@ func (c *Cluster) CheckFirstStart(results []guard.Successor) {
 		if why := bootstrapFlaw(next); why != "" {
 			result.Warnings = append(result.Warnings, safetext.OneLine(c.Set.PodName(i)+" cannot start without existing data: "+why, 300))
 		}
+		if isCutOffFromPeers(next) {
+			result.Warnings = append(result.Warnings, "etcd listens for its peers only on loopback, so the members cannot reach each other without a proxy. "+
+				"Give --"+listenFlag+" an address such as 0.0.0.0")
+		}
 		result.NotChecked = append(result.NotChecked, found.NotChecked...)
 	}
+}
+
+func isCutOffFromPeers(m podspec.Member) bool {
+	hasPeers := strings.Contains(m.Value("initial-cluster").Text, ",")
+	return hasPeers && m.IsExact() && m.IsCertain(listenFlag) && isOnlyLocal(cmp.Or(m.Value(listenFlag).Text, defaultPeers))
 }
 
 func withoutSettings(set *appsv1.StatefulSet, etcd *corev1.Container) *appsv1.StatefulSet {
