@@ -55,7 +55,7 @@ func (v *view) onceSettled(index int, d Decision) (Decision, bool) {
 
 // markConverged writes on the StatefulSet that the rollout is finished, and adds it to the history.
 func (v *view) markConverged() Decision {
-	d := v.step(StepConverge, ReasonConverged, noPod, "every pod runs the new revision and is healthy; the StatefulSet is locked")
+	d := v.step(StepConverge, ReasonConverged, noPod, "every pod matches the template and is healthy; the StatefulSet is locked")
 	d.Outcome = Converged
 	r := &d.Write.Record
 	r.rememberMembers(v.o.Snapshot)
