@@ -48,6 +48,9 @@ type measurement struct {
 	Settled bool
 	// Acknowledged counts all writes, also those before askBegin.
 	Acknowledged int
+
+	// stillPaused says that the story has not waited for the end of the longest pause.
+	stillPaused bool
 }
 
 // clientsPod writes to one etcd, and watches its members.

@@ -70,3 +70,10 @@ func TestTheTableAndThePictureHaveARowForEachTwin(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOutageThatLastsDoesNotReadLikeAShortPause(t *testing.T) {
+	seen := twins{native: measurement{LongestPause: 5 * time.Second, stillPaused: true}}
+	if got := words(seen.table()); !strings.Contains(got, "5.0 s so far") {
+		t.Error(got)
+	}
+}

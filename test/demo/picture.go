@@ -55,7 +55,7 @@ func (p *picture) day(top int, title string, results []result) {
 	for i, r := range results {
 		y := float64(top + titleHeight + i*rowHeight)
 		p.text(left, y+12, "", "start", r.name)
-		p.text(width-right, y+12, "strong", "end", fmt.Sprintf("unplanned elections: %d, longest pause: %s", r.Unplanned, seconds(r.LongestPause)))
+		p.text(width-right, y+12, "strong", "end", fmt.Sprintf("unplanned elections: %d, longest pause: %s", r.Unplanned, r.pauseText()))
 		p.bar("writes", 0, r.measuredFor(), y+18)
 		for _, pause := range r.Pauses {
 			p.bar("pause", pause.From.Sub(r.From), pause.Took, y+18)

@@ -44,7 +44,8 @@ func tell(ctx context.Context, knative bool) error {
 func (s *stage) install() {
 	heading("1 of 4: two etcd clusters, one of them with etcdroll")
 	say("Both are the sample in config/etcd, with three members. Each has three clients, which write %d times a second, "+
-		"watch, and hold a lease. Kubernetes alone updates the twin in the namespace %s.", writesOfEachClient, native)
+		"watch, and hold a lease. Both leaders start on etcd-%d, which restarts first: the hardest case. Kubernetes alone updates "+
+		"the twin in the namespace %s, which is not tuned with /readyz or minReadySeconds.", writesOfEachClient, firstLeader, native)
 	s.offerPool("v1")
 	s.run("kubectl apply -k test/demo")
 	say("The README's installation builds the images, and installs the chart. This can take a minute.")
@@ -88,8 +89,9 @@ func (s *stage) upgradeNodes() twins {
 	s.events.restart(s.askBoth(askBegin).guarded.From)
 	s.selectPool(native, "v2")
 	s.selectPool(guarded, "v2")
-	say("The trigger sees that the pods differ from the template, and sends the CloudEvent \"diverged\". The function " +
-		"checks the members, takes one step, and emits \"continue\". A rehearsal tries each new pod before its member stops.")
+	say("etcdroll's trigger watches the pods, and sends the CloudEvent \"diverged\" as they change, until the rollout has converged. " +
+		"For each event, its function checks the members, takes at most one step, and emits \"continue\". A rehearsal tries each " +
+		"new pod before its member stops. These events take a step:")
 	s.events.printHead()
 	s.followUntil(roll.Converged)
 	say("The StatefulSet is locked again, as its partition equals its replicas. An annotation names the converged " +
@@ -123,11 +125,13 @@ func (s *stage) applyBadTemplate() twins {
 		return m.LastError == rpctypes.ErrNoSpace.Error() && m.LongestPause >= outage
 	})
 	seen := s.askBoth(askLook)
+	seen.native.stillPaused = true
 	fmt.Print("\n", seen.table())
-	say("Its clients get %q until a person reverts the template and disarms the alarm. The demo deletes it instead. "+
+	say("The twin refuses writes with %q until a person reverts the template and disarms the alarm. The demo deletes the twin instead. "+
 		"The guarded etcd needs only the revert, which etcdroll never makes by itself.", seen.native.LastError)
 	s.run("kubectl delete namespace " + native + " --wait=false")
 	s.run("kubectl -n " + guarded + " rollout undo statefulset etcd")
+	s.events.printHead()
 	s.followUntil(roll.Converged)
 	return seen
 }
@@ -154,6 +158,7 @@ func (s *stage) haltAndResume() {
 	s.offerPool("v3")
 	s.run("kubectl -n " + guarded + " wait pod/etcd-1 --for=condition=Ready --timeout=3m")
 	s.postResume()
+	s.events.printHead()
 	s.followUntil(roll.Converged)
 	fmt.Println()
 	s.show(0, waitCommand)
