@@ -80,7 +80,7 @@ func anyFacts(t *rapid.T, base Facts, env []corev1.EnvVar) Facts {
 	return f
 }
 
-// forAnyPod checks the pods of random templates. rapid prints the seed of a failure.
+// forAnyPod checks the pods of random templates.
 func forAnyPod(t *testing.T, check func(*rapid.T, corev1.PodTemplateSpec)) {
 	base := firstFactsOf(t, `{}`)
 	env := parse[[]corev1.EnvVar](t, `[{name: "OFF", value: --version=false}, {name: NAME, value: version}, {name: REST, value: ion=f},
@@ -172,7 +172,12 @@ func TestThePodCannotDisturbTheCluster(t *testing.T) {
 	forAnyPod(t, func(t *rapid.T, pod corev1.PodTemplateSpec) {
 		checkOnlyFields(t, &pod.Spec, `containers volumes restartPolicy automountServiceAccountToken terminationGracePeriodSeconds
 			serviceAccountName securityContext hostUsers os imagePullSecrets enableServiceLinks runtimeClassName schedulerName
-			nodeSelector tolerations affinity topologySpreadConstraints resources`)
+			nodeSelector tolerations affinity topologySpreadConstraints resources schedulingGates`)
+		for _, gate := range pod.Spec.SchedulingGates {
+			if gate.Name != "etcdroll.dev/admission-only" {
+				t.Fatalf("the pod has the template's scheduling gate %q", gate.Name)
+			}
+		}
 		hasToken := slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
 			return v.Projected != nil && slices.ContainsFunc(v.Projected.Sources, func(s corev1.VolumeProjection) bool {
 				return s.ServiceAccountToken != nil
