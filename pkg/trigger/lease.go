@@ -7,6 +7,7 @@ import (
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	coordination "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	"k8s.io/client-go/tools/leaderelection"
@@ -94,7 +95,7 @@ type checkedLock struct {
 
 	// The elector makes all its requests in the goroutine of Lead, so these need no mutex.
 	held    bool  // this replica has held the lease
-	refusal error // why the last request was refused; nil if it was not
+	refusal error // the latest refusal, until the API server authorizes a write
 }
 
 // Get reads the lease.
@@ -127,14 +128,19 @@ func (l *checkedLock) afterWrite(err error) error {
 	if err == nil {
 		l.held = true
 	}
+	if err == nil || apierrors.IsConflict(err) { // a try that runs out of time says nothing about permissions
+		l.refusal = nil
+	}
 	return l.endIfRefused(err)
 }
 
 // endIfRefused ends Lead if err says that this replica lacks a permission. It returns err in any case.
 func (l *checkedLock) endIfRefused(err error) error {
-	l.refusal = permissionError(err)
-	if l.refusal != nil && !l.held {
-		l.onRefusal()
+	if refusal := permissionError(err); refusal != nil {
+		l.refusal = refusal
+		if !l.held {
+			l.onRefusal()
+		}
 	}
 	return err
 }
