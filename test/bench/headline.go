@@ -13,25 +13,39 @@ import (
 
 // The headline counts whole seconds, so its runs can share the machine if their clients write little.
 const (
-	headlineAtOnce = 6
+	mistakesAtOnce = 4 // more keep two slow processors busy, and pause the writes of all
 	headlineRate   = 4 // writes per second of each client
 )
 
-// measureHeadline gives each run a new cluster. The two methods of a day start one after the other, so they have
-// about the same neighbours.
+// measureHeadline keeps the mistakes away from the whole rollouts, whose durations are compared.
 func (b *bench) measureHeadline(ctx context.Context, rows []row) error {
-	saved, places := slices.Clone(b.saved), make(chan struct{}, headlineAtOnce)
+	var rollouts, harmful []row
+	for _, r := range rows {
+		switch {
+		case r.day.harmful():
+			harmful = append(harmful, r)
+		case r.day.inHeadline():
+			rollouts = append(rollouts, r)
+		}
+	}
+	return errors.Join(b.inTurns(ctx, "day", rollouts, rolloutsAtOnce), b.inTurns(ctx, "mistake", harmful, mistakesAtOnce))
+}
+
+// inTurns gives each run a new cluster. The two methods of a day start one after the other, so they have
+// about the same neighbours.
+func (b *bench) inTurns(ctx context.Context, prefix string, rows []row, atOnce int) error {
+	saved, places := slices.Clone(b.saved), make(chan struct{}, atOnce)
 	errs := make([]error, b.perRow*len(rows))
 	var measuring sync.WaitGroup
 	for number := range b.perRow {
 		for i, r := range slices.Backward(rows) { // the longest first
-			if !r.day.inHeadline() || !slices.Contains(r.missing(saved, b.perRow), number) || ctx.Err() != nil {
+			if !slices.Contains(r.missing(saved, b.perRow), number) || ctx.Err() != nil {
 				continue
 			}
 			places <- struct{}{}
 			measuring.Go(func() {
 				defer func() { <-places }()
-				errs[number*len(rows)+i] = b.measureRow(ctx, fmt.Sprintf("day%d-%d", i, number), r, []int{number})
+				errs[number*len(rows)+i] = b.measureRow(ctx, fmt.Sprintf("%s%d-%d", prefix, i, number), r, []int{number})
 			})
 			time.Sleep(stagger)
 		}
