@@ -39,7 +39,7 @@ type bench struct {
 	registry *http.ServeMux
 	nodes    atomic.Int32 // how many were started
 
-	rolling chan struct{} // has an element for each running rollout of a healthy cluster
+	rolling chan struct{} // has an element for each running rollout of a large group
 
 	mu    sync.Mutex
 	saved runs
@@ -171,7 +171,7 @@ func (b *bench) measureRun(ctx context.Context, c *upgrade.Cluster, row row, num
 	if row.day.harmful() {
 		b.addMistake(c, row.day, &rollout, &recovery)
 	}
-	if row.day == healthy { // on a bad day, few pods restart
+	if row.day == healthy || row.day.bad() { // their groups have more rows than rolloutsAtOnce
 		if err := c.WaitUntilAtRest(ctx); err != nil {
 			return run{}, err
 		}
