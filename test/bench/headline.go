@@ -13,7 +13,7 @@ import (
 
 // The headline counts whole seconds, so its runs can share the machine if their clients write little.
 const (
-	mistakesAtOnce = 4 // more keep two slow processors busy, and pause the writes of all
+	mistakesAtOnce = 4 // six keep two slow processors busy, and pause the writes of all
 	headlineRate   = 4 // writes per second of each client
 )
 
