@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log"
 	"net"
 	"net/http"
 	"net/http/httputil"
@@ -32,9 +33,9 @@ type Request struct {
 	Namespace string
 	Type, ID  string // of the event
 	Subject   string
-	Status    int    // of the answer; 0 if there is none yet
-	Reply     string // type of the event in the answer
-	Took      time.Duration
+	Status    int           // of the answer; 0 if there is none yet
+	Reply     string        // type of the event in the answer
+	Took      time.Duration // until the answer, or until the connection broke; 0 before that
 }
 
 // Handler answers a request. It calls forward to get the answer of the Knative Service.
@@ -149,6 +150,13 @@ func (i *Ingress) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			defer i.mu.Unlock()
 			request.Status, request.Reply, request.Took = answer.StatusCode, answer.Header.Get("Ce-Type"), time.Since(request.At)
 			return nil
+		},
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
+			log.Printf("ingress: no answer to event %s: %v", request.ID, err)
+			w.WriteHeader(http.StatusBadGateway)
+			i.mu.Lock()
+			defer i.mu.Unlock()
+			request.Took = time.Since(request.At)
 		},
 	}
 	forward := func(w http.ResponseWriter) { proxy.ServeHTTP(w, r) }
