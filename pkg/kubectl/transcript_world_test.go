@@ -18,6 +18,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -55,6 +56,18 @@ func (a withSettings) ConfigMap(_ context.Context, _, name string) (*corev1.Conf
 		return nil, noSuch("configmaps", name)
 	}
 	return configMap(a.text), nil
+}
+
+// shownMembers are the members as a command asks them.
+type shownMembers struct {
+	withSettings
+	clock *atomic.Pointer[time.Time]
+}
+
+// Probe reads the clock that show has set, because a timer does not tell the race detector that the world stands still.
+func (m shownMembers) Probe(ctx context.Context, endpoints []etcd.Endpoint, credentials etcd.Credentials) etcd.Reading {
+	m.clock.Load()
+	return m.withSettings.Probe(ctx, endpoints, credentials)
 }
 
 func (s *shell) comment(text string) { fmt.Fprintf(&s.screen, "# %s\n", text) }
@@ -106,7 +119,8 @@ func (s *shell) cli() *plugin.CLI {
 	cli.Connect = func() (*plugin.Cluster, error) {
 		return &plugin.Cluster{
 			Namespace: "db", Client: client, API: api, Dynamic: dynamicfake.NewSimpleDynamicClient(runtime.NewScheme()),
-			Members: func(guard.Limits) observe.EtcdAPI { return api }, Clock: func() time.Time { return *s.clock.Load() },
+			Members: func(guard.Limits) observe.EtcdAPI { return shownMembers{api, &s.clock} },
+			Clock:   func() time.Time { return *s.clock.Load() },
 		}, nil
 	}
 	return cli

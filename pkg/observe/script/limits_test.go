@@ -189,7 +189,7 @@ func TestNoScriptCostsMuch(t *testing.T) {
 	const maxAllocated = 64 << 20
 	for name, text := range costlyScripts() {
 		var result Result
-		if allocated := allocatedBy(func() { result = readScript(text) }); allocated > maxAllocated {
+		if allocated := allocatedBy(func() { result = readScript(text) }); allocated > maxAllocated && !underRaceDetector() {
 			t.Errorf("%s: %d MiB allocated", name, allocated>>20)
 		}
 		checkWork(t, result.Work)
