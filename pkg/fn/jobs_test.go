@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -60,18 +61,20 @@ var jobScenarios = map[string]struct {
 // checkpoints were passed until the last act of a person, and until the end.
 func playWithFault(t *testing.T, name string, fault func(c *jobCluster, checkpoint int)) (untilLastAct, all int) {
 	t.Helper()
-	c, scenario := newJobCluster(t), jobScenarios[name]
-	c.checkpoint = func(string) {
-		all++
-		fault(c, all)
-	}
-	scenario.play(c)
-	untilLastAct = all
-	c.runUntil(nil)
-	c.wantStatus(roll.PhaseConverged, "", "", 0)
-	if story := strings.Join(c.story, ", "); story != scenario.story {
-		t.Fatalf("\n got %s\nwant %s", story, scenario.story)
-	}
+	synctest.Test(t, func(t *testing.T) { // so that a busy machine cannot use up the time for a write
+		c, scenario := newJobCluster(t), jobScenarios[name]
+		c.checkpoint = func(string) {
+			all++
+			fault(c, all)
+		}
+		scenario.play(c)
+		untilLastAct = all
+		c.runUntil(nil)
+		c.wantStatus(roll.PhaseConverged, "", "", 0)
+		if story := strings.Join(c.story, ", "); story != scenario.story {
+			t.Fatalf("\n got %s\nwant %s", story, scenario.story)
+		}
+	})
 	return untilLastAct, all
 }
 
