@@ -42,6 +42,7 @@ type shownProposal struct {
 	Changes       []struct{ Field, From, To string }
 	PodsToReplace []string
 	LeaderMoves   int
+	Warnings      []string
 	Findings      []struct{ Finding string }
 }
 

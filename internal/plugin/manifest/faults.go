@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,6 +26,9 @@ type entry struct {
 	object   metav1.Object
 	fault    error
 
+	// unknownFields is the note on the fields of a StatefulSet that its type lacks.
+	unknownFields string
+
 	// readings has each copy of a StatefulSet, also of a faulty one. It is empty if one of them cannot be read.
 	readings []*appsv1.StatefulSet
 }
@@ -46,6 +50,7 @@ func (o *Objects) add(e *entry) {
 		o.byID[e.id], o.entries = e, append(o.entries, e)
 		return
 	}
+	earlier.unknownFields = cmp.Or(earlier.unknownFields, e.unknownFields)
 	if !earlier.mayRunEtcd() {
 		earlier.words = e.words
 	}
@@ -119,6 +124,10 @@ func (o *Objects) maySelectEtcd(budget *entry) bool {
 
 func (o *Objects) note(format string, args ...any) {
 	if len(o.notes) < maxListed {
-		o.notes = append(o.notes, safetext.OneLine(fmt.Sprintf(format, args...), 1000))
+		o.notes = append(o.notes, noteText(format, args...))
 	}
+}
+
+func noteText(format string, args ...any) string {
+	return safetext.OneLine(fmt.Sprintf(format, args...), 1000)
 }

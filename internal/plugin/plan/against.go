@@ -33,23 +33,32 @@ func judgeAgainst(ctx context.Context, c *plugin.CLI, source, against manifest.S
 			notes = append(notes, "--against: "+note)
 		}
 	}
-	printNotes(c, notes)
+	proposals, err := s.judgeAll(ctx, c.ClusterFlags(), source, only)
+	if err != nil {
+		printNotes(c, notes, nil)
+		return err
+	}
+	for _, code := range waive(proposals, waived) {
+		notes = append(notes, "--waive "+safetext.Quoted(code)+" matches no finding")
+	}
+	printNotes(c, notes, proposals)
+	return printProposals(c, proposals)
+}
+
+func (s sides) judgeAll(ctx context.Context, flags plugin.ClusterFlags, source manifest.Source, only string) ([]proposal, error) {
 	pairs := s.pairs(only)
 	if !slices.ContainsFunc(pairs, func(p pair) bool { return p.newer != nil }) {
-		return nothingToJudge(source, pairs, only)
+		return nil, nothingToJudge(source, pairs, only)
 	}
 	var proposals []proposal
 	for _, one := range pairs {
-		p, err := s.judge(ctx, c.ClusterFlags(), one, pairs)
+		p, err := s.judge(ctx, flags, one, pairs)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		proposals = append(proposals, p)
 	}
-	for _, code := range waive(proposals, waived) {
-		printNotes(c, []string{"--waive " + safetext.Quoted(code) + " matches no finding"})
-	}
-	return printProposals(c, proposals)
+	return proposals, nil
 }
 
 // nothingToJudge is an error and no pass, because a rendering that has failed gives an empty input.

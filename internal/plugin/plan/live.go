@@ -56,7 +56,7 @@ func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, only
 		}
 		proposals = append(proposals, p)
 	}
-	printNotes(c, skipped)
+	printNotes(c, skipped, proposals)
 	const withoutCluster = "kubectl etcdroll plan -f NEW --against OLD"
 	switch input := strings.Join(source.Files, ", "); {
 	case len(proposals) > 0:

@@ -93,9 +93,12 @@ func printProposals(c *plugin.CLI, proposals []proposal) error {
 	return plugin.Fail(plugin.ExitStop, "do not apply these manifests: the rollout of %s would not be safe, or would be blocked", strings.Join(blocked, ", "))
 }
 
-func printNotes(c *plugin.CLI, notes []string) {
+// printNotes leaves out what one of the proposals says too.
+func printNotes(c *plugin.CLI, notes []string, proposals []proposal) {
 	for _, note := range notes {
-		_, _ = fmt.Fprintln(c.ErrOut, "note: "+note)
+		if !slices.ContainsFunc(proposals, func(p proposal) bool { return slices.Contains(p.Notes, note) }) {
+			_, _ = fmt.Fprintln(c.ErrOut, "note: "+note)
+		}
 	}
 }
 
@@ -133,6 +136,9 @@ func (c change) describe(ctx context.Context, basis basis, observed *observe.Obs
 	if basis != noPredecessor {
 		p.Changes = append(p.Changes, revisions.Differences("template", c.live.Spec.Template, c.proposed.Spec.Template)...)
 		p.Changes = append(p.Changes, c.ofConfigMaps(ctx, observed.Object)...)
+	}
+	if unknown := c.files.UnknownFields(c.proposed); unknown != "" {
+		p.warn(unknown)
 	}
 	_, faults := c.files.Services(c.live.Namespace)
 	for _, fault := range faults {
