@@ -13,6 +13,7 @@ func TestPlanWarnsOnceOfAnUnknownField(t *testing.T) {
 	for name, test := range map[string]struct{ files, field string }{
 		"misspelled":       {exampleWith(t, "readinessProbe", "readynessProbe"), "containers[0].readynessProbe"},
 		"misplaced":        {misplaced, "spec.nodeSelector"},
+		"in the Service":   {exampleWith(t, "ReadyAddresses", "ReadyAdresses"), "spec.publishNotReadyAdresses"},
 		"in a second copy": {exampleWith(t) + "---\n" + misplaced, "spec.nodeSelector"},
 	} {
 		got := against(t, test.files, exampleWith(t))
@@ -21,7 +22,11 @@ func TestPlanWarnsOnceOfAnUnknownField(t *testing.T) {
 			t.Errorf("%s: exit code %d: %s %s", name, got.code, got.errOut, got.out)
 		}
 	}
-	if got := withoutCluster(t, misplaced, "plan", "-f", "-", "--against", oldExample); !golden.Matches(t, "text", got.out) {
+}
+
+func TestAnUnknownFieldComesBeforeTheFindingsThatItCauses(t *testing.T) {
+	files := exampleWith(t, "volumeMounts", "volumeMount")
+	if got := withoutCluster(t, files, "plan", "-f", "-", "--against", oldExample); !golden.Matches(t, "text", got.out) {
 		t.Error(got.out)
 	}
 }
@@ -34,9 +39,26 @@ func TestPlanWarnsOfAnUnknownFieldInAClusterToo(t *testing.T) {
 	}
 }
 
-func TestCorrectingAnUnknownFieldGetsNoWarning(t *testing.T) {
-	got := against(t, exampleWith(t), exampleWith(t, "readinessProbe", "readynessProbe"))
-	if got.code != plugin.ExitDone || len(got.proposals[0].Warnings) > 0 {
+func TestAnUnknownFieldThatDoesNotMatterGetsNoWarning(t *testing.T) {
+	plain := exampleWith(t)
+	with := func(object string) string { return plain + "---\napiVersion: v1\n" + object }
+	for name, test := range map[string]struct{ newer, older string }{
+		"corrected":          {plain, exampleWith(t, "readinessProbe", "readynessProbe")},
+		"in the status":      {plain + "status: {newReplicas: 3}\n", plain},
+		"of another program": {with("kind: Service\nmetadata: {name: web}\nspec: {selecter: {}}"), plain},
+		"of SOPS":            {with("kind: ConfigMap\nmetadata: {name: etcd}\nsops: {}"), plain},
+		"in a Secret":        {with("kind: Secret\nmetadata: {name: etcd}\npass: word"), plain},
+	} {
+		got := against(t, test.newer, test.older)
+		if got.code != plugin.ExitDone || len(got.proposals[0].Warnings) > 0 || got.errOut != "" {
+			t.Errorf("%s: exit code %d: %s %s", name, got.code, got.errOut, got.out)
+		}
+	}
+}
+
+func TestARefusalNamesAnUnknownFieldOfTheOlderFiles(t *testing.T) {
+	got := against(t, exampleWith(t), exampleWith(t, "volumeClaimTemplates", "volumeClaimTemplate"))
+	if got.code != plugin.ExitStop || !strings.Contains(strings.Join(got.proposals[0].Warnings, "\n"), `"spec.volumeClaimTemplate"`) {
 		t.Errorf("exit code %d: %s", got.code, got.out)
 	}
 }

@@ -130,19 +130,8 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 		e.fail(checkNames(object))
 		e.fail(checkCounts(u))
 	}
-	if len(unknown) > 0 && e.kind == kindStatefulSet {
-		o.noteUnknownFields(e, unknown)
-	}
+	o.noteUnknownFields(e, u, unknown)
 	o.add(e)
-}
-
-// noteUnknownFields refuses nothing, because a newer Kubernetes may know the fields.
-func (o *Objects) noteUnknownFields(e *entry, unknown []string) {
-	e.unknownFields = noteText("%s: %s was read without the unknown %s. Check the spelling and the indentation: "+
-		"Kubernetes refuses or drops a field that it does not know", e.place, e.id, safetext.OneLine(strings.Join(unknown, ", "), 300))
-	if e.mayRunEtcd() {
-		o.note("%s", e.unknownFields)
-	}
 }
 
 // mayHideEtcd says that the value which the parser has dropped may be the one that starts etcd.

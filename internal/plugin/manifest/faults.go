@@ -26,7 +26,7 @@ type entry struct {
 	object   metav1.Object
 	fault    error
 
-	// unknownFields is the note on the fields of a StatefulSet that its type lacks.
+	// unknownFields is the note on the fields that its type lacks.
 	unknownFields string
 
 	// readings has each copy of a StatefulSet, also of a faulty one. It is empty if one of them cannot be read.

@@ -22,14 +22,6 @@ type Objects struct {
 // Notes says what was skipped although the user may expect it to count. A command prints them.
 func (o Objects) Notes() []string { return o.notes }
 
-// UnknownFields returns the note on the fields without which the StatefulSet was read; "" if it was read whole.
-func (o Objects) UnknownFields(set *appsv1.StatefulSet) string {
-	if e := o.byID[id{kindStatefulSet, set.Namespace, set.Name}]; e != nil {
-		return e.unknownFields
-	}
-	return ""
-}
-
 // Creates reports whether the object will exist once the files are applied.
 func (o Objects) Creates(kind, namespace, name string) bool {
 	return o.byID[id{kind, namespace, name}] != nil || o.filledLater[id{kind, namespace, name}]

@@ -27,12 +27,7 @@ func judgeAgainst(ctx context.Context, c *plugin.CLI, source, against manifest.S
 		return err
 	}
 	s.waives = len(waived) > 0
-	notes := s.newer.Notes()
-	for _, note := range s.older.Notes() {
-		if !slices.Contains(notes, note) {
-			notes = append(notes, "--against: "+note)
-		}
-	}
+	notes := s.notes()
 	proposals, err := s.judgeAll(ctx, c.ClusterFlags(), source, only)
 	if err != nil {
 		printNotes(c, notes, nil)
@@ -114,6 +109,11 @@ func (s sides) judge(ctx context.Context, flags plugin.ClusterFlags, one pair, a
 			isOld := slices.ContainsFunc(before.Findings, func(old finding) bool { return old.Key == f.Key && old.What == f.What })
 			return isOld && !p.countsAlthoughOld(f)
 		})
+	}
+	if len(p.Findings) > 0 && len(p.ofInput) == 0 {
+		for _, text := range s.older.UnknownFields(one.older) {
+			p.warnOfInput("--against may not be what runs: " + text)
+		}
 	}
 	s.warnOfDroppedObjects(&p, one.newer)
 	s.warnOfBrokenServices(&p, one)

@@ -40,6 +40,8 @@ type proposal struct {
 	basis           basis
 	comparedNothing bool // no member was compared with its successor
 
+	// ofInput are the warnings that say what was not read. They come first, because they may explain each finding.
+	ofInput []string
 	// doubt is a warning that the first line must not hide.
 	doubt string
 	// etcd is its state, if the members were asked.
@@ -75,6 +77,11 @@ func newProposal(set *appsv1.StatefulSet, basis basis) proposal {
 
 func (p *proposal) warn(text string) {
 	p.Notes, p.Warnings = append(p.Notes, text), append(p.Warnings, text)
+}
+
+func (p *proposal) warnOfInput(text string) {
+	p.warn(text)
+	p.ofInput = append(p.ofInput, text)
 }
 
 // printProposals returns the error for the exit code if one of them has a finding.
@@ -137,8 +144,8 @@ func (c change) describe(ctx context.Context, basis basis, observed *observe.Obs
 		p.Changes = append(p.Changes, revisions.Differences("template", c.live.Spec.Template, c.proposed.Spec.Template)...)
 		p.Changes = append(p.Changes, c.ofConfigMaps(ctx, observed.Object)...)
 	}
-	if unknown := c.files.UnknownFields(c.proposed); unknown != "" {
-		p.warn(unknown)
+	for _, text := range c.files.UnknownFields(c.proposed) {
+		p.warnOfInput(text)
 	}
 	_, faults := c.files.Services(c.live.Namespace)
 	for _, fault := range faults {

@@ -16,6 +16,9 @@ func (p proposal) lines(style terminal.Style) []string {
 	add := func(label, text string) {
 		lines = append(lines, style.Wrap("  "+label+": ", "    ", terminal.OneLine(text))...)
 	}
+	for _, text := range p.ofInput {
+		lines = append(lines, check.ListLines(style, []check.Finding{{Severity: check.Warn, What: text}}, plugin.Problem{})...)
+	}
 	for _, c := range p.Changes {
 		add("change", c.String())
 	}
@@ -32,7 +35,9 @@ func (p proposal) lines(style terminal.Style) []string {
 	}
 	var remarks []check.Finding
 	for _, text := range p.Warnings {
-		remarks = append(remarks, check.Finding{Severity: check.Warn, What: text})
+		if !slices.Contains(p.ofInput, text) {
+			remarks = append(remarks, check.Finding{Severity: check.Warn, What: text})
+		}
 	}
 	for _, note := range p.Notes {
 		if !slices.Contains(p.Warnings, note) {

@@ -58,6 +58,21 @@ func readSides(c *plugin.CLI, source, against manifest.Source) (sides, error) {
 	return s, nil
 }
 
+// notes leaves out the unknown fields of the older files. A proposal names them if they may explain a finding.
+func (s sides) notes() []string {
+	var unknownFields []string
+	for _, set := range s.older.StatefulSets() {
+		unknownFields = append(unknownFields, s.older.UnknownFields(set)...)
+	}
+	notes := s.newer.Notes()
+	for _, note := range s.older.Notes() {
+		if !slices.Contains(notes, note) && !slices.Contains(unknownFields, note) {
+			notes = append(notes, "--against: "+note)
+		}
+	}
+	return notes
+}
+
 // pair is one StatefulSet as each side has it; nil if a side lacks it.
 type pair struct{ newer, older *appsv1.StatefulSet }
 
