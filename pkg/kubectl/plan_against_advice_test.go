@@ -24,6 +24,7 @@ func TestFilesWarnOfWhatCannotWork(t *testing.T) {
 		"a wrong selector of the Service":   {[]string{"  selector: {app: etcd}", "  selector: {app: etdc}"}, false, "lead to no member"},
 		"a renamed Service":                 {[]string{"kind: Service\nmetadata: {name: etcd", "kind: Service\nmetadata: {name: peers"}, false, "only --against has it"},
 		"a Service that gets an address":    {[]string{"  clusterIP: None\n", ""}, false, "DNS names"},
+		"a Service of Ready pods only":      {[]string{"  publishNotReadyAddresses: true\n", ""}, false, "only once it is Ready"},
 		"no replicas":                       {[]string{"replicas: 3", "replicas: 0"}, false, "stops all members"},
 		"a mount without a volume":          {[]string{mounts, mounts + "\n        - {name: certs, mountPath: /certs}"}, false, "volume certs"},
 		"the same at a first start":         {[]string{mounts, mounts + "\n        - {name: certs, mountPath: /certs}"}, true, "volume certs"},

@@ -30,6 +30,9 @@ func (s sides) warnOfBrokenServices(p *proposal, one pair) {
 			p.warn(fmt.Sprintf("Service %s gives the pods their DNS names only with clusterIP: None. Keep that field", before.Name))
 		case oldPod.IsServedBy(before) && !oldPod.IsServedBy(*after) && !newPod.IsServedBy(*after):
 			p.warn(fmt.Sprintf("Service %s would lead to no member as soon as it is applied. Check its selector and its ports", before.Name))
+		case namesThePods && before.Spec.PublishNotReadyAddresses && !(*after).Spec.PublishNotReadyAddresses:
+			p.warn(fmt.Sprintf("Service %s would give a pod its DNS name only once it is Ready, but a member may need that name to become Ready. "+
+				"Keep publishNotReadyAddresses: true", before.Name))
 		}
 	}
 }
