@@ -3,6 +3,7 @@
 package claims
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -22,13 +23,20 @@ type Getter func(ctx context.Context, namespace, name string) (*corev1.Persisten
 
 // Read takes the pods by index, with nil for a missing one. A missing permission is no error.
 func Read(ctx context.Context, get Getter, set *appsv1.StatefulSet, pods []*corev1.Pod) (guard.Claims, error) {
-	found := guard.Claims{Read: guard.Yes, Deleted: make([]guard.DeletedClaim, len(pods))}
+	found := guard.Claims{
+		Read: guard.Yes, Deleted: make([]guard.DeletedClaim, len(pods)), Further: make([][]guard.DeletedClaim, len(pods)),
+	}
 	errs := make([]error, len(pods))
 	var all sync.WaitGroup
 	for i, pod := range pods {
 		if pod != nil {
 			names := withData(set, pod, i)
-			all.Go(func() { found.Deleted[i], errs[i] = firstDeleted(ctx, get, pod.Namespace, names) })
+			all.Go(func() {
+				var list []guard.DeletedClaim
+				if list, errs[i] = deleted(ctx, get, pod.Namespace, names); len(list) > 0 {
+					found.Deleted[i], found.Further[i] = list[0], list[1:]
+				}
+			})
 		}
 	}
 	all.Wait()
@@ -38,17 +46,18 @@ func Read(ctx context.Context, get Getter, set *appsv1.StatefulSet, pods []*core
 	return found, safetext.JoinErrors(slices.DeleteFunc(errs, apierrors.IsForbidden)...)
 }
 
-func firstDeleted(ctx context.Context, get Getter, namespace string, names []string) (guard.DeletedClaim, error) {
+// deleted goes on after an error, because what it does find must still keep the pod.
+func deleted(ctx context.Context, get Getter, namespace string, names []string) (list []guard.DeletedClaim, failure error) {
 	for _, name := range names {
 		switch claim, err := get(ctx, namespace, name); {
 		case apierrors.IsNotFound(err): // it has no data left to lose
 		case err != nil:
-			return guard.DeletedClaim{}, fmt.Errorf("get persistentvolumeclaim %s/%s: %w", namespace, name, err)
+			failure = cmp.Or(failure, fmt.Errorf("get persistentvolumeclaim %s/%s: %w", namespace, name, err))
 		case claim.DeletionTimestamp != nil:
-			return guard.DeletedClaim{Name: name, Volume: claim.Spec.VolumeName}, nil
+			list = append(list, guard.DeletedClaim{Name: name, Volume: claim.Spec.VolumeName})
 		}
 	}
-	return guard.DeletedClaim{}, nil
+	return list, failure
 }
 
 // withData names the claims with the database or the WAL. If the pod itself does not show where these are, it names all

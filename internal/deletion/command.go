@@ -8,7 +8,7 @@ import (
 
 // This file makes the commands and their words, and finds them again in a stored message.
 
-// command is "" for an action that a program takes.
+// command is "" for an action that a program takes, and for a change of the StatefulSet.
 func (s subject) command() string {
 	kubectl := "kubectl -n " + s.Namespace + " "
 	remove := kubectl + "delete pod " + s.pod.Name
@@ -29,13 +29,13 @@ func (s subject) command() string {
 	case Rebind:
 		// Without the UID, the volume is reserved for the next claim of that name. If the pod went first, that claim
 		// would get an empty volume.
-		return "kubectl patch pv " + s.pod.Claim.Volume + ` --type=merge -p '{"spec":{"claimRef":{"uid":null}}}' && ` + remove
+		patch := "kubectl patch pv"
+		for _, claim := range s.pod.Claims {
+			patch += " " + claim.Volume
+		}
+		return patch + ` --type=merge -p '{"spec":{"claimRef":{"uid":null}}}' && ` + remove
 	case ScaleDown:
 		return kubectl + "delete pod " + strings.Join(s.Surplus, " ") + " --ignore-not-found"
-	case StopAll: // at 0 replicas, Kubernetes makes the new revision the current one
-		return fmt.Sprintf("%[1]sscale statefulset %[2]s --replicas=0 && "+
-			"%[1]swait statefulset %[2]s --for=jsonpath='{.status.replicas}'=0 --timeout=10m && "+
-			"%[1]sscale statefulset %[2]s --replicas=%[3]d", kubectl, s.Name, s.Replicas)
 	}
 	return ""
 }
@@ -64,8 +64,6 @@ func Offer(p Proposal, f Facts, r Ruling) string {
 	switch {
 	case p.Action == ScaleDown:
 		return "to scale down now, run"
-	case p.Action == StopAll:
-		state, aim = "", "To stop all members, and start them with the new template"
 	case p.Action == Delete && !pod.GetsNew:
 		aim = "To have Kubernetes create it from the current revision"
 	case pod.isDue() && pod.Flaw == "":
@@ -91,7 +89,7 @@ func Cut(message string) (rest string, p Proposal) {
 	}
 	switch offer, verb := found[0], found[1]; {
 	case strings.HasPrefix(verb, "scale"):
-		p.Action = StopAll
+		// Released versions have offered to stop all members. Nothing proposes that any more.
 	case strings.HasSuffix(offer, "--ignore-not-found"):
 		p.Action = ScaleDown
 	case strings.HasPrefix(verb, "patch"):

@@ -6,6 +6,11 @@
 // rollout, and package diagnosis for a fault.
 package deletion
 
+import (
+	"slices"
+	"strings"
+)
+
 // Action is who wants a pod gone, and how.
 type Action uint8
 
@@ -21,15 +26,24 @@ const (
 const (
 	Delete    Action = iota + Replace + 1 // the pod gets whichever template Kubernetes gives it
 	Update                                // the new template becomes the current one first
-	Rebind                                // as Delete, and its next claim gets the volume of one that is being deleted
+	Rebind                                // as Delete, and its next claims get the volumes of those that are being deleted
 	ScaleDown                             // the pods above the replicas, which Kubernetes keeps while one is not Ready
-	StopAll                               // all pods stop, and start on the new template
+)
+
+// A person changes the StatefulSet, and Kubernetes then restarts pods without asking etcd. The Ruling has no command,
+// and is never a Choice: a lock avoids each loss.
+const (
+	Unlock      Action = iota + ScaleDown + 1 // the partition becomes 0
+	NewTemplate                               // the template changes, and the lock stays as it is
 )
 
 // Proposal is a wish to delete a pod.
 type Proposal struct {
 	Action Action
-	Pod    string // "" for ScaleDown and StopAll
+	Pod    string // "" for ScaleDown, Unlock and NewTemplate
+
+	// BackTo is the revision to which the template returns, for Unlock and NewTemplate. Its pods do not restart.
+	BackTo string
 }
 
 // Facts is what was read about one StatefulSet. The zero value forbids everything.
@@ -49,15 +63,21 @@ type Facts struct {
 	AcceptedHazard string // the same, if the owner has waived it
 	Unchecked      string // a sentence for people, about what could not be read
 
+	// Unpaced says why Kubernetes would not wait for one member before it restarts the next.
+	Unpaced string
+
 	NewRevision       string // "" if a shell could interpret its name
 	CurrentIsOutgrown bool   // all members run a higher minor version of etcd than the current revision has
 }
 
 // Pod is what was read about one pod and its member. Its texts follow its name, or stand alone.
 type Pod struct {
-	Name   string
-	State  string // such as "keeps crashing"
-	Exists bool
+	Name     string
+	State    string // such as "keeps crashing"
+	Exists   bool
+	Revision string
+	// Unlocked says that Kubernetes restarts it by itself when the template changes.
+	Unlocked bool
 
 	// The vote.
 	Runs            bool // etcd may run in it
@@ -75,7 +95,7 @@ type Pod struct {
 	KeptOut bool
 
 	// The data.
-	Claim            Claim
+	Claims           Claims
 	OthersKeepClaims bool   // a healthy quorum without it has claims that are not being deleted
 	Fault            string // of its copy, which no new pod cures
 
@@ -91,13 +111,41 @@ type Pod struct {
 	DownOnCurrent string // another pod that is down on the current revision, if this one would change to that
 	Hold          string // what the rollout would make this pod wait for
 	RaisesVersion bool   // the new template may raise the minor version of etcd for good
+
+	// CannotStart says why it is known not to start on the revision that the proposal gives it.
+	CannotStart string
 }
 
-// Claim is a claim with the data of a member. The zero value is one that is not known to be in deletion.
+// Claim is a claim with the data of a member that is being deleted. Only its pod keeps it from going.
 type Claim struct {
-	Deleted  string // its name; only its pod keeps it from going
+	Name     string
 	Volume   string // "" if a shell could interpret its name
 	Retained bool   // the volume outlives the claim
+}
+
+// Claims are those of one pod. A member needs all of them, such as one for its database and one for its WAL.
+type Claims []Claim
+
+// Retained says that each of their volumes is known to outlive its claim.
+func (list Claims) Retained() bool {
+	return !slices.ContainsFunc(list, func(c Claim) bool { return !c.Retained || c.Volume == "" })
+}
+
+// String names them, as in "claim data-etcd-0 and claim wal-etcd-0".
+func (list Claims) String() string {
+	var names []string
+	for _, c := range list {
+		names = append(names, "claim "+c.Name)
+	}
+	return strings.Join(names, " and ")
+}
+
+// Are is the verb that follows String.
+func (list Claims) Are() string {
+	if len(list) > 1 {
+		return "are"
+	}
+	return "is"
 }
 
 // Pod returns the facts of the pod with this name; the zero value if there are none.

@@ -36,6 +36,7 @@ type subject struct {
 	Facts
 	action Action
 	pod    Pod
+	backTo string
 }
 
 // parts says which parts of the check apply to each action. What cannot be undone comes first.
@@ -44,17 +45,17 @@ type subject struct {
 //     not wait for a busy member, because its node may be gone soon.
 //   - The webhook judges all but the claim of a Restart, at the moment of the eviction.
 //   - Replace deletes the data on purpose. Package diagnosis has compared the copies that stay.
-//   - StopAll ends all votes on purpose.
 var parts = map[Action][]func(subject) finding{
-	Step:      {subject.claim, subject.work, subject.gates},
-	Drain:     {subject.claim, subject.gates},
-	Restart:   {subject.claim},
-	Replace:   {subject.work, subject.othersStay, subject.template},
-	Delete:    ofAPerson,
-	Update:    ofAPerson,
-	Rebind:    ofAPerson,
-	ScaleDown: {subject.surplus},
-	StopAll:   {subject.allClaims, subject.data},
+	Step:        {subject.claim, subject.work, subject.gates},
+	Drain:       {subject.claim, subject.gates},
+	Restart:     {subject.claim},
+	Replace:     {subject.work, subject.othersStay, subject.start, subject.template},
+	Delete:      ofAPerson,
+	Update:      ofAPerson,
+	Rebind:      ofAPerson,
+	ScaleDown:   {subject.surplus},
+	Unlock:      {subject.restarts},
+	NewTemplate: {subject.restarts},
 }
 
 var ofAPerson = []func(subject) finding{
@@ -63,8 +64,8 @@ var ofAPerson = []func(subject) finding{
 
 // Judge says whether the pod may be deleted.
 func Judge(p Proposal, f Facts) Ruling {
-	s := subject{f, p.Action, f.Pod(p.Pod)}
-	isAboutOnePod := p.Action != ScaleDown && p.Action != StopAll
+	s := subject{f, p.Action, f.Pod(p.Pod), p.BackTo}
+	isAboutOnePod := p.Action < ScaleDown
 	if parts[p.Action] == nil || isAboutOnePod && s.pod.Name == "" {
 		return Ruling{Why: "nothing is known about the pod"}
 	}
@@ -83,14 +84,14 @@ func Judge(p Proposal, f Facts) Ruling {
 }
 
 func (s subject) claim() finding {
-	claim := s.pod.Claim
+	claims := s.pod.Claims
 	switch {
-	case s.action == Rebind && (!claim.Retained || claim.Volume == ""):
-		return forbid("the volume of " + s.pod.Name + " is not known to outlive its claim")
-	case claim.Deleted == "", s.action == Rebind:
+	case s.action == Rebind && (len(claims) == 0 || !claims.Retained()):
+		return forbid("a volume of " + s.pod.Name + " is not known to outlive its claim")
+	case len(claims) == 0, s.action == Rebind:
 		return finding{}
 	}
-	loss := "claim " + claim.Deleted + " is being deleted, so " + s.pod.Name + " loses its data when its pod ends"
+	loss := claims.String() + " " + claims.Are() + " being deleted, so " + s.pod.Name + " loses its data when its pod ends"
 	switch {
 	case s.action != Drain:
 		return forbid(loss)
@@ -98,18 +99,6 @@ func (s subject) claim() finding {
 		return forbid(loss + ", and no healthy quorum would keep its claims")
 	}
 	return lose(loss) // whoever drains has no choice, and the member can be replaced afterwards
-}
-
-func (s subject) allClaims() finding {
-	if len(s.Pods) == 0 {
-		return forbid("nothing is known about the pods")
-	}
-	for _, s.pod = range s.Pods {
-		if found := s.claim(); found.forbids != "" {
-			return found
-		}
-	}
-	return finding{}
 }
 
 func (s subject) data() finding {
@@ -193,6 +182,8 @@ func (s subject) creation() finding {
 	}
 	return finding{}
 }
+
+func (s subject) start() finding { return forbid(s.pod.CannotStart) }
 
 // changesTemplate says that the pod gets the new template, which it lacks now.
 func (s subject) changesTemplate() bool {

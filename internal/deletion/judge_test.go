@@ -16,8 +16,12 @@ func crashing() Facts {
 // Case SS-50 in test/cases.
 func TestEachHazardForbidsOrIsNamed(t *testing.T) {
 	silent := func(p *Pod) { p.HasNoVote, p.GatesPass, p.Runs = false, false, true }
-	doomed := func(_ *Facts, p *Pod) { p.Claim = Claim{Deleted: "data-etcd-1", Volume: "pv-1"} }
-	retained := func(f *Facts, p *Pod) { doomed(f, p); p.Claim.Retained = true }
+	doomed := func(_ *Facts, p *Pod) { p.Claims = Claims{{Name: "data-etcd-1", Volume: "pv-1"}} }
+	retained := func(f *Facts, p *Pod) { doomed(f, p); p.Claims[0].Retained = true }
+	withWAL := func(f *Facts, p *Pod) {
+		retained(f, p)
+		p.Claims = append(p.Claims, Claim{Name: "wal-etcd-1", Volume: "pv-2"})
+	}
 	for name, c := range map[string]struct {
 		action Action
 		change func(*Facts, *Pod)
@@ -31,7 +35,9 @@ func TestEachHazardForbidsOrIsNamed(t *testing.T) {
 		"a step, if retained":         {Step, retained, Forbidden, "data-etcd-1"},
 		"a deletion without it":       {Delete, doomed, Forbidden, "data-etcd-1"},
 		"a restart without it":        {Restart, doomed, Forbidden, "data-etcd-1"},
-		"all stop without it":         {StopAll, doomed, Forbidden, "data-etcd-1"},
+		"a deletion without two":      {Delete, withWAL, Forbidden, "claim data-etcd-1 and claim wal-etcd-1 are"},
+		"rebinding one of two":        {Rebind, withWAL, Forbidden, "outlive"},
+		"a replacement cannot start":  {Replace, func(_ *Facts, p *Pod) { p.CannotStart = "no ConfigMap" }, Forbidden, "no ConfigMap"},
 		"a drain costs one copy":      {Drain, doomed, Choice, "loses its data"},
 		"a drain costs the quorum's":  {Drain, func(f *Facts, p *Pod) { doomed(f, p); p.OthersKeepClaims = false }, Forbidden, "quorum"},
 		"a replacement wants that":    {Replace, doomed, Safe, ""},
@@ -63,7 +69,7 @@ func TestEachHazardForbidsOrIsNamed(t *testing.T) {
 	} {
 		f := crashing()
 		c.change(&f, &f.Pods[0])
-		proposal := Proposal{c.action, "etcd-1"}
+		proposal := Proposal{Action: c.action, Pod: "etcd-1"}
 		r := Judge(proposal, f)
 		if r.Answer != c.want || !strings.Contains(r.Why+Offer(proposal, f, r), c.words) || r.Answer == Forbidden && r.Command != "" {
 			t.Errorf("%s: %+v", name, r)
@@ -72,8 +78,8 @@ func TestEachHazardForbidsOrIsNamed(t *testing.T) {
 }
 
 func TestWithoutFactsEverythingIsForbidden(t *testing.T) {
-	for action := range StopAll + 2 {
-		if r := Judge(Proposal{action, "etcd-1"}, Facts{}); r.Answer != Forbidden || r.Why == "" {
+	for action := range NewTemplate + 2 {
+		if r := Judge(Proposal{Action: action, Pod: "etcd-1"}, Facts{}); r.Answer != Forbidden || r.Why == "" {
 			t.Errorf("action %d: %+v", action, r)
 		}
 	}
@@ -82,7 +88,7 @@ func TestWithoutFactsEverythingIsForbidden(t *testing.T) {
 func TestEachOfferIsFoundAgainInItsMessage(t *testing.T) {
 	f := crashing()
 	f.Surplus, f.Pods[0].Flaw, f.Unchecked = []string{"etcd-3", "etcd-4"}, "a; b", "Look first."
-	for _, p := range []Proposal{{Delete, "etcd-1"}, {Update, "etcd-1"}, {ScaleDown, ""}, {StopAll, ""}} {
+	for _, p := range []Proposal{{Action: Delete, Pod: "etcd-1"}, {Action: Update, Pod: "etcd-1"}, {Action: ScaleDown}} {
 		r := Judge(p, f)
 		message := "a gate; another; " + Offer(p, f, r) + ": " + r.Command
 		if rest, found := Cut(message); rest != "a gate; another" || found != p {
@@ -94,9 +100,9 @@ func TestEachOfferIsFoundAgainInItsMessage(t *testing.T) {
 func TestTheOffersOfEarlierVersionsAreFound(t *testing.T) {
 	const promote = `kubectl -n db patch statefulset etcd --subresource=status --type=merge -p '{"status":{"currentRevision":"r2"}}'`
 	for message, want := range map[string]Proposal{
-		"down; run: kubectl -n db delete pod etcd-2":                                                  {Delete, "etcd-2"},
-		"down; If it needs the new template, run: " + promote + " && kubectl -n db delete pod etcd-0": {Update, "etcd-0"},
-		"down; to give it the new template, run: " + promote:                                          {Update, ""},
+		"down; run: kubectl -n db delete pod etcd-2":                                                  {Action: Delete, Pod: "etcd-2"},
+		"down; If it needs the new template, run: " + promote + " && kubectl -n db delete pod etcd-0": {Action: Update, Pod: "etcd-0"},
+		"down; to give it the new template, run: " + promote:                                          {Action: Update},
 		"down; to disarm the alarm, run: kubectl etcdroll disarm etcd -n db":                          {},
 		"down; to see more, run: kubectl -n db describe statefulset etcd":                             {},
 	} {

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -77,6 +78,35 @@ func advise(ruling deletion.Ruling, text, aim string) guard.Advice {
 	return guard.Say(strings.TrimSpace(text+" "+ruling.Caution())).Run(ruling.Aim(aim), ruling.Command)
 }
 
+// ChangeOfTemplate takes a remedy that changes the template, or returns it to the revision backTo. If the restarts that
+// would follow are not safe, the remedy begins with a lock, under which the change restarts no pod.
+func (c Cluster) ChangeOfTemplate(remedy Remedy, backTo string) Remedy {
+	ruling := deletion.Judge(deletion.Proposal{Action: deletion.NewTemplate, BackTo: backTo}, c.DeletionFacts())
+	if ruling.Answer == deletion.Safe || !c.Set.Unlocked() {
+		return remedy
+	}
+	first, lock := "First set the update strategy OnDelete", setOnDelete
+	if c.Set.Managed {
+		first, lock = "First lock the StatefulSet", PartitionCommand(c.Set, c.Set.Replicas)
+	}
+	remedy.Text = strings.TrimSpace(remedy.Text + " " + first + ": " + ruling.Why + ".")
+	if onlyReads := strings.Contains(remedy.Command, " rollout history "); remedy.Command != "" && !onlyReads {
+		remedy.Command = lock + " && " + remedy.Command
+	}
+	return remedy
+}
+
+const setOnDelete = `kubectl patch statefulset NAME -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'`
+
+// PartitionCommand sets the partition, and the strategy RollingUpdate if the StatefulSet has another.
+func PartitionCommand(set guard.Set, partition int) string {
+	strategy := fmt.Sprintf(`"rollingUpdate":{"partition":%d}`, partition)
+	if set.Strategy != guard.RollingUpdate {
+		strategy = `"type":"RollingUpdate",` + strategy
+	}
+	return `kubectl patch statefulset NAME -p '{"spec":{"updateStrategy":{` + strategy + `}}}'`
+}
+
 // ClaimDeleted is a fault with which a member can still serve. Its data goes with its pod.
 const ClaimDeleted Cause = "ClaimDeleted"
 
@@ -86,12 +116,18 @@ func (c Cluster) DeletedClaims() (list []Finding) {
 	doomed := where(c.Rows, func(r Row) bool { return c.Snapshot.Claims.Of(r.Index).Name != "" && r.Name != c.Note.Pod })
 	var unretained []string
 	for _, r := range doomed {
-		if claim := c.Snapshot.Claims.Of(r.Index); !claim.Retained && guard.IsPlainName(claim.Volume) {
-			unretained = append(unretained, claim.Volume)
+		for _, claim := range c.Deletion.Pod(r.Name).Claims {
+			if !claim.Retained && claim.Volume != "" {
+				unretained = append(unretained, claim.Volume)
+			}
 		}
 	}
 	for _, r := range doomed {
-		evidence := "loses claim " + c.Snapshot.Claims.Of(r.Index).Name + " when its pod ends, because the claim is being deleted"
+		claims, reason := c.Deletion.Pod(r.Name).Claims, "the claim is"
+		if len(claims) > 1 {
+			reason = "they are"
+		}
+		evidence := "loses " + claims.String() + " when its pod ends, because " + reason + " being deleted"
 		remedy := c.rebind(r)
 		if len(unretained) > 0 {
 			remedy = retain(unretained)
@@ -116,8 +152,7 @@ const claimRunbook = Runbooks + "a-claim-is-being-deleted"
 
 func retain(volumes []string) Remedy {
 	command := "kubectl patch pv " + strings.Join(volumes, " ") + ` -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`
-	advice := guard.Say("Do not restart it. Retain the volume, and status then shows how to bind it again. " +
-		"If the others are healthy, replace-member works too.")
+	advice := guard.Say("Do not restart it. Retain the volume, and status then shows how to bind it again.")
 	return RetainVolume.With(advice.Run("To retain it", command))
 }
 

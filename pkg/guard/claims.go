@@ -4,6 +4,9 @@ package guard
 type Claims struct {
 	Read    Answer         // No: the right to read them is missing. Unknown: no deletion of a pod was in question
 	Deleted []DeletedClaim // by the index of the pod
+
+	// Further has, by the index of the pod, its deleted claims after the first, such as that of a separate WAL.
+	Further [][]DeletedClaim
 }
 
 // DeletedClaim is a claim that only its pod keeps from going. The zero value is none.
@@ -12,5 +15,13 @@ type DeletedClaim struct {
 	Retained     bool // the reclaim policy of its volume is Retain; only the plugin reads this
 }
 
-// Of gives the claim of the pod at index i, if it is being deleted.
+// Of gives the first claim of the pod at index i that is being deleted.
 func (c Claims) Of(i int) DeletedClaim { return at(c.Deleted, i) }
+
+// AllOf gives each claim of the pod at index i that is being deleted.
+func (c Claims) AllOf(i int) []DeletedClaim {
+	if c.Of(i).Name == "" {
+		return nil
+	}
+	return append([]DeletedClaim{c.Of(i)}, at(c.Further, i)...)
+}

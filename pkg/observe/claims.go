@@ -31,7 +31,7 @@ func (s *Observation) dependsOnClaims(d roll.Decision) bool {
 	}
 	rehearsalFindsClaim := s.Draft != nil && s.Draft.Failure != "" // and would take the blame for it
 	acts := s.Probed && (d.Outcome == roll.Stepped || d.Effect.Kind == roll.DeletePod || rehearsalFindsClaim)
-	advises := command != "" || d.Reason == roll.ReasonDeleteNeeded || s.Record.Woke
+	advises := command != "" || d.Reason == roll.ReasonDeleteNeeded
 	switch {
 	case s.Claims.Read != guard.Unknown, d.Step == roll.StepLock: // a lock must never wait
 		return false

@@ -41,11 +41,15 @@ func (v *view) deletionFacts(indexes ...int) deletion.Facts {
 	case !answers && v.o.anyPod(v.o.runs):
 		f.Unchecked = askStatusFirst + "reaches no member."
 	}
+	if set.Strategy == guard.RollingUpdate && set.MaxUnavailable > 1 {
+		f.Unpaced = "rollingUpdate.maxUnavailable is more than 1"
+	}
 	if guard.IsPlainName(v.target()) { // it comes from a field that people can write
 		f.NewRevision = v.target()
 	}
 	for _, i := range indexes {
 		pod := deletion.Pod{Name: set.PodName(i), State: v.o.factsOf(i).classify().reason, Exists: v.o.Pod(i).Exists}
+		pod.Revision, pod.Unlocked = v.o.Pod(i).Revision, set.Unlocked() && i >= set.Partition
 		verdict := v.judge(v.o.planFor(i))
 		v.addVote(&pod, i, verdict)
 		v.addClaim(&pod, i)
@@ -121,10 +125,11 @@ func (o *Observed) quorumWithout(index int, counts func(i int) bool) bool {
 func (o *Observed) keepsClaim(i int) bool { return o.Claims.Of(i).Name == "" }
 
 func (v *view) addClaim(pod *deletion.Pod, i int) {
-	claim := v.o.Claims.Of(i)
-	pod.Claim = deletion.Claim{Deleted: claim.Name, Retained: claim.Retained}
-	if guard.IsPlainName(claim.Volume) {
-		pod.Claim.Volume = claim.Volume
+	for _, claim := range v.o.Claims.AllOf(i) {
+		if !guard.IsPlainName(claim.Volume) {
+			claim.Volume = ""
+		}
+		pod.Claims = append(pod.Claims, deletion.Claim(claim))
 	}
 	pod.OthersKeepClaims = v.o.quorumWithout(i, v.o.keepsClaim)
 }

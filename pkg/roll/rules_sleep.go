@@ -29,7 +29,8 @@ func scaledToZero(v *view) (Decision, bool) {
 	return d, true
 }
 
-const wokeOnOldTemplate = "the pods came back from 0 replicas with an old template, as they do if the manifest sets the partition"
+const wokeOnOldTemplate = "the pods came back from 0 replicas with an old template, as they do if the manifest sets the partition; " +
+	"if they must not run it, see " + runbookSections + "stop-all-members"
 
 // wokeOnOldTemplate says that this rollout has begun with such pods, and has replaced none of them.
 func (v *view) wokeOnOldTemplate() bool {

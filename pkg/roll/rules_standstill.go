@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -150,7 +149,7 @@ func (v *view) noteWait(w wait, index int) Decision {
 		message += "; its last rehearsal has not passed, and is repeated then" + words
 	}
 	if v.wokeOnOldTemplate() {
-		message += "; " + wokeOnOldTemplate + v.offerFor(deletion.StopAll, noPod).endOfMessage()
+		message += "; " + wokeOnOldTemplate
 	}
 	d := v.step(StepNote, reason, index, message)
 	d.Outcome, d.After, d.Write.Status.Phase = Done, 0, phase

@@ -198,7 +198,7 @@ func TestAStatefulSetWithoutPodsWakesWithTheNewTemplate(t *testing.T) {
 			o.Pods, o.Members = converged(3).Pods, converged(3).Members
 			o.Successors = []guard.Successor{{Conflicts: []guard.Conflict{{Code: guard.CodeDataMoves}}}}
 		})
-		if d := Next(pinned); d.Outcome != Blocked || !strings.HasSuffix(d.Message, "scale statefulset etcd --replicas=3") {
+		if d := Next(pinned); d.Outcome != Blocked || !strings.HasSuffix(d.Message, "runbooks.md#stop-all-members") {
 			t.Errorf("%s, with a partition in the manifest: %s", name, d)
 		}
 	}

@@ -11,6 +11,8 @@ import (
 
 // This file finds the command that may end a block. It only proposes deletions, and package deletion judges them.
 
+const runbookSections = "https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#"
+
 // blockWithWayOut reports gates that do not pass. If waiting may not help, the message ends with a command that does.
 func (v *view) blockWithWayOut(r Reason, verdict guard.Verdict, message string) Decision {
 	return v.withWayOut(v.report(r, v.next.pod, verdict, message))
@@ -31,7 +33,7 @@ func (v *view) withWayOut(d Decision) Decision {
 		return v.withAcceptance(d)
 	case len(candidates) == 0 && v.wokeOnOldTemplate():
 		d.Message += "; " + wokeOnOldTemplate
-		return v.withOffer(d, v.offerFor(deletion.StopAll, noPod))
+		d.Write.Status.Message = d.Message
 	}
 	for _, index := range candidates {
 		if offered, isAllowed := v.offerRepair(d, index); isAllowed {
@@ -50,8 +52,8 @@ func (v *view) whyNotCreatedYet() string {
 		return ""
 	}
 	return fmt.Sprintf("; Kubernetes creates %s only when %s is Ready, whose member serves and must keep running: "+
-		"repair its sidecar or what its probe checks, or delete the StatefulSet with --cascade=orphan and "+
-		"create it again, locked and with podManagementPolicy Parallel", v.o.Set.PodName(missing), v.o.Set.PodName(unready))
+		"repair its sidecar or what its probe checks, or change to podManagementPolicy Parallel (%srecreate-the-statefulset)",
+		v.o.Set.PodName(missing), v.o.Set.PodName(unready), runbookSections)
 }
 
 // offerRepair ends the report d with the command that replaces this pod, unless it is too early or forbidden.

@@ -27,16 +27,8 @@ func MissingLock(set guard.Set) *diagnosis.Obstacle {
 	}
 	return &diagnosis.Obstacle{
 		Why:    "StatefulSet " + set.Name + " is not locked, so Kubernetes could restart a second member meanwhile",
-		Remedy: diagnosis.LockStatefulSet.With(guard.Say(text).Run("To lock it", partitionCommand(set, set.Replicas))),
+		Remedy: diagnosis.LockStatefulSet.With(guard.Say(text).Run("To lock it", diagnosis.PartitionCommand(set, set.Replicas))),
 	}
-}
-
-func partitionCommand(set guard.Set, partition int) string {
-	strategy := fmt.Sprintf(`"rollingUpdate":{"partition":%d}`, partition)
-	if set.Strategy != guard.RollingUpdate {
-		strategy = `"type":"RollingUpdate",` + strategy
-	}
-	return `kubectl patch statefulset NAME -p '{"spec":{"updateStrategy":{` + strategy + `}}}'`
 }
 
 // AfterReplacement lists what is left for a person once the new member votes, in its order.
@@ -102,7 +94,7 @@ func unlocking(c diagnosis.Cluster, mayRevert bool) guard.Advice {
 	case len(outdated) > 0:
 		text += " Once it is unlocked, Kubernetes restarts " + strings.Join(outdated, ", ") + " without checking etcd."
 	}
-	return guard.Say(text).Run(purpose, partitionCommand(c.Set, 0))
+	return guard.Say(text).Run(purpose, diagnosis.PartitionCommand(c.Set, 0))
 }
 
 // revertOfFlag is the way back from withoutFlags.

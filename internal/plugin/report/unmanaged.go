@@ -60,8 +60,6 @@ func (found faults) withoutEtcdroll(set *appsv1.StatefulSet, c diagnosis.Cluster
 	}
 }
 
-const setOnDelete = `kubectl patch statefulset NAME -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'`
-
 // byHand adds the steps that the function would take.
 func byHand(f diagnosis.Finding, c diagnosis.Cluster) diagnosis.Remedy {
 	remedy, pod := f.Remedy, c.Deletion.Pod(f.Subject)
@@ -85,25 +83,11 @@ func byHand(f diagnosis.Finding, c diagnosis.Cluster) diagnosis.Remedy {
 		}
 		remedy.Text += " " + hasEarlier + ", but do not delete it: " + ruling.Why + "."
 	}
-	// Under OnDelete, nothing would give a corrected probe to a member that serves.
-	needsRollout := pod.Serves && remedy.Action == diagnosis.RepairProbe
-	if !slices.Contains(editsOfTemplate, remedy.Action) || !c.Set.Unlocked() || needsRollout {
-		return remedy
-	}
-	until := ", until all members are back"
-	if c.StopHazard() != "" {
-		until = ", and keep it"
-	}
-	remedy.Text += " First set the update strategy OnDelete" + until + ". " +
-		"Otherwise Kubernetes may restart a healthy member for that change."
-	if remedy.Action == diagnosis.RaiseMemory && remedy.Command != "" {
-		remedy.Command = setOnDelete + " && " + remedy.Command
+	if remedy.Action == diagnosis.RepairProbe {
+		return c.ChangeOfTemplate(remedy, "")
 	}
 	return remedy
 }
-
-// editsOfTemplate leaves out a revert, which restarts only the pods that have the bad template.
-var editsOfTemplate = []diagnosis.Action{diagnosis.RaiseMemory, diagnosis.RepairProbe, diagnosis.SetJoinFlags}
 
 // isStuckOnEarlierTemplate finds the pod that Kubernetes leaves broken after the template was corrected or reverted.
 func isStuckOnEarlierTemplate(f diagnosis.Finding, c diagnosis.Cluster) bool {

@@ -28,11 +28,18 @@ func Deleted(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, po
 		return c.Client.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{})
 	}
 	found, _ := claims.Read(ctx, get, set, byIndex) // after an error they count as unread, which each offer then says
-	for i, claim := range found.Deleted {
-		if claim.Volume != "" {
-			volume, err := c.Client.CoreV1().PersistentVolumes().Get(ctx, claim.Volume, metav1.GetOptions{})
-			found.Deleted[i].Retained = err == nil && volume.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimRetain
-		}
+	readPolicies(ctx, c, found.Deleted)
+	for _, further := range found.Further {
+		readPolicies(ctx, c, further)
 	}
 	return found
+}
+
+func readPolicies(ctx context.Context, c *plugin.Cluster, list []guard.DeletedClaim) {
+	for i, claim := range list {
+		if claim.Volume != "" {
+			volume, err := c.Client.CoreV1().PersistentVolumes().Get(ctx, claim.Volume, metav1.GetOptions{})
+			list[i].Retained = err == nil && volume.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimRetain
+		}
+	}
 }
