@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -243,7 +244,7 @@ func signerProblem(cert, ca podspec.KeyRef, err error, now time.Time) *roll.Conf
 	case err.Error() == (x509.UnknownAuthorityError{}).Error():
 		return nil
 	case IsOutOfDate(err):
-		remedy = "renew the CA, and then restart the members, because etcd loads it only at its start"
+		remedy = "renew the CA, which etcd loads only at its start (" + runbook.Address + "etcd-has-an-outdated-ca)"
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		// Another CA of the same name gives this error, and so does a signature that Go no longer accepts.
 		return Invalid("%s cannot be verified with %s: %s: give tls.caFile in %s, or %s",

@@ -3,6 +3,8 @@ package guard
 import (
 	"slices"
 	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/runbook"
 )
 
 // The causes of the gate TemplateSafe.
@@ -59,7 +61,8 @@ type CauseInfo struct {
 
 var causeTable = []CauseInfo{
 	{TemplateSafe, CodeDataNotPersistent, "the data directory is not known to be on a persistent volume",
-		"if only the new template has this flaw, drop the change. Otherwise save a snapshot, and restore it into a new StatefulSet with a volumeClaimTemplate"},
+		"if only the new template has this flaw, drop the change. Otherwise the data needs a new StatefulSet with a volumeClaimTemplate (" +
+			runbook.Address + "restore-a-snapshot)"},
 	{TemplateSafe, CodeGraceTooShort, "etcd has too little time to stop", "raise terminationGracePeriodSeconds"},
 	{TemplateSafe, CodeRestartRisk, "a script or a setting may remove the member, or delete its data, at a restart",
 		"take it out of the template. Running pods keep their old hooks, so let kubectl etcdroll status show the safe order"},
@@ -73,10 +76,9 @@ var causeTable = []CauseInfo{
 	{ChangeSafe, CodeDataNotWritable, "etcd could not write to its files, because of a read-only mount or another user",
 		"mount the volume writable. For another user, let an init container that runs as root chown the data directory"},
 	{ChangeSafe, CodeNameChanges, "the member would get another name than it has in the member list",
-		"keep --name. To rename a member, remove it and add a new one"},
+		"keep --name, because only a new member can have another name"},
 	{ChangeSafe, CodePeerURLMismatch, "the member would not serve, or not advertise, the peer URL that the member list has",
-		"change peer URLs in three steps: roll out --listen-peer-urls with the old URL and the new one on another port, " +
-			"run etcdctl member update ID --peer-urls=NEW for each member, then roll out the new URLs alone"},
+		"keep the listed peer URL, or change it in three steps (" + runbook.Address + "change-a-peer-url)"},
 	{ChangeSafe, CodeServiceLosesPod, "a Service that leads etcd's clients to the running pod would lose the new pod, or its port",
 		"keep the label or the port, or change the Service. Clients notice nothing if it fits both pods: labels that both have, and the number of a port that both serve"},
 	{ChangeSafe, CodeClientURLInvalid, "the member would advertise a client URL at which no client finds it",

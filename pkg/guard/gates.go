@@ -1,6 +1,10 @@
 package guard
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/internal/runbook"
+)
 
 // Gate is the name of a check that must pass before a pod is taken down. The name is a
 // statement that is true when the gate passes.
@@ -103,10 +107,10 @@ var checks = []GateInfo{
 		Say("Wait a minute. If this does not end, check the disks of the members and the network between them.")),
 	gate(MembershipMatches, Hard, membershipMatches, ReadsMembers, always|ForHealth,
 		"etcd has one member for each pod, and no person has replaced a member during the rollout",
-		Say("Make etcd's member list agree with the pods.").Run("For the member at fault", statusCommand)),
+		Say("etcd needs one member for each pod ("+runbook.Address+"remove-a-member).").Run("For the member at fault", statusCommand)),
 	gate(NoLearners, Hard, noLearners, ReadsMembers, always|ForHealth,
 		"no member is a learner",
-		Say("Promote the learner, or remove it from etcd.")),
+		Say("Let the learner catch up ("+runbook.Address+"add-members).").Run("For the next step", statusCommand)),
 	gate(LeaderAgreed, Hard, leaderAgreed, ReadsMembers, always|ForHealth,
 		"all members agree on the leader",
 		Say("Wait a minute. If this does not end, check the network between the members.")),
@@ -124,7 +128,7 @@ var checks = []GateInfo{
 		Say("Repair the other members. With only one or two members, set allowDowntime to accept an interruption.")),
 	gate(NoAlarms, Hard, noAlarms, ReadsMembers, always|ForHealth,
 		"etcd has no alarm, or only NOSPACE while the rollout makes enough room",
-		Say("The alarm CORRUPT can name a healthy member, so replace only one that the plugin's command status names. If the alarm is NOSPACE, raise --quota-backend-bytes in the template, or compact and defragment etcd. The status then shows the command that disarms the alarm.")),
+		Say("For NOSPACE, raise --quota-backend-bytes in the template, or compact and defragment etcd. CORRUPT can name a healthy member, so replace none yet.").Run("For the next step", statusCommand)),
 	gate(UpgradeSupported, Hard, upgradeSupported, ReadsMembers, ForReplace|ForAdopt,
 		"etcd supports the change to the new version",
 		Say("Roll out one minor version of etcd at a time, from its latest patch version. Before a downgrade, enable it in etcd.")),
@@ -142,7 +146,7 @@ var checks = []GateInfo{
 		Say("Revert the change, or make it in the safe way for its cause.")),
 	gate(OthersReachable, Soft, othersReachable, ReadsMembers, always,
 		"clients and peers can reach the members that stay: DNS caches have forgotten their old addresses, clients have had time to reconnect, and the followers are connected to each other",
-		Say("Wait. If a name keeps a wrong address, check the cluster's DNS and the EndpointSlices of the Service. If two members stay apart, check the NetworkPolicies for the peer port, and the logs of both members. If the logs show no error, restart one of the two.")),
+		Say("Wait. If a name keeps a wrong address, check the cluster's DNS and the EndpointSlices of the Service. If two members stay apart, check their logs and the NetworkPolicies for the peer port ("+runbook.Address+"a-member-is-down).")),
 }
 
 // Gates lists every check that can forbid the replacement of a pod. The documentation is generated from

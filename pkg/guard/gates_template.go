@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/runbook"
 )
 
 // templateSafe passes when a restart with this pod template loses no data and no member,
@@ -27,9 +29,8 @@ func TemplateFindings(s Snapshot) (causes Verdict) {
 	}
 	t := s.Template
 	if t.Data != Persistent && !s.Limits.AllowEphemeral {
-		remedy, setting := "if etcd runs already, do not edit this StatefulSet, because the members would restart without their data. "+
-			"Save a snapshot, and restore it into a new StatefulSet. There, put the data directory (--data-dir or ETCD_DATA_DIR, "+
-			"and --wal-dir if you set it) at a fixed path on a volume of volumeClaimTemplates", Setting{}
+		remedy, setting := "put --data-dir and any --wal-dir on volumeClaimTemplates. Running members would lose their data, "+
+			"so they need a new StatefulSet ("+runbook.Address+"restore-a-snapshot)", Setting{}
 		if t.DataWasPersistent {
 			remedy = "drop this change, because the running members have their data on a persistent volume"
 		}
@@ -38,7 +39,7 @@ func TemplateFindings(s Snapshot) (causes Verdict) {
 				remedy = "make the start script readable, because it may name the directory"
 			}
 			setting = Setting{"gates.templateSafe.allowEphemeral", "true"}
-			remedy += "; or, if each new pod already finds the data of the old one, allow this with " + setting.YAML() + " in config.yaml"
+			remedy += "; or, if each new pod already finds the old data, write " + setting.YAML() + " into config.yaml"
 		}
 		where := cmp.Or(t.DataDetail, "it was not found")
 		add(CodeDataNotPersistent, "the data directory is not known to be on a persistent volume ("+where+")", remedy, setting)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/runbook"
 )
 
 // upgradeRule is a condition for the upgrade to one minor version of etcd.
@@ -187,7 +189,7 @@ func downgradeAdvice(s Snapshot, lowest, target Version) Advice {
 	case mayBecomeSupported(s, lowest, target):
 		return Say("Wait until each member has converted its data to " + to + ".")
 	case !reportsDowngradeTo(target):
-		return Say(keep + "To go back, restore a snapshot that " + to + " has saved.")
+		return Say(keep + "The only way back is a snapshot that " + to + " has saved (" + runbook.Address + "restore-a-snapshot).")
 	case lowest.minorsAbove(target) > 1:
 		to = Version{Major: lowest.Major, Minor: lowest.Minor - 1}.MajorMinor()
 	}

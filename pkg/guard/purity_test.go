@@ -16,7 +16,7 @@ import (
 var allowedImports = []string{
 	"github.com/etcdroll/etcdroll/pkg/guard", "k8s.io/apimachinery/pkg/util/sets", "k8s.io/apimachinery/pkg/util/version",
 	"github.com/etcdroll/etcdroll/internal/deletion", "github.com/etcdroll/etcdroll/internal/quorum",
-	"github.com/etcdroll/etcdroll/internal/template/etcdflags",
+	"github.com/etcdroll/etcdroll/internal/template/etcdflags", "github.com/etcdroll/etcdroll/internal/runbook",
 	"github.com/etcdroll/etcdroll/internal/repeat", "github.com/etcdroll/etcdroll/internal/safetext",
 	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "regexp", "slices", "sort", "strconv", "strings", "time",
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/credentials"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
@@ -41,14 +42,14 @@ func whyRefused(alert string, c credentials.Credentials, cas []*x509.Certificate
 	isNewer := !credentials.IssuedSince(cas, started, now).IsZero()
 	switch {
 	case err == nil && (alert == alertExpired || isNewer):
-		return "the certificate and its CA are valid, but etcd loads its CA only at its start, so the member must restart", true
+		return "the certificate and its CA are valid, but etcd loads its CA only at its start", true
 	case len(cas) == 0:
 		return useAnother, false
 	case err == nil:
 		return "the cause is not known, because its --trusted-ca-file accepts that certificate: " +
 			`look for "rejected connection" in its log`, false
 	case credentials.IsOutOfDate(err):
-		return safetext.Verification(err, now) + ": renew it, and then restart the members", false
+		return safetext.Verification(err, now) + ": renew it (" + runbook.Address + "etcd-has-an-outdated-ca)", false
 	}
 	return "with its --trusted-ca-file: " + safetext.Verification(err, now) + "; " + useAnother, false
 }

@@ -1,6 +1,9 @@
 package roll
 
-import "github.com/etcdroll/etcdroll/pkg/guard"
+import (
+	"github.com/etcdroll/etcdroll/internal/runbook"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
 
 // Reason says why the rollout is in its present state. It is always one of the constants
 // below. Explain describes each of them, also in docs/reasons.md.
@@ -101,7 +104,7 @@ const (
 	revertIfAtFault   = "Revert the template only if the error is about something that it changes."
 	waitForKubernetes = "Wait. If this takes minutes, check whether kube-controller-manager runs."
 	waitForLeader     = "Wait a minute. If this does not end, check the network between the members."
-	useNewTemplate    = "follow https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#pods-that-need-the-new-template"
+	useNewTemplate    = "follow " + runbook.Address + "pods-that-need-the-new-template"
 )
 
 // Reasons explains each reason. The table in docs/reasons.md is generated from this list.
@@ -157,13 +160,13 @@ var Reasons = []Explanation{
 	because(ReasonHookFailed, "The Job of a hook has failed. It stays for a day, or until you resume the rollout or change the template.",
 		guard.Say("Repair what has made the hook fail. To go on without the hook, remove its setting first.").Run("To resume, which runs the hook again", resume)),
 	because(ReasonJobRefused, "etcdroll cannot create or read the Job of a rehearsal or a hook.",
-		guard.Say("Set jobs: true in the values of the Helm chart. For a hook, also list its CronJob in cronJobs, and annotate it with etcdroll.dev/statefulset. If a quota or a policy refuses the Job, let it pass. The rollout then continues by itself.")),
+		guard.Say("Set jobs: true in the values of the Helm chart. For a hook, also list its CronJob in cronJobs, and annotate it with etcdroll.dev/statefulset. If a quota or a policy refuses the Job, let it pass.")),
 	because(ReasonStatefulSetUnsupported, "etcdroll cannot replace the pods of this StatefulSet one by one.",
 		guard.Say("Use 1 to 9 replicas, and the update strategy RollingUpdate with maxUnavailable 1. OnDelete works too. If you are scaling the StatefulSet, wait.")),
 	because(ReasonConfigInvalid, "A setting of etcdroll is missing or wrong.",
 		guard.Say("Correct the setting.")),
-	because(ReasonCredentialsInvalid, "etcdroll cannot use its certificate or its password for etcd.",
-		guard.Say("Give etcdroll a certificate and a password that etcd accepts.").Run("For the cause and the next step", showStatus)),
+	because(ReasonCredentialsInvalid, "etcdroll may not read, or cannot use, its certificate or its password for etcd.",
+		guard.Say("If etcdroll may not read a Secret, add it to the chart value secrets. Otherwise give it credentials that etcd accepts.").Run("For the cause and the next step", showStatus)),
 	because(ReasonForeignSecret, "The settings name a Secret that does not belong to this StatefulSet.",
 		guard.Say("To let etcdroll use this Secret, annotate it with etcdroll.dev/statefulset. Or write the name of another Secret into the settings.")),
 	because(ReasonGatesFailed, "A gate does not pass. Gates are the checks before each step.",
@@ -176,12 +179,12 @@ var Reasons = []Explanation{
 		guard.Say("Look for the cause in the log of the pod.").Run("To see whether a restart is safe", showStatus)),
 	because(ReasonMemberBusy, "A member defragments its database or receives a snapshot, and serves nothing meanwhile.",
 		guard.Say("Wait, and do not restart it. After 30 minutes, etcdroll treats it like any other member that does not answer.")),
-	because(ReasonClaimDeleted, "The claim with a member's data is being deleted, and goes away with its pod.",
-		guard.Say("Do not delete the pod. Retain its volume and bind that again, or replace the member.").Run("For the commands", showStatus)),
+	because(ReasonClaimDeleted, "A claim with a member's data is being deleted, and goes away with its pod.",
+		guard.Say("Do not delete the pod. First retain the volume of each such claim.").Run("For the commands", showStatus)),
 	because(ReasonMembersDisagree, "The members do not agree on a leader.",
 		guard.Say(waitForLeader)),
 	because(ReasonMemberNeverStarted, "etcd has a member that has never started.",
-		guard.Say("Start this member, or remove it from etcd.").Run("To find its ID", "etcdctl member list")),
+		guard.Say("Let this member start ("+runbook.Address+"an-added-member-never-started).").Run("To find its ID", "etcdctl member list")),
 	because(ReasonDataMismatch, "The members have different data.",
 		guard.Say("Do not restart or replace any member yet: the one that differs may have the only good copy. "+
 			"etcdroll waits until it sees them agree, one is replaced or restored, or you resume the rollout.").Run("To compare them", showStatus)),
@@ -204,7 +207,7 @@ var Reasons = []Explanation{
 	because(ReasonNotHealthy, "The new pod is Ready, but a member is not healthy.",
 		guard.Say("Repair the unhealthy member, and resume the rollout.").Run("To see each member", showStatus)),
 	because(ReasonPodStuckTerminating, "The old pod does not go away. A finalizer holds it, or its node has failed.",
-		guard.Say("If the pod has a finalizer, let its controller remove it. Otherwise repair the node, or delete it once its machine is off. Then resume the rollout.").Run("To see both", "kubectl get pod POD -o yaml")),
+		guard.Say("If the pod has a finalizer, let its controller remove it. Otherwise bring its node back ("+runbook.Address+"a-node-is-gone). Then resume the rollout.").Run("To see both", "kubectl get pod POD -o yaml")),
 	because(ReasonPodNotRecreated, "Kubernetes does not create the new pod.",
 		guard.Say("Make the pod pass the quota, policy or webhook that refuses it. Then resume the rollout.")),
 	because(ReasonLeaderMoveFailed, "No other member has taken over the leadership or has kept it, or a follower did not reach the new leader.",

@@ -11,6 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
@@ -117,7 +118,7 @@ func (pod Start) membershipRisks(set *appsv1.StatefulSet, etcd Process) (risks [
 		risks = append(risks, scriptRisk{Risk: guard.Risk{
 			Kind:   kindPeerAddress,
 			What:   fmt.Sprintf("the other members no longer find a member that restarts, because its peer address contains %s (%s)", describeChanging(variable), from),
-			Remedy: "use the DNS names of the pods, and correct the existing members with etcdctl member update",
+			Remedy: "use the DNS names of the pods, also in etcd's member list (" + runbook.Address + "change-a-peer-url)",
 		}})
 	}
 	return risks
