@@ -42,7 +42,7 @@ func whyRefused(alert string, c credentials.Credentials, cas []*x509.Certificate
 	isNewer := !credentials.IssuedSince(cas, started, now).IsZero()
 	switch {
 	case err == nil && (alert == alertExpired || isNewer):
-		return "the certificate and its CA are valid, but etcd loads its CA only at its start", true
+		return "the certificate and its CA are valid, but etcd loads its CA only at its start, so the member must restart", true
 	case len(cas) == 0:
 		return useAnother, false
 	case err == nil:
