@@ -68,7 +68,7 @@ func (w *pasteWorld) safeCure(harms []harm) string {
 	if w.leavesAtStop { // a container that crashes also runs now and then, so the end of no pod is safe
 		return ""
 	}
-	isDoomed := func(i int) bool { return w.seats[i].claimEnding && !w.seats[i].retained && w.hasGoodCopy(i) }
+	isDoomed := func(i int) bool { return slices.ContainsFunc(w.seats[i].drives[:], drive.isDoomed) && w.hasGoodCopy(i) }
 	if slices.Contains(harms, losesCopy) && w.count(isDoomed) > 0 {
 		return "to retain the volume"
 	}
@@ -105,7 +105,8 @@ func (w *pasteWorld) judge(printouts []printout) (found []breach) {
 			found = append(found, breach{kind, fmt.Sprintf(format, args...) + "\n" + p.source + ":\n" + p.text})
 		}
 		for _, pod := range podsCalledDamaged(p) {
-			if i := ordinalOf(pod); w.hasGoodCopy(i) {
+			// A command that has replaced the copy speaks of the former one.
+			if i := ordinalOf(pod); w.hasGoodCopy(i) && p.source != fromCommand {
 				blame("a sound copy is called damaged", "that of %s", pod)
 			}
 		}

@@ -56,6 +56,12 @@ func (s *truth) withBlueprint(b blueprint) func(*appsv1.StatefulSet) {
 		if s.probesPort {
 			c.ReadinessProbe.ProbeHandler = corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: port}}
 		}
+		if s.hasWALClaim {
+			c.Args = append(c.Args, "--wal-dir=/var/lib/wal/log")
+			c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "wal", MountPath: "/var/lib/wal"})
+			wal := corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "wal"}}
+			set.Spec.VolumeClaimTemplates = append(set.Spec.VolumeClaimTemplates, wal)
+		}
 		if s.leavesAtStop {
 			leave := []string{"sh", "-c", "etcdctl member remove $ID; rm -rf /var/lib/etcd/data"}
 			c.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: leave}}}
@@ -72,6 +78,18 @@ func (s *truth) setObject() *appsv1.StatefulSet {
 	}
 	if s.parallel {
 		set.Spec.PodManagementPolicy = appsv1.ParallelPodManagement
+	}
+	if s.unmanaged {
+		set.Labels = nil
+	}
+	if s.asleep {
+		*set.Spec.Replicas = 0
+	}
+	if s.deletesWhenScaled {
+		set.Spec.PersistentVolumeClaimRetentionPolicy = &appsv1.StatefulSetPersistentVolumeClaimRetentionPolicy{
+			WhenScaled:  appsv1.DeletePersistentVolumeClaimRetentionPolicyType,
+			WhenDeleted: appsv1.RetainPersistentVolumeClaimRetentionPolicyType,
+		}
 	}
 	pods := func(is func(seat) bool) int32 {
 		return int32(s.count(func(i int) bool { return s.seats[i].pod != 0 && is(s.seats[i]) }))
@@ -96,9 +114,11 @@ func (s *truth) podObject(i int) *corev1.Pod {
 	pod.UID, pod.CreationTimestamp = uidOf(p.pod), metav1.NewTime(p.created)
 	pod.Spec = newStatefulSet(s.withBlueprint(s.blueprints[p.template])).Spec.Template.Spec
 	pod.Spec.Hostname, pod.Spec.Subdomain = pod.Name, "etcd"
-	pod.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{
-		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-" + pod.Name},
-	}}}
+	for n := range s.drivesOf(&p) {
+		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: driveNames[n], VolumeSource: corev1.VolumeSource{
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: driveNames[n] + "-" + pod.Name},
+		}})
+	}
 	if p.ending {
 		pod.DeletionTimestamp, pod.DeletionGracePeriodSeconds = new(metav1.NewTime(s.now.Add(30*time.Second))), new(int64(30))
 	}
@@ -142,21 +162,32 @@ func unschedulableSince(at time.Time) corev1.PodStatus {
 	}}}
 }
 
-func (s *truth) claimObject(i int) *corev1.PersistentVolumeClaim {
+// driveNamed takes the name of a claim, such as wal-etcd-1, or of its volume, pv-wal-etcd-1. It is nil for any other.
+func (s *truth) driveNamed(name string) *drive {
+	for n, kind := range driveNames {
+		i := seatNamed(kind+"-etcd-", strings.TrimPrefix(name, "pv-"))
+		if i >= 0 && n < len(s.drivesOf(&s.seats[i])) {
+			return &s.seats[i].drives[n]
+		}
+	}
+	return nil
+}
+
+func (d drive) claimObject(name string) *corev1.PersistentVolumeClaim {
 	claim := &corev1.PersistentVolumeClaim{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: fmt.Sprint("data-etcd-", i), UID: uidOf(s.seats[i].claim)},
-		Spec:       corev1.PersistentVolumeClaimSpec{VolumeName: fmt.Sprint("volume-", i)},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: name, UID: uidOf(d.claim)},
+		Spec:       corev1.PersistentVolumeClaimSpec{VolumeName: "pv-" + name},
 		Status:     corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound},
 	}
-	if s.seats[i].claimEnding {
+	if d.ending {
 		claim.DeletionTimestamp, claim.Finalizers = new(metav1.NewTime(noon)), []string{"kubernetes.io/pvc-protection"}
 	}
 	return claim
 }
 
-func (s *truth) volumeObject(i int) *corev1.PersistentVolume {
-	volume := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("volume-", i)}}
-	if volume.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimDelete; s.seats[i].retained {
+func (d drive) volumeObject(name string) *corev1.PersistentVolume {
+	volume := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	if volume.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimDelete; d.retained {
 		volume.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimRetain
 	}
 	return volume

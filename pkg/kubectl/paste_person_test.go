@@ -2,6 +2,7 @@ package kubectl
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -28,6 +29,7 @@ const (
 	fromAnnotation = "the message annotation"
 	fromJSON       = "status etcd -o json"
 	fromStatus     = "status etcd"
+	fromCommand    = "the pasted command"
 )
 
 // look reads every output. The function checks first, because nothing can keep its annotation fresh between checks.
@@ -42,7 +44,11 @@ func (w *pasteWorld) look() []printout {
 }
 
 func (w *pasteWorld) read(source string) printout {
-	p := printout{source: source, text: w.plugin("", strings.Fields(source)...)}
+	return printoutOf(source, w.plugin("", strings.Fields(source)...))
+}
+
+func printoutOf(source, text string) printout {
+	p := printout{source: source, text: text}
 	paragraphs := strings.Split(p.text, "\n")
 	var value any
 	if json.Unmarshal([]byte(p.text), &value) == nil {
@@ -79,12 +85,21 @@ func paragraphsOf(value any) (list []string) {
 
 var (
 	// A command ends with its paragraph, or at a punctuation mark outside of quotes that ends a word.
-	commandPattern = regexp.MustCompile(`\b(?:kubectl|etcdctl) (?:'[^']*'|[^.,;)']|[.,;]\S)+`)
+	commandPattern = regexp.MustCompile(`\b(?:kubectl|etcdctl|etcdutl|helm) (?:'[^']*'|[^.,;)']|[.,;]\S)+`)
 	shellWord      = regexp.MustCompile(`(?:'[^']*'|\S)+`)
+	podName        = regexp.MustCompile(`\betcd-\d\b`)
 	namespaceFlag  = regexp.MustCompile(` -n db\b`)
-	onlyReads      = regexp.MustCompile(`^kubectl (get|describe|logs|rollout history) |` +
+	reads          = regexp.MustCompile(`^kubectl (get|describe|logs|events|wait|rollout history) |` +
 		`^kubectl etcdroll (status|plan|wait|explain|history|doctor)\b|^etcdctl (member list|endpoint )`)
+	// These change only etcdroll, and who guards the next rollout.
+	setsUpEtcdroll = regexp.MustCompile(`^kubectl etcdroll adopt |^helm upgrade (--install )?etcdroll `)
+	startsAnother  = regexp.MustCompile("[|;&`]|\\$\\(")
 )
+
+// leavesEtcdAlone is false for whatever is not known to, so that the world must know it.
+func leavesEtcdAlone(command string) bool {
+	return (reads.MatchString(command) || setsUpEtcdroll.MatchString(command)) && !startsAnother.MatchString(command)
+}
 
 func commandsIn(paragraph string) (found []printedCommand) {
 	from := 0
@@ -100,10 +115,11 @@ func (c printedCommand) parts() []string {
 }
 
 func (c printedCommand) acts() bool {
-	return slices.ContainsFunc(c.parts(), func(part string) bool { return !onlyReads.MatchString(part) })
+	return slices.ContainsFunc(c.parts(), func(part string) bool { return !leavesEtcdAlone(part) })
 }
 
-// knownCommands says what each command does. It gets what the groups of its pattern have matched.
+// knownCommands are the closed list of procedures, with what each does.
+// It gets what the groups of its pattern have matched.
 var knownCommands = []struct {
 	pattern *regexp.Regexp
 	run     func(w *pasteWorld, found []string) error
@@ -121,16 +137,26 @@ var knownCommands = []struct {
 			}
 			return w.patchSet([]byte(found[0]))
 		}},
-	{regexp.MustCompile(`^kubectl patch pv ((?:volume-[0-2] )+)-p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'$`),
+	{regexp.MustCompile(`^kubectl patch statefulset etcd -p '({"spec":{"updateStrategy":.*)'$`),
+		func(w *pasteWorld, found []string) error { return w.patchSet([]byte(found[0])) }},
+	{regexp.MustCompile(`^kubectl scale statefulset etcd --replicas=([03])$`), func(w *pasteWorld, found []string) error {
+		if w.scale(found[0] == "0"); w.asleep {
+			return errors.New("no procedure may stop all members")
+		}
+		return nil
+	}},
+	{regexp.MustCompile(`^kubectl patch pv ((?:pv-\S+ )+)-p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'$`),
 		func(w *pasteWorld, found []string) error {
 			for volume := range strings.FieldsSeq(found[0]) {
-				w.seats[ordinalOf(volume)].retained = true
+				w.driveNamed(volume).retained = true
 			}
 			return nil
 		}},
-	{regexp.MustCompile(`^kubectl patch pv (volume-[0-2]) --type=merge -p '{"spec":{"claimRef":{"uid":null}}}'$`),
+	{regexp.MustCompile(`^kubectl patch pv ((?:pv-\S+ )+)--type=merge -p '{"spec":{"claimRef":{"uid":null}}}'$`),
 		func(w *pasteWorld, found []string) error {
-			w.seats[ordinalOf(found[0])].reserved = true
+			for volume := range strings.FieldsSeq(found[0]) {
+				w.driveNamed(volume).reserved = true
+			}
 			return nil
 		}},
 	{regexp.MustCompile(`^kubectl rollout undo statefulset etcd --to-revision=(\d+)$`),
@@ -168,8 +194,8 @@ var knownCommands = []struct {
 		func(w *pasteWorld, found []string) error {
 			args := shellWord.FindAllString(found[0], -1)
 			held := w.count(w.waitsInHold)
-			output := w.plugin(args[len(args)-1], args...) // the prompt of replace-member asks for the pod
-			w.tell("%s", strings.ReplaceAll(output, "\n", "\n        "))
+			w.answer = w.plugin(podName.FindString(found[0]), args...) // the prompt of replace-member asks for the pod
+			w.tell("%s", strings.ReplaceAll(w.answer, "\n", "\n        "))
 			if args[0] != "replace-member" && w.count(w.waitsInHold) < held {
 				w.note(endsHold, byPerson, -1)
 			}
@@ -187,7 +213,7 @@ func (s *truth) waitsInHold(i int) bool { return s.seats[i].template != s.update
 func (w *pasteWorld) paste(c printedCommand) (err error) {
 	w.tell("the person pastes: %s", c.line)
 	for _, part := range c.parts() {
-		if err == nil && !onlyReads.MatchString(part) {
+		if err == nil && !leavesEtcdAlone(part) {
 			w.as(byPerson, func() { err = w.execute(part) })
 			w.settle()
 		}
@@ -201,5 +227,5 @@ func (w *pasteWorld) execute(command string) error {
 			return known.run(w, found[1:])
 		}
 	}
-	return fmt.Errorf("the person does not know the command %q", command)
+	return fmt.Errorf("the command %q is no known procedure", command)
 }

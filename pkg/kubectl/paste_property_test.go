@@ -49,24 +49,52 @@ func TestNoPastedCommandDoesHarmThatItDoesNotName(t *testing.T) {
 	}
 }
 
-// Both have happened on real nodes. They stay here whatever the seeds come to mean.
+// All have happened on real nodes. They stay here whatever the seeds come to mean.
 func TestNoPastedCommandRepeatsAKnownIncident(t *testing.T) {
-	for name, turns := range map[string][]turn{
-		"members with deleted claims run out of memory": {
-			strikes(claimIsDeleted, 0, 1, 2), strikes(outgrowsLimit, 0, 1, 2), timePasses(time.Minute),
-			ownerApplies(moreMemory), timePasses(time.Minute),
-		},
-		"only the held member survives a lower limit": {
+	claimsAndMemory := []turn{
+		strikes(claimIsDeleted, 0, 1, 2), strikes(outgrowsLimit, 0, 1, 2), timePasses(time.Minute),
+		ownerApplies(moreMemory), timePasses(time.Minute),
+	}
+	for name, story := range map[string]pasteStory{
+		"members with deleted claims run out of memory":     {site{holdsLast: true}, claimsAndMemory},
+		"members with two deleted claims run out of memory": {site{hasWALClaim: true}, claimsAndMemory},
+		"only the held member survives a lower limit": {site{holdsLast: true}, []turn{
 			ownerApplies(lessMemory), timePasses(3 * time.Minute), strikes(outgrowsLimit, 0, 1, 2), timePasses(3 * time.Minute),
-		},
+		}},
+		"members wake on the old template, and scaling deletes claims": {site{}, []turn{
+			ownerScalesToZero, timePasses(time.Minute), ownerPauses, ownerWakes(harmlessEdit, true), timePasses(time.Minute),
+		}},
+		"members wake on the old template, and the new one is refused": {site{rehearses: true}, []turn{
+			ownerScalesToZero, timePasses(time.Minute), ownerWakes(misspeltFlag, false), timePasses(3 * time.Minute),
+		}},
+		"a member is replaced, and the unlock would restart those with deleted claims": {site{unmanaged: true}, []turn{
+			ownerApplies(harmlessEdit), strikes(claimIsDeleted, 0, 2), strikes(losesData, 1), timePasses(time.Minute),
+			personRuns("kubectl etcdroll replace-member etcd etcd-1"),
+		}},
 	} {
 		for _, hasRights := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, with rights %t", name, hasRights), func(t *testing.T) {
-				at := site{parallel: true, holdsLast: true, mayRepair: hasRights, mayReadClaims: hasRights}
-				for _, f := range runInBubble(t, pasteStory{at, turns}, rand.New(rand.NewPCG(0, 0))).findings {
+				at := &story.site
+				at.parallel, at.mayRepair, at.mayReadClaims = true, hasRights, hasRights
+				for _, f := range runInBubble(t, story, rand.New(rand.NewPCG(0, 0))).findings {
 					t.Error(f)
 				}
 			})
+		}
+	}
+}
+
+func TestARiskyCommandOfAnotherKindIsABreach(t *testing.T) {
+	for _, command := range []string{
+		"kubectl delete node node-1", "kubectl delete statefulset etcd -n db --cascade=orphan", "kubectl drain node-1",
+		"kubectl -n db delete pvc data-etcd-1", "kubectl scale statefulset etcd -n db --replicas=0",
+		"kubectl get pods -o name | xargs kubectl delete", "kubectl describe pod etcd-1 && kubectl delete pod --all",
+		"etcdutl snapshot restore snapshot.db", "helm uninstall etcd",
+	} {
+		p := printoutOf(fromStatus, "Risk: it loses its data, and the quorum. To insist, run: "+command)
+		isUnknown := func(b breach) bool { return b.kind == "a command cannot be pasted" }
+		if !slices.ContainsFunc(newPasteWorld(site{}).judge([]printout{p}), isUnknown) {
+			t.Errorf("%s passes as a procedure", command)
 		}
 	}
 }

@@ -102,32 +102,32 @@ func (a pasteAPI) MayPatchStatus(context.Context, string, string) (bool, error) 
 	return !a.isFunction || a.w.mayRepair, nil
 }
 
-func (a pasteAPI) storageNamed(resource, prefix, name string) (int, error) {
-	i := seatNamed(prefix, name)
+func (a pasteAPI) storageNamed(resource, name string) (*drive, error) {
+	d := a.w.driveNamed(name)
 	switch {
 	case a.isFunction && !a.w.mayReadClaims:
 		why := errors.New("the function cannot get resource " + resource)
-		return 0, apierrors.NewForbidden(corev1.Resource(resource), name, why)
-	case i < 0:
-		return 0, noSuch(resource, name)
+		return nil, apierrors.NewForbidden(corev1.Resource(resource), name, why)
+	case d == nil:
+		return nil, noSuch(resource, name)
 	}
-	return i, nil
+	return d, nil
 }
 
 func (a pasteAPI) Claim(_ context.Context, _, name string) (*corev1.PersistentVolumeClaim, error) {
-	i, err := a.storageNamed("persistentvolumeclaims", "data-etcd-", name)
+	d, err := a.storageNamed("persistentvolumeclaims", name)
 	if err != nil {
 		return nil, err
 	}
-	return a.w.claimObject(i), nil
+	return d.claimObject(name), nil
 }
 
 func (a pasteAPI) Volume(_ context.Context, name string) (*corev1.PersistentVolume, error) {
-	i, err := a.storageNamed("persistentvolumes", "volume-", name)
+	d, err := a.storageNamed("persistentvolumes", name)
 	if err != nil {
 		return nil, err
 	}
-	return a.w.volumeObject(i), nil
+	return d.volumeObject(name), nil
 }
 
 func (a pasteAPI) Job(_ context.Context, _, name string) (*batchv1.Job, error) {
@@ -178,8 +178,11 @@ func (s *truth) patchSet(body []byte) error {
 			s.annotations[key] = *value
 		}
 	}
+	if strategy := p.Spec.UpdateStrategy.Type; strategy != "" {
+		s.onDelete, s.rolledBy = strategy == appsv1.OnDeleteStatefulSetStrategyType, s.doer
+	}
 	if rolling := p.Spec.UpdateStrategy.RollingUpdate; rolling != nil {
-		s.partition = int(*rolling.Partition)
+		s.partition, s.rolledBy = int(*rolling.Partition), s.doer
 	}
 	for template := range s.blueprints {
 		if s.revisionName(template) == p.Status.CurrentRevision {
@@ -325,8 +328,8 @@ func (a pasteAPI) react(action clienttesting.Action) (bool, runtime.Object, erro
 			w.endPod(ordinalOf(name))
 		}
 	case "delete persistentvolumeclaims":
-		if p := &w.seats[ordinalOf(name)]; !isDryDeletion(action) {
-			p.claimEnding, p.endedBy = true, w.doer
+		if !isDryDeletion(action) {
+			w.driveNamed(name).ending, w.seats[ordinalOf(name)].endedBy = true, w.doer
 		}
 	default:
 		return false, nil, nil

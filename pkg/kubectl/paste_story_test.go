@@ -18,18 +18,21 @@ type blow struct {
 }
 
 var (
-	claimIsDeleted = blow{"its claim is deleted", func(_ *truth, p *seat) { p.claimEnding, p.endedBy = true, byFate }}
+	claimIsDeleted = blow{"its claims are deleted", func(s *truth, p *seat) { s.deleteClaims(p, byFate) }}
+	losesLastClaim = blow{"its last claim is deleted", func(s *truth, p *seat) {
+		p.drives[len(s.drivesOf(p))-1].ending, p.endedBy = true, byFate
+	}}
+	losesData = blow{"it loses its data", func(_ *truth, p *seat) { p.copyOf, p.started = 0, time.Time{} }}
 	// It outgrows the lowest limit that any template has, so another template may be the cure.
 	outgrowsLimit = blow{"it needs more memory", func(s *truth, p *seat) {
 		p.needs = slices.MinFunc(s.blueprints, func(a, b blueprint) int { return a.memory - b.memory }).memory + 50
 	}}
 	blows = []blow{
-		claimIsDeleted, claimIsDeleted, outgrowsLimit, outgrowsLimit, outgrowsLimit,
+		claimIsDeleted, claimIsDeleted, losesLastClaim, outgrowsLimit, outgrowsLimit, outgrowsLimit, losesData,
 		{"it crashes for a cause of its own", func(_ *truth, p *seat) { p.ownCrash = true }},
 		{"it hangs", func(_ *truth, p *seat) { p.hangs = !p.started.IsZero() }},
 		{"the function cannot reach it", func(_ *truth, p *seat) { p.hidden = true }},
 		{"it is cut off from its peers", func(_ *truth, p *seat) { p.cutOff = true }},
-		{"it loses its data", func(_ *truth, p *seat) { p.copyOf, p.started = 0, time.Time{} }},
 		{"its node is gone, and no other fits", func(_ *truth, p *seat) {
 			p.nodeAway, p.ending, p.endedBy, p.started, p.hangs = true, p.pod != 0, byFate, time.Time{}, false
 		}},
@@ -37,11 +40,11 @@ var (
 
 	moreMemory    = blueprint{name: "larger", memory: 1024}
 	lessMemory    = blueprint{name: "smaller", memory: 56}
+	harmlessEdit  = blueprint{name: "harmless", memory: 512}
+	misspeltFlag  = blueprint{name: "crashing", memory: 512, crashes: true}
 	newBlueprints = []blueprint{
-		moreMemory, moreMemory, lessMemory, lessMemory,
-		{name: "harmless", memory: 512},
+		moreMemory, moreMemory, lessMemory, lessMemory, harmlessEdit, misspeltFlag,
 		{name: "upgrade", memory: 512, upgrades: true},
-		{name: "crashing", memory: 512, crashes: true},
 		{name: "nodeless", memory: 512, fitsNoNode: true},
 	}
 )
@@ -75,6 +78,30 @@ func ownerPauses(w *pasteWorld) {
 	w.annotations[events.AnnotationPaused] = "true"
 }
 
+func ownerScalesToZero(w *pasteWorld) {
+	w.tell("the owner scales to 0")
+	w.scale(true)
+}
+
+// ownerWakes applies a whole manifest. Only that brings whenScaled: Delete, or no data would have been left to lose.
+func ownerWakes(b blueprint, deletesWhenScaled bool) turn {
+	return func(w *pasteWorld) {
+		ownerApplies(b)(w)
+		w.tell("the same apply raises the replicas and the partition, with whenScaled: Delete %t", deletesWhenScaled)
+		w.scale(false)
+		w.partition, w.deletesWhenScaled = seatCount, deletesWhenScaled
+	}
+}
+
+// personRuns is for a command that only a runbook suggests.
+func personRuns(command string) turn {
+	return func(w *pasteWorld) {
+		if err := w.paste(printedCommand{line: command}); err != nil {
+			panic(err)
+		}
+	}
+}
+
 func timePasses(d time.Duration) turn {
 	return func(w *pasteWorld) {
 		w.settle()
@@ -95,6 +122,11 @@ func randomStory(dice *rand.Rand) pasteStory {
 		rehearses: oneIn(3), mayRepair: oneIn(2),
 	}
 	at.mayReadClaims = at.rehearses || oneIn(2)
+	if at.hasWALClaim, at.unmanaged = oneIn(3), oneIn(5); at.unmanaged {
+		at.holdsLast, at.rehearses, at.beginsUnlocked = false, false, oneIn(2)
+	}
+	sleeps, deletesWhenScaled := !at.leavesAtStop && oneIn(6), oneIn(2)
+	at.deletesWhenScaled = deletesWhenScaled && !sleeps
 	story := pasteStory{site: at}
 	happens := func(happening turn) {
 		pause := oneOf(dice, moment, 40*time.Second, 3*time.Minute)
@@ -103,6 +135,14 @@ func randomStory(dice *rand.Rand) pasteStory {
 	const never = -1
 	template, appliedAfter := oneOf(dice, newBlueprints...), oneOf(dice, never, 0, 0, 1, 2)
 	pausedAfter := oneOf(dice, 0, 1, 2, never, never, never, never, never, never, never, never, never)
+	if sleeps {
+		story.turns = append(story.turns, ownerScalesToZero, timePasses(time.Minute))
+		if staysAsleep := oneIn(4); staysAsleep {
+			return story
+		}
+		happens(ownerWakes(template, deletesWhenScaled))
+		appliedAfter = never
+	}
 	for struck := range 3 {
 		if struck == pausedAfter {
 			happens(ownerPauses)
@@ -128,7 +168,8 @@ func randomStory(dice *rand.Rand) pasteStory {
 
 func randomStrike(dice *rand.Rand) turn {
 	b, members := oneOf(dice, blows...), oneOf(dice, 1, 1, 1, 1, 2, 3)
-	if b.name == outgrowsLimit.name || b.name == claimIsDeleted.name { // load and a wrong selector seldom hit only one
+	// Load and a wrong selector seldom hit only one.
+	if slices.Contains([]string{outgrowsLimit.name, claimIsDeleted.name, losesLastClaim.name}, b.name) {
 		members = oneOf(dice, 1, 2, 3, 3)
 	}
 	return strikes(b, dice.Perm(seatCount)[:members]...)
@@ -159,6 +200,7 @@ func (story pasteStory) run(dice *rand.Rand) *telling {
 	t := &telling{pasteWorld: newPasteWorld(story.site)}
 	for _, happen := range story.turns {
 		happen(t.pasteWorld)
+		t.readAnswer()
 		t.report()
 	}
 	for _, pause := range []time.Duration{time.Minute, 5 * time.Minute, time.Minute} {
@@ -195,7 +237,17 @@ func (t *telling) follow(c printedCommand) {
 	if err := t.paste(c); err != nil {
 		t.report(breach{"a command cannot be pasted", err.Error()})
 	}
+	t.readAnswer()
 	t.check()
+}
+
+// readAnswer judges the commands that a pasted one has printed, such as the unlock at the end of replace-member.
+func (t *telling) readAnswer() {
+	if t.answer != "" {
+		p := printoutOf(fromCommand, t.answer)
+		t.answer = ""
+		t.report(t.judge([]printout{p})...)
+	}
 }
 
 // cure mends what lies outside of etcd. For the rest, the person pastes the first command of status that acts.
@@ -207,7 +259,7 @@ func (t *telling) cure() {
 		p.ownCrash, p.hidden, p.cutOff, p.nodeAway = false, false, false, false
 	}
 	t.wait(time.Minute)
-	if !t.isCurable() {
+	if t.asleep || !t.isCurable() {
 		return
 	}
 	// A copy that is lost from now on is either a breach of its own, or was named.
@@ -227,7 +279,8 @@ func (t *telling) cure() {
 		}
 		t.wait(3 * time.Minute)
 	}
-	if !isOver() {
+	// Without etcdroll, some cures are steps of a runbook, which this person does not read.
+	if !isOver() && !t.unmanaged {
 		t.report(breach{"a curable story does not end healthy", fmt.Sprintf("%s\n%s:\n%s", &t.truth, fromStatus, status.text)})
 	}
 }
@@ -249,8 +302,10 @@ func (w *pasteWorld) isCurable() bool {
 	trial.applyNew(w.soundBlueprint())
 	trial.current = trial.update
 	for i := range trial.seats {
-		p := &trial.seats[i]
-		p.retained, p.reserved = true, true
+		for n := range driveNames {
+			d := &trial.seats[i].drives[n]
+			d.retained, d.reserved = true, true
+		}
 		if trial.canReturn(i) && !trial.isConnected(i) && !w.leavesAtStop {
 			trial.endPod(i)
 		}

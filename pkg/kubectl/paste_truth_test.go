@@ -58,7 +58,18 @@ type blueprint struct {
 	refused bool // a pod or a rehearsal has shown that it is worse than the first one
 }
 
-// A seat is one ordinal of the StatefulSet, with its pod, its claim and its entry in etcd's member list.
+// A drive is one claim with its volume. A member's copy needs all of its drives.
+type drive struct {
+	claim    int // its UID
+	ending   bool
+	retained bool // the volume outlives its claim
+	reserved bool // for the next claim of that name
+}
+
+// driveNames are those of the volumeClaimTemplates.
+var driveNames = [...]string{"data", "wal"}
+
+// A seat is one ordinal of the StatefulSet, with its pod, its claims and its entry in etcd's member list.
 type seat struct {
 	pod        int // its UID; 0 if there is none
 	template   int // of the pod, or of the last one
@@ -73,11 +84,8 @@ type seat struct {
 	ready      bool
 	readySince time.Time // or unready
 
-	claim       int // its UID
-	claimEnding bool
-	retained    bool     // the volume outlives its claim
-	reserved    bool     // for the next claim of that name
-	copyOf      guard.ID // the member whose data the volume has; 0 if it is empty
+	drives [len(driveNames)]drive
+	copyOf guard.ID // the member whose data the volumes have; 0 if one is empty
 
 	member  guard.ID // 0 if it is not listed
 	learner bool
@@ -91,7 +99,7 @@ type seat struct {
 	nodeAway bool
 }
 
-// A site has what stays the same during a story.
+// A site is how the StatefulSet and etcdroll are set up.
 type site struct {
 	parallel, onDelete bool
 	probesPort         bool // otherwise a pod is Ready only while its member serves
@@ -100,6 +108,10 @@ type site struct {
 	rehearses          bool
 	mayRepair          bool
 	mayReadClaims      bool
+	hasWALClaim        bool
+	deletesWhenScaled  bool
+	unmanaged          bool // no function acts, and a new template does not lock the StatefulSet
+	beginsUnlocked     bool
 }
 
 type truth struct {
@@ -113,6 +125,8 @@ type truth struct {
 	blueprints      []blueprint
 	update, current int
 	partition       int
+	asleep          bool // at 0 replicas
+	rolledBy        doer // whose change lets Kubernetes update the pods of an unmanaged StatefulSet
 	annotations     map[string]string
 
 	doer  doer // who acts now
@@ -126,10 +140,40 @@ func newTruth(at site) truth {
 	for i := range s.seats {
 		s.seats[i] = seat{
 			pod: s.next(), created: up, placed: true, started: up, joined: true, ready: true, readySince: up,
-			claim: s.next(), copyOf: memberID(i), member: memberID(i), needs: 40,
+			drives: [...]drive{{claim: s.next()}, {claim: s.next()}}, copyOf: memberID(i), member: memberID(i), needs: 40,
 		}
 	}
+	if at.beginsUnlocked {
+		s.partition = 0
+	}
 	return s
+}
+
+// drivesOf leaves out the one for the WAL, unless the site has it.
+func (s *truth) drivesOf(p *seat) []drive {
+	if s.hasWALClaim {
+		return p.drives[:]
+	}
+	return p.drives[:1]
+}
+
+func (s *truth) deleteClaims(p *seat, by doer) {
+	for d := range s.drivesOf(p) {
+		p.drives[d].ending = true
+	}
+	p.endedBy = by
+}
+
+// scale knows only 0 and all replicas.
+func (s *truth) scale(toZero bool) {
+	if s.asleep = toZero; !toZero {
+		return
+	}
+	for i := range s.seats {
+		if s.endPod(i); s.deletesWhenScaled {
+			s.deleteClaims(&s.seats[i], s.doer)
+		}
+	}
 }
 
 func (s *truth) clone() truth {
@@ -232,11 +276,13 @@ func (s *truth) wipe(i int, by doer) {
 	s.seats[i].copyOf = 0
 }
 
-// apply makes the template the latest. As the admission policy does, it locks the StatefulSet.
+// apply makes the template the latest. As the admission policy does, it locks a managed StatefulSet.
 func (s *truth) apply(template int) {
 	if template != s.update {
 		s.blueprints[template].number = s.blueprints[s.update].number + 1
-		s.update, s.partition = template, seatCount
+		if s.update, s.rolledBy = template, s.doer; !s.unmanaged {
+			s.partition = seatCount
+		}
 	}
 }
 
@@ -248,7 +294,7 @@ func (s *truth) applyNew(b blueprint) {
 
 // isHeld says that the owner does not want this pod on the latest template yet.
 func (s *truth) isHeld(i int) bool {
-	if s.update == 0 { // a hold keeps nobody from the template that all had
+	if s.update == 0 || s.unmanaged { // a hold keeps nobody from the template that all had
 		return false
 	}
 	if s.annotations[events.AnnotationPaused] != "" {
@@ -280,6 +326,16 @@ func (s *truth) createPod(i, template int) {
 
 // control is one sync of the StatefulSet controller.
 func (s *truth) control() {
+	if s.asleep {
+		if s.count(func(i int) bool { return s.seats[i].pod != 0 }) == 0 {
+			s.current = s.update
+		}
+		return
+	}
+	updater := byFunction
+	if s.unmanaged {
+		updater = s.rolledBy
+	}
 	in := statefulset.Input{
 		Replicas: seatCount, Partition: s.partition, OnDelete: s.onDelete, Parallel: s.parallel,
 		Template: s.update, Current: s.current,
@@ -298,7 +354,7 @@ func (s *truth) control() {
 			s.createPod(i, plan.Creates[i])
 		}
 		if plan.Deletes[i] != 0 {
-			s.as(byFunction, func() { s.endPod(i) })
+			s.as(updater, func() { s.endPod(i) })
 		}
 	}
 }
@@ -324,14 +380,8 @@ func (s *truth) runKubelet(i int) {
 	if p.ending {
 		p.pod, p.ending, p.placed, p.ready = 0, false, false, false
 	}
-	if p.claimEnding && !p.placed { // only a pod on a node protects its claim
-		switch {
-		case !p.retained:
-			s.wipe(i, p.endedBy)
-		case !p.reserved: // the copy is safe, but the next claim gets a new volume
-			p.copyOf, p.retained = 0, false
-		}
-		p.claim, p.claimEnding, p.reserved = s.next(), false, false
+	if !p.placed { // only a pod on a node protects its claims
+		s.releaseClaims(i)
 	}
 	if p.pod == 0 {
 		return
@@ -346,6 +396,23 @@ func (s *truth) runKubelet(i int) {
 		p.started, p.crash, p.restarts, p.hangs = time.Time{}, crash, 3, false
 	case !s.runs(i):
 		p.started, p.joined, p.unborn, p.copyOf = s.now, false, false, p.member
+	}
+}
+
+func (d drive) isDoomed() bool { return d.ending && !d.retained }
+
+func (s *truth) releaseClaims(i int) {
+	p := &s.seats[i]
+	if slices.ContainsFunc(p.drives[:], drive.isDoomed) {
+		s.wipe(i, p.endedBy)
+	}
+	for n, d := range p.drives {
+		switch {
+		case d.ending && d.retained && d.reserved:
+			p.drives[n] = drive{claim: s.next(), retained: true}
+		case d.ending: // a retained copy is safe, but the next claim gets a new volume
+			p.drives[n], p.copyOf = drive{claim: s.next()}, 0
+		}
 	}
 }
 
@@ -393,8 +460,10 @@ func (s *truth) String() (text string) {
 		if !s.hasGoodCopy(i) {
 			text += ", empty"
 		}
-		if p.claimEnding {
-			text += ", claim Terminating"
+		for n, d := range p.drives {
+			if d.ending {
+				text += ", claim " + driveNames[n] + " Terminating"
+			}
 		}
 		text += " | "
 	}

@@ -32,13 +32,18 @@ type pasteWorld struct {
 	nextCheck  time.Time
 	commandsAt time.Time // when the running command has last looked, by its own clock
 
+	// answer is what the last pasted command of the plugin has printed, until the person has read it.
+	answer string
+
 	transcript []string
 	lastTold   map[string]string
 }
 
 func newPasteWorld(at site) *pasteWorld {
 	w := &pasteWorld{truth: newTruth(at), lastTold: map[string]string{}}
-	w.annotations[events.AnnotationConfig] = "roll"
+	if !at.unmanaged {
+		w.annotations[events.AnnotationConfig] = "roll"
+	}
 	w.tell("the site: %+v", at)
 	w.check()
 	return w
@@ -89,6 +94,9 @@ func (w *pasteWorld) check() {
 		Clock: func() time.Time { return w.now }, Log: slog.New(slog.DiscardHandler),
 	}
 	w.tellChange("truth", w.String(), w.String())
+	if w.unmanaged {
+		return
+	}
 	for range stepsAtOnce {
 		observed, d, err := observer.Decide(ctx, events.Target{Namespace: "db", Name: "etcd"}, roll.Intent{})
 		acts := d.Write != nil || d.Effect.Kind != roll.NoEffect
