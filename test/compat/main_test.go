@@ -30,10 +30,15 @@ func TestMain(m *testing.M) {
 // refuse the invented line, because otherwise it would not notice a removed name either.
 func checkNames(t *testing.T, list, invented string, check func(words []string) error) {
 	t.Helper()
+	checkNamesIn(t, ofEachRelease(t, "names.yaml"), list, invented, check)
+}
+
+func checkNamesIn(t *testing.T, files []string, list, invented string, check func(words []string) error) {
+	t.Helper()
 	if check(strings.Fields(invented)) == nil {
 		t.Errorf("the check of %s accepts the invented %q", list, invented)
 	}
-	for _, file := range ofEachRelease(t, "names.yaml") {
+	for _, file := range files {
 		lines := readYAML[map[string][]string](t, file)[list]
 		if len(lines) == 0 {
 			t.Errorf("%s has no %s", file, list)

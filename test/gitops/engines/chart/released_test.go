@@ -13,7 +13,7 @@ import (
 
 const (
 	releases     = root + "test/compat/testdata/"
-	lastReleased = releases + "a277df0e/"
+	lastReleased = releases + "8a63095a/"
 )
 
 // needs lists what the installer of a manifest must be allowed: to create each kind of object, and whatever it grants.
@@ -42,7 +42,7 @@ func needs(t *testing.T, manifest string) (list []string) {
 
 func TestTheSameValuesNeedNoMorePermissionsThanTheReleasedChart(t *testing.T) {
 	all := []string{`lockPolicy: true`, `mode: knative`, `mode: broker`}
-	var withServices []string // only the last release has this value
+	var withServices []string // the releases before a277df0e lack this value
 	for _, c := range cases {
 		if strings.Contains(c.values, "services:") {
 			withServices = append(withServices, c.values)
@@ -53,7 +53,9 @@ func TestTheSameValuesNeedNoMorePermissionsThanTheReleasedChart(t *testing.T) {
 	checkNeedsNoMore(t, releases+"93d91fcb/", all)
 	all = append(all, `recommended: true`, `functionChanges: true`)
 	checkNeedsNoMore(t, releases+"83a7a94b/", all)
-	checkNeedsNoMore(t, lastReleased, append(all, withServices...))
+	all = append(all, withServices...)
+	checkNeedsNoMore(t, releases+"a277df0e/", all)
+	checkNeedsNoMore(t, lastReleased, all)
 }
 
 func checkNeedsNoMore(t *testing.T, release string, all []string) {
