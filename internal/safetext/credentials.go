@@ -14,7 +14,7 @@ func mask(text string) string {
 		text = form.ReplaceAllString(text, "${before}"+Hidden+"${after}")
 	}
 	text = lineOfBase64.ReplaceAllStringFunc(text, func(line string) string {
-		if isName := line == strings.ToLower(line) && strings.HasPrefix(strings.TrimSpace(line), "/"); isName {
+		if isPathOrDigest := line == strings.ToLower(line); isPathOrDigest {
 			return line
 		}
 		return Hidden
@@ -30,6 +30,8 @@ var credentialForms = []*regexp.Regexp{
 	regexp.MustCompile(`(?P<before>-----BEGIN [A-Z ]*PRIVATE KEY-----)(?s:.*?)(?P<after>-----END [A-Z ]*PRIVATE KEY-----)`),
 	regexp.MustCompile(`(?P<before>-----BEGIN [A-Z ]*PRIVATE KEY-----)(?:(?:\s|\\n)*[\w+/=]{16,})+`),
 	regexp.MustCompile(`\beyJ[\w-]{4,}\.[\w-]{4,}(?:\.[\w-]*)?`), // a JWT
+	// etcdctl also reads a password from its standard input.
+	regexp.MustCompile(`(?P<before>\b(?:echo|printf) )[^|;&$\n]+(?P<after> \|[^|;&\n]*(?:--user|user add|passw))`),
 	// In a URL, the digits after a colon may be a port, and an @ may lead the digest of an image.
 	regexp.MustCompile(`(?P<before>://[^\s/:@\[]*:)(?:[^\s/]+|\d*[^\d\s/,@"][^\s@"]*)(?P<after>@)`),
 	regexp.MustCompile(`(?P<before>\b(?:https?|s3|ssh|git)://)[^\s/:@]+(?P<after>@)`),
@@ -59,7 +61,9 @@ var credentialPlaces = []place{
 }
 
 var (
-	wordOfShell = regexp.MustCompile(`^(?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*')?(?:\\.|\S)*`)
+	// wordOfShell also ends at a line break that another program has spelled out.
+	wordOfShell = regexp.MustCompile(`^(?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\$\([^()\n]*\)|\$\{[^{}\n]*\})?(?:\\[^nr]|[^\s\\])*`)
+	enclosed    = regexp.MustCompile(`^('.*'|\$\(.*\)|\$\{.*\})$`)
 	// closing is the punctuation of the text around a value.
 	closing = regexp.MustCompile(`\\?["')\]}]*[,;]?$`)
 )
@@ -87,7 +91,7 @@ var openQuote = regexp.MustCompile(`[ =](["'])[^\s:"']+:$`)
 
 // valueAt returns the value with which the line starts; "" if it has none, or only one that is masked.
 func valueAt(lead, line string) string {
-	if strings.HasPrefix(line, Hidden) {
+	if strings.HasPrefix(strings.TrimLeft(line, `-=\"`), Hidden) {
 		return ""
 	}
 	if open := openQuote.FindStringSubmatch(lead); open != nil {
@@ -101,18 +105,20 @@ func valueAt(lead, line string) string {
 		}
 	}
 	word := wordOfShell.FindString(line)
-	if strings.HasPrefix(word, "'") && strings.HasSuffix(word, "'") {
+	if enclosed.MatchString(word) {
 		return word
 	}
 	return closing.ReplaceAllString(word, "")
 }
 
+const secretWords = `passw|passphrase|secret|token|credential`
+
 var (
 	passwordName = regexp.MustCompile(`(?i)passw|passphrase`)
-	secretName   = regexp.MustCompile(`KEY|(?i)passw|passphrase|secret|token|credential|(api|access|private|[_.-])key|` +
+	secretName   = regexp.MustCompile(`KEY|(?i)` + secretWords + `|(api|access|private|[_.-])key|` +
 		`(pass|pwd?|auth|authorization|signature|\bsig)$`)
 	// nameOfPlace ends the names whose values only say where a credential is, or how long it lasts.
-	nameOfPlace = regexp.MustCompile(`(?i)(file|path|dir|name|ref|ttl|stdin)$`)
+	nameOfPlace = regexp.MustCompile(`([a-z](File|Path|Dir|Name|Ref)|[_.-](?i:file|path|dir|name|ref|ttl|stdin))$`)
 
 	variable = regexp.MustCompile(`^\$(\{?[A-Za-z_]\w*\}?|\([\w<]+\)?)$`)
 	// choice has the values that choose a behaviour. The last two are those of etcd's --auth-token.
@@ -143,7 +149,7 @@ func isAssigned(name, value, rest string) bool {
 	case !isLiteral(name, value, rest), choice.MatchString(unquoted(value)):
 		return false
 	}
-	return !location.MatchString(unquoted(value))
+	return passwordName.MatchString(name) || !location.MatchString(unquoted(value))
 }
 
 func followsFlag(flag, value, rest string) bool {
@@ -163,7 +169,7 @@ func followsColon(name, value, rest string) bool {
 }
 
 func followsWord(_, value, rest string) bool {
-	return looksRandom(value) && isAssigned("password", value, rest)
+	return looksRandom(value) && isAssigned("token", value, rest)
 }
 
 // looksRandom is false for the words of a sentence, for paths, and for the start of an error, such as "x509:".

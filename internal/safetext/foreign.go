@@ -14,12 +14,11 @@ import (
 // It keeps line breaks and shortens nothing. Call it before OneLine: a trace ends with its line.
 func Foreign(text string) string {
 	text = colourCode.ReplaceAllString(text, "")
-	text = withoutTraces(text)
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		lines[i] = quotedText.ReplaceAllStringFunc(withoutFields(line), filterQuoted)
 	}
-	return mask(strings.Join(lines, "\n"))
+	return mask(withoutTraces(strings.Join(lines, "\n")))
 }
 
 var (
@@ -29,7 +28,7 @@ var (
 
 // filterQuoted is for output that another program has quoted, as the kubelet does with that of a hook.
 func filterQuoted(quoted string) string {
-	if !strings.Contains(quoted, `\`) {
+	if isPlain := !strings.Contains(quoted, `\`) && !strings.HasPrefix(quoted, `"+`); isPlain {
 		return quoted
 	}
 	text, err := strconv.Unquote(quoted)

@@ -17,7 +17,7 @@ func whyNoDisruption(pdb policyv1.PodDisruptionBudget) string {
 	status := pdb.Status
 	switch c := meta.FindStatusCondition(status.Conditions, policyv1.DisruptionAllowedCondition); {
 	case c != nil && c.Message != "":
-		return safetext.EachCause(c.Reason+": "+c.Message, detailLength)
+		return detail(c.Reason + ": " + c.Message)
 	case status.ObservedGeneration < pdb.Generation:
 		return "Kubernetes has not processed its latest change"
 	case len(status.DisruptedPods) > 0:

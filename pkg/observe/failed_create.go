@@ -32,5 +32,5 @@ func (o *Observer) whyNotCreated(ctx context.Context, s *Observation) string {
 		return "Kubernetes has reported no reason"
 	}
 	age := max(0, s.Now.Sub(latest.LastTimestamp.Time)).Round(time.Second) // the Event may be about an earlier problem
-	return fmt.Sprintf("Kubernetes reported %s ago: %s", age, safetext.EachCause(latest.Message, 600))
+	return fmt.Sprintf("Kubernetes reported %s ago: %s", age, safetext.EachCause(safetext.Foreign(latest.Message), 600))
 }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -38,14 +39,14 @@ func hookJob(cronJob *batchv1.CronJob, wanted roll.Job, set guard.Set) *batchv1.
 
 // judgeHook takes the result from the conditions of the Job, so that its backoffLimit and its policies count.
 func judgeHook(job *batchv1.Job, pods []corev1.Pod, warnings []corev1.Event) (state roll.JobState, words string, finished time.Time) {
-	words = hookTrouble(pods, warnings)
+	words = safetext.Foreign(hookTrouble(pods, warnings))
 	for _, c := range job.Status.Conditions {
 		switch {
 		case c.Status != corev1.ConditionTrue:
 		case c.Type == batchv1.JobComplete:
 			return roll.JobPassed, "", c.LastTransitionTime.Time
 		case c.Type == batchv1.JobFailed:
-			return roll.JobFailed, strings.TrimSuffix(c.Reason+": "+c.Message+"; "+words, "; "), c.LastTransitionTime.Time
+			return roll.JobFailed, strings.TrimSuffix(c.Reason+": "+safetext.Foreign(c.Message)+"; "+words, "; "), c.LastTransitionTime.Time
 		}
 	}
 	passed := int32(0)
@@ -111,7 +112,7 @@ func hookTrouble(pods []corev1.Pod, warnings []corev1.Event) string {
 
 // lastLines keeps the end of a long termination message. It is then the tail of a log, whose last line has the cause.
 func lastLines(message string) string {
-	message = strings.TrimSpace(message)
+	message = strings.TrimSpace(safetext.Foreign(message))
 	for len(message) > detailLength && strings.Contains(message, "\n") {
 		_, message, _ = strings.Cut(message, "\n")
 	}

@@ -39,7 +39,7 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 		p.StopsBy = pod.DeletionTimestamp.Time
 	}
 	if c := condition(pod, corev1.DisruptionTarget); c != nil && c.Status == corev1.ConditionTrue {
-		p.Disruption = safetext.EachCause(cmp.Or(c.Message, c.Reason), detailLength)
+		p.Disruption = detail(cmp.Or(c.Message, c.Reason))
 	}
 	if grace := pod.DeletionGracePeriodSeconds; grace != nil && *grace == 0 { // as the kubelet sets it at the end
 		p.HeldBy = strings.Join(pod.Finalizers, ", ")
@@ -137,7 +137,7 @@ var troubles = map[string]guard.Trouble{
 func trouble(pod *corev1.Pod) (guard.Trouble, string) {
 	if c := condition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
 		why, _, _ := strings.Cut(c.Message, " preemption: ") // the rest only says that evicting others would not help
-		return guard.Unschedulable, safetext.EachCause(c.Reason+": "+strings.TrimSuffix(why, ","), detailLength)
+		return guard.Unschedulable, detail(c.Reason + ": " + strings.TrimSuffix(why, ","))
 	}
 	// If the kubelet has evicted or rejected the pod, its containers only show that they were killed.
 	waitsFor := ""
@@ -147,18 +147,18 @@ func trouble(pod *corev1.Pod) (guard.Trouble, string) {
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		kind, text := containerTrouble(s)
 		if kind != guard.NoTrouble {
-			return kind, safetext.EachCause(text, detailLength)
+			return kind, detail(text)
 		}
 		waitsFor = cmp.Or(waitsFor, text)
 	}
 	if waitsFor == "" && pod.Status.Phase != corev1.PodRunning {
 		waitsFor = phaseOf(pod)
 	}
-	return guard.NoTrouble, safetext.EachCause(cmp.Or(waitsFor, whyUnready(pod)), detailLength)
+	return guard.NoTrouble, detail(cmp.Or(waitsFor, whyUnready(pod)))
 }
 
 func phaseOf(pod *corev1.Pod) string {
-	return fmt.Sprintf("phase %s %s %s", pod.Status.Phase, pod.Status.Reason, pod.Status.Message)
+	return fmt.Sprintf("phase %s %s %s", pod.Status.Phase, pod.Status.Reason, safetext.Foreign(pod.Status.Message))
 }
 
 // whyUnready is for a pod whose containers show no fault. The owner of a readiness gate knows more than the kubelet.
@@ -178,6 +178,9 @@ func whyUnready(pod *corev1.Pod) string {
 // detailLength limits the text about one pod in a message, in characters.
 const detailLength = 300
 
+// detail makes the words of Kubernetes or of a container fit for a message.
+func detail(text string) string { return safetext.EachCause(safetext.Foreign(text), detailLength) }
+
 // crashesForgottenAfter is how long a container must run until the kubelet no longer counts its earlier crashes.
 const crashesForgottenAfter = 10 * time.Minute
 
@@ -187,27 +190,33 @@ const crashesForgottenAfter = 10 * time.Minute
 func containerTrouble(s corev1.ContainerStatus) (guard.Trouble, string) {
 	last := ""
 	if t := s.LastTerminationState.Terminated; t != nil {
-		last = fmt.Sprintf("; last exit code %d (%s)", t.ExitCode, t.Reason)
-		// Any other message can be the end of the container's log, which not every reader of the annotations may see.
-		if isOfRuntime := t.Reason == "StartError" || t.Reason == "ContainerCannotRun"; isOfRuntime && t.Message != "" {
-			last += ": " + safetext.BothEnds(t.Message, detailLength/2)
-		}
+		last = fmt.Sprintf("; last exit code %d (%s)%s", t.ExitCode, t.Reason, wordsOfRuntime(t))
 	}
 	switch {
 	case s.State.Waiting != nil && troubles[s.State.Waiting.Reason] == guard.CrashLoop: // its message only names the pod
 		return guard.CrashLoop, "container " + s.Name + " waits: CrashLoopBackOff" + last
 	case s.State.Waiting != nil:
 		w := s.State.Waiting
-		return troubles[w.Reason], fmt.Sprintf("container %s waits: %s %s%s", s.Name, w.Reason, w.Message, last)
+		return troubles[w.Reason], fmt.Sprintf("container %s waits: %s %s%s", s.Name, w.Reason, safetext.Foreign(w.Message), last)
 	case s.State.Terminated != nil && s.State.Terminated.ExitCode != 0:
 		t := s.State.Terminated
 		kind := guard.NoTrouble
 		if s.RestartCount > 0 && t.FinishedAt.Sub(t.StartedAt.Time) < crashesForgottenAfter {
 			kind = guard.CrashLoop
 		}
-		return kind, fmt.Sprintf("container %s ended with exit code %d (%s) %s", s.Name, t.ExitCode, t.Reason, t.Message)
+		return kind, fmt.Sprintf("container %s ended with exit code %d (%s)%s", s.Name, t.ExitCode, t.Reason, wordsOfRuntime(t))
 	case s.State.Running != nil && !s.Ready:
 		return guard.NoTrouble, fmt.Sprintf("container %s runs and is not ready%s", s.Name, last)
 	}
 	return guard.NoTrouble, ""
+}
+
+// wordsOfRuntime says why a container could not be started. The message of any other end can be the container's log,
+// which not every reader of the annotations and Events may see.
+func wordsOfRuntime(end *corev1.ContainerStateTerminated) string {
+	isOfRuntime := end.Reason == "StartError" || end.Reason == "ContainerCannotRun"
+	if !isOfRuntime || end.Message == "" {
+		return ""
+	}
+	return ": " + safetext.BothEnds(safetext.Foreign(end.Message), detailLength/2)
 }

@@ -19,10 +19,6 @@ func (c Change) isOfScript() bool {
 	return isEdit && isLong && wordOfCommand.MatchString(c.Field)
 }
 
-// mayHaveCredential matches the lines that a log of a pull request should not have.
-var mayHaveCredential = regexp.MustCompile(`(?i)passw|secret|token|credential|api.?key|bearer|(pass|pwd?|_key|auth)["']?\s*[=:]|` +
-	`--user|\s-u\s*\S+:|_user=|user add|root:|authorization|://[^/\s]+@|^\s*[a-z0-9+/=]{40,}\s*$`)
-
 var flagWithoutValue = regexp.MustCompile(`-[\w-]+\s*\\$`)
 
 // OfScript shows the first line in which two different scripts differ, and says whether there are more.
@@ -30,7 +26,7 @@ func OfScript(field, from, to string) Change {
 	before, after := strings.Split(from, "\n"), strings.Split(to, "\n")
 	first := commonStart(before, after)
 	// A value can stand on the line after its flag.
-	isHidden := first > 0 && mayHaveCredential.MatchString(flagWithoutValue.FindString(before[first-1]))
+	isHidden := first > 0 && safetext.SpeaksOfCredential(flagWithoutValue.FindString(before[first-1]))
 	before, after = before[first:], after[first:]
 	older, newer := takeChangedLine(before, after)
 	c := Change{Field: field, From: shownLine(first+1, older, newer, isHidden), To: shownLine(first+1, newer, older, isHidden)}
@@ -61,7 +57,7 @@ func shownLine(number int, own, other []string, isHidden bool) string {
 		return "(no line)"
 	}
 	line, otherLine := own[0], strings.Join(other, "")
-	if isHidden || mayHaveCredential.MatchString(line) || mayHaveCredential.MatchString(otherLine) {
+	if isHidden || safetext.SpeaksOfCredential(line) || safetext.SpeaksOfCredential(otherLine) {
 		return fmt.Sprintf("line %d (hidden)", number)
 	}
 	// A space after a backslash ends the command.

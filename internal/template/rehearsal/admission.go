@@ -134,7 +134,7 @@ func (r *reading) judgeAdmission(refusal string) Result {
 	if !r.triesOldTemplate() {
 		result := judgeRefusal(r.template(), refusal)
 		r.Earlier.Bounds = cmp.Or(result.bounds, r.Earlier.Bounds)
-		r.Earlier.Refusal = safetext.EachCause(result.refusal, maxWords)
+		r.Earlier.Refusal = safetext.EachCause(safetext.Foreign(result.refusal), maxWords)
 		return result
 	}
 	ofNew := r.Earlier.Refusal

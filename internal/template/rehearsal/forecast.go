@@ -34,7 +34,7 @@ func Forecast(f Facts, refusalOf func(batchv1.JobSpec) (string, error)) (o Outlo
 			}
 			return o, nil
 		}
-		result := r.conclude(r.judgeAdmission(safetext.OneLine(refusal, 4*maxWords)))
+		result := r.conclude(r.judgeAdmission(safetext.OneLine(safetext.Foreign(refusal), 4*maxWords)))
 		switch f.Earlier = result.Trial; result.State {
 		case Undecided:
 		case Skipped:

@@ -89,7 +89,7 @@ const maxWords = 600
 func Judge(e Evidence) Result {
 	r := &reading{Evidence: e, pod: podOf(e.Job, e.Pods), trial: trialIn(&e.Job.Spec.Template)}
 	result := r.judgeJob()
-	result.Words = safetext.EachCause(result.Words, maxWords)
+	result.Words = safetext.EachCause(safetext.Foreign(result.Words), maxWords)
 	return r.withUser(r.forEarlyTrial(r.conclude(result)))
 }
 

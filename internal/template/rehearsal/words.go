@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
 // This file takes etcd's error out of its log, in a form that may go into annotations and Events.
@@ -46,7 +48,7 @@ func errorIn(log string) string {
 			logged = onConsole.FindStringSubmatch(line)[1]
 		case flagError.MatchString(line), crash.MatchString(line):
 			return line
-		case line != "":
+		case safetext.Foreign(line) != "": // the trace of a shell is no error
 			other = line
 		}
 	}
@@ -54,7 +56,7 @@ func errorIn(log string) string {
 }
 
 func (r *reading) etcdError(log string) string {
-	return r.withTemplatesPorts(r.withoutValues(errorIn(log)))
+	return safetext.Foreign(r.withTemplatesPorts(r.withoutValues(errorIn(log))))
 }
 
 func (r *reading) withTemplatesPorts(words string) string {
