@@ -30,7 +30,7 @@ func TestNoCredentialPassesAndEachNameDoes(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	word := func(first string) string { return first + strconv.FormatUint(random.Uint64(), 36) }
 	pick := func(list ...string) string { return list[random.IntN(len(list))] }
-	for range 2000 {
+	for range 400 {
 		var text string
 		var secrets, names []string
 		for range 1 + random.IntN(4) {

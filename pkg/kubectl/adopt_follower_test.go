@@ -67,6 +67,9 @@ func (o *manifestOwner) findings() []check.Finding {
 	return reports[0].Findings
 }
 
+// noProse matches the YAML, the links and the command of a remedy.
+var noProse = regexp.MustCompile("`[^`]*`|\\{.*\\}|\\S*https://\\S+|kubectl .*")
+
 // followsAll takes one remedy after the other. Each must end its finding, and plan must find nothing that it has not
 // found before. It returns the codes of those that it has followed.
 func (o *manifestOwner) followsAll() (followed []string) {
@@ -79,6 +82,9 @@ func (o *manifestOwner) followsAll() (followed []string) {
 		}
 		f, before := findings[i], o.files()
 		seen[f.What] = true
+		if words := strings.Fields(noProse.ReplaceAllString(f.Remedy, "")); len(words) > 40 {
+			o.Errorf("the remedy of %s has %d words: %s", f.Code, len(words), f.Remedy)
+		}
 		if o.follows(f); o.files() == before {
 			o.Logf("%s changes no manifest: %s", f.Code, f.Remedy)
 			continue
@@ -121,7 +127,7 @@ func (o *manifestOwner) follows(f check.Finding) {
 		return append(regexp.MustCompile(pattern).FindStringSubmatch(f.Remedy), "", "")[1]
 	}
 	needsNothing := f.Remedy == "" || strings.HasPrefix(f.Remedy, "nothing")
-	if needsNothing || says("restore it into") || slices.Contains(changeNoManifest, f.Code) {
+	if needsNothing || says("#restore-a-snapshot") || slices.Contains(changeNoManifest, f.Code) {
 		return
 	}
 	before, spec := o.files(), &o.set.Spec.Template.Spec
@@ -132,8 +138,9 @@ func (o *manifestOwner) follows(f check.Finding) {
 		etcd.ReadinessProbe.ProbeHandler = corev1.ProbeHandler{}
 	case says("replace its check: `livenessProbe"):
 		etcd.LivenessProbe.ProbeHandler = corev1.ProbeHandler{}
-	case says("In one apply, remove it"):
+	case says("only as the guide says"): // its second step
 		etcd.Lifecycle = nil
+		o.set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}
 	case says("let its preStop hook take"):
 		etcd.Lifecycle.PreStop.Exec.Command[2] += "\nsleep " + named(`at least (\d+)`)
 	case says("remove this setting"):
@@ -157,9 +164,6 @@ func (o *manifestOwner) follows(f check.Finding) {
 	case says("set maxUnavailable: 1 in the PodDisruptionBudget"):
 		o.others = regexp.MustCompile(`minAvailable: [\d%"]+`).ReplaceAllString(o.others, "maxUnavailable: 1")
 	}
-	if flag := named(`etcd's (--[\w=-]+)`); flag != "" {
-		o.setsFlag(etcd, flag)
-	}
 	if seconds, err := strconv.ParseInt(named(`terminationGracePeriodSeconds to (\d+)`), 10, 64); err == nil {
 		spec.TerminationGracePeriodSeconds = &seconds
 	}
@@ -175,13 +179,6 @@ func (o *manifestOwner) follows(f check.Finding) {
 	}
 	if o.files() == before {
 		o.Errorf("%s: nobody can follow %q", f.Code, f.Remedy)
-	}
-}
-
-// setsFlag leaves a script alone.
-func (o *manifestOwner) setsFlag(etcd *corev1.Container, flag string) {
-	if slices.Equal(etcd.Command, []string{"etcd"}) {
-		etcd.Args = append(etcd.Args, flag)
 	}
 }
 

@@ -54,19 +54,19 @@ var autoTLS = refusal{code: guard.Code(roll.ReasonConfigInvalid), cause: "ETCD_A
 
 // unreadableHook is a preStop hook that runs a script which etcdroll cannot read.
 func unreadableHook(script string) refusal {
-	return refusal{code: guard.CodeRestartRisk, cause: script, advice: "OnDelete"}
+	return refusal{code: guard.CodeRestartRisk, cause: script, advice: "#remove-a-harmful-hook"}
 }
 
 // hookWithHiddenData is such a hook in a pod whose data directory etcdroll cannot see. replace-member
 // would refuse that pod, so only a restore removes the hook safely.
 func hookWithHiddenData(script string) refusal {
-	return refusal{code: guard.CodeRestartRisk, cause: script, advice: "restore it into a StatefulSet without it"}
+	return refusal{code: guard.CodeRestartRisk, cause: script, advice: "#restore-a-snapshot"}
 }
 
 // harmfulHook is a preStop hook whose script etcdroll can read. The message then says what the script
 // does, instead of its name.
 func harmfulHook(script string) refusal {
-	return refusal{code: guard.CodeRestartRisk, cause: "preStop", advice: "OnDelete", wrong: script}
+	return refusal{code: guard.CodeRestartRisk, cause: "preStop", advice: "#remove-a-harmful-hook", wrong: script}
 }
 
 // The images for the upgrades. The official one has no shell.

@@ -73,15 +73,17 @@ func TestTheStepsOfAdoptRemoveAHookAndLoseNoMember(t *testing.T) {
 	s.moveLeaderTo(0)
 	p := s.newPerson()
 
-	remedy := p.remediesOfAdopt()["RestartRisk"]
-	p.checkContains(remedy, canJoin)
-	steps := p.snippetsIn(remedy, 2)
+	p.checkContains(p.remediesOfAdopt()["RestartRisk"], adoptGuide+"#remove-a-harmful-hook")
+	steps := []string{"updateStrategy: {type: OnDelete, rollingUpdate: null}", "kubectl etcdroll replace-member NAME POD --healthy"}
+	guide, err := os.ReadFile(filepath.Join("..", "..", adoptGuide))
+	p.must(err)
+	p.checkContains(string(guide), steps[0], steps[1], canJoin)
 	p.types("kubectl get statefulset etcd -o yaml | sed s/state=new/state=existing/ | kubectl patch --local -f - -o yaml " +
 		"-p 'spec: {" + steps[0] + ", template: {spec: {containers: [{name: etcd, lifecycle: null}]}}}' >next.yaml")
 	p.types("kubectl etcdroll plan etcd -f next.yaml && grep -v resourceVersion next.yaml | kubectl replace -f -")
 	p.waitNewRevision()
 	for _, pod := range []string{"etcd-2", "etcd-1", "etcd-0"} {
-		p.types(strings.Replace(steps[1], "POD", pod, 1) + " --yes")
+		p.types(strings.Replace(steps[1], "NAME POD", "etcd "+pod, 1) + " --yes")
 		p.waitReady()
 		p.waitWrites()
 	}

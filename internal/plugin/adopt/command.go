@@ -39,7 +39,8 @@ label etcdroll.dev/managed, and locks the StatefulSet: Kubernetes then replaces 
 etcdroll allows it. This restarts no pod. If pods have an old template already, etcdroll then
 replaces them. To prevent this, add --paused.
 
-If something is missing, the command changes nothing, and prints what to do.
+If something is missing, the command changes nothing, and prints what to do. The report of an
+adoption fits one screen. With -o wide, it also has all notes, the changes and the settings.
 
 With -f, the command checks manifests. It needs no cluster, and changes nothing. Pass the
 ConfigMaps and Secrets that the StatefulSet uses as well.
@@ -65,7 +66,7 @@ Exit codes:
 	command.Flags().StringVar(&o.configFile, "config-file", "", "create this ConfigMap from a file with settings; without --config, its name is NAME-etcdroll")
 	command.Flags().BoolVar(&o.adoptPaused, "paused", false, "start no rollout until you run kubectl etcdroll resume")
 	plugin.AddDryRunFlag(command, &o.dryRun)
-	c.AddOutputFlag(command, "json", "yaml")
+	c.AddOutputFlag(command, "wide", "json", "yaml")
 	c.AddViaFlag(command)
 	return command
 }
@@ -116,16 +117,13 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 		answer.Result, notAdopted = o.apply(ctx, cluster, set, facts.change)
 	}
 	if answer.Result == adopted {
-		answer.next = []string{
-			fmt.Sprintf("add the label %s: \"true\" to the manifest of the StatefulSet too. Set its partition to the number of replicas, and let Argo CD or Flux ignore that field", events.LabelManaged),
-		}
-		if name := facts.change.configName; name != "" {
-			answer.next = append(answer.next, fmt.Sprintf("also add the annotation %s: %s, or a StatefulSet that is made "+
-				"from the manifest has no settings", events.AnnotationConfig, name))
-		}
-		answer.next = append(answer.next, "to see a rollout, run: "+facts.pluginCommand("status"))
+		answer.next = facts.nextSteps()
 	}
-	return errors.Join(notAdopted, o.Print(answer, answer.lines(o.Style())))
+	lines := answer.lines(o.Style())
+	if answer.Result == adopted && !o.Wide() {
+		lines = answer.onOneScreen(o.Style(), facts.commandForTheRest())
+	}
+	return errors.Join(notAdopted, o.Print(answer, lines))
 }
 
 // claimFields protects a StatefulSet that is adopted already from Flux. This changes no value, so it does not

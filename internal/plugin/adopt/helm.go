@@ -44,7 +44,7 @@ func (f adoptFacts) adviseValues(findings []check.Finding) []check.Finding {
 			findings[i].Remedy = "if the chart can create one, " + advice + ". Otherwise: " + found.Remedy
 			continue
 		}
-		findings[i].Remedy = strings.TrimSuffix(found.Remedy, ".") + ". Helm owns this StatefulSet, and can undo a change by hand, so " + advice
+		findings[i].Remedy = strings.TrimSuffix(found.Remedy, ".") + ". Helm owns this StatefulSet, so " + advice
 	}
 	return findings
 }

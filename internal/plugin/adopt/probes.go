@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -38,8 +39,8 @@ func checkProbes(facts adoptFacts) (list []check.Finding) {
 	if readyOnlyWithQuorum && facts.observed.Set.Management == guard.OrderedReady {
 		remedy := replaceCheck("readinessProbe")
 		if facts.firstPodMayWaitInVain() {
-			remedy += ". If the container waits for the other pods before it starts etcd, only podManagementPolicy: " +
-				"Parallel helps. That field is immutable, so use --cascade=orphan (" + check.ImmutableFieldGuide + ")"
+			remedy += ". If the container waits for other pods, only podManagementPolicy: Parallel helps (" +
+				runbook.Address + "recreate-the-statefulset)"
 		}
 		list = append(list, check.Finding{Severity: check.Warn, Code: "ReadinessNeedsQuorum", Remedy: remedy,
 			What: "if all pods stop, Kubernetes starts only the first one again, because the readinessProbe of container " +
@@ -67,11 +68,11 @@ func (f adoptFacts) addReadinessProbe() string {
 			"and with a probe, Kubernetes would not create them"
 	}
 	add := f.afterAdoption("add to the container: " + f.probeWithoutQuorum("readinessProbe"))
-	const why = ", or a pod that needs its DNS name to start never becomes Ready; "
+	const why = ", or a pod may never become Ready; "
 	switch service := f.governingService(); {
 	case f.set.Spec.ServiceName == "":
 	case service == nil:
-		return "make sure that Service " + f.set.Spec.ServiceName + " has `publishNotReadyAddresses: true`" + why + add
+		return "Service " + f.set.Spec.ServiceName + " needs `publishNotReadyAddresses: true`" + why + add
 	case !service.Spec.PublishNotReadyAddresses:
 		return "first give Service " + service.Name + " `publishNotReadyAddresses: true`" + why + add
 	}
@@ -99,7 +100,7 @@ func (f adoptFacts) probeWithoutQuorum(name string) string {
 	if !f.canOpenMetricsPort() {
 		return connect
 	}
-	return fmt.Sprintf("%s. Open that port, which also serves metrics without TLS, with "+
+	return fmt.Sprintf("%s. Open that port (metrics, without TLS) with "+
 		"`env: [{name: ETCD_LISTEN_METRICS_URLS, value: \"http://0.0.0.0:%d\"}]`", askHealth(usualMetricsPort), usualMetricsPort)
 }
 

@@ -7,8 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -48,7 +48,7 @@ func (f adoptFacts) hasRiskAtStop() bool {
 	return slices.ContainsFunc(f.observed.Template.Risks, podspec.HappensAtStop)
 }
 
-// risksWithSteps returns the risks of the template, with the steps that fit it in place of the general remedy.
+// risksWithSteps returns the risks of the template, with the advice that fits it in place of the general remedy.
 func (f adoptFacts) risksWithSteps() []guard.Risk {
 	risks := slices.Clone(f.observed.Template.Risks)
 	hasHook := func(pod *corev1.Pod) bool { return len(podspec.RiskOfPod(pod, f.configMaps)) > 0 }
@@ -59,7 +59,7 @@ func (f adoptFacts) risksWithSteps() []guard.Risk {
 			risks[i].Remedy += f.underTheLock()
 		case !podsMayHaveHook:
 		case r.Kind == "" && r.ChartValue.Key == "":
-			risks[i].Remedy = "find out what it does. If it removes the member or deletes its data, " + f.removeHook(r)
+			risks[i].Remedy = "if it removes the member or deletes its data, follow the guide (" + f.guideForHook() + ")"
 		default:
 			risks[i].Remedy = f.removeHook(r)
 		}
@@ -67,35 +67,24 @@ func (f adoptFacts) risksWithSteps() []guard.Risk {
 	return risks
 }
 
-// removeHook returns the steps with which etcd survives the last run of the hook in each pod.
+// removeHook only links the steps, because they replace each member, and the guide begins with what can be lost.
 func (f adoptFacts) removeHook(r guard.Risk) string {
-	const why = "do not just remove it, because each running pod runs it once more."
-	if !f.canRebuildMembers() {
-		return why + " Save a snapshot, and restore it into a StatefulSet without it (" +
-			diagnosis.Runbooks + "restore-a-snapshot)"
+	hook, why := "it", "each running pod runs it once more"
+	if r.ChartValue.Key != "" && !f.helmOwns() {
+		hook += " (chart value " + r.ChartValue.YAML() + ")"
 	}
-	edit := "In one apply, remove it"
-	if r.ChartValue.Key != "" {
-		edit += " (chart value " + r.ChartValue.YAML() + ")"
+	if !f.member.MayAddItself() {
+		why += ", and its start shows no `member add`"
 	}
-	edit += ", and set `updateStrategy: {type: OnDelete, rollingUpdate: null}`"
-	finish := "Set the updateStrategy back, and adopt"
-	replace := "For one POD after the other, run `" + f.pluginCommand("replace-member") + " POD --healthy`, " +
-		"which copies its data from the others"
-	switch {
-	case f.member.MayAddItself():
-		replace = "Delete one old pod at a time, and only while `" + f.pluginCommand("status") + "` says that all " +
-			"members are up, and shows no problem. The start script should add the member again. " +
-			"If it does not, status shows the way back"
-	case f.member.Value("initial-cluster-state").Text != "existing":
-		edit += " and etcd's --initial-cluster-state=existing"
-		finish += ". Then set the cluster state back"
+	return "remove " + hook + " only as the guide says: " + why + " (" + f.guideForHook() + ")"
+}
+
+// guideForHook is the one whose steps etcd survives.
+func (f adoptFacts) guideForHook() string {
+	if f.canRebuildMembers() {
+		return podspec.StopHookGuide
 	}
-	var steps []string
-	for i, step := range []string{"Save a snapshot", edit, replace, finish} {
-		steps = append(steps, fmt.Sprintf("%d. %s", i+1, step))
-	}
-	return why + " " + strings.Join(steps, ". ") + " (" + podspec.StopHookGuide + ")"
+	return runbook.Address + "restore-a-snapshot"
 }
 
 // canRebuildMembers says that the others keep a quorum while one member starts anew, and that its data then lasts.

@@ -28,7 +28,7 @@ func checkTemplate(facts adoptFacts) (list []check.Finding) {
 		}
 		isRisk, missing := cause.Code == guard.CodeRestartRisk, facts.missingConfigMaps()
 		if isRisk && len(missing) > 0 {
-			found.Remedy = "if the script depends on ConfigMap " + strings.Join(missing, " or ") + ", pass that ConfigMap with another -f. Otherwise " + found.Remedy
+			found.Remedy = "pass ConfigMap " + strings.Join(missing, " and ") + " with another -f. If this finding stays: " + found.Remedy
 		}
 		needsFiles := cause.Code == guard.CodeDataNotPersistent && facts.dataDirNeedsConfigMap() // checkMissingFiles reports this
 		if (blocks || isRisk) && !needsFiles {
