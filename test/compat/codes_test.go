@@ -3,7 +3,7 @@ package compat
 import (
 	"fmt"
 	"go/ast"
-	"go/parser"
+	goparser "go/parser"
 	"go/token"
 	"path/filepath"
 	"slices"
@@ -38,7 +38,7 @@ func typedConstants(t *testing.T, dir string) map[string][]string {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+		file, err := goparser.ParseFile(token.NewFileSet(), name, nil, goparser.SkipObjectResolution)
 		must(t, err)
 		for node := range ast.Preorder(file) {
 			if spec, isValue := node.(*ast.ValueSpec); isValue && len(spec.Values) == 1 {
