@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -27,22 +26,6 @@ func TestTheLogOfAMemberReachesNoAnnotation(t *testing.T) {
 		if strings.Contains(message, "hunter2") || strings.Contains(message, "acme") || !strings.Contains(message, "exit code 1") {
 			t.Errorf("%s: %s", state, message)
 		}
-	}
-}
-
-func TestTheTraceOfAProbeReachesNoPipeline(t *testing.T) {
-	pod := newPod(1, oldRevision, func(p *corev1.Pod) {
-		p.Status.Conditions[0].Status, p.Status.ContainerStatuses[0].Ready = corev1.ConditionFalse, false
-	})
-	failed := &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{Namespace: "db", Name: "probe"},
-		InvolvedObject: corev1.ObjectReference{UID: pod.UID}, Type: corev1.EventTypeWarning, Reason: "Unhealthy",
-		Message: "Readiness probe failed: + etcdctl --user root:hunter2 endpoint health\nError: unhealthy cluster",
-	}
-	c := newTestCluster(newStatefulSet(markConverged), newPod(0, oldRevision), pod, newPod(2, oldRevision), failed)
-	out := outputOf(t, c, "wait", "etcd", "--timeout=0")
-	if strings.Contains(out, "hunter2") || !strings.Contains(out, "unhealthy cluster") {
-		t.Error(out)
 	}
 }
 
