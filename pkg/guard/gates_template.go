@@ -29,8 +29,9 @@ func TemplateFindings(s Snapshot) (causes Verdict) {
 	}
 	t := s.Template
 	if t.Data != Persistent && !s.Limits.AllowEphemeral {
-		remedy, setting := "put --data-dir and any --wal-dir on volumeClaimTemplates. Running members would lose their data, "+
-			"so they need a new StatefulSet ("+runbook.Address+"restore-a-snapshot)", Setting{}
+		remedy, setting := "do not edit a running etcd, which would lose its data. "+
+			"It needs a new StatefulSet with --data-dir and any --wal-dir on volumeClaimTemplates ("+
+			runbook.Address+"restore-a-snapshot)", Setting{}
 		if t.DataWasPersistent {
 			remedy = "drop this change, because the running members have their data on a persistent volume"
 		}

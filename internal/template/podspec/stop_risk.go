@@ -39,7 +39,8 @@ const StopHookGuide = "https://github.com/etcdroll/etcdroll/blob/main/docs/adopt
 
 // replaceByHand names no steps, because they depend on the template. Kubernetes runs the old hooks once more, so a
 // rolling update could destroy one member after the other.
-const replaceByHand = "remove it only under the updateStrategy OnDelete, because each pod runs it once more (" + StopHookGuide + ")"
+const replaceByHand = "save a snapshot, and remove it only under the updateStrategy OnDelete, " +
+	"because each pod runs it once more (" + StopHookGuide + ")"
 
 const checkStopScript = "find out what it does. If it removes the member or deletes its data, " + replaceByHand
 
