@@ -15,3 +15,8 @@ func Find[T any](list []T, matches func(T) bool) *T {
 	}
 	return &list[i]
 }
+
+// Where returns the elements that match, in a new slice.
+func Where[T any](list []T, matches func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(element T) bool { return !matches(element) })
+}

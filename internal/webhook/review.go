@@ -51,6 +51,9 @@ type Reviewer struct {
 	}
 	Log    *slog.Logger
 	Outage *Outage
+
+	// speaker begins each refusal. Several installations may review the same pod, and only one of them may refuse.
+	speaker string
 }
 
 // ServeHTTP answers an AdmissionReview.
@@ -90,6 +93,8 @@ func (v *Reviewer) Review(ctx context.Context, r *admissionv1.AdmissionRequest) 
 	if result != refused {
 		return allow
 	}
+	// A refusal that the function has stored names the installation already.
+	why = v.speaker + strings.TrimPrefix(why, v.speaker)
 	// After status 429, kubectl drain and other tools try again.
 	return &admissionv1.AdmissionResponse{Result: &metav1.Status{
 		Status: metav1.StatusFailure, Code: http.StatusTooManyRequests, Reason: metav1.StatusReasonTooManyRequests, Message: why,

@@ -32,6 +32,8 @@ const (
 type Actor struct {
 	API        API
 	Checkpoint Checkpoint // lets a test stop the process at a critical point; otherwise nil
+	// Home is the namespace of the installation, if it is known. A stored refusal names it, as that of the webhook does.
+	Home string
 }
 
 // Result says how far a decision was carried out.
@@ -191,6 +193,9 @@ func (a *Actor) writeRefusal(ctx context.Context, observed *observe.Observation,
 	if strings.HasPrefix(annotations[events.AnnotationEvictionRefused], e.Refusal("")) ||
 		!e.NoResponse && stored.RefusalWithin(refusalEvery, annotations, observed.Now) != nil {
 		return nil
+	}
+	if a.Home != "" {
+		why = "etcdroll in namespace " + a.Home + ": " + why
 	}
 	refusal := map[string]any{events.AnnotationEvictionRefused: stored.FormatRefusal(e, stored.Refusal{At: observed.Now, Why: why})}
 	body, err := patch.Merge(observed.Object, refusal, nil)

@@ -37,7 +37,7 @@ func TestPrintedCommandsHaveTheFlagsOfTheCluster(t *testing.T) {
 		{unmanagedStatefulSet(), "plan etcd", "kubectl etcdroll adopt etcd -n db"},
 		{newStatefulSet(changeTemplateAndPause), "plan etcd", "kubectl etcdroll resume etcd -n db"},
 		{newStatefulSet(haltedWithCommand), "wait etcd", "kubectl etcdroll resume etcd -n db"},
-		{newStatefulSet(changeTemplate), "wait etcd --timeout=0", "kubectl etcdroll plan etcd -n db"},
+		{newStatefulSet(changeTemplate), "wait etcd --timeout=0", "kubectl etcdroll doctor -n db"},
 		{newStatefulSet(), "pause etcd", "kubectl etcdroll resume etcd -n db"},
 		{newStatefulSet(markConverged), "resume etcd", "kubectl etcdroll status etcd -n db"},
 		{newStatefulSet(), "history etcd", "kubectl -n db logs job/backup"},

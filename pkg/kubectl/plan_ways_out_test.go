@@ -17,7 +17,7 @@ import (
 )
 
 func TestARefusalOfFilesHasTheWayOutThatFits(t *testing.T) {
-	const recipe = "adopt.md#change-an-immutable-field"
+	const recipe = "runbooks.md#recreate-the-statefulset"
 	for name, c := range map[string]struct {
 		edits       []string
 		says, omits string

@@ -35,6 +35,7 @@ func checkStatusCases(t *testing.T, cases map[string]statusCase) {
 			last = newPod(2, oldRevision)
 		}
 		c := newTestCluster(test.set, newPod(0, oldRevision), newPod(1, oldRevision), last, configMap("cooldownSecond: 1"))
+		c.add(t, installationIn("db")...)
 		if test.down != nil {
 			c.members[0].Leader, c.members[1].Leader = memberID(0), memberID(0)
 			c.members[2] = guard.Member{Problem: guard.Unreachable, Detail: "connection refused"}

@@ -56,7 +56,7 @@ func TestAPlainResumeWaivesNoWindow(t *testing.T) {
 func TestAPrintedOverrideOutlastsTheNextWindow(t *testing.T) {
 	for _, command := range []string{"status", "plan"} {
 		cluster := onSaturdays(waitingFor(roll.PhaseBlocked, roll.ReasonGatesFailed, withArguments("--unsafe-no-fsync")))
-		if cluster.run(t, command, "etcd"); !strings.Contains(cluster.out.String(), "until=2026-12-05T05:00:00Z") {
+		if cluster.run(t, command, "etcd", "-o", "wide"); !strings.Contains(cluster.out.String(), "until=2026-12-05T05:00:00Z") {
 			t.Errorf("%s shows:\n%s", command, cluster.out.String())
 		}
 	}

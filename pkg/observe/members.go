@@ -109,23 +109,8 @@ func (o *Observer) askMembers(ctx context.Context, s *Observation) error {
 	if err := o.compareSuccessors(ctx, s, present, future); err != nil {
 		return err
 	}
-	if s.settingsUsable && s.ConfigProblem == ofTemplate.problem && s.gateReportsLostTLSFlag() {
-		s.ConfigProblem = nil
-	}
 	s.updateNow(o.Clock())
 	return ctx.Err() // if the time was over, a missing answer says nothing about the member
-}
-
-// gateReportsLostTLSFlag says that etcdroll lacks a certificate only because etcd itself does, and that ChangeSafe
-// refuses the template. Nobody should then be sent to the settings.
-func (s *Observation) gateReportsLostTLSFlag() bool {
-	flag := s.Settings.Etcd.LacksForTLS()
-	isIt := func(c guard.Conflict) bool { return c.Code == guard.CodeFlagsInvalid && c.Kind == flag }
-	hasIt := func(next guard.Successor) bool { return slices.ContainsFunc(next.Conflicts, isIt) }
-	if flag == "" || !slices.ContainsFunc(s.Successors, hasIt) {
-		return false
-	}
-	return guard.JudgeGate(guard.ChangeSafe, s.Snapshot, guard.HealthOnly).Blocks()
 }
 
 // probe asks all members for their state, and stores their answers. An alert that is repeated keeps its explanation.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -214,10 +215,25 @@ func staleStatus(v *view) (Decision, bool) {
 	return v.wait(ReasonStatusStale, noPod, soon, "Kubernetes has not processed the latest change of the StatefulSet yet"), true
 }
 
-// brokenConfig blocks the rollout while its configuration cannot be used.
+// brokenConfig blocks the rollout while its configuration or its credentials cannot be used. It also reports what the
+// gates have against a new template. Otherwise its author would supply what is missing, and only then learn of a refusal.
 func brokenConfig(v *view) (Decision, bool) {
-	if v.o.ConfigProblem == nil {
+	problem, objections := v.o.ConfigProblem, v.templateObjections()
+	switch {
+	case problem == nil:
 		return Decision{}, false
+	case v.hasNewTemplate() && !v.o.Probed && !v.o.OnlyMetadata:
+		return v.readFirst(Members), true
+	case len(objections) == 0:
+		return v.block(problem.Reason, noPod, nil, problem.Message), true
 	}
-	return v.block(v.o.ConfigProblem.Reason, noPod, nil, v.o.ConfigProblem.Message), true
+	reason := problem.Reason
+	if isFinal(objections) {
+		reason = ReasonGatesFailed
+	}
+	// The problem comes last, because its message can end with a command.
+	message := fmt.Sprintf("%s; %s: %s", safetext.EachCause(explain(objections), objectionsRoom), problem.Reason, problem.Message)
+	d := v.report(reason, v.next.pod, objections, message)
+	d.Write.Record.Findings = append(d.Write.Record.Findings, string(problem.Reason))
+	return v.unlessReported(d), true
 }

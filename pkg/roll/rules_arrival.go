@@ -14,10 +14,18 @@ import (
 // deploymentLasts is how long the other objects of a deployment may take to follow its template.
 const deploymentLasts = 10 * time.Minute
 
-// canJudgeTemplate is false for an eviction, for which the pods are compared with other limits.
+// objectionsRoom leaves space for another cause in the message, which the annotation cuts at its end.
+const objectionsRoom = 1500
+
+// hasNewTemplate is false for an eviction, for which the pods are compared with other limits.
+func (v *view) hasNewTemplate() bool {
+	return v.next.pod != noPod && v.o.Set.StatusCurrent() && v.o.Intent.Kind != Evict
+}
+
+// canJudgeTemplate needs no credentials, but it needs the limits. Without those, no pod was compared with its successor.
 func (v *view) canJudgeTemplate() bool {
-	hasNewTemplate := v.next.pod != noPod && v.o.Set.StatusCurrent()
-	return hasNewTemplate && v.o.ConfigProblem == nil && v.o.Intent.Kind != Evict
+	knowsLimits := v.o.ConfigProblem == nil || len(v.o.Successors) > 0
+	return v.hasNewTemplate() && knowsLimits
 }
 
 // templateObjections is what the gates have against the template. A member that does not tell its version is no objection.
@@ -97,9 +105,8 @@ func (v *view) keepWait(d *Decision) {
 		r.BlockedWhile, r.WaitsUntil = reason, until.UTC()
 		return
 	}
-	const room = 1500 // the annotation cuts a long message at its end
 	status.Phase, status.Reason = phase, reason
-	status.Message = "the new template does not pass: " + safetext.EachCause(d.Message, room) + "; also, " + message
+	status.Message = "the new template does not pass: " + safetext.EachCause(d.Message, objectionsRoom) + "; also, " + message
 }
 
 // refuseMeanwhile is for a template that arrives while etcdroll waits for something that is under way, such as an eviction

@@ -6,13 +6,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/ownership"
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -210,16 +207,6 @@ func (e *examination) checkVersions() []check.Finding {
 	return nil
 }
 
-// isRenewed reports whether a program holds the Lease and has renewed it in time.
-func isRenewed(lease coordinationv1.LeaseSpec, now time.Time) bool {
-	if ptr.Deref(lease.HolderIdentity, "") == "" || lease.RenewTime == nil || lease.LeaseDurationSeconds == nil {
-		return false
-	}
-	const clockTolerance = time.Minute // the clock of this machine may be ahead of the trigger's clock
-	ends := lease.RenewTime.Add(time.Duration(*lease.LeaseDurationSeconds) * time.Second)
-	return now.Before(ends.Add(clockTolerance))
-}
-
 // checkLease reports if no trigger works. Of several triggers, only the one that holds the Lease sends
 // events, and it renews the Lease as long as it runs.
 func (e *examination) checkLease(ctx context.Context) []check.Finding {
@@ -227,7 +214,7 @@ func (e *examination) checkLease(ctx context.Context) []check.Finding {
 	switch exists := e.exists(err); {
 	case exists == guard.Unknown:
 		return []check.Finding{e.noRight("see Lease " + install.TriggerName)}
-	case exists == guard.Yes && isRenewed(lease.Spec, e.Clock()):
+	case exists == guard.Yes && install.IsRenewed(lease.Spec, e.Clock()):
 		return nil
 	}
 	return []check.Finding{{Severity: check.Stop, Code: "NoLeaseHolder", What: "no trigger watches the StatefulSets, so no rollout begins. The Lease " + install.TriggerName + " has no holder",

@@ -10,7 +10,11 @@ import (
 
 const repository = "https://github.com/etcdroll/etcdroll"
 
+const installGuide = repository + "/blob/main/docs/install.md"
+
 const configGuide = repository + "/blob/main/config/README.md"
+
+const neverStarts = ", so a rollout would never start"
 
 // SeveralNamespaces explains how one installation manages several namespaces.
 const SeveralNamespaces = configGuide + "#several-namespaces"
@@ -20,10 +24,17 @@ const SeveralNamespaces = configGuide + "#several-namespaces"
 func (in *Installation) NotInstalled() check.Finding {
 	flags, namespace := in.cluster.Flags, in.cluster.Namespace
 	found := check.Finding{Severity: check.Stop, Code: "NotInstalled",
-		What: fmt.Sprintf("etcdroll is not installed for namespace %s, so a rollout would never start", namespace)}
+		What: fmt.Sprintf("etcdroll is not installed for namespace %s"+neverStarts, namespace)}
 	switch {
 	case in.Settings.Watches(namespace) == guard.No:
 		found.Remedy = in.AddNamespace(namespace)
+	case in.hasLostItsRelease():
+		found.Remedy = "nothing is left in namespace " + in.Namespace + ", where Helm had kept the release " + in.installer.release +
+			". Install it again under these names, and add your earlier values: " + installGuide
+		// make install knows only this release, and only the current context.
+		if flags == "" && in.installer.release == "etcdroll" {
+			found.Commands = []string{"make install NAMESPACE=" + in.Namespace + " SET='namespaces={" + namespace + "}'"}
+		}
 	case in.HasObjects:
 		found = in.Restore(found)
 		found.Unproven = len(found.Commands) > 0 // the pods must still start
@@ -35,14 +46,18 @@ func (in *Installation) NotInstalled() check.Finding {
 			found.Remedy = "etcdroll runs in namespace " + strings.Join(in.others, ", ") + ". Check it with " + flags.DoctorCommand(in.others[0]) + ", or add this namespace to it"
 		}
 		makeInstall := "make install NAMESPACE=" + in.Namespace
-		found.Remedy += " (" + SeveralNamespaces + "). For a new installation, run " + makeInstall + " in a clone of " + repository + ", with this cluster as " +
-			"the current context. Add REGISTRY=registry.example/etcdroll except for kind, k3d and minikube, and SET=recommended=true as an administrator"
+		found.Remedy += " (" + SeveralNamespaces + "). For a new installation, from a clone: " + installGuide
 		if flags == "" { // otherwise it would install into another cluster
 			found.Commands = []string{makeInstall}
 		}
 		found.Commands = append(found.Commands, in.WaitForPod(FunctionName), in.WaitForPod(TriggerName))
 	}
 	return found
+}
+
+// hasLostItsRelease says that the namespace of a Helm release was deleted, and only its objects elsewhere are left.
+func (in *Installation) hasLostItsRelease() bool {
+	return in.installer.tool == helm && in.Namespace != in.cluster.Namespace && !in.hasObjectsAtHome && !in.hasHiddenObjects
 }
 
 // AddNamespace says how to let the installation manage one more namespace.
@@ -64,7 +79,7 @@ func (in *Installation) WaitForPod(deployment string) string {
 func (in *Installation) NotRunning() (list []check.Finding) {
 	for _, deployment := range in.unavailable {
 		list = append(list, check.Finding{Severity: check.Stop, Code: "NotRunning", Unproven: true,
-			What:     fmt.Sprintf("Deployment %s in namespace %s has no available pod, so a rollout would never start", deployment, in.Namespace),
+			What:     fmt.Sprintf("Deployment %s in namespace %s has no available pod"+neverStarts, deployment, in.Namespace),
 			Remedy:   "if it has 0 replicas, scale it up. Then wait for the pod with the command. If none starts, run: " + in.Kubectl("describe pods -l app.kubernetes.io/name=%s", deployment),
 			Commands: []string{in.WaitForPod(deployment)}})
 	}

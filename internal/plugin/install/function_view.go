@@ -61,9 +61,3 @@ func (v *FunctionView) MayReadClaims(ctx context.Context) guard.Answer {
 	}
 	return in.may(ctx, Right{Verb: "get", Resource: "persistentvolumeclaims"})
 }
-
-// NotRunning says that a program of etcdroll is known to be missing, or to have no pod.
-func (v *FunctionView) NotRunning() bool {
-	in, err := v.find()
-	return err == nil && (in.Found == guard.No || len(in.NotRunning()) > 0)
-}

@@ -43,6 +43,7 @@ type Installation struct {
 	unavailable      []string        // Deployments without an available pod
 	functionSettings Settings
 	installer        installer
+	hasObjectsAtHome bool // in Namespace
 	hasHiddenObjects bool // the user may not look for all of them
 }
 
@@ -64,11 +65,11 @@ func Find(ctx context.Context, c *plugin.Cluster, rights []Right) (*Installation
 	forbidden := apierrors.IsForbidden(err)
 	switch {
 	case err == nil:
-		in.record(binding)
 		// The API server accepts any text as this namespace, and adopt prints it in commands.
 		if len(binding.Subjects) > 0 && len(validation.IsDNS1123Label(binding.Subjects[0].Namespace)) == 0 {
 			in.Namespace = binding.Subjects[0].Namespace
 		}
+		in.record(binding)
 	case apierrors.IsNotFound(err), forbidden: // look in the managed namespace itself, because most installations run there
 	default:
 		return nil, plugin.WithRemedy("get rolebinding "+TriggerName, err)

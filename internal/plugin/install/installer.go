@@ -59,6 +59,7 @@ func installerOf(o metav1.Object) installer {
 // record notes that the object belongs to the installation.
 func (in *Installation) record(o metav1.Object) {
 	in.HasObjects = true
+	in.hasObjectsAtHome = in.hasObjectsAtHome || o.GetNamespace() == in.Namespace
 	if found := installerOf(o); found.tool > in.installer.tool {
 		in.installer = found
 	}

@@ -21,8 +21,8 @@ import (
 )
 
 // AdmitRehearsals is the remedy for a namespace that turns a rehearsal away.
-const AdmitRehearsals = "if a quota or full nodes are the cause, leave room for one more member. If a policy is, exempt the label " +
-	events.LabelJob + "=rehearsal from it. If a policy adds labels or annotations to the pods of Jobs, " +
+const AdmitRehearsals = "for a quota or full nodes, leave room for one more member. From a policy, exempt the label " +
+	events.LabelJob + "=rehearsal. If a policy adds labels or annotations to pods, " +
 	"list their keys in the chart value rehearsalKeys"
 
 // RehearsalNotes says what the namespace would leave of the next rehearsal. It makes dry runs as the user.

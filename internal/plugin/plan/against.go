@@ -9,6 +9,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
@@ -272,7 +273,7 @@ func judgeRemoval(set *appsv1.StatefulSet, all []pair) proposal {
 		return p
 	}
 	added := all[i].newer
-	p.find("StatefulSetRenamed", "keep the name and the namespace. To move etcd, save a snapshot, and restore it into the new StatefulSet",
+	p.find("StatefulSetRenamed", "keep the name and the namespace, or move the data ("+diagnosis.Runbooks+"restore-a-snapshot)",
 		"only --against has it, and only -f has %s/%s, which would start without its data. A tool that prunes would also stop all old members",
 		added.Namespace, added.Name)
 	return p

@@ -2,7 +2,9 @@ package plan
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -18,27 +20,23 @@ type answer struct {
 	// phase is the word that status shows.
 	phase string
 
-	// The problem includes these, so they are not shown again.
-	toldGates []string
-	toldNote  string
+	// The problem includes this note, so it is not shown again.
+	toldNote string
 }
 
 // newAnswer prefers the problem that status shows. But status reports the function's last decision, and a plan makes
-// the next one, so it may know of a block that is not recorded yet. causes are the gates that fail by themselves.
-func (p Plan) newAnswer(s report.Status, offer report.Offer, causes guard.Verdict) answer {
+// the next one, so it may know of a block that is not recorded yet.
+func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
 	a := answer{phase: s.PhaseWord()}
 	fact, offered := plugin.SplitMessage(offer.Message)
 	isStopped := p.Next.Outcome == roll.Blocked.String() || p.Next.Outcome == roll.Halted.String()
 	takesStep := p.Next.Outcome == roll.Stepped.String()
-	known, staysHalted := s.Problem(), p.Phase == roll.PhaseHalted && !takesStep
+	known, staysHalted := s.ProblemFor(wide), p.Phase == roll.PhaseHalted && !takesStep
 	isKnown := s.Cause != "" || staysHalted || p.Next.refused
 	switch {
 	case isKnown && known.What != "":
 		a.problem, a.toldNote = known, s.ResumeAdvice()
 		a.problem.Etcd = ""
-		if len(causes) == 1 && causes[0].Key == known.Code {
-			a.toldGates = []string{string(causes[0].Gate)}
-		}
 		if isStopped || staysHalted {
 			return a
 		}
@@ -54,12 +52,7 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, causes guard.Verdic
 			What: "the rollout of " + p.Namespace + "/" + p.Name + " cannot continue", Code: p.Next.Reason, Flags: s.Flags,
 			Evidence: []string{fact}, Advice: []guard.Advice{offered, p.Next.advice},
 		}
-		if p.Next.Reason == string(roll.ReasonGatesFailed) && len(causes) > 0 {
-			a.blame(causes, offered)
-			if i := slices.IndexFunc(p.Findings, report.Finding.IsAboutTemplate); i >= 0 {
-				a.problem.Code = p.Findings[i].Key
-			}
-		}
+		a.addFindings(p, offered, wide)
 		return a
 	default:
 		a.problem = plugin.Problem{Flags: s.Flags, Advice: []guard.Advice{p.Next.advice, offered}}
@@ -71,18 +64,29 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, causes guard.Verdic
 	return a
 }
 
-// blame gives each cause a line and its advice. The message has them all in one sentence.
-func (a *answer) blame(causes guard.Verdict, offered guard.Advice) {
-	a.problem.Evidence, a.problem.Advice = nil, nil
-	for _, f := range causes {
-		a.problem.Evidence = append(a.problem.Evidence, string(f.Gate)+": "+withThreshold(f.Measured, f.Threshold))
-		a.problem.Advice, a.toldGates = append(a.problem.Advice, f.Advice), append(a.toldGates, string(f.Gate))
+// addFindings gives each cause a line and its advice, in place of a message that has them all in one sentence.
+func (a *answer) addFindings(p Plan, offered guard.Advice, wide bool) {
+	findings := lookup.Where(p.Findings, func(f report.Finding) bool {
+		return !slices.ContainsFunc(p.Gates, func(g gateResult) bool { return g.follows && g.Name == string(f.Gate) })
+	})
+	byGates := p.Next.Reason == string(roll.ReasonGatesFailed) && len(findings) > 0
+	besideProblem := p.Problem != nil && p.Problem.Reason == p.Next.Reason && len(findings) > 1
+	if !byGates && !besideProblem {
+		return
 	}
+	if first := lookup.Find(findings, report.Finding.IsAboutTemplate); first != nil {
+		a.problem.Code = first.Key
+	}
+	a.problem.Evidence, a.problem.Advice = nil, nil
+	a.problem = report.WithFindings(a.problem, findings, wide)
 	a.problem.Advice = append(a.problem.Advice, offered)
 }
 
-func (a answer) offersLastResort() bool {
-	return slices.ContainsFunc(a.problem.LastResorts, func(advice guard.Advice) bool { return advice.Command != "" })
+// hasTold says that the problem names each finding of this gate. The settings and credentials have the gate "".
+func (p Plan) hasTold(gate string) bool {
+	own := lookup.Where(p.Findings, func(f report.Finding) bool { return string(f.Gate) == gate })
+	evidence := strings.Join(p.answer.problem.Evidence, "\n")
+	return len(own) > 0 && !slices.ContainsFunc(own, func(f report.Finding) bool { return !strings.Contains(evidence, f.What) })
 }
 
 func withThreshold(measured, threshold string) string {

@@ -7,7 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 )
 
@@ -22,7 +22,7 @@ func (p *proposal) judgeImmutableFields(live, proposed *appsv1.StatefulSet) {
 
 // wayToRecreate offers the recipe only if a new StatefulSet can take over the running pods.
 func wayToRecreate(live, proposed *appsv1.StatefulSet) string {
-	const restore = ", so this change needs a new StatefulSet, into which you restore a snapshot"
+	const restore = ", so see " + diagnosis.Runbooks + "restore-a-snapshot"
 	haveSameName := func(a, b corev1.PersistentVolumeClaim) bool { return a.Name == b.Name }
 	switch {
 	case live.Spec.ServiceName != proposed.Spec.ServiceName:
@@ -30,7 +30,7 @@ func wayToRecreate(live, proposed *appsv1.StatefulSet) string {
 	case !slices.EqualFunc(live.Spec.VolumeClaimTemplates, proposed.Spec.VolumeClaimTemplates, haveSameName):
 		return "The running pods have other claims" + restore
 	}
-	return "To change it while the pods keep running, follow " + check.ImmutableFieldGuide
+	return "To change it while the pods keep running, follow " + diagnosis.Runbooks + "recreate-the-statefulset"
 }
 
 func immutableFields(set *appsv1.StatefulSet) map[string]any {

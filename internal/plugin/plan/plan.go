@@ -113,7 +113,8 @@ func Command(c *plugin.CLI) *cobra.Command {
 		Long: `Shows the next step of the rollout, and each gate that prevents it. A gate is a condition
 that must be met before etcdroll stops a member. The command changes nothing.
 
-With -o wide, it also shows the gates that pass, and every setting of etcdroll.
+With -o wide, it also shows the gates that pass, every setting of etcdroll, and the command that
+overrides or waives a finding.
 
 With -f, it judges manifests against the running cluster, and does not apply them. It shows what
 changes, the order of the pods, the leader moves and each finding. Pass changed ConfigMaps,
@@ -138,7 +139,7 @@ Exit codes:
 			case isOffline:
 				return judgeAgainst(command.Context(), c, source, against, name, waived)
 			case len(waived) > 0:
-				return errors.New("--waive needs --against. In a cluster, apply the template and override the finding: plan NAME prints the command")
+				return errors.New("--waive needs --against. In a cluster, apply the template and override the finding: plan NAME -o wide prints the command")
 			case len(source.Files) > 0:
 				return judgeFiles(command.Context(), c, source, name)
 			}
@@ -173,10 +174,9 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 	decision, aboutRights := withRightsOfFunction(ctx, cluster, observed.Observed, decision)
 	s := report.New(cluster.Flags, set, observed.Observed)
 	s.Diagnose(set, observed.Observed, report.ReadEvidence(ctx, cluster, set, observed.PodObjects))
-	p := newPlan(observed, decision, s)
-	if view.NotRunning() {
-		cause, advice := report.NotRunning(cluster)
-		p.NotRunning = cause + ". " + advice
+	p := newPlan(observed, decision, s, c.Wide())
+	if stopped := view.Stopped(ctx, true); stopped != nil {
+		p.NotRunning = stopped.What + ". " + stopped.Remedy
 	}
 	p.Notes = slices.Concat(p.Notes, aboutRights, view.Notes)
 	if observed.Blocked() && decision.Outcome != roll.Blocked {
@@ -192,7 +192,7 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 }
 
 // newPlan describes the decision that roll-fn would make now, and the rest of the rollout.
-func newPlan(observed *observe.Observation, decision roll.Decision, s report.Status) Plan {
+func newPlan(observed *observe.Observation, decision roll.Decision, s report.Status, wide bool) Plan {
 	p := Plan{
 		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Standing: s.Standing, Updated: s.Updated, Replicas: s.Replicas,
 		WaitsFor: s.WaitsFor, Health: s.Health, Cause: s.Cause, Advice: s.Advice, LastResort: s.LastResort,
@@ -203,7 +203,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 	p.Next.Message, p.Next.Remedy = s.Flags.InMessage(offer.Message), s.Flags.Advice(p.Next.advice)
 	p.Next.refused = s.Refused && decision.Outcome == roll.Waiting
 	if !observed.Set.Managed {
-		p.answer = p.newAnswer(s, offer, nil)
+		p.answer = p.newAnswer(s, offer, wide)
 		return p
 	}
 	prediction := report.Predict(observed.Observed)
@@ -214,7 +214,6 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 	if c := observed.ConfigProblem; c != nil {
 		p.Problem = &configProblem{string(c.Reason), s.Flags.InMessage(c.Message), roll.Explain(c.Reason).Remedy}
 	}
-	var causes guard.Verdict
 	// etcdroll asks no member if it cannot use the configuration. Most gates would fail only for
 	// that reason, so leave them out.
 	if p.Problem == nil || len(observed.Members) > 0 {
@@ -222,14 +221,11 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 			g := newGateResult(f, s.Flags)
 			isCause := slices.ContainsFunc(prediction.Verdict.Causes(), func(c guard.Finding) bool { return c.Gate == f.Gate })
 			g.follows = f.Blocks() && (!isCause || s.Explains(observed.Observed, f, prediction.Plan))
-			if f.Blocks() && !g.follows {
-				causes = append(causes, f)
-			}
 			p.Gates = append(p.Gates, g)
 		}
-		p.Findings = report.Findings(s.Flags, observed.Observed, prediction)
+		p.Findings = report.Findings(s.Flags, observed.Observed, prediction, observed.ConfigProblem)
 	}
-	p.answer = p.newAnswer(s, offer, causes.ByCause(observed.Snapshot, prediction.Plan).Objections())
+	p.answer = p.newAnswer(s, offer, wide)
 	p.Configuration, p.NextWindow = observed.Settings.Explain(), observed.Schedule.Opens
 	p.Warnings, p.Notes = s.Warnings, planNotes(observed, s, decision.Reason)
 	p.Jobs, p.NotChecked = jobsToRun(observed), s.NotChecked

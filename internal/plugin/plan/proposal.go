@@ -59,14 +59,7 @@ const (
 )
 
 // finding is one cause because of which the files must not be applied.
-type finding struct {
-	report.Finding
-	// Final says that the cause lies in the StatefulSet and the stored state of its members. No other object of the
-	// deployment can clear it, so a tool that has passed only the StatefulSet can rely on it.
-	Final bool `json:"final"`
-	// Overridable says that an override can waive the finding once the template is applied.
-	Overridable bool `json:"overridable,omitempty"`
-}
+type finding = report.Finding
 
 func newProposal(set *appsv1.StatefulSet, basis basis) proposal {
 	return proposal{
@@ -89,10 +82,11 @@ func printProposals(c *plugin.CLI, proposals []proposal) error {
 	var lines, blocked []string
 	for i := range proposals {
 		p := &proposals[i]
+		p.Findings = append([]finding{}, report.FinalFirst(p.Findings)...)
 		if p.Blocked = len(p.Findings) > 0; p.Blocked {
 			blocked = append(blocked, p.Namespace+"/"+p.Name)
 		}
-		lines = append(lines, p.lines(c.Style())...)
+		lines = append(lines, p.lines(c.Style(), c.Wide())...)
 	}
 	if err := c.Print(proposals, lines); err != nil || len(blocked) == 0 {
 		return err
@@ -196,24 +190,13 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 	if !p.predictsLeader() {
 		p.LeaderMoves = nil
 	}
-	if problem := problemOf(observed); problem != nil {
-		code := guard.Code(problem.Reason)
-		p.Findings = append(p.Findings, finding{Finding: report.Finding{
-			Code: code, Key: string(code), What: flags.InMessage(problem.Message), Remedy: roll.Explain(problem.Reason).Remedy, Setting: problem.Setting,
-		}})
-	}
-	isFinal := map[string]bool{}
-	for _, cause := range forecast.Verdict.ByCause(observed.Snapshot, forecast.Plan) {
-		isFinal[cmp.Or(cause.Key, string(cause.Gate))] = cause.Final
-	}
 	// An override needs the name of the revision, and an etcdroll that reads it.
 	canOverrideNow := observed.Set.UpdateRevision != unappliedRevision && p.basis == liveMembers && !p.Unguarded
-	for _, f := range report.Findings(flags, observed.Observed, forecast) {
-		overridable := f.Override != ""
+	for _, f := range report.Findings(flags, observed.Observed, forecast, problemOf(observed)) {
 		if !canOverrideNow {
 			f.Override = ""
 		}
-		p.Findings = append(p.Findings, finding{Finding: f, Final: isFinal[f.Key], Overridable: overridable})
+		p.Findings = append(p.Findings, f)
 	}
 	remarks, _ := observed.Remarks()
 	for _, text := range remarks.Warnings {

@@ -11,7 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-func (p proposal) lines(style terminal.Style) []string {
+func (p proposal) lines(style terminal.Style, wide bool) []string {
 	lines := []string{style.Paint(terminal.Bold, p.Namespace+"/"+p.Name) + ": " + p.verdict(style)}
 	add := func(label, text string) {
 		lines = append(lines, style.Wrap("  "+label+": ", "    ", terminal.OneLine(text))...)
@@ -29,7 +29,7 @@ func (p proposal) lines(style terminal.Style) []string {
 	default:
 		add("order", strings.Join(p.PodsToReplace, ", "))
 	}
-	lines = append(lines, p.problemLines(style)...)
+	lines = append(lines, p.problemLines(style, wide)...)
 	for _, f := range p.Waived {
 		add("waived", f.Key+": "+f.What)
 	}
@@ -47,24 +47,25 @@ func (p proposal) lines(style terminal.Style) []string {
 	return append(lines, check.ListLines(style, remarks, plugin.Problem{})...)
 }
 
-func (p proposal) problemLines(style terminal.Style) []string {
+func (p proposal) problemLines(style terminal.Style, wide bool) []string {
 	var problems []check.Finding
-	var findings []report.Finding
 	var keys []string
 	for _, f := range p.Findings {
 		problems = append(problems, check.Finding{Severity: check.Stop, Code: guard.Code(f.Key), What: f.What, Remedy: f.Remedy})
-		findings = append(findings, f.Finding)
-		if f.MayBeHarmless() {
-			keys = append(keys, f.Key)
-		}
+		keys = append(keys, f.Key)
 	}
 	refused := plugin.Problem{What: "the change of " + p.Namespace + "/" + p.Name + " is refused", Etcd: p.etcd}
 	if p.onlyMembersFail() {
 		refused.What = "the state of its members would block a rollout of " + p.Namespace + "/" + p.Name
 	}
-	lines := append(check.ListLines(style, problems, refused), report.OverrideLines(style, findings, false)...)
-	if p.basis == liveMembers || len(keys) == 0 {
+	lines := check.ListLines(style, problems, refused)
+	switch {
+	case p.Unguarded && p.basis == liveMembers, len(keys) == 0:
 		return lines
+	case p.basis == liveMembers:
+		return append(lines, plugin.Problem{LastResorts: report.Overrides(p.Findings, wide)}.WhatToDo(style)...)
+	case !wide:
+		return append(lines, "  last resort: A finding can be waived; -o wide shows how.")
 	}
 	const when = "If this does no harm, for example because --against is not what runs, add:"
 	flag := "--waive " + plugin.ShellQuoted(terminal.OneLine(strings.Join(slices.Compact(keys), ",")))

@@ -10,17 +10,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 func (p *proposal) find(code guard.Code, remedy, format string, args ...any) {
-	found := report.Finding{Code: code, Key: string(code), What: fmt.Sprintf(format, args...), Remedy: remedy}
-	p.Findings = append(p.Findings, finding{Finding: found, Final: true})
+	p.Findings = append(p.Findings, finding{Code: code, Key: string(code), What: fmt.Sprintf(format, args...), Remedy: remedy, Final: true})
 }
 
 func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
@@ -92,7 +91,7 @@ func (p *proposal) judgeReplicas(before, after, voters int) {
 		p.Notes = append(p.Notes, "the new number of replicas was not judged. etcdroll adds and removes no members")
 		return
 	}
-	p.find("TooFewReplicas", "first remove the members of the highest pods with etcdctl member remove, one at a time",
+	p.find("TooFewReplicas", "keep the replicas until etcd has fewer members ("+diagnosis.Runbooks+"remove-a-member)",
 		"etcd has %d voting members, and loses its quorum if only %d of the pods remain", voters, after)
 }
 

@@ -3,9 +3,10 @@ package plan
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -21,7 +22,7 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 		addWhole("warning", p.NotRunning)
 	}
 	lines = append(lines, p.answerLines(style)...)
-	if p.Problem != nil && p.Problem.Reason != p.answer.problem.Code {
+	if p.Problem != nil && p.Problem.Reason != p.answer.problem.Code && !p.hasTold("") {
 		addWhole("but", "the next rollout cannot start: "+p.Problem.Reason+": "+p.Problem.Message)
 		addWhole("what to do", p.Problem.Remedy)
 	}
@@ -35,8 +36,8 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 		add("not rehearsed", terminal.OneLine(strings.Join(p.NotChecked, "; ")))
 	}
 	lines = append(lines, p.gateLines(style, all)...)
-	isOffered := func(f report.Finding) bool { return f.Key == p.answer.problem.Code && p.answer.offersLastResort() }
-	lines = append(lines, report.OverrideLines(style, slices.DeleteFunc(slices.Clone(p.Findings), isOffered), all)...)
+	untold := lookup.Where(p.Findings, func(f report.Finding) bool { return !p.hasTold(string(f.Gate)) })
+	lines = append(lines, plugin.Problem{LastResorts: report.Overrides(untold, all)}.WhatToDo(style)...)
 	if all && len(p.Configuration) > 0 {
 		lines = append(append(lines, "  settings"), p.configurationTable(style)...)
 	}
@@ -85,7 +86,7 @@ func (p Plan) gateLines(style terminal.Style, all bool) []string {
 			folded++
 			continue
 		}
-		if !all && slices.Contains(p.answer.toldGates, g.Name) {
+		if !all && p.hasTold(g.Name) {
 			continue
 		}
 		if g.Verdict == "pass" {

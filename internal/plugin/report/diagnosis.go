@@ -93,8 +93,7 @@ func (d causeFinder) alarm() cause {
 	if !d.o.Set.Managed {
 		advice = d.spaceAdviceByHand()
 	} else if advice.Command == "" {
-		advice = guard.Say(advice.Text+" After that rollout, disarm the alarm ("+manual+"runbooks.md#etcd-is-out-of-space).").
-			Run("To change the flag without your deployment tool", "kubectl edit statefulset NAME")
+		advice = guard.Say(advice.Text + " After that rollout, disarm the alarm (" + manual + "runbooks.md#etcd-is-out-of-space).")
 	}
 	largest := slices.MaxFunc(d.o.Members, func(a, b guard.Member) int { return cmp.Compare(a.DBSize, b.DBSize) })
 	fact := fmt.Sprintf("etcd has raised the alarm for a full database; now the largest has %d bytes, %d of them in use", largest.DBSize, largest.DBInUse)
@@ -181,7 +180,7 @@ func (d causeFinder) rolloutFault() (string, guard.Advice) {
 		return "", guard.Advice{}
 	}
 	if found := d.templateFinding(); found != nil {
-		return "the new template is refused: " + found.Key + ": " + found.What, guard.Say(found.safeWay())
+		return "the new template is refused: " + found.Key + ": " + found.What, found.advice
 	}
 	if d.o.Record.RehearsalSays != "" {
 		return d.failedRehearsal(), guard.Say("Correct the template. If it is right, supply what it lacks; etcdroll retries.")
@@ -191,7 +190,7 @@ func (d causeFinder) rolloutFault() (string, guard.Advice) {
 
 // templateFinding is the first objection of a gate to the new template; nil if there is none.
 func (d causeFinder) templateFinding() *Finding {
-	return lookup.Find(d.Findings, Finding.IsAboutTemplate)
+	return lookup.Find(d.open, Finding.IsAboutTemplate)
 }
 
 // waitBeforeRepair is for a pod that is down and lacks the new template, while the function waits for a person. It then
@@ -219,15 +218,14 @@ func (d causeFinder) blockedTemplate() cause {
 		return cause{}
 	}
 	c := cause{predicate: "has a new template that does not pass", evidence: []string{d.offer.fact}, advice: d.cluster.Rollout.Revert}
-	byGates := d.Reason == roll.ReasonGatesFailed || d.Phase == roll.PhasePaused
 	forward := ""
 	switch found := d.templateFinding(); {
 	case d.Reason == roll.ReasonRehearsalFailed && d.Refused:
 		c.evidence, forward = []string{d.wordsOfFunction()}, "Correct the template."
 	case d.Reason == roll.ReasonRehearsalFailed:
 		c.evidence, forward = []string{d.wordsOfFunction()}, "If the template is right, supply what it lacks; etcdroll retries."
-	case found != nil && byGates && !d.missesFinding:
-		c.key, c.evidence, forward = found.Key, []string{found.What}, found.safeWay()
+	case found != nil && d.findingsLead:
+		c.key, c.evidence, forward, d.revert = found.Key, []string{found.What}, strings.TrimSuffix(found.Remedy, ".")+".", c.advice
 	case !d.Refused:
 		return cause{}
 	case d.o.Record.RehearsalSays != "" && d.Phase == roll.PhaseBlocked:

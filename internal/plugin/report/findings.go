@@ -6,15 +6,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// Finding is one cause because of which a gate blocks the rollout.
+// Finding is one cause that blocks the rollout: of a gate, or of the settings and credentials.
 type Finding struct {
 	Gate    guard.Gate    `json:"gate,omitempty"`
 	Code    guard.Code    `json:"code"`
@@ -24,12 +24,17 @@ type Finding struct {
 	Setting guard.Setting `json:"setting,omitzero"`
 	// Override is the command that waives this finding and no other.
 	Override string `json:"override,omitempty"`
+	// Final says that the cause lies in the StatefulSet and the stored state of its members. No other object of the
+	// deployment can clear it, so a tool that has passed only the StatefulSet can rely on it.
+	Final bool `json:"final"`
+	// Overridable says that an override can waive the finding once the template is applied.
+	Overridable bool `json:"overridable,omitempty"`
 
 	// overrideByPerson is Override with the shell variable REASON, without which it fails.
 	overrideByPerson string
+	needed           string
+	advice           guard.Advice
 }
-
-func (f Finding) safeWay() string { return "The safe way: " + strings.TrimSuffix(f.Remedy, ".") + "." }
 
 // overrideLasts is long enough for a rollout, and short enough to be harmless if it is forgotten.
 const overrideLasts = 12 * time.Hour
@@ -37,20 +42,39 @@ const overrideLasts = 12 * time.Hour
 // defaultReason is for programs. A person must type one.
 const defaultReason = "checked by hand"
 
-// Findings lists each cause that blocks the step of the forecast. It leaves out what ends by itself.
-func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.Forecast) (list []Finding) {
+// Findings lists the problem, if there is one, and each cause that blocks the step of the forecast. It leaves out what
+// ends by itself.
+func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.Forecast, problem *roll.ConfigProblem) (list []Finding) {
+	if problem != nil {
+		what, advice := plugin.SplitMessage(problem.Message)
+		advice.Text = roll.Explain(problem.Reason).Advice.Text
+		list = append(list, Finding{
+			Code: guard.Code(problem.Reason), Key: string(problem.Reason), What: what, Remedy: flags.Advice(advice), Setting: problem.Setting, advice: advice,
+		})
+	}
 	for _, f := range forecast.Verdict.Without(guard.ReadyLongEnough).Causes().ByCause(observed.Snapshot, forecast.Plan).Objections() {
 		if f.Temporary {
 			continue
 		}
-		found := Finding{Gate: f.Gate, Code: f.Code, Key: cmp.Or(f.Key, string(f.Gate)), What: f.Measured, Remedy: flags.Advice(f.Advice), Setting: f.Setting}
+		found := Finding{
+			Gate: f.Gate, Code: f.Code, Key: cmp.Or(f.Key, string(f.Gate)), What: f.Measured, Remedy: flags.Advice(f.Advice),
+			Setting: f.Setting, Final: f.Final, advice: f.Advice,
+		}
+		if f.Key == "" && f.Threshold != "" && !found.IsAboutTemplate() {
+			found.needed = " (needed: " + f.Threshold + ")"
+		}
 		needsDisarm := f.Gate == guard.NoAlarms && observed.Blocked() && observed.Status.Reason == roll.ReasonOutOfSpace // an override would not help
-		if f.Kind == guard.Soft && f.Key != "" && f.Setting.Key == "" && !needsDisarm {
+		if found.Overridable = f.Kind == guard.Soft && f.Key != "" && f.Setting.Key == "" && !needsDisarm; found.Overridable {
 			found.Override, found.overrideByPerson = overrideCommands(flags, observed, f)
 		}
 		list = append(list, found)
 	}
-	return list
+	return FinalFirst(list)
+}
+
+// FinalFirst keeps the order of the gates otherwise, because they are checked from the most basic one up.
+func FinalFirst(list []Finding) []Finding {
+	return append(lookup.Where(list, func(f Finding) bool { return f.Final }), lookup.Where(list, func(f Finding) bool { return !f.Final })...)
 }
 
 // overrideEnds is a full hour after the end of the next window, because the gates are checked again before each restart.
@@ -78,26 +102,44 @@ func overrideCommands(flags plugin.ClusterFlags, observed roll.Observed, f guard
 	return command + plugin.ShellQuoted(before+defaultReason+after), forPeople
 }
 
-// MayBeHarmless is false if etcd would not start. Only a build of etcd with other flags needs to waive such a finding.
-func (f Finding) MayBeHarmless() bool {
-	return f.Code != guard.CodeFlagsInvalid && f.Code != guard.CodeFlagRemoved
-}
-
 // IsAboutTemplate says that a gate objects to the new template. The key of the first such finding names the refusal.
 func (f Finding) IsAboutTemplate() bool {
 	return f.Gate == guard.ChangeSafe || f.Gate == guard.UpgradeSupported || f.Code == guard.CodeFlagRemoved
 }
 
-func overridesOf(findings []Finding, wide bool) (list []guard.Advice) {
-	for _, f := range findings {
-		if f.Override != "" && (wide || f.MayBeHarmless()) {
-			list = append(list, guard.Say("If "+f.Key+" does no harm, set REASON to why.").Run("To override it", f.overrideByPerson))
-		}
-	}
-	return list
+// isLasting is for what stays when the members are healthy. Beside another cause, other findings only follow from that.
+func (f Finding) isLasting() bool {
+	return f.Gate == "" || f.Gate == guard.TemplateSafe || f.IsAboutTemplate()
 }
 
-// OverrideLines shows the commands that waive the findings. Unless wide, only those that may be harmless get one.
-func OverrideLines(style terminal.Style, findings []Finding, wide bool) []string {
-	return plugin.Problem{LastResorts: overridesOf(findings, wide)}.WhatToDo(style)
+// WithFindings is how all commands tell the findings. It adds those that the problem does not name yet.
+func WithFindings(p plugin.Problem, findings []Finding, wide bool) plugin.Problem {
+	for _, f := range findings {
+		if slices.ContainsFunc(p.Evidence, func(fact string) bool { return strings.Contains(fact, f.What) }) {
+			continue
+		}
+		fact := f.What + f.needed
+		if f.Key != p.Code {
+			fact = f.Key + ": " + fact
+		}
+		p.Evidence, p.Advice = append(p.Evidence, fact), append(p.Advice, f.advice)
+	}
+	p.LastResorts = append(p.LastResorts, Overrides(findings, wide)...)
+	return p
+}
+
+// Overrides has the commands only if wide, because people paste what they see, and an override switches a check off.
+func Overrides(findings []Finding, wide bool) (list []guard.Advice) {
+	var keys []string
+	for _, f := range lookup.Where(findings, func(f Finding) bool { return f.Overridable }) {
+		if wide && f.Override != "" {
+			list = append(list, guard.Say("If "+f.Key+" does no harm, set REASON to why.").Run("To override it", f.overrideByPerson))
+		} else if !slices.Contains(keys, string(f.Code)) {
+			keys = append(keys, string(f.Code))
+		}
+	}
+	if len(keys) > 0 {
+		list = append(list, guard.Say(strings.Join(keys, ", ")+" can be overridden; status -o wide shows how."))
+	}
+	return list
 }

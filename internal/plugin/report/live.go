@@ -28,15 +28,14 @@ import (
 type LiveSet struct {
 	looksOften bool
 
-	Cluster    *plugin.Cluster
-	Set        *appsv1.StatefulSet
-	Pods       map[string]*corev1.Pod // by name
-	Answer     membersAnswer
-	evidence   Evidence
-	restarts   []restart
-	watchErr   error
-	notRunning bool           // the last result of checkInstallation
-	obstacle   *check.Finding // the last result of checkWrites
+	Cluster  *plugin.Cluster
+	Set      *appsv1.StatefulSet
+	Pods     map[string]*corev1.Pod // by name
+	Answer   membersAnswer
+	evidence Evidence
+	restarts []restart
+	watchErr error
+	obstacle *check.Finding // the last result of checkInstallation
 }
 
 // NewLiveSet reads the StatefulSet and its pods. It does not ask the members.
@@ -71,8 +70,8 @@ func (s *Status) LookCloser(ctx context.Context, c *plugin.Cluster, set *appsv1.
 	if s.SharedNode = live.SharedNode; s.SharedNode != nil && s.SharedNode.Severity == check.Warn {
 		s.mistakes = append(s.mistakes, *s.SharedNode)
 	}
-	if found := writeObstacle(ctx, c, set, s.awaitsEtcdroll); found != nil {
-		s.addWriteObstacle(*found)
+	if found := s.FindObstacle(ctx, c, set); found != nil {
+		s.AddObstacle(found)
 		s.mistakes = append(s.mistakes, *found) // the table has no room for it
 	}
 }
@@ -89,7 +88,6 @@ func InFull(ctx context.Context, c *plugin.Cluster, name string) (Status, error)
 	}
 	live.lookOnce(ctx, &Comparison{})
 	live.checkInstallation(ctx)
-	live.checkWrites(ctx)
 	return live.Status(), nil
 }
 
@@ -145,29 +143,9 @@ func (v *LiveSet) listPods(ctx context.Context) error {
 	return nil
 }
 
-// checkInstallation costs requests only while the StatefulSet waits for a first reaction of etcdroll.
 func (v *LiveSet) checkInstallation(ctx context.Context) {
-	v.notRunning = v.Status().awaitsEtcdroll && install.NewFunctionView(ctx, v.Cluster).NotRunning()
-}
-
-func (v *LiveSet) checkWrites(ctx context.Context) {
 	v.obstacle = nil
-	if observe.Read(v.Set, v.Pod, v.Now()).Set.Managed {
-		v.obstacle = writeObstacle(ctx, v.Cluster, v.Set, v.Status().awaitsEtcdroll)
-	}
-}
-
-// NotRunning is what status and plan say if a program of etcdroll is missing or has no pod.
-func NotRunning(c *plugin.Cluster) (cause, advice string) {
-	found := notRunningIn(c)
-	return found.evidence[0], found.advice.String()
-}
-
-func notRunningIn(c *plugin.Cluster) cause {
-	return cause{
-		predicate: cannotRollOut, code: "NotRunning", evidence: []string{"etcdroll is not running, so it takes no step"},
-		advice: guard.Say("").Run("To see why", c.Flags.DoctorCommand(c.Namespace)),
-	}
+	v.obstacle = v.Status().FindObstacle(ctx, v.Cluster, v.Set)
 }
 
 // Now is the API server's time, as far as it is known.
@@ -199,12 +177,7 @@ func (v *LiveSet) Status() Status {
 	s.Diagnose(v.Set, observed, evidence)
 	s.addSharedNode(observed, evidence)
 	s.Restarts = v.restarts
-	if s.notRunning = v.notRunning && s.awaitsEtcdroll && s.Cause == ""; s.notRunning {
-		s.setCause(notRunningIn(v.Cluster))
-	}
-	if v.obstacle != nil {
-		s.addWriteObstacle(*v.obstacle)
-	}
+	s.AddObstacle(v.obstacle)
 	s.addSettingsProblem(v.Set, v.Answer.mayRestOnUser, v.Answer.settingsFail)
 	if s.Phase == phaseUnmanaged {
 		s.addWhoManages()

@@ -2,10 +2,10 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -13,15 +13,21 @@ import (
 
 // Problem is the one answer that all commands give about this StatefulSet. If nothing is wrong, What is empty. The
 // evidence then says what the rollout waits for, and the advice how a person ends that wait.
-func (s Status) Problem() plugin.Problem {
+func (s Status) Problem() plugin.Problem { return s.ProblemFor(false) }
+
+// ProblemFor has the commands that override the findings, if wide.
+func (s Status) ProblemFor(wide bool) plugin.Problem {
 	p := plugin.Problem{Etcd: s.Health.String(), Flags: s.Flags}
 	p.What, p.Code = s.headline()
-	findings := s.Findings
+	findings, then := lookup.Where(s.open, Finding.isLasting), []guard.Advice(nil)
 	switch {
+	case s.Cause != "" && s.cause.key != "":
+		p = WithFindings(p, s.open, wide)
+		p.Evidence, p.LastResorts = append(p.Evidence, s.cause.evidence...), slices.Insert(p.LastResorts, 0, s.cause.lastResort)
+		then = []guard.Advice{s.revert.For(guard.Subject{Set: s.observed.Set})}
 	case s.Cause != "":
 		p.Evidence, p.Advice = slices.Clone(s.cause.evidence), []guard.Advice{s.cause.advice}
 		p.LastResorts = []guard.Advice{s.cause.lastResort}
-		findings = slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return f.Key != s.cause.key })
 	case s.onlyRestarts() && (s.Converged || s.Phase == phaseUnmanaged):
 		p.Evidence = []string{"Kubernetes replaces " + s.restarting + ", within the usual time so far"}
 	case s.IsDegraded():
@@ -30,12 +36,13 @@ func (s Status) Problem() plugin.Problem {
 	case s.Converged:
 	case s.isInStep():
 		p.Evidence = []string{s.Step.String()}
-	case s.hasMeasuredGates():
-		p.Evidence, p.Advice = s.failedGates()
+	case s.findingsLead:
+		findings, then = s.open, []guard.Advice{s.offer.advice, guard.Say("The rollout then continues by itself.")}
 	default:
 		p.Evidence, p.Advice = s.lastReport()
 	}
-	p.LastResorts = append(p.LastResorts, overridesOf(findings, false)...)
+	p = WithFindings(p, findings, wide)
+	p.Advice = append(p.Advice, then...)
 	switch {
 	case s.Health.State == noQuorum && s.Replicas > 0:
 		if s.operator == "" {
@@ -67,23 +74,6 @@ func (s Status) headline() (what, code string) {
 		return name + " " + isNotHealthy, "MemberDown"
 	}
 	return "", ""
-}
-
-// hasMeasuredGates says that this command sees for itself what blocks the function, whose message has older figures.
-func (s Status) hasMeasuredGates() bool {
-	return s.Reason == roll.ReasonGatesFailed && len(s.blocking) > 0 && !s.missesFinding
-}
-
-// failedGates names each gate, and advises on the first, because they are checked from the most basic one up.
-func (s Status) failedGates() (evidence []string, advice []guard.Advice) {
-	gates := s.blocking
-	if lasting := gates.Without(guard.ReadyLongEnough); len(lasting) > 0 {
-		gates = lasting
-	}
-	for _, f := range gates {
-		evidence = append(evidence, fmt.Sprintf("%s: %s (needed: %s)", f.Gate, f.Measured, f.Threshold))
-	}
-	return evidence, []guard.Advice{gates[0].Advice, s.offer.advice, guard.Say("The rollout then continues by itself.")}
 }
 
 // lastReport is for what only the function knows.

@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"slices"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -35,7 +36,7 @@ func mayRestOnUser(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulS
 // addSettingsProblem adds what this command has found, and the function has not reported.
 func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser, fileIsWrong bool) {
 	p := s.observed.ConfigProblem
-	if p == nil || p.Message == s.observed.Status.Message || s.cause.code == string(diagnosis.OutdatedCA) {
+	if p == nil || strings.HasSuffix(s.observed.Status.Message, p.Message) || s.cause.code == string(diagnosis.OutdatedCA) {
 		return
 	}
 	fact, note := plugin.SplitMessage(p.Message)

@@ -34,10 +34,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	} else {
 		add("change", safetext.OneLine(changes, 120))
 	}
-	p := s.Problem()
-	if wide {
-		p.LastResorts = append(p.LastResorts, overridesOf(s.Findings, wide)...)
-	}
+	p := s.ProblemFor(wide)
 	// The first line has the state of etcd, and nobody is sent to the command that they have just run.
 	p.Etcd = ""
 	for i, a := range p.Advice {
@@ -104,7 +101,7 @@ var betweenRestarts = []roll.Reason{roll.ReasonReconnecting, roll.ReasonRehearsi
 func (s Status) whyNoAction() string {
 	isOnTime := s.isInStep() && s.Step.Left > 0
 	switch {
-	case s.Paused:
+	case s.Paused, s.DrainRefused != nil, s.notRunning:
 	case isOnTime && s.onlyRestarts():
 		return "this restart is planned, and within its time"
 	case s.onlyRestarts() && s.observed.Record.Eviction != nil:

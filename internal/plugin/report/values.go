@@ -1,7 +1,6 @@
 package report
 
 import (
-	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -95,11 +94,15 @@ type Status struct {
 	SharedNode *check.Finding `json:"sharedNode,omitempty"` // one node holds the quorum
 	gathered   bool           // the last rollout has brought that about
 
-	// These are the parts of Cause, Remedy, Gates and Notes, from which the text is made.
+	// These are the parts of Cause, Remedy and Notes, from which the text is made.
 	cause     cause
 	remedy    guard.Advice
-	blocking  guard.Verdict
+	revert    guard.Advice
 	noteParts map[string]guard.Advice
+
+	// open are the Findings that stop the rollout now. If findingsLead, they say it better than the function's message.
+	open         []Finding
+	findingsLead bool
 
 	// restarting is the pod that may be down without a fault.
 	restarting string
@@ -119,9 +122,8 @@ type Status struct {
 	checked        string                // what has passed while the rollout waits
 	showsMessage   bool                  // Message is that of the function
 	deletionFacts  func() deletion.Facts // nil unless the pods were read
-	missesFinding  bool                  // the function has reported a cause that this command does not see
 	awaitsEtcdroll bool                  // it has written nothing about the present template
-	notRunning     bool                  // Cause says that etcdroll does not run
+	notRunning     bool                  // as the check of the installation has shown
 	Flags          plugin.ClusterFlags   `json:"-"`
 }
 
@@ -321,17 +323,13 @@ func (s *Status) addPrediction(observed roll.Observed) {
 		s.MovesToCome = &prediction.Moves
 	}
 	if s.Phase == roll.PhaseBlocked || s.Phase == roll.PhaseHalted || s.objects {
-		s.blocking = prediction.Verdict.Causes()
 		for _, f := range prediction.Verdict.Objections() { // programs also get the gates that follow from another
 			if f.BecauseUnreachable {
 				continue
 			}
 			s.Gates = append(s.Gates, failedGate{Name: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, CanBeOverridden: f.Kind == guard.Soft})
 		}
-		s.Findings = Findings(s.Flags, observed, prediction)
-		s.missesFinding = slices.ContainsFunc(observed.Record.Findings, func(key string) bool {
-			return !slices.ContainsFunc(s.Findings, func(f Finding) bool { return f.Key == key })
-		})
+		s.addFindings(observed, prediction)
 	}
 }
 

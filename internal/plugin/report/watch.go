@@ -8,16 +8,17 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 const (
 	// RedrawEvery keeps the durations on a screen current.
 	RedrawEvery = time.Second
 	// Some changes of a pod do not change its StatefulSet, such as the reason why a
-	// container waits. Neither does a change of the installation.
+	// container waits.
 	rereadEvery = 5 * time.Second
-	// Each dry run calls the admission webhooks of the cluster.
-	tryWriteEvery = 30 * time.Second
+	// RecheckEvery is for the installation, whose check costs several requests and calls the admission webhooks.
+	RecheckEvery = 20 * time.Second
 )
 
 // Watch calls show after each change of the StatefulSet, its pods or its members, and at least once a second.
@@ -27,14 +28,13 @@ func Watch(ctx context.Context, c *plugin.Cluster, name string, show func(Status
 		return err
 	}
 	live.checkInstallation(ctx)
-	live.checkWrites(ctx)
 	watch := plugin.WatchSets(ctx, c, plugin.OnlyNamed(name))
 	newAddresses, answers := make(chan struct{}, 1), make(chan membersAnswer)
 	var evidence atomic.Pointer[Evidence]
 	go keepAsking(ctx, c, name, &evidence, newAddresses, answers)
 	redraw := time.Tick(RedrawEvery)
 	reread := time.Tick(rereadEvery)
-	tryWrite := time.Tick(tryWriteEvery)
+	recheck := time.Tick(RecheckEvery)
 	key := ""
 	for {
 		evidence.Store(new(live.evidence))
@@ -49,13 +49,15 @@ func Watch(ctx context.Context, c *plugin.Cluster, name string, show func(Status
 			return nil
 		case <-redraw: // the durations have changed
 		case <-reread:
-			live.checkInstallation(ctx)
 			readPods = true // also the logs and the Services, which change without the StatefulSet
-		case <-tryWrite:
-			live.checkWrites(ctx)
+		case <-recheck:
+			live.checkInstallation(ctx)
 		case live.Answer = <-answers:
 		case <-watch.Changed:
 			if sets, listed := watch.List(); len(sets) == 1 {
+				if sets[0].Annotations[events.AnnotationRollout] != live.Set.Annotations[events.AnnotationRollout] {
+					live.obstacle = nil // etcdroll has acted
+				}
 				live.Set = sets[0]
 			} else if listed {
 				return fmt.Errorf("statefulset %s/%s was deleted", c.Namespace, name)

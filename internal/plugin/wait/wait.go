@@ -33,6 +33,9 @@ type waiter struct {
 	name        string
 	amongOthers bool
 
+	installation installationCheck
+	set          *appsv1.StatefulSet // of latest
+
 	compared report.Comparison
 	narrator report.Narrator
 	hasTitle bool
@@ -140,10 +143,11 @@ func (w *waiter) run(ctx context.Context) error {
 func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool, result error) {
 	s := report.WithPods(ctx, w.cluster, set, &w.compared)
 	if ctx.Err() != nil { // s may lack the member that is down
-		w.latest = cmp.Or(w.latest, &s)
+		w.latest, w.set = cmp.Or(w.latest, &s), cmp.Or(w.set, set)
 		return true, w.timeOver(ctx)
 	}
-	w.latest = &s
+	w.installation.follow(ctx, w.cluster, set, &s)
+	w.latest, w.set = &s, set
 	w.tell(w.narrator.Past(s))
 	for _, line := range s.Remarks() {
 		w.remark(line)
@@ -157,7 +161,7 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 	case w.goal == forAccepted && s.Accepted != nil:
 		w.printAccepted(s)
 	case w.timeout == 0:
-		return true, w.unfinished(w.notInTime())
+		return true, w.timedOut(ctx)
 	default:
 		w.tell(w.narrator.Present(w.narrator.Believe(s)))
 		return false, nil
@@ -169,9 +173,20 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 // timeOver returns the error for a wait that ended by --timeout or by a signal such as Ctrl-C.
 func (w *waiter) timeOver(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return w.unfinished(w.notInTime())
+		return w.timedOut(context.WithoutCancel(ctx))
 	}
 	return w.unfinished("the wait for " + w.subject() + " was interrupted")
+}
+
+// timedOut does not ask for patience before it knows that etcdroll is there to reward it.
+func (w *waiter) timedOut(ctx context.Context) error {
+	if w.installation.found == nil {
+		w.latest.AddObstacle(w.latest.FindObstacle(ctx, w.cluster, w.set))
+		for _, line := range w.latest.Remarks() {
+			w.remark(line)
+		}
+	}
+	return w.unfinished(w.notInTime())
 }
 
 func (w *waiter) notInTime() string {

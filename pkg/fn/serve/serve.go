@@ -171,7 +171,7 @@ func newHandler(options Options, api fn.API, log *slog.Logger, checkpoint fn.Che
 			NewEtcdAPI: func(l guard.Limits) observe.EtcdAPI { return probe.Prober{MaxLag: l.MaxLag, MetricsOnDemand: true} },
 			Resolve:    clusterdns.OfThisPod().Resolve,
 		},
-		Actor:      fn.Actor{API: api, Checkpoint: checkpoint},
+		Actor:      fn.Actor{API: api, Checkpoint: checkpoint, Home: server.PodNamespace()},
 		Namespaces: options.Namespaces, Senders: options.Senders, MaxWait: options.MaxWait,
 		Clock: time.Now, Log: log, Instance: host, Stopping: stopping, Started: time.Now(),
 	}

@@ -1,0 +1,63 @@
+package report
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// FindObstacle checks the installation, as far as the user may read it. It returns nil if it finds no fault.
+func (s Status) FindObstacle(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) *check.Finding {
+	need := install.Busy
+	switch {
+	case !s.observed.Set.Managed, s.observed.Set.Deleting:
+		return nil
+	case s.Converged && s.DrainRefused == nil:
+		need = install.Idle
+	case s.awaitsEtcdroll, s.isEtcdrollsTurn() && !install.HasJustWritten(set, s.now):
+		need = install.Overdue
+	}
+	return install.Obstacle(ctx, c, set, need)
+}
+
+// isEtcdrollsTurn says that a rollout or a drain waits for no pod, no time and no person.
+func (s Status) isEtcdrollsTurn() bool {
+	switch {
+	case s.DrainRefused != nil:
+		return true
+	case s.Converged, s.Paused, s.Problem().What != "":
+		return false
+	case s.isInStep():
+		return s.Step.Left <= 0
+	case onlyEvicts(s.observed):
+		return s.now.Sub(s.observed.Record.Eviction.At) >= s.observed.Limits.ReadyTimeout
+	}
+	return s.Reason != roll.ReasonNotApproved && s.WaitsFor == "" && !s.WaitsUntil.After(s.now)
+}
+
+// AddObstacle makes a fault of the installation the cause, unless that would hide another one.
+func (s *Status) AddObstacle(found *check.Finding) {
+	if found == nil {
+		return
+	}
+	advice := guard.Say(found.Remedy)
+	if s.notRunning = found.Code == install.CodeNotRunning; s.notRunning {
+		advice = guard.Say("").Run("To see why", found.Commands[0])
+	}
+	if p := s.Problem(); found.Severity == check.Stop && p.What == "" {
+		evidence := append([]string{found.What}, p.Evidence...)
+		s.setCause(cause{predicate: cannotRollOut, code: string(found.Code), evidence: evidence, advice: advice})
+		return
+	}
+	advice.Text = strings.TrimSpace(found.What + ". " + advice.Text)
+	s.remarks.Warnings = append(slices.Clip(s.remarks.Warnings), s.remember(advice))
+	s.Warnings = append(slices.Clip(s.Warnings), advice.String())
+}
