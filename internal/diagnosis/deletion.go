@@ -43,7 +43,7 @@ func (c Cluster) restart(r Row, text, aim string, otherwise Remedy) Remedy {
 	}
 	ruling := c.judgeDeletion(deletion.Delete, r)
 	if ruling.Answer == deletion.Forbidden {
-		otherwise.Text = strings.TrimSpace(otherwise.Text + " Do not restart it: " + ruling.Why + ".")
+		otherwise.Text = strings.TrimSpace("Do not restart it: " + ruling.Why + ". " + otherwise.Text)
 		return otherwise
 	}
 	return RestartPod.With(advise(ruling, text, aim))
@@ -65,12 +65,12 @@ func (c Cluster) orNewTemplate(check Remedy) Remedy {
 		}
 		ruling := c.judgeDeletion(deletion.Update, r)
 		if ruling.Answer != deletion.Forbidden {
-			text := check.Text + " Only if the new template is the cure, give it to " + r.Name + ", and run status again."
+			text := CutOff.entry().Hint + " Only if the new template is the cure, give it to " + r.Name + ", and run status again."
 			return RestartPod.With(advise(ruling, text, "To do so"))
 		}
 		whyNot = " No pod gets the new template: " + ruling.Why + "."
 	}
-	check.Text += whyNot
+	check.Text = strings.TrimSpace(whyNot + " " + check.Text)
 	return check
 }
 
@@ -106,9 +106,6 @@ func PartitionCommand(set guard.Set, partition int) string {
 	}
 	return `kubectl patch statefulset NAME -p '{"spec":{"updateStrategy":{` + strategy + `}}}'`
 }
-
-// ClaimDeleted is a fault with which a member can still serve. Its data goes with its pod.
-const ClaimDeleted Cause = "ClaimDeleted"
 
 // DeletedClaims has a finding for each claim with data that is being deleted, the one to begin with first. All volumes
 // are retained before the first pod goes, because any pod can be lost at any time.

@@ -3,6 +3,10 @@
 // from these rows: Findings about the data and the membership, and Troubles of the pods that are down. The function
 // has only the snapshot. The plugin adds logs, Events, claims and hashes.
 //
+// A cause needs positive evidence. Without it, a finding only names the stage at which the pod has stopped (stage.go),
+// and the witnesses speak for themselves (witness.go). A remedy is one of the Procedures, or the hint of its cause with
+// a runbook (causes.go).
+//
 // One remedy, the replacement of a member, deletes a copy of the data. These rules protect the last good one:
 //
 //   - A replacement needs evidence against the copy. A crash is none, and neither is the note of an earlier run. Nor is

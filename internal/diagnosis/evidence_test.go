@@ -19,6 +19,8 @@ func TestTheTemplateIsBlamedOnlyForWhatItsChangeCanCause(t *testing.T) {
 		etcd                = ".spec.containers[etcd]."
 		label, checksum     = ".metadata.labels.chart", ".metadata.annotations.checksum/config"
 		image, flag, memory = etcd + "image", etcd + "args[--x]", etcd + "resources.limits.memory"
+		variable, ofEtcd    = etcd + "env[TEAM].value", etcd + "env[ETCD_QUOTA].value"
+		sidecar             = ".spec.containers[backup].image"
 		pool                = ".spec.nodeSelector.pool"
 	)
 	waits := func(trouble guard.Trouble, words string) func(*Facts) {
@@ -33,29 +35,23 @@ func TestTheTemplateIsBlamedOnlyForWhatItsChangeCanCause(t *testing.T) {
 	}{
 		"no room":        {waits(guard.Unschedulable, "3 Insufficient memory"), memory + pool},
 		"cordoned nodes": {waits(guard.Unschedulable, "3 node(s) were unschedulable"), pool},
-		"no image":       {waits(guard.ImageTrouble, ""), image},
-		"a crash":        {ends(Unexplained), checksum + image + flag},
-		"out of memory":  {ends(NoMemory), checksum + image + flag + memory},
-		"no peers":       {func(f *Facts) { f.Runs = map[string]Run{"etcd-2": {Joining: true, PeerError: "timeout"}} }, checksum + image + flag},
+		"no image":       {waits(guard.ImageTrouble, ""), image + sidecar},
+		"a crash":        {ends(Unexplained), image + flag + ofEtcd},
+		"out of memory":  {ends(NoMemory), image + flag + memory + ofEtcd},
+		"no peers":       {func(f *Facts) { f.Runs = map[string]Run{"etcd-2": {Joining: true, PeerError: "timeout"}} }, image + flag + ofEtcd},
 	} {
-		for _, field := range []string{label, checksum, image, flag, memory, pool} {
+		for _, field := range []string{label, checksum, image, flag, memory, pool, variable, ofEtcd, sidecar} {
 			f := withSilentMember()
 			f.Set.UpdateRevision, f.Pods[2].Revision, f.Pods[2].ReadyChanged = "new", "new", f.Pods[2].Started
 			f.Changed, f.Rollout.Halted = []string{field}, true
+			f.Signs = map[string]Signs{"etcd-2": {Unready: "etcd"}}
 			test.fault(&f)
-			if found := firstTrouble(f); (found.Remedy.Action == RevertTemplate) != strings.Contains(test.blamed, field) {
-				t.Errorf("%s after a change of %s: %s", name, field, found.Cause)
+			found, isBlamed := firstTrouble(f), strings.Contains(test.blamed, field)
+			hasNoOtherCause := name == "a crash" || name == "no peers"
+			if (found.Cause == BadTemplate) != isBlamed || (found.Remedy.Action == RevertTemplate) != (isBlamed || hasNoOtherCause) {
+				t.Errorf("%s after a change of %s: %s, %s", name, field, found.Cause, found.Remedy.Action)
 			}
 		}
-	}
-}
-
-func TestAnUnknownCauseIsCalledSoAndComesWithItsEvidence(t *testing.T) {
-	f := withSilentMember()
-	f.Pods[2].ReadyChanged = f.Pods[2].Started
-	f.Runs = map[string]Run{"etcd-2": ReadRun("", `{"level":"warn","msg":"slow fdatasync"}`)}
-	if found := firstTrouble(f); !strings.Contains(found.Evidence, "fdatasync") || !strings.Contains(found.Remedy.Text, "not known") {
-		t.Error(found, found.Remedy)
 	}
 }
 

@@ -40,15 +40,17 @@ type Rollout struct {
 	Paused    bool
 	Revert    guard.Advice // how to bring Base back
 	ByKubectl bool         // no deployment tool would undo a change of the template
+
+	ScalingDeletesClaims bool
 }
 
 // Signs are what Events and the spec show of a pod.
 type Signs struct {
 	NotCreated  string // the error of the StatefulSet controller
 	LostLabels  string // that the selector needs, as arguments of kubectl label
-	SetUp       string // the kubelet's error about a volume or the network
-	Probe       string // the error of the last failed probe
-	Pull        string // the error of the last failed pull of an image
+	SetUp       string // the warnings that keep it from getting an address, unfiltered
+	ProbeFails  bool
+	Unready     string // the names of its containers that are not ready, with spaces between them
 	Provision   string // why its claim gets no volume
 	Edit        string // a field in which it differs from a Ready pod of its revision
 	MemoryLimit int64  // of the container that has failed, if the latest template has the same

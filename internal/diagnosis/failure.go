@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/etcdroll/etcdroll/internal/safetext"
 )
@@ -21,6 +22,8 @@ type Failure struct {
 	IsBesideEtcd bool
 	// Run says how far an etcd has come that has ended without an error of its own.
 	Run Run
+	// LastWords are the witnesses in its log.
+	LastWords []string
 }
 
 // Kind is what an error says about its cause.
@@ -52,40 +55,50 @@ func (k Kind) IsOfData() bool {
 // ErrorWidth is the length of an error with which a report still fits on a screen.
 const ErrorWidth = 150
 
+// signalWords end a run. An etcd that is told to stop can go on with errors, and even with a fatal one.
+const signalWords = "received signal; shutting down"
+
 var (
 	fatalLine = regexp.MustCompile(`"level":"(fatal|panic)"|\t(fatal|panic)\t| C \| |failed to verify flags|` +
 		`^(panic: |fatal error: |flag provided |invalid value )`)
 	// A removed member only warns, and then stops. A fatal line after that is about its listeners.
-	removedLine = regexp.MustCompile(`the member has been permanently removed`)
-	// An etcd that is told to stop can end with such a line too.
-	signalLine = regexp.MustCompile(`received signal; shutting down`)
-	// The trace of a shell is no error, and can have a password.
-	blankOrTrace = regexp.MustCompile(`^\s*$|^\++ `)
-	routineLine  = regexp.MustCompile(blankOrTrace.String() + `| [DINW] \| |"level":"(debug|info|warn)"`)
+	removedLine  = regexp.MustCompile(`the member has been permanently removed`)
 	revisionLine = regexp.MustCompile(`kvstore restored.*"current-rev": ?(\d+)`)
 	// The function bootstrap itself only takes up what was stored. Those that it calls also ask the peers.
 	storageFrame = regexp.MustCompile(`go\.etcd\.io/bbolt|go\.etcd\.io/etcd/\S*/(mvcc|backend|wal|snap|schema)\.|` +
 		`\[running\]:\n\S*/etcdserver\.bootstrap\(`)
 )
 
-// systemError matches how Go words the failed calls to a file system. It gives a number if it has no words.
-var systemError = regexp.MustCompile(`(?i)errno \d+|(input/output|remote I/O) error|stale .*handle|no such device|` +
-	`operation not supported|function not implemented|no locks available|bad file descriptor|resource busy|` +
-	`interrupted system call|host is down|file too large`)
+// failedCall matches how Go words a call to the system that has failed, also one for whose error it has no words.
+var failedCall = regexp.MustCompile(`\b[a-z]+ /\S+: |errno \d+`)
 
-// kinds is read from the top.
+// mayBeSurroundings says that the storage layer can fail in this way on sound files, because a call to the system
+// fails, or because the version of etcd does not fit.
+func mayBeSurroundings(text string) bool {
+	const lastOfLinux = 133
+	for number := syscall.Errno(1); number <= lastOfLinux; number++ {
+		if strings.Contains(text, number.Error()) {
+			return true
+		}
+	}
+	return failedCall.MatchString(text) || notOfContent.MatchString(text)
+}
+
+var (
+	notOfContent = regexp.MustCompile(`(?i)out of memory|timeout|locked|downgrade|schema|(storage|cluster) version|v2store`)
+	// These are about content if the storage layer says them. It panics by itself only over what it has read, and a
+	// file that is shorter than its header says ends in a fault.
+	ofContent = regexp.MustCompile(`^panic: |^fatal error: fault|unmarshal|file size too small|unexpected EOF`)
+)
+
+// kinds is in the order of precedence.
 var kinds = []struct {
 	kind  Kind
 	words *regexp.Regexp
 }{
 	{URLsDiffer, regexp.MustCompile(`no match found for existing member|unmatched member while checking`)},
-	// The storage layer also fails on sound files, if its surroundings or the version of etcd do not fit.
 	{DiskFull, regexp.MustCompile(`(?i)no space left|disk quota exceeded`)},
 	{NoAccess, regexp.MustCompile(`(?i)/\S*: (permission denied|operation not permitted|read-only file)`)},
-	{Unexplained, regexp.MustCompile(`(?i)permission denied|not permitted|read-only file|quota exceeded|` +
-		`too many open|allocate memory|out of memory|timeout|locked|temporarily unavailable|` +
-		`not connected|invalid argument|downgrade|schema|(storage|cluster) version|v2store`)},
-	{Unexplained, systemError},
 	{Rejected, removedLine},
 	{Outrun, regexp.MustCompile(`need non-empty snapshot`)},
 	{Conflicting, regexp.MustCompile(`conflicts? with committed entry|data inconsistency with peers`)},
@@ -98,44 +111,33 @@ var kinds = []struct {
 	{NoCluster, regexp.MustCompile(`cannot fetch cluster info from peer urls`)},
 }
 
-// ReadLog finds the error in the end of a container's log. Without a fatal line it takes the last lines that are no
-// routine of etcd, such as those of a script, and concludes nothing from them.
+// ReadLog finds the error in the end of a container's log. Without a fatal line it takes the last line, if that is no
+// routine of etcd, and concludes nothing from it.
 func ReadLog(log string) (f Failure) {
 	f.Revision = restoredRevision(log)
-	lines := strings.Split(log, "\n")
-	if stopped := slices.IndexFunc(lines, signalLine.MatchString); stopped >= 0 {
-		lines = lines[:stopped]
+	if stopped := strings.Index(log, signalWords); stopped >= 0 {
+		log = log[:strings.LastIndex(log[:stopped], "\n")+1]
 	}
+	lines := strings.Split(log, "\n")
 	at := slices.IndexFunc(lines, removedLine.MatchString)
 	if at < 0 {
 		at = slices.IndexFunc(lines, fatalLine.MatchString)
 	}
-	if at < 0 {
-		f.Run = ReadRun("", strings.Join(lines, "\n"))
-		const nearTheEnd = 8 // an earlier line did not end the container
-		lines = slices.DeleteFunc(lines[max(0, len(lines)-nearTheEnd):], routineLine.MatchString)
-		for _, line := range lines[max(0, len(lines)-2):] {
-			text, _ := readLine(line)
-			f.Error = safetext.BothEnds(f.Error+" "+text, ErrorWidth)
-		}
+	if at >= 0 { // only stacks or the usage follow
+		text, stack := safetext.Foreign(lines[at]), cmp.Or(parseLine(lines[at]).Stacktrace, firstStack(lines[at:]))
+		f.Kind, f.Error = kindOf(text, stack), safetext.EachCause(text, ErrorWidth)
+		f.LastWords = lastWords(filtered(lines[:at+1]))
 		return f
 	}
-	text, stack := readLine(lines[at])
-	f.Kind, f.Error = kindOf(text, cmp.Or(stack, firstStack(lines[at:]))), safetext.EachCause(text, ErrorWidth)
+	lines = filtered(lines)
+	f.Run, f.LastWords = ReadRun("", log), lastWords(lines)
+	const nearTheEnd = 8 // an earlier line did not end the container
+	for _, line := range lines[max(0, len(lines)-nearTheEnd):] {
+		if level := levelOf(line); level == nil || level == errorLevel {
+			f.Error = cmp.Or(safetext.BothEnds(safetext.Foreign(line), ErrorWidth), f.Error)
+		}
+	}
 	return f
-}
-
-var (
-	colourCode = regexp.MustCompile(`\x1b\[[\d;]*m`)
-	jsonEntry  = regexp.MustCompile(`\{"level":.*\}`)
-)
-
-// ReadProbe drops the colours and log fields from the output of a probe, which would push its error out of a report.
-func ReadProbe(output string) string {
-	return jsonEntry.ReplaceAllStringFunc(colourCode.ReplaceAllString(output, ""), func(line string) string {
-		entry := parseLine(line)
-		return cmp.Or(entry.Error, entry.Msg, line)
-	})
 }
 
 func restoredRevision(log string) (revision int64) {
@@ -145,21 +147,13 @@ func restoredRevision(log string) (revision int64) {
 	return revision
 }
 
-type logEntry struct{ Msg, Error, Stacktrace string }
+type logEntry struct{ Error, Stacktrace string }
 
 func parseLine(line string) (entry logEntry) {
 	if json.Unmarshal([]byte(line), &entry) != nil {
 		return logEntry{}
 	}
 	return entry
-}
-
-func readLine(line string) (text, stack string) {
-	entry := parseLine(line)
-	if entry.Msg == "" {
-		return colourCode.ReplaceAllString(line, ""), ""
-	}
-	return strings.TrimSuffix(entry.Msg+": "+entry.Error, ": "), entry.Stacktrace
 }
 
 // firstStack returns the stack of the goroutine that has failed. Go may print all others after it.
@@ -169,14 +163,19 @@ func firstStack(lines []string) string {
 	return stack
 }
 
+// kindOf takes no error for a fault of the data that the surroundings may have caused.
 func kindOf(text, stack string) Kind {
-	for _, k := range kinds {
+	found := Unexplained
+	if storageFrame.MatchString(stack) && ofContent.MatchString(text) {
+		found = Unreadable
+	}
+	for _, k := range slices.Backward(kinds) {
 		if k.words.MatchString(text) {
-			return k.kind
+			found = k.kind
 		}
 	}
-	if storageFrame.MatchString(stack) {
-		return Unreadable
+	if found.IsOfData() && mayBeSurroundings(text) {
+		return Unexplained
 	}
-	return Unexplained
+	return found
 }

@@ -7,45 +7,8 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/safetext"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
-
-// Cause is a kind of fault.
-type Cause string
-
-// The causes. Their meanings are in predicates.
-const (
-	Diverged   Cause = "HistoriesDiverge"
-	Damaged    Cause = "DataDamaged"
-	RolledBack Cause = "DataRolledBack"
-	Removed    Cause = "MemberRemoved"
-	Unlisted   Cause = "PodWithoutMember"
-	Stray      Cause = "MemberWithoutPod"
-	VolumeLost Cause = "VolumeLost"
-	Unfinished Cause = "ReplacementUnfinished"
-	StaleNote  Cause = "ReplacementNotNeeded"
-	Alarm      Cause = "CorruptAlarm"
-	Learner    Cause = "LearnerNotPromoted"
-	TooFewPods Cause = "TooFewReplicas"
-	FlagLeft   Cause = "JoinFlagLeft"
-)
-
-var predicates = map[Cause]string{
-	Diverged:   "has other data, which may be the better copy",
-	Damaged:    "has lost or damaged its data",
-	RolledBack: "has lost writes that it had confirmed",
-	Removed:    "has the data of a removed member",
-	Unlisted:   "is not in etcd's member list",
-	Stray:      "is in etcd's member list, and has no pod",
-	VolumeLost: "cannot get its volume",
-	Unfinished: "is in a replacement that has not finished",
-	StaleNote:  "is noted for a replacement",
-	Alarm:      "has the alarm CORRUPT",
-	Learner:    "has no vote",
-	TooFewPods: "has too few pods for a quorum",
-	FlagLeft:   "is paused with the flag for a new member",
-}
 
 // Finding is one fault.
 type Finding struct {
@@ -99,7 +62,7 @@ func (c Cluster) rank(f Finding) int {
 
 func (c Cluster) findingOf(r Row) Finding {
 	cause, evidence := c.Judge(r)
-	if found := r.wronglyAdded(); found != nil && cause == "" {
+	if found := c.wronglyAdded(r); found != nil && cause == "" {
 		return *found
 	}
 	if cause == "" && r.Name == c.Note.Pod {
@@ -112,14 +75,12 @@ func (c Cluster) findingOf(r Row) Finding {
 		f.Remedy = promotion(r)
 	case cause == "":
 	case cause == StaleNote:
-		drop := "kubectl annotate statefulset NAME " + events.AnnotationReplacing + "-"
-		f.Remedy = DropNote.With(guard.Say("").Run("To drop the note", drop))
+		f.Remedy = dropNote()
 	case len(c.rowsWith(Diverged)) > 0:
-		f.Remedy = ChooseCopy.With(guard.Say(SaveBoth))
+		f.Remedy = Diverged.hint()
 	case cause == Unfinished && r.Claim.State == Unbound:
 		f.Evidence = "its new pod has no volume, because " + r.Claim.String()
-		f.Remedy = SupplyVolume.With(guard.Say("Supply an empty PersistentVolume, or repair the provisioner. Then run replace-member again.").
-			Run("To see what the claim waits for", "kubectl describe pvc "+r.Claim.Name+" -n NAMESPACE"))
+		f.Remedy = SupplyVolume.With(guard.Say("Supply an empty PersistentVolume, or repair the provisioner. Then run status again."))
 	case cause == Unfinished && r.Serves() && r.Votes(): // what is left needs nothing of the others
 		f.Remedy = replacing(r, cause)
 	default:
@@ -161,30 +122,13 @@ func (c Cluster) podWaits(r Row) string {
 	return ", and its pod " + c.symptom(r)
 }
 
-func replacing(r Row, cause Cause) Remedy {
-	const unseen = "A replacement deletes its copy unseen, so check that the other members have your data."
-	const purpose = "To replace the member and its volume, after a prompt"
-	command := "kubectl etcdroll replace-member NAME " + r.Name
-	switch {
-	case cause == Damaged:
-		return Remedy{guard.Say("").Run(purpose, command), ReplaceMember, DeletesDamagedCopy}
-	case cause == Unfinished && r.Answers():
-		return FinishReplacement.With(guard.Say("").Run("To finish it, which deletes nothing", command))
-	case cause == VolumeLost:
-		advice := guard.Say("Bring the volume or its node back if you can. " + unseen)
-		return ReplaceMember.With(advice.Run("If it is gone for good", command))
-	}
-	return ReplaceMember.With(guard.Say(unseen).Run(purpose, command))
-}
-
 func (c Cluster) unexplainedAlarm() Finding {
-	evidence, advice := "not all members were compared", guard.Say("The alarm may name a healthy member, so replace none yet.")
+	evidence, advice := "not all members were compared", guard.Say(Alarm.entry().Hint)
 	switch {
 	case c.Hashes == nil:
 		advice = advice.Run("To compare them", "kubectl etcdroll status NAME")
 	case len(c.majority(c.Rows)) == len(c.Member(c.Leader).Peers):
-		disarm := guard.Say("").Run("To allow writes again", "etcdctl alarm disarm")
-		return Finding{"etcd", Alarm, "all members have the same hash now", DisarmAlarm.With(disarm)}
+		return Finding{"etcd", Alarm, "all members have the same hash now", disarm()}
 	default:
 		advice = advice.Run("When all of them run, to compare them as etcd's user root", "etcdctl endpoint hashkv --cluster")
 	}
@@ -204,10 +148,19 @@ func (c Cluster) strayFindings() (list []Finding) {
 			continue
 		}
 		name := safetext.OneLine(cmp.Or(p.Name, p.URLs), 80)
-		advice := guard.Say("If "+name+" should run, raise the replicas.").Run("If it is gone for good", removal(p))
-		list = append(list, Finding{name, Stray, "its ID is " + p.ID.String(), RemoveMember.With(advice)})
+		remedy := Stray.hint()
+		if c.wasOfThisSet(p) {
+			remedy = c.removal(p, "If "+name+" should run, raise the replicas.", "If it is gone for good")
+		}
+		list = append(list, Finding{name, Stray, "its ID is " + p.ID.String(), remedy})
 	}
 	return list
+}
+
+// wasOfThisSet says that the member has the address of a pod, as the leader has. Any other may serve somewhere else.
+func (c Cluster) wasOfThisSet(p guard.Peer) bool {
+	domain := func(p guard.Peer) string { return strings.Replace(p.URLs, "//"+hostOf(p), "", 1) }
+	return isUnstarted(p) || !c.mayBeOfAnyPod(p) && domain(p) == domain(c.Rows[c.Leader].Entry)
 }
 
 // outrunLeader finds a survivor whose log is longer than that of a new cluster with the old IDs. Each leader crashes when
@@ -223,7 +176,7 @@ func (c Cluster) outrunLeader() *Finding {
 		subject = furthest.Name
 	}
 	evidence := crashed[0].Name + " crashes as a leader does whose follower has a longer log: " + crashed[0].Failure.Error
-	return &Finding{subject, Diverged, evidence, ChooseCopy.With(guard.Say(SaveBoth))}
+	return &Finding{subject, Diverged, evidence, Diverged.hint()}
 }
 
 // tooFewPods finds a StatefulSet that was scaled down further than its members can bear.
@@ -236,17 +189,9 @@ func (c Cluster) tooFewPods() []Finding {
 			voters = r.Run.Voters
 		}
 		if (c.QuorumLost || missesPods) && voters >= 2*c.Set.Replicas {
-			advice := guard.Say("To shrink etcd, remove each member before its pod.").
-				Run("To bring the pods back", fmt.Sprintf("kubectl scale statefulset NAME --replicas=%d", voters))
 			evidence := fmt.Sprintf("it lists %d voters, and replicas is %d", voters, c.Set.Replicas)
-			return []Finding{{"etcd", TooFewPods, evidence, ScaleUp.With(advice)}}
+			return []Finding{{"etcd", TooFewPods, evidence, c.scaleUp(voters)}}
 		}
 	}
 	return nil
 }
-
-func promotion(r Row) Remedy {
-	return PromoteLearner.With(guard.Say("").Run("Once it has caught up", "etcdctl member promote "+r.Entry.ID.String()))
-}
-
-func removal(p guard.Peer) string { return "etcdctl member remove " + p.ID.String() }

@@ -12,10 +12,7 @@ import (
 // etcd reads its certificates for each connection, and its CAs only at its start. After a renewal, all files are right,
 // and it still refuses new connections once the old CA expires. No gate can pass then, so a person restarts the members.
 
-const (
-	loadsOnce = "etcd loads its CA only at its start"
-	caRunbook = Runbooks + "etcd-has-an-outdated-ca"
-)
+const loadsOnce = "etcd loads its CA only at its start"
 
 // peerRefusal matches the alerts of a peer that does not trust a certificate. Builds before Go 1.21 have only the last.
 var peerRefusal = regexp.MustCompile(`remote error: tls: (expired certificate|unknown certificate authority|bad certificate)`)
@@ -61,27 +58,20 @@ func (c Cluster) outdatedCAs() []Finding {
 	if ca := next.Signs.NewCA; ca.Source != "" {
 		evidence += ", and the one in " + ca.Source + " was issued later"
 	}
-	return []Finding{{next.Name, OutdatedCA, evidence, c.reloadCA(next, outdated)}}
+	return []Finding{{next.Name, OutdatedCA, evidence, c.reloadCA(next)}}
 }
 
-func (c Cluster) reloadCA(next Row, outdated []Row) Remedy {
-	text := "Restart the member. The Secret is right."
-	if len(outdated) > 1 {
-		text = "Restart the members " + names(outdated) + " one at a time, and run status after each. The Secret is right."
-	}
-	if next.Signs.NewCA.Source == "" {
-		text += " If a restarted member still refuses, check the clock of its node."
-	}
+func (c Cluster) reloadCA(next Row) Remedy {
 	isOnItsWay := func(r Row) bool { return c.IsRestarting(r.Index) && (r.Pod.Missing() || r.Pod.Started.IsZero()) }
 	if away := where(c.Rows, isOnItsWay); len(away) > 0 {
-		return Investigate.With(guard.Say(text + " First wait until " + names(away) + " runs again."))
+		return OutdatedCA.hint("First wait until " + names(away) + " runs again.")
 	}
 	ruling := c.judgeDeletion(deletion.Delete, next)
 	if ruling.Answer == deletion.Forbidden {
-		return Investigate.With(guard.Say(next.Name + " needs a restart, but not yet: " + ruling.Why + ". See " + caRunbook))
+		return OutdatedCA.hint("Do not restart " + next.Name + " yet: " + ruling.Why + ".")
 	}
 	// Whatever it costs, nothing else helps. So the command is the advice, and no last resort.
-	advice := advise(ruling, text, "")
+	advice := advise(ruling, "The Secret is right. After each restart, status names the next member.", "")
 	return RestartPod.With(advice.Run("To restart "+next.Name, advice.Command))
 }
 
@@ -94,7 +84,7 @@ func (c Cluster) newCANote() (note guard.Advice) {
 	ca := behind[0].Signs.NewCA
 	text := "the CA in " + ca.Source + " was issued at " + ca.Issued.UTC().Format(time.RFC3339) + ", after " +
 		names(behind) + " started, and " + loadsOnce + ". "
-	const restart = "Restart the members before the old CA expires."
+	const restart = "The members must load it before the old CA expires."
 	switch isUpdated := func(r Row) bool { return !c.Set.Outdated(r.Pod) }; {
 	case ca.Refusal != "":
 		return guard.Say(text + "It does not verify the peer certificate (" + ca.Refusal + "), so a member that restarts " +
@@ -102,7 +92,7 @@ func (c Cluster) newCANote() (note guard.Advice) {
 	case !slices.ContainsFunc(behind, isUpdated):
 		return guard.Say(text + "Let the rollout finish before the old CA expires.")
 	case !c.Set.Managed:
-		return guard.Say(text + restart + " Take one at a time, and run status after each.")
+		return guard.Say(text + restart + " See " + Runbooks + OutdatedCA.entry().Runbook)
 	}
-	return guard.Say(text+restart).Run("For a guarded restart", "kubectl rollout restart statefulset NAME")
+	return guardedRestart(text + restart)
 }

@@ -30,20 +30,10 @@ func (c Cluster) policyExplains(r Row) bool {
 	return seemsCutOff && hasHadTime && r.Pod.Trouble == guard.NoTrouble
 }
 
-func (r Row) allowPeers() Remedy {
-	advice := guard.Say(r.Signs.Policy.Remedy)
-	return RepairNetwork.With(advice.Run("To see the policies", "kubectl describe networkpolicy -n NAMESPACE"))
-}
-
-// peerCheck says where to look. mayBeItsNetwork is false if the error shows that a new pod would meet it too.
-func (r Run) peerCheck() (text string, mayBeItsNetwork bool) {
-	switch {
-	case tlsError.MatchString(r.PeerError):
-		return "It reaches its peers, and TLS fails. Check the peer certificates and the CAs of both sides.", false
-	case lookupError.MatchString(r.PeerError):
-		return "Check the names of its peers: the headless Service, its publishNotReadyAddresses, and the cluster's DNS.", false
-	}
-	return "Check the network to its peers: NetworkPolicies, the headless Service, and the peer certificates.", true
+// aloneLostItsPeers says that the others have a leader, and that no error shows a fault that a new pod would meet too.
+func (c Cluster) aloneLostItsPeers(r Row) bool {
+	outlastsPod := tlsError.MatchString(r.Run.PeerError) || lookupError.MatchString(r.Run.PeerError)
+	return r.Member.Reached && c.Leader >= 0 && !outlastsPod
 }
 
 // hasMoved says that the member's data has another address than its flags, as after a reinstallation on old volumes.
@@ -55,13 +45,6 @@ func (r Row) hasMoved() bool {
 	host := func(url string) string { return strings.Split(url, ":")[1] + "." }
 	listed, advertised := host(r.Run.ListedURL), host(r.Signs.PeerURL)
 	return !strings.HasPrefix(listed, advertised) && !strings.HasPrefix(advertised, listed)
-}
-
-// bringAddressBack is for a cluster without a quorum, whose member list cannot be updated.
-func (r Row) bringAddressBack() Remedy {
-	return RepairNetwork.With(guard.Say("The data of " + r.Name + " lists it at " + r.Run.ListedURL + ", not at " +
-		r.Signs.PeerURL + " as its flags do. Peers call only the listed addresses, so make those reach the pods. " +
-		"If they are gone for good, restore a member's database with the new ones: " + Runbooks + "copy-a-members-database"))
 }
 
 // policyNote is for members that still have the connections from before the policy.

@@ -1,6 +1,10 @@
 package diagnosis
 
-import "github.com/etcdroll/etcdroll/pkg/guard"
+import (
+	"cmp"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
 
 // Remedy is what a person can do. Its command has the placeholders of guard.Advice.
 type Remedy struct {
@@ -23,10 +27,10 @@ const (
 	LosesWrites        Risk = "LosesWrites"
 )
 
-// Action is a kind of remedy. The tests of the advice in test/e2e follow each one on real nodes, or say why not.
+// Action is a kind of remedy.
 type Action string
 
-// These actions have a command that does the work, unless a deployment tool owns what it would change.
+// The procedures. Each has a command that does the work, unless a deployment tool owns what it would change.
 const (
 	ReplaceMember     Action = "ReplaceMember"
 	FinishReplacement Action = "FinishReplacement"
@@ -46,6 +50,7 @@ const (
 	UncordonNode      Action = "UncordonNode"
 	RevertTemplate    Action = "RevertTemplate"
 	RaiseMemory       Action = "RaiseMemory"
+	LockStatefulSet   Action = "LockStatefulSet"
 )
 
 // These actions need something that only a person can supply or decide. Their commands only read.
@@ -66,22 +71,35 @@ const (
 	Investigate     Action = "Investigate"
 )
 
+// Procedures is the closed list of the remedies that change something. test/e2e pastes each until a real cluster heals.
+var Procedures = map[Action]Risk{
+	ReplaceMember: DeletesUnseenCopy, RemoveMember: RemovesMember, PromoteLearner: AddsVoter,
+
+	RestartPod: RestartsMember, RebindVolume: RestartsMember, RevertTemplate: RestartsMember, RevertJoinFlag: RestartsMember,
+	RaiseMemory: RestartsMember,
+
+	FinishReplacement: Harmless, DropNote: Harmless, SetJoinFlags: Harmless, UpdatePeerURL: Harmless, DisarmAlarm: Harmless,
+	ScaleUp: Harmless, RetainVolume: Harmless, RemoveFinalizer: Harmless, RestoreLabels: Harmless, UncordonNode: Harmless,
+	LockStatefulSet: Harmless,
+}
+
+// hints has the other remedies. Their risk is that of the runbook to which they lead.
+var hints = map[Action]Risk{
+	RestoreSnapshot: LosesWrites, FoundCluster: LosesWrites, ReplaceByHand: DeletesUnseenCopy,
+
+	ChooseCopy: Harmless, AllowCreation: Harmless, SupplyNode: Harmless, SupplyVolume: Harmless, SupplyImage: Harmless,
+	SupplyObject: Harmless, RepairVolume: Harmless, RepairNetwork: Harmless, RepairProbe: Harmless, RepairContainer: Harmless,
+	Investigate: Harmless,
+}
+
 // With makes a remedy of the advice.
 func (a Action) With(advice guard.Advice) Remedy {
-	risk := Harmless
-	switch a {
-	case RestartPod, RebindVolume, RevertTemplate, RevertJoinFlag, RaiseMemory:
-		risk = RestartsMember
-	case PromoteLearner:
-		risk = AddsVoter
-	case RemoveMember:
-		risk = RemovesMember
-	case ReplaceMember, ReplaceByHand:
-		risk = DeletesUnseenCopy
-	case RestoreSnapshot, FoundCluster:
-		risk = LosesWrites
-	}
-	return Remedy{advice, a, risk}
+	return Remedy{advice, a, cmp.Or(Procedures[a], hints[a])}
+}
+
+// seeRunbook is for a fault whose repair can stop members or lose data, and is no procedure.
+func seeRunbook(text, section string) Remedy {
+	return Investigate.With(Entry{Hint: text, Runbook: section}.Advice())
 }
 
 const manual = "https://github.com/etcdroll/etcdroll/blob/main/docs/"
@@ -90,4 +108,4 @@ const manual = "https://github.com/etcdroll/etcdroll/blob/main/docs/"
 const Runbooks = manual + "runbooks.md#"
 
 // SaveBoth is the advice for copies between which only a person can choose.
-const SaveBoth = "Restart and delete nothing. Save each copy, and then choose one: " + Runbooks + "the-members-have-different-data"
+const SaveBoth = saveEach + " See " + Runbooks + differentData

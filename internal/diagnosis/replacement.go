@@ -62,9 +62,6 @@ func (c Cluster) Replacing(index int) (p Replacement) {
 	return p
 }
 
-// LockStatefulSet prepares the replacement of a member that etcdroll does not manage. Its command does the work.
-const LockStatefulSet Action = "LockStatefulSet"
-
 // AgainstMove says what else speaks against the replacement of a member without a fault, or returns nil. A quorum that
 // stays is not enough to give up a good copy.
 func (c Cluster) AgainstMove(index int) *Obstacle {
@@ -113,15 +110,13 @@ func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
 	hasTooFewMembers := allListedAreHealthy && listed < c.quorum()
 	switch {
 	case hasTooFewMembers && len(c.rowsWith(Diverged)) > 0:
-		return obstacle(ChooseCopy.With(guard.Say(SaveBoth)), "the pods have different data, and no quorum of them is one cluster")
+		return obstacle(Diverged.hint(), "the pods have different data, and no quorum of them is one cluster")
 	case hasTooFewMembers:
-		advice := guard.Say(fmt.Sprintf("Add no voter now: one that does not start can cost the quorum. If you have scaled up, "+
-			"set replicas back to %d. Then let one pod after the other join as a learner: %sadd-members", listed, Runbooks))
+		advice := guard.Say("Add no voter now: one that does not start can cost the quorum. See " + Runbooks + "add-members")
 		return obstacle(ReplaceByHand.With(advice), "etcd lists members for only %d of the %d pods, and more replicas add none",
 			listed, c.Set.Replicas)
 	case c.Set.Replicas < 3:
-		advice := guard.Say("Keep a member whose data is sound: status shows its repair. Otherwise, or for a new volume, " +
-			"stop the clients, save the data that is left, and restore that or a snapshot: " + Runbooks + "restore-a-snapshot")
+		advice := guard.Say("Keep a member whose data is sound. Otherwise see " + Runbooks + "restore-a-snapshot")
 		return obstacle(RestoreSnapshot.With(advice), "with fewer than three members, the others are no quorum")
 	case c.Leader < 0:
 		advice := guard.Say("").Run("To see why", "kubectl etcdroll status NAME")
@@ -134,15 +129,13 @@ func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
 		if fault := c.whyNoKeeper(r); fault != "" {
 			remedy := c.repairFirst(r)
 			if len(c.Differing()) > 0 {
-				remedy = ChooseCopy.With(guard.Say(SaveBoth))
+				remedy = Diverged.hint()
 			}
 			return obstacle(remedy, "%s, but %s %s", why, r.Name, fault)
 		}
 	}
-	return obstacle(listMembers, "%s, but there are more members than pods", why)
+	return obstacle(Stray.hint(), "%s, but there are more members than pods", why)
 }
-
-var listMembers = Investigate.With(guard.Say("Remove the members that are gone for good.").Run("To list all", "etcdctl member list"))
 
 func (c Cluster) repairFirst(r Row) Remedy {
 	remedy := Investigate.With(guard.Say("").Run("To see all members", "kubectl etcdroll status NAME -o wide"))
@@ -157,14 +150,14 @@ func (c Cluster) repairFirst(r Row) Remedy {
 
 // cannotJoin finds what would stop the new member only after the old one is gone.
 func (c Cluster) cannotJoin(index int, others []Row) *Obstacle {
-	if found := c.Rows[index].wronglyAdded(); found != nil {
+	if found := c.wronglyAdded(c.Rows[index]); found != nil {
 		return &Obstacle{found.String(), found.Remedy}
 	}
 	if strays := c.strayFindings(); len(strays) > 0 {
 		return &Obstacle{strays[0].String(), strays[0].Remedy}
 	}
 	if len(c.Strays) > 0 {
-		return obstacle(listMembers, "it is not known which pod has member %s", c.Strays[0].ID)
+		return obstacle(Stray.hint(), "it is not known which pod has member %s", c.Strays[0].ID)
 	}
 	oldPatch := where(c.Rows, func(r Row) bool { return r.Serves() && needsAllVoters(r.Member.Version) })
 	for _, r := range others {
@@ -176,9 +169,11 @@ func (c Cluster) cannotJoin(index int, others []Row) *Obstacle {
 		case isWaitedFor && !r.Pod.Usable():
 			return obstacle(c.repairFirst(r), "Kubernetes would not create the pod again while %s is not Ready", r.Name)
 		case r.Votes() && len(oldPatch) > 0:
-			advice := guard.Say("Repair "+r.Name+" first.").Run("If its data is lost too", removal(r.Entry))
-			why := fmt.Sprintf("etcd %s adds no member while %s is down", guard.ParseVersion(oldPatch[0].Member.Version), r.Name)
-			return &Obstacle{why, RemoveMember.With(advice)}
+			remedy := c.repairFirst(r)
+			if cause, _ := c.Judge(r); cause != "" && !r.Member.Reached {
+				remedy = c.removal(r.Entry, r.Name+" "+predicates[cause]+".", "To remove its member first")
+			}
+			return obstacle(remedy, "etcd %s adds no member while %s is down", guard.ParseVersion(oldPatch[0].Member.Version), r.Name)
 		}
 	}
 	return nil
@@ -188,8 +183,7 @@ func (c Cluster) settleLearner(r Row) Remedy {
 	if c.mayPromote(r) {
 		return promotion(r)
 	}
-	advice := guard.Say("Do not promote it while it is silent or the data is in doubt.")
-	return RemoveMember.With(advice.Run("To remove it, which costs no vote", removal(r.Entry)))
+	return c.removal(r.Entry, "Do not promote it while it is silent or the data is in doubt.", "To remove it, which costs no vote")
 }
 
 // needsAllVoters says that this etcd adds a member, even a learner, only while it is connected to every voter.

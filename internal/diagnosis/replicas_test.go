@@ -19,7 +19,7 @@ func TestPodsThatNobodyHasAddedDoNotWaitForEachOther(t *testing.T) {
 		for i := size.members; i < size.replicas; i++ {
 			f.Failures[f.Set.PodName(i)] = Failure{Container: "etcd"}
 		}
-		if found := Join(f).Findings()[0]; !strings.Contains(found.Remedy.Text, "join as a learner") {
+		if found := Join(f).Findings()[0]; !strings.Contains(found.Remedy.Text, "#add-members") {
 			t.Errorf("%+v: %s. %s", size, found, found.Remedy)
 		}
 	}
@@ -53,7 +53,7 @@ func TestAColdStartUnderOrderedReadyNamesItsDeadlock(t *testing.T) {
 			}
 			f.Pods, f.Members = []guard.Pod{f.Pods[2], {}, {}}, []guard.Member{first, {}, {}}
 			f.Runs = map[string]Run{"etcd-0": {Joining: true}}
-			if remedy := firstTrouble(f).Remedy; strings.Contains(remedy.Text, "Parallel") != isOrdered {
+			if remedy := firstTrouble(f).Remedy; strings.Contains(remedy.Text, "#recreate-the-statefulset") != isOrdered {
 				t.Errorf("%+v, OrderedReady: %t: %s", first, isOrdered, remedy)
 			}
 		}

@@ -19,9 +19,6 @@ type Run struct {
 	Voters    int    // in its last configuration
 	HasLeader bool   // as far as the log goes
 	PeerError string // the last one
-	Warning   string // the last one of any kind
-	// LastLine shows how far a start has come. Neither etcd nor a script need warn of what it waits for.
-	LastLine string
 	// ListedURL is the member's peer URL in its own data; "" if the log does not say, or has several.
 	ListedURL string
 }
@@ -34,10 +31,7 @@ var (
 	peerField    = regexp.MustCompile(`"remote-(?:peer|member)-id": ?"([0-9a-f]+)"`)
 	peerLine     = regexp.MustCompile(`prober detected unhealthy status|failed to reach the peer URL`)
 	votersLine   = regexp.MustCompile(`switched to configuration voters=\(([\d ]*)\)`)
-	warningLine  = regexp.MustCompile(`"level":"(warn|error)"`)
 	listedLine   = regexp.MustCompile(`-peer-id": ?"([0-9a-f]+)", ?"[a-z-]+-peer-urls": ?\[(?:"([^"]+)"\])?`)
-	// Older versions of etcd do not say at which port they have rejected a caller.
-	rejectionLine = regexp.MustCompile(`rejected connection( on peer endpoint|".*does not match any of DNSNames)`)
 )
 
 // ReadRun takes the beginning of the log, and its end. They may overlap.
@@ -49,7 +43,7 @@ func ReadRun(start, end string) Run {
 		case strings.Contains(line, stillJoining):
 			run.Joining = true
 		case strings.Contains(line, "ready to serve client requests"):
-			run.Joining, run.HasServed, run.Warning = false, true, ""
+			run.Joining, run.HasServed = false, true
 		case strings.Contains(line, " elected leader "):
 			run.HasLeader = true
 		case strings.Contains(line, " lost leader "):
@@ -60,45 +54,12 @@ func ReadRun(start, end string) Run {
 			run.ListedURL = listedLine.FindStringSubmatch(line)[2]
 		case peerLine.MatchString(line):
 			if entry := parseLine(line); entry.Error != "" {
-				run.PeerError = safetext.EachCause(entry.Error, ErrorWidth)
+				run.PeerError = safetext.EachCause(safetext.Foreign(entry.Error), ErrorWidth)
 			}
-		case warningLine.MatchString(line):
-			text, _ := readLine(line)
-			run.Warning = safetext.EachCause(text, ErrorWidth)
 		}
 	}
 	run.Joining = run.Joining && strings.Contains(end, stillJoining) // it may have succeeded between the two parts
-	run.LastLine = lastLine(end)
-	namesCause := tlsError.MatchString(run.PeerError) || strings.Contains(run.PeerError, "dial tcp")
-	if why := lastRejection(end); why != "" && !namesCause {
-		run.PeerError = "it rejects a caller: " + why
-	}
 	return run
-}
-
-// lastLine leaves out a line that is still being written.
-func lastLine(log string) string {
-	last := ""
-	for line := range strings.Lines(log) {
-		if strings.HasSuffix(line, "\n") && !blankOrTrace.MatchString(line) {
-			last = strings.TrimSpace(line)
-		}
-	}
-	text, _ := readLine(last)
-	return safetext.BothEnds(text, ErrorWidth)
-}
-
-// lastRejection says why TLS has failed for a peer that called. The caller may only see that its connection was closed.
-func lastRejection(log string) (why string) {
-	for line := range strings.Lines(log) {
-		if !rejectionLine.MatchString(line) {
-			continue
-		}
-		if text := parseLine(line).Error; tlsError.MatchString(text) && !strings.Contains(text, "remote error") {
-			why = text
-		}
-	}
-	return safetext.EachCause(why, ErrorWidth)
 }
 
 // MissedPeers returns the members that the writer of the log cannot reach.

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,19 +14,14 @@ var (
 	imageField     = regexp.MustCompile(`\]\.image$`)
 	pullField      = regexp.MustCompile(`\]\.image$|\.imagePull|\.serviceAccount`)
 	resourceField  = regexp.MustCompile(`\.resources\.`)
-	requestField   = regexp.MustCompile(`\.resources\.requests\.(memory|ephemeral-storage)$`)
 	probeField     = regexp.MustCompile(`\]\.\w+Probe\.`)
-	processField   = regexp.MustCompile(`\]\.((args|command|env|envFrom)\[|\w+Probe\.|lifecycle\.)`)
+	programField   = regexp.MustCompile(`\]\.(image$|(args|command)(\[|$)|env\[ETCD_)`)
+	objectField    = regexp.MustCompile(`\.(volumes|volumeMounts|envFrom|valueFrom)\b`)
+	variableField  = regexp.MustCompile(`\.env\[(\w+)\]`)
 	placementField = regexp.MustCompile(`spec\.(nodeSelector|nodeName|affinity|tolerations|topologySpread|priority|schedul)`)
 	// The scheduler also looks at these.
-	hostField     = regexp.MustCompile(`\.(hostPort|hostNetwork|runtimeClassName|persistentVolumeClaim|ephemeral\.|resourceClaims)`)
-	metadataField = regexp.MustCompile(`metadata\.(?:labels|annotations)\.(.*)`)
-	// Such a key stands for the content of a ConfigMap, or asks a webhook or the network plugin to change the pod.
-	activeKey      = regexp.MustCompile(`(?i)checksum|hash|sha\d|config|cni|apparmor|` + injectors)
-	injectionField = regexp.MustCompile(`(?i)metadata\.(labels|annotations)\..*(` + injectors + `)`)
+	hostField = regexp.MustCompile(`\.(hostPort|hostNetwork|runtimeClassName|persistentVolumeClaim|ephemeral\.|resourceClaims)`)
 )
-
-const injectors = `inject|sidecar|mesh|istio|linkerd|vault`
 
 // These match the words of the scheduler and of the controller that attaches volumes.
 var (
@@ -35,8 +31,32 @@ var (
 	stillAttached = regexp.MustCompile(`Multi-Attach error`)
 )
 
-// suspectsTemplate says that only the new template fails, and in a way that one of its changes can cause.
-func (c Cluster) suspectsTemplate(r Row) bool { return c.isAloneOnTemplate(r) && c.changeCouldCause(r) }
+// templateFails says that only the new template fails, and that one of its changes explains how.
+func (c Cluster) templateFails(r Row, stage Cause) bool {
+	explains := func(field string) bool { return r.isExplainedBy(field, stage) }
+	return c.isAloneOnTemplate(r) && !c.hasOtherCause(r) && slices.ContainsFunc(c.Changed, explains)
+}
+
+// mayBeTemplate says that a revert is worth a try, because only the new template fails, and nothing shows another cause.
+func (c Cluster) mayBeTemplate(r Row, stage Cause) bool {
+	// The scheduler and the registry read few fields. If none of those has changed, the cause is elsewhere.
+	isDecided := (stage == NoNode || stage == ImageMissing) && len(c.Changed) > 0
+	isOfPod := slices.Contains([]Cause{NoNode, ImageMissing, SetUpFails, VolumeUnusable, ProbeFails, SidecarFails, Crashes, CutOff, NotUp}, stage)
+	return isOfPod && !isDecided && c.isAloneOnTemplate(r) && !c.hasOtherCause(r)
+}
+
+// hasOtherCause says that the evidence points away from the template, or that the pod may still become Ready.
+func (c Cluster) hasOtherCause(r Row) bool {
+	hasStopped := r.hasFailed() || r.Pod.Trouble != guard.NoTrouble || r.Signs.SetUp != ""
+	hadItsPeers := r.Member.Reached && r.isCutOff() && r.Run.HasServed
+	switch {
+	case !hasStopped && !c.Rollout.Halted, hadItsPeers, r.Pod.Terminating:
+		return true
+	case r.Failure.Kind == DiskFull, stillAttached.MatchString(r.Signs.SetUp):
+		return true
+	}
+	return c.policyExplains(r)
+}
 
 // isAloneOnTemplate says that the pod is the only one to have tried the new template, while the old one works.
 func (c Cluster) isAloneOnTemplate(r Row) bool {
@@ -52,55 +72,36 @@ func (c Cluster) isAloneOnTemplate(r Row) bool {
 	return isUnproven && !hasOwnFault && worksOn(c.Rollout.Base)
 }
 
-// changeCouldCause says that the trouble of the pod is of a kind that a changed field decides. It is also true if the
-// changes are not known, and the advice then says so.
-func (f Facts) changeCouldCause(r Row) bool {
-	return len(f.Changed) == 0 || slices.ContainsFunc(f.Changed, r.pointsTo)
-}
-
-// pointsTo follows the pod through its life, because each stage reads other fields.
-func (r Row) pointsTo(field string) bool {
-	if key := metadataField.FindStringSubmatch(field); key != nil {
-		return r.pointsToMetadata(field, key[1])
-	}
-	isResource, isPlacement := resourceField.MatchString(field), placementField.MatchString(field)
-	switch {
-	case r.Pod.Trouble == guard.Unschedulable && isResource:
-		return lacksRoom.MatchString(r.Pod.Detail)
-	case r.Pod.Trouble == guard.Unschedulable:
-		return isPlacement || hostField.MatchString(field)
-	case r.Pod.Trouble == guard.ImageTrouble:
+// isExplainedBy says that the stage at which the pod has stopped reads this field.
+func (r Row) isExplainedBy(field string, stage Cause) bool {
+	isPlacement, isResource := placementField.MatchString(field), resourceField.MatchString(field)
+	switch stage {
+	case NoNode:
+		isComparedLabel := strings.Contains(field, ".labels.") && comparesPods.MatchString(r.Pod.Detail)
+		return isPlacement || hostField.MatchString(field) || isComparedLabel || isResource && lacksRoom.MatchString(r.Pod.Detail)
+	case ImageMissing:
 		return pullField.MatchString(field)
-	case stillAttached.MatchString(r.Signs.SetUp), requestField.MatchString(field):
-		return false
-	case isPlacement:
-		// Another node may lack a driver or a path, or have another architecture.
-		return r.Signs.SetUp != "" || strings.Contains(r.Failure.Error, "exec format error")
-	case r.Signs.SetUp != "":
-		return !processField.MatchString(field) && !imageField.MatchString(field)
-	case isResource:
-		return r.Failure.Kind == NoMemory || r.Pod.Trouble == guard.ConfigTrouble || r.mayBeTooSlow()
-	case probeField.MatchString(field):
-		return r.mayBeTooSlow()
+	case SetUpFails:
+		return objectField.MatchString(field)
+	case OutOfMemory:
+		return r.failsIn(field) && (programField.MatchString(field) || strings.HasSuffix(field, ".limits.memory"))
+	case ProbeFails:
+		return r.failsIn(field) && (programField.MatchString(field) || probeField.MatchString(field))
+	case Crashes, SidecarFails, VolumeUnusable, CutOff, NotUp:
+		variable := variableField.FindStringSubmatch(field)
+		isNamed := variable != nil && slices.Contains(word.FindAllString(r.Failure.Error, -1), variable[1])
+		return r.failsIn(field) && (programField.MatchString(field) || isNamed)
 	}
-	return true
+	return false
 }
 
-// mayBeTooSlow says that etcd has no error of its own, so that only a probe or a limit may stand in its way.
-func (r Row) mayBeTooSlow() bool {
-	hasOwnError := r.Failure.Error != "" && r.Failure.Kind != ProbeFailed
-	missesPeers := r.isCutOff() && r.Run.PeerError != ""
-	return !hasOwnError && !missesPeers
-}
+var word = regexp.MustCompile(`\w+`)
 
-func (r Row) pointsToMetadata(field, key string) bool {
-	switch {
-	case r.Pod.Trouble == guard.Unschedulable:
-		return strings.Contains(field, ".labels.") && comparesPods.MatchString(r.Pod.Detail)
-	case r.Pod.Trouble == guard.ImageTrouble && !r.Pod.SidecarFails:
-		return false
-	}
-	return activeKey.MatchString(key)
+// failsIn says that the field is one of the container that has ended, or else of one that is not ready.
+func (r Row) failsIn(field string) bool {
+	return slices.ContainsFunc(strings.Fields(cmp.Or(r.Failure.Container, r.Signs.Unready)), func(name string) bool {
+		return strings.Contains(field, "ontainers["+name+"].")
+	})
 }
 
 // templateExplains says that the pod may fail on sound files: its template looks for them elsewhere, or has an etcd

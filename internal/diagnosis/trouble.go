@@ -10,33 +10,6 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// The causes for which a pod or its member is down, while nothing speaks against its data.
-const (
-	NotCreated       Cause = "PodNotCreated"
-	Disowned         Cause = "PodDisowned"
-	Held             Cause = "PodHeld"
-	Edited           Cause = "PodEdited"
-	NodeDown         Cause = "NodeDown"
-	NoNode           Cause = "NoNodeFits"
-	VolumeOutOfReach Cause = "VolumeOutOfReach"
-	VolumeUnusable   Cause = "VolumeUnusable"
-	ImageMissing     Cause = "ImageMissing"
-	SetUpFails       Cause = "SetUpFails"
-	BadTemplate      Cause = "TemplateFails"
-	OutOfMemory      Cause = "OutOfMemory"
-	ProbeFails       Cause = "ProbeFails"
-	SidecarFails     Cause = "SidecarFails"
-	Crashes          Cause = "Crashes"
-	NothingToJoin    Cause = "NothingToJoin"
-	MajorityLost     Cause = "MajorityLost"
-	Busy             Cause = "MemberBusy"
-	Hangs            Cause = "MemberHangs"
-	CutOff           Cause = "MemberCutOff"
-	NotFollowing     Cause = "MemberNotFollowing"
-	OutdatedCA       Cause = "LoadedCAOutdated"
-	NotUp            Cause = "NotUp" // and nothing shows why
-)
-
 // OutlastsTemplate says that a pod of another template would meet the same fault.
 func (c Cause) OutlastsTemplate() bool {
 	return slices.Contains([]Cause{Disowned, Held, VolumeOutOfReach, MajorityLost, NotFollowing, Busy, OutdatedCA}, c)
@@ -85,17 +58,16 @@ const symptomWidth = ErrorWidth + 30
 func (c Cluster) Troubles() []Finding {
 	first, later := c.outdatedCAs(), []Finding(nil)
 	for _, r := range c.Rows {
-		isDown := WhyDown(c.Snapshot, r.Index) != "" || r.isCutOff()
-		if !isDown || c.IsRestarting(r.Index) || c.onlySuffers(r) {
+		if !c.isDown(r) || c.IsRestarting(r.Index) {
 			continue
 		}
 		if c.hasOutdatedCA(r) || c.isKeptOut(r) {
 			continue
 		}
-		f := Finding{Subject: r.Name, Evidence: safetext.EachCause(c.symptom(r), symptomWidth) + c.injectionNote(r)}
-		f.Cause, f.Remedy = c.explain(r)
+		f := Finding{Subject: r.Name, Evidence: safetext.EachCause(c.symptom(r), symptomWidth)}
+		f.Cause, f.Remedy = c.remedy(r)
 		f.Remedy.Advice = f.Remedy.For(guard.Subject{Set: c.Set, Pod: r.Name, Node: cmp.Or(r.Claim.Node, r.Pod.Node)})
-		if f.Cause == Crashes && c.needsOthersFirst(r) {
+		if c.needsOthersFirst(r, f.Cause) {
 			later = append(later, f)
 		} else {
 			first = append(first, f)
@@ -104,10 +76,18 @@ func (c Cluster) Troubles() []Finding {
 	return append(first, later...)
 }
 
-// needsOthersFirst is for a pod that crashes. A replacement needs a quorum, and many start scripts give up without peers.
-func (c Cluster) needsOthersFirst(r Row) bool {
+func (c Cluster) isDown(r Row) bool {
+	return (WhyDown(c.Snapshot, r.Index) != "" || r.isCutOff()) && !c.onlySuffers(r)
+}
+
+// needsOthersFirst knows that a replacement needs a quorum, and that many start scripts give up without peers.
+func (c Cluster) needsOthersFirst(r Row, cause Cause) bool {
 	lacksNode := func(other Row) bool { return other.Pod.Trouble == guard.Unschedulable }
-	return r.hasLostData() || c.QuorumLost && slices.ContainsFunc(c.Rows, lacksNode)
+	isHeldBack := func(other Row) bool { return c.awaitedBefore(other) == r.Name }
+	if cause == CutOff {
+		return slices.ContainsFunc(c.Rows, isHeldBack)
+	}
+	return cause == Crashes && (r.hasLostData() || c.QuorumLost && slices.ContainsFunc(c.Rows, lacksNode))
 }
 
 // onlySuffers says that the member runs, and is down only because of an alarm or of the others.
@@ -130,7 +110,7 @@ func (r Row) hasLostData() bool {
 	return !r.Member.Reached && (r.Failure.Kind.IsOfData() || volumeIsGone)
 }
 
-// symptom prefers the error itself to the state that Kubernetes shows.
+// symptom says where the pod has stopped. The witnesses have the rest.
 func (c Cluster) symptom(r Row) string {
 	state := WhyDown(c.Snapshot, r.Index)
 	switch {
@@ -149,8 +129,8 @@ func (c Cluster) symptom(r Row) string {
 		return withDetail("cannot get its volume: "+r.Claim.String(), r.Signs.Provision)
 	case c.policyExplains(r):
 		return "has no leader, and " + r.Signs.Policy.Gap
-	case r.Pod.Trouble == guard.ImageTrouble && r.Signs.Pull != "":
-		return "waits in ImagePullBackOff: " + r.Signs.Pull
+	case c.stage(r) == Edited:
+		return state + "; its " + r.Signs.Edit + " differs from that of a pod that works on the same template"
 	case r.Pod.Trouble == guard.ImageTrouble, r.Pod.Trouble == guard.ConfigTrouble && r.Failure.Error == "":
 	case r.isKilledWithoutPeers():
 		return "is killed by a probe while it has no leader: " + r.Failure.Run.PeerError
@@ -165,15 +145,7 @@ func (c Cluster) symptom(r Row) string {
 	case r.isCutOff():
 		return withDetail("has no leader", r.Run.PeerError)
 	case c.hangs(r):
-		return withDetail("runs, but no longer answers", cmp.Or(r.Signs.Probe, r.Member.Detail))
-	case r.stillStarts():
-		return withDetail("is not Ready", cmp.Or(r.Signs.Probe, r.Pod.Detail)) + "; its log ends with: " + r.Run.LastLine
-	case r.Member.Reached && r.Signs.Probe != "" && r.Run.Warning != "":
-		return "is not Ready: " + r.Signs.Probe + "; its last warning: " + r.Run.Warning
-	case r.Pod.Trouble == guard.NoTrouble && cmp.Or(r.Signs.SetUp, r.Signs.Probe) != "":
-		return "is not Ready: " + cmp.Or(r.Signs.SetUp, r.Signs.Probe)
-	case r.Run.Warning != "" && !r.Pod.Ready:
-		return state + "; its last warning: " + r.Run.Warning
+		return withDetail("runs, but no longer answers", r.Member.Detail)
 	}
 	return state
 }
@@ -202,11 +174,11 @@ func (r Row) isSilent() bool {
 	return !r.Member.Reached && (r.Member.Problem == guard.Unreachable || r.Member.Problem == guard.TimedOut)
 }
 
-// stillStarts says that the container runs, and that its log shows no etcd that has got as far as to call its peers.
-func (r Row) stillStarts() bool {
-	gotFurther := r.Run.HasServed || r.Run.Joining || WasReady(r.Pod)
-	etcdIsUnready := !r.Pod.Ready && !r.Pod.SidecarFails && r.isSilent()
-	return r.Run.LastLine != "" && etcdIsUnready && !gotFurther
+// settleTime lets an election end, and the peers of a new pod find its address.
+const settleTime = 30 * time.Second
+
+func (c Cluster) hasSettled(r Row) bool {
+	return !r.Pod.Started.IsZero() && c.Now.Sub(r.Pod.Started) >= settleTime
 }
 
 // hangs needs a second witness, because this machine alone may be unable to reach the member.

@@ -99,18 +99,10 @@ func TestAFaultIsNamedWhileItsMemberStillServes(t *testing.T) {
 	}
 }
 
-func TestAReadyPodThatRefusesConnectionsPointsToTheNetwork(t *testing.T) {
-	f := withSilentMember()
-	f.Pods[2].Ready, f.Members[2].Problem = true, guard.Unreachable
-	if remedy := Join(f).Troubles()[0].Remedy; remedy.Action != RepairNetwork {
-		t.Error(remedy)
-	}
-}
-
-func TestUnguardedRestartsForANewCAComeOneAtATime(t *testing.T) {
+func TestUnguardedRestartsForANewCAAreLeftToTheRunbook(t *testing.T) {
 	f := withSilentMember()
 	f.Signs = map[string]Signs{"etcd-0": {NewCA: NewCA{Source: "Secret tls"}}}
-	if notes := Join(f).Notes(); len(notes) != 1 || !strings.Contains(notes[0].Text, "one at a time") {
+	if notes := Join(f).Notes(); len(notes) != 1 || notes[0].Command != "" || !strings.Contains(notes[0].Text, "#etcd-has-an-outdated-ca") {
 		t.Error(notes)
 	}
 }

@@ -2,10 +2,12 @@ package plugin
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -18,7 +20,8 @@ type Problem struct {
 	// Code is a word that the command explain knows.
 	Code string
 	// Evidence has one fact in each element, the root cause first.
-	Evidence []string
+	Evidence  []string
+	Witnesses []diagnosis.Witnesses
 	// Etcd is what its clients have now.
 	Etcd string
 	// Advice is in the order in which to try it. Its commands have no placeholders.
@@ -60,10 +63,36 @@ func (p Problem) details(style terminal.Style) (lines []string) {
 			label = "also: "
 		}
 	}
+	lines = append(lines, p.Quotes(style)...)
 	if p.Etcd != "" {
 		lines = append(lines, style.Wrap(indent+"etcd: ", deeper, terminal.OneLine(p.Etcd))...)
 	}
 	return append(lines, p.WhatToDo(style)...)
+}
+
+// ofOnePod matches the ordinals, addresses and IDs by which the same words differ from pod to pod.
+var ofOnePod = regexp.MustCompile(`-\d+\b|\d+\.[\d.:]+|[0-9a-f-]{12,}`)
+
+// Quotes shows the witnesses. It leaves out what the evidence has, and what another pod has said already.
+func (p Problem) Quotes(style terminal.Style) (lines []string) {
+	evidence, saidBy := strings.Join(p.Evidence, "\n"), map[string]string{}
+	for i, w := range p.Witnesses {
+		var own []string
+		for _, q := range w.Quotes {
+			gist := ofOnePod.ReplaceAllString(q.Words, "")
+			saidBy[gist] = cmp.Or(saidBy[gist], w.Pod)
+			if saidBy[gist] == w.Pod && !strings.Contains(evidence, q.Words) {
+				own = append(own, style.Wrap(deeper, deeper+indent, terminal.OneLine(q.Source+": "+q.Words))...)
+			}
+		}
+		if len(own) > 0 {
+			lines = append(append(lines, indent+"seen in "+w.Pod+":"), own...)
+		}
+		if len(own) > 0 || i == 0 {
+			lines = append(lines, style.WrapCommand(indent, deeper, "to read more:", w.Command)...)
+		}
+	}
+	return lines
 }
 
 // WhatToDo shows the advice, the last resorts and the runbook. Of several pieces with one command, the first counts.

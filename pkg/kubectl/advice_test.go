@@ -89,6 +89,6 @@ func TestWithoutAQuorumTheMemberThatHasItsDataIsRepairedFirst(t *testing.T) {
 		w.places[1].disk, w.places[2].down = disk{}, true
 		w.expects("status etcd", 0, "no quorum", "logs etcd-2")
 		w.places[2].disk, w.places[2].down = disk{}, false
-		w.expects("status etcd", 0, "save a survivor's data")
+		w.expects("status etcd", 0, "#restore-a-snapshot")
 	})
 }

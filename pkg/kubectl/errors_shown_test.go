@@ -38,14 +38,14 @@ func TestStatusShowsTheErrorAndBlamesOnlyAChangeThatCouldCauseIt(t *testing.T) {
 		events         []runtime.Object
 		error, command string
 	}{
-		"a slow start":              {request, crashing(137, ""), killed, "Liveness probe failed: refused", "logs etcd-2"},
+		"a slow start":              {request, crashing(137, ""), killed, "Liveness probe failed: refused", "startupProbe"},
 		"a wrong probe":             {probe, unready, []runtime.Object{event("Unhealthy", "Readiness probe failed: 404")}, "404", "rollout undo"},
 		"a script that gives up":    {flag, crashing(0, "no peers, giving up"), nil, "giving up", "rollout undo"},
 		"a start error":             {image, crashing(128, `exec: "etcd": executable file not found`), nil, "not found", "rollout undo"},
-		"a registry that is down":   {flag, imageMissing, nil, "ErrImagePull", "describe pod"},
+		"a registry that is down":   {flag, imageMissing, nil, "ErrImagePull", "Check the registry"},
 		"a damaged file":            {flag, crashing(2, inStorage), nil, "odd page", "replace-member"},
 		"the same under a new etcd": {image, crashing(2, inStorage), nil, "odd page", "rollout undo"},
-		"a full disk":               {request, crashing(2, strings.Replace(inStorage, "odd page", "no space left", 1)), nil, "no space", "logs etcd-2"},
+		"a full disk":               {request, crashing(2, strings.Replace(inStorage, "odd page", "no space left", 1)), nil, "no space", "room on that volume"},
 	} {
 		c := newTestCluster(append(test.events, newStatefulSet(markHalted, withEtcd(test.change)),
 			revision(oldRevision, 1), revision(newRevision, 2, withEtcd(test.change)),
@@ -58,11 +58,11 @@ func TestStatusShowsTheErrorAndBlamesOnlyAChangeThatCouldCauseIt(t *testing.T) {
 	}
 }
 
-func TestANewClusterThatWantsToJoinIsToldTheFlag(t *testing.T) {
+func TestANewClusterThatWantsToJoinIsLedToItsRunbook(t *testing.T) {
 	const log = `{"level":"fatal","msg":"discovery failed","error":"cannot fetch cluster info from peer urls: could not retrieve"}`
 	c := newTestCluster(newStatefulSet(), newPod(0, oldRevision, crashing(1, log)))
 	clear(c.members)
-	if c.run(t, "status", "etcd"); !strings.Contains(c.out.String(), "never held data, set --initial-cluster-state=new") {
+	if c.run(t, "status", "etcd"); !strings.Contains(c.out.String(), "#found-a-new-cluster") {
 		t.Error(c.out.String())
 	}
 }

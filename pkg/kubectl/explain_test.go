@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/golden"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -32,7 +33,8 @@ func TestEveryReasonAndGateIsExplained(t *testing.T) {
 		}
 	}
 	for _, c := range guard.Causes() {
-		if out, _ := runExplain(t, string(c.Code)); !strings.Contains(out, c.Meaning) || !strings.Contains(out, c.SafeWay) {
+		if out, _ := runExplain(t, string(c.Code)); !strings.Contains(out, c.Meaning) || !strings.Contains(out, c.SafeWay) ||
+			!strings.Contains(out, `override="gate=`+string(c.Gate)+",finding=") {
 			t.Errorf("%s: %s", c.Code, out)
 		}
 	}
@@ -44,7 +46,7 @@ func TestEveryReasonAndGateIsExplained(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := strings.Count(list, "\n"); n != len(roll.Reasons)+len(guard.Gates())+1+len(guard.Causes())+strings.Count(string(glossary), "\n") {
+	if n := strings.Count(list, "\n"); n != len(roll.Reasons)+len(guard.Gates())+1+len(guard.Causes())+len(diagnosis.Causes)+strings.Count(string(glossary), "\n") {
 		t.Errorf("the list of all names has %d lines: %s", n, failure)
 	}
 }

@@ -48,11 +48,11 @@ func TestTheHealthAndTheFirstCommandFitTheState(t *testing.T) {
 	}{
 		"a bad template":                       {halted, []*corev1.Pod{up[0], up[1], bad}, lastIsSilent, "none to spare", "rollout undo statefulset etcd -n db --to-revision=1"},
 		"the same under Helm":                  {ofHelm, []*corev1.Pod{up[0], up[1], bad}, lastIsSilent, "none to spare", "Helm release db"},
-		"a template that works in another pod": {halted, []*corev1.Pod{up[0], newPod(1, newRevision), bad}, lastIsSilent, "none to spare", "describe pod etcd-2"},
+		"a template that works in another pod": {halted, []*corev1.Pod{up[0], newPod(1, newRevision), bad}, lastIsSilent, "none to spare", "Check the registry"},
 		"a finalizer":                          {halted, []*corev1.Pod{up[0], up[1], held}, lastIsSilent, "none to spare", "finalizer"},
-		"a finalizer on a dead node":           {halted, []*corev1.Pod{up[0], up[1], onDeadNode}, lastIsSilent, "none to spare", "describe node"},
+		"a finalizer on a dead node":           {halted, []*corev1.Pod{up[0], up[1], onDeadNode}, lastIsSilent, "none to spare", "#a-node-is-gone"},
 		"two pods are gone":                    {converged, up[:1], func(m []guard.Member) { clear(m) }, "no quorum", "Do not restart"},
-		"two members hang":                     {converged, up, func(m []guard.Member) { clear(m[1:]); m[0].Leader, m[0].Read = 0, guard.No }, "no quorum", "logs etcd-1"},
+		"two members hang":                     {converged, up, func(m []guard.Member) { clear(m[1:]); m[0].Leader, m[0].Read = 0, guard.No }, "no quorum", "not known"},
 		"two members run and have no leader": {converged, up[:2], func(m []guard.Member) {
 			m[0], m[1], m[2] = guard.Member{Reached: true}, guard.Member{Reached: true}, guard.Member{}
 		}, "no quorum", "network"},

@@ -84,7 +84,7 @@ func TestAnUnfinishedReplacementNamesTheMissingVolume(t *testing.T) {
 			w.places[1].disk, w.volumes = disk{}, nil
 			w.replacesUntil(steps)
 			w.places[1].stranded, w.places[1].unbound = true, true
-			w.expects("status etcd", 0, "describe pvc data-etcd-1")
+			w.expects("status etcd", 0, "claim data-etcd-1 is not bound")
 			w.expects(replaceSecond, 1, "claim data-etcd-1 is not bound")
 		})
 	}

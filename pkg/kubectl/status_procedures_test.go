@@ -27,7 +27,12 @@ func (c *testCluster) statusSays(t *testing.T, wanted, unwanted string) {
 // kubeletReports adds an Event, which the fake client returns for every pod.
 func (c *testCluster) kubeletReports(t *testing.T, minutesAgo int, reason, message string) {
 	t.Helper()
+	kind := corev1.EventTypeWarning
+	if reason == "Killing" || reason == "SuccessfulAttachVolume" {
+		kind = corev1.EventTypeNormal
+	}
 	err := c.client.Tracker().Add(&corev1.Event{
+		Type:           kind,
 		ObjectMeta:     metav1.ObjectMeta{Namespace: "db", Name: fmt.Sprint(reason, minutesAgo)},
 		InvolvedObject: corev1.ObjectReference{FieldPath: "spec.containers{etcd}"},
 		LastTimestamp:  metav1.NewTime(noon.Add(-time.Duration(minutesAgo) * time.Minute)), Reason: reason, Message: message,
@@ -59,21 +64,27 @@ func TestStatusNamesAnInjectionThatTheWorkingPodsLack(t *testing.T) {
 		p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: "proxy", Image: "proxy"})
 	}
 	plain, harmless := func(*corev1.Pod) {}, withArguments("--snapshot-count=5000")
-	asksForIt := func(s *appsv1.StatefulSet) { s.Spec.Template.Labels["sidecar.istio.io/inject"] = "true" }
-	haltedAtFirstPod(harmless, plain, injected).statusSays(t, "has injected proxy", "rollout undo")
+	haltedAtFirstPod(harmless, plain, injected).statusSays(t, "has injected proxy", "TemplateFails")
 	haltedAtFirstPod(harmless, injected, injected).statusSays(t, "rollout undo", "inject")
-	haltedAtFirstPod(asksForIt, plain, injected).statusSays(t, "rollout undo", "Turn it off")
+	fails := func(p *corev1.Pod) {
+		injected(p)
+		etcd := p.Status.ContainerStatuses[0]
+		crashing(1, "no control plane")(p)
+		p.Status.ContainerStatuses[0].Name = "proxy"
+		p.Status.ContainerStatuses = append(p.Status.ContainerStatuses, etcd)
+	}
+	haltedAtFirstPod(harmless, plain, fails).statusSays(t, "Turn the injection off", "rollout undo")
 }
 
-func TestStatusNamesAnAttachmentUntilItHasSucceeded(t *testing.T) {
+func TestAVolumeOnItsFormerNodeIsTheCauseUntilItIsAttached(t *testing.T) {
 	moves := func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.NodeSelector = map[string]string{"pool": "new"} }
 	c := haltedAtFirstPod(moves, func(*corev1.Pod) {}, func(p *corev1.Pod) { p.Status = corev1.PodStatus{Phase: corev1.PodPending} })
 	c.members[2] = guard.Member{Problem: guard.Unreachable}
 	c.kubeletReports(t, 5, "FailedAttachVolume", `Multi-Attach error for volume "pvc-1"`)
 	c.kubeletReports(t, 1, "FailedMount", "Unable to attach or mount volumes: timed out waiting for the condition")
-	c.statusSays(t, "kubectl get volumeattachments", "rollout undo")
+	c.statusSays(t, "Multi-Attach", "rollout undo")
 	c.kubeletReports(t, 3, "SuccessfulAttachVolume", "")
-	c.statusSays(t, "timed out waiting", "Multi-Attach")
+	c.statusSays(t, "rollout undo", "TemplateFails")
 }
 
 func TestStatusNamesHowFarAKilledMemberHadCome(t *testing.T) {
@@ -81,8 +92,8 @@ func TestStatusNamesHowFarAKilledMemberHadCome(t *testing.T) {
 {"level":"warn","msg":"failed to publish local member to cluster through raft"}`
 	for _, test := range []struct{ log, wanted, unwanted string }{
 		{missesPeers, "no such host", "startupProbe"},
-		{`{"level":"info","msg":"ready to serve client requests"}`, "check the probe", "no leader"},
-		{`{"level":"info","msg":"opened backend db"}`, "startupProbe", "check the probe"},
+		{`{"level":"info","msg":"ready to serve client requests"}`, "ready to serve", "no leader"},
+		{`{"level":"info","msg":"opened backend db"}`, "opened backend db", "no leader"},
 	} {
 		c := clusterThatLogs([]string{test.log}, 3, crashing(137, ""))
 		c.kubeletReports(t, 2, "Unhealthy", "Liveness probe failed: command timed out")
@@ -122,23 +133,6 @@ func TestStatusNamesTheAddedVoterThatCostsTheQuorum(t *testing.T) {
 	c.statusSays(t, "added at http://etcd-1.etcd:2380, and has never started", "kubectl scale")
 	only.Peers[1].Name = "etcd-1"
 	c.statusSays(t, "kubectl scale", "never started")
-}
-
-func TestStatusSaysThatOrderedReadyKeepsTheAddedVoterFromGettingAPod(t *testing.T) {
-	single := func(s *appsv1.StatefulSet) {
-		*s.Spec.Replicas, s.Status.Replicas, s.Spec.PodManagementPolicy = 1, 1, appsv1.OrderedReadyPodManagement
-	}
-	unready := newPod(0, oldRevision)
-	for i := range unready.Status.Conditions {
-		if unready.Status.Conditions[i].Type == corev1.PodReady {
-			unready.Status.Conditions[i].Status = corev1.ConditionFalse
-		}
-	}
-	c := newTestCluster(newStatefulSet(markConverged, single), unready)
-	c.members = c.members[:1]
-	only := &c.members[0]
-	only.Leader, only.Read, only.Peers = 0, guard.No, append(peers(1), guard.Peer{ID: 7, URLs: peerURL(1)})
-	c.statusSays(t, "Kubernetes adds no pod while etcd-0 is not Ready", "kubectl scale")
 }
 
 func TestStatusNamesAMemberThatWasAddedWithAWrongURL(t *testing.T) {

@@ -23,16 +23,6 @@ func keepsDataInPod(set *appsv1.StatefulSet) {
 
 func removesMemberAtStop(set *appsv1.StatefulSet) { leavesAtStop(&set.Spec.Template.Spec) }
 
-func TestStatusTakesNoErrorOfTheSystemForDamage(t *testing.T) {
-	failsWith := func(why string) *testCluster {
-		return clusterThatLogs(nil, 1, crashing(2, `{"level":"panic","msg":"failed to open database","error":"`+why+
-			`","stacktrace":"go.etcd.io/etcd/server/v3/mvcc/backend.newBackend"}`))
-	}
-	failsWith("errno 524").statusSays(t, "check the storage", "damaged")
-	failsWith("no locks available").statusSays(t, "check the storage", "damaged")
-	failsWith("invalid database").statusSays(t, "damaged", "check the storage")
-}
-
 func TestStatusAdvisesOnMissingNodesBeforeTheCrashOfALonePod(t *testing.T) {
 	unplaced := func(p *corev1.Pod) {
 		condition := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse}
@@ -51,8 +41,8 @@ func TestStatusLeadsPastALowerPodThatHoldsTheQuorumBack(t *testing.T) {
 		c.members[2].Leader, c.members[2].Read = 0, guard.No
 		return c
 	}
-	withHole(markConverged).statusSays(t, "waits until etcd-0 is Ready", "describe statefulset")
-	withHole(rolledByKubernetes).statusSays(t, "OnDelete with it", "describe statefulset")
+	withHole(markConverged).statusSays(t, "waits until etcd-0 is Ready", "cascade=orphan")
+	withHole(rolledByKubernetes).statusSays(t, "#recreate-the-statefulset", "cascade=orphan")
 	withHole(keepsDataInPod).statusSays(t, "Too few members have their data", "Parallel")
 }
 
@@ -67,11 +57,11 @@ func TestStatusShowsWhatMayLieBehindAFailedProbe(t *testing.T) {
 	c.statusSays(t, "etcd-3 is in etcd's member list", "replace-member")
 }
 
-func TestStatusLeadsFromARefusedClaimToItsImmutableTemplate(t *testing.T) {
+func TestStatusQuotesWhyAClaimIsRefused(t *testing.T) {
 	c := newTestCluster(newStatefulSet(markConverged))
 	clear(c.members)
 	c.kubeletReports(t, 1, "FailedCreate", `create Pod etcd-0 failed error: PersistentVolumeClaim "data-etcd-0" is invalid`)
-	c.statusSays(t, "#change-an-immutable-field", "replace-member")
+	c.statusSays(t, `"data-etcd-0" is invalid`, "replace-member")
 }
 
 func TestStatusSaysWhatKeepsACorrectedTemplateFromAPod(t *testing.T) {
@@ -82,7 +72,7 @@ func TestStatusSaysWhatKeepsACorrectedTemplateFromAPod(t *testing.T) {
 	}
 	corrected(1, "bad flag", neverAdopted).statusSays(t, "because of the partition", "delete pod")
 	corrected(1, "bad flag", rolledByKubernetes, removesMemberAtStop).statusSays(t, "but do not delete it: ", "delete pod")
-	corrected(1, "panic: open /data: permission denied", rolledByKubernetes).statusSays(t, "Give etcd access", "do not delete")
+	corrected(1, "panic: open /data: permission denied", rolledByKubernetes).statusSays(t, "access to that path", "do not delete")
 	corrected(1, "panic: open /data: permission denied", rolledByKubernetes).statusSays(t, "delete pod etcd-0", "do not delete")
 	corrected(3, "bad flag", markConverged, removesMemberAtStop).statusSays(t, "does not get the new template: ", "delete pod")
 }
@@ -93,7 +83,7 @@ func TestStatusSaysWhyAnEditedPodMustStay(t *testing.T) {
 		p.Spec.Containers[0].Image = "registry.example/other/etcd:v3.6.16"
 	})
 	c.updateStatefulSet(t, newStatefulSet(markConverged, removesMemberAtStop))
-	c.statusSays(t, "on the same template. Do not restart it: ", "delete pod")
+	c.statusSays(t, "Do not restart it: preStop", "delete pod")
 }
 
 func TestStatusAsksForNoMemoryThatTheTemplateHas(t *testing.T) {
@@ -113,14 +103,7 @@ func TestStatusKeepsKubernetesFromRollingOutItsAdvice(t *testing.T) {
 	c := clusterThatLogs(nil, 1, crashing(137, ""))
 	c.kubeletReports(t, 1, "Killing", "Container etcd failed liveness probe, will be restarted")
 	c.updateStatefulSet(t, newStatefulSet(rolledByKubernetes))
-	c.statusSays(t, "OnDelete, until all members are back", "save a snapshot")
-
-	single := func(s *appsv1.StatefulSet) { *s.Spec.Replicas, s.Status.Replicas = 1, 1 }
-	c = newTestCluster(newStatefulSet(rolledByKubernetes, single, keepsDataInPod), newPod(0, oldRevision))
-	c.members = c.members[:1]
-	only := &c.members[0]
-	only.Leader, only.Read, only.Peers = 0, guard.No, append(peers(1), guard.Peer{ID: 7, URLs: peerURL(1)})
-	c.statusSays(t, "OnDelete, and keep it", "until all members")
+	c.statusSays(t, "First set the update strategy OnDelete", "save a snapshot")
 
 	c = newTestCluster(withPods(newStatefulSet(rolledByKubernetes, keepsDataInPod), oldRevision)...)
 	c.statusSays(t, "save a snapshot before you restart", "delete pod")

@@ -70,13 +70,12 @@ func TestStatusSaysWhyMembersDoNotComeUp(t *testing.T) {
 		"a locked database":        {[]string{locked}, 1, unready, "flocked by another process", "describe pod"},
 		"a script that waits":      {[]string{"waiting for DNS", "+ PASSWORD=secret"}, 1, unready, "waiting for DNS", "PASSWORD"},
 		"one script fails":         {nil, 1, scriptFails, waysOut, "replace-member"},
-		"all scripts fail":         {nil, 3, scriptFails, "bad member ID", waysOut},
-		"peers reject each other":  {missesPeers("EOF", rejected), 3, unready, "does not match any of DNSNames", "NetworkPolicies"},
-		"an earlier rejection":     {missesPeers(noHost, rejected), 3, unready, "no such host", "DNSNames"},
+		"all scripts fail":         {nil, 3, scriptFails, "bad member ID", "replace-member"},
+		"peers reject each other":  {missesPeers("EOF", rejected), 3, unready, "does not match any of DNSNames", "delete pod"},
 		"former addresses":         {missesPeers(noHost, listedAt("etcd-0.old")), 3, unready, "at http://etcd-0.old:2380", "headless"},
-		"a longer form of a name":  {missesPeers(noHost, listedAt("etcd-0.etcd.db.svc")), 3, unready, "headless", "lists it"},
-		"no claim gets a volume":   {nil, 3, pending, "another StorageClass", "replace-member"},
-		"one claim gets no volume": {nil, 1, pending, "Supply a PersistentVolume", "delete the StatefulSet"},
+		"a longer form of a name":  {missesPeers(noHost, listedAt("etcd-0.etcd.db.svc")), 3, unready, "no such host", "flags have http://etcd-0"},
+		"no claim gets a volume":   {nil, 3, pending, "is not bound", "delete"},
+		"one claim gets no volume": {nil, 1, pending, "Keep the claim", "delete"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterThatLogs(test.log, test.down, test.fault)

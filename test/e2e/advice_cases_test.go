@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"strings"
 	"syscall"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -39,6 +40,10 @@ var mishaps = map[string]mishap{
 		prepare: templateWith(withFlags("--corrupt-check-time=20s", "--snapshot-count=50", "--snapshot-catchup-entries=10")),
 		strike:  rotsInTheLeader,
 		cause:   "DataDamaged", words: []string{"CORRUPT"}, actions: replaced, deletes: []int{0}, after: allHaveTheGoodValue,
+	},
+	"data: emptied without etcdroll": {
+		unmanaged: true, strike: func(p *person) { p.losesData(1) },
+		cause: "DataDamaged", actions: []string{"LockStatefulSet", "ReplaceMember"}, deletes: []int{1}, after: pastesTheUnlock,
 	},
 	"data: false alarm": {strike: raisesAlarm, cause: "CorruptAlarm", actions: []string{"DisarmAlarm"}, inRollout: true},
 	"data: two of five lost": {
@@ -91,6 +96,12 @@ var mishaps = map[string]mishap{
 	"membership: learner": {
 		strike: func(p *person) { p.replacesByHand(1, "--learner") }, cause: "LearnerNotPromoted", actions: []string{"PromoteLearner"},
 	},
+	"membership: wrong peer URL": {
+		strike: func(p *person) {
+			p.administers("member update " + p.idOf(1) + " --peer-urls=" + strings.Replace(p.peerURL(1), ":2380", ":2390", 1))
+		},
+		cause: "WrongPeerURL", actions: []string{"UpdatePeerURL"},
+	},
 	"membership: stale note": {
 		strike: func(p *person) { p.losesData(1); p.replacesOneStep("etcd-1"); p.replacesByHand(1, "") },
 		cause:  "ReplacementUnfinished", actions: []string{"FinishReplacement"},
@@ -127,7 +138,7 @@ var mishaps = map[string]mishap{
 	},
 	"member: script fails": {
 		prepare: withStartScript, strike: crashesWith(1, "echo the vault is sealed >error"),
-		needs: []need{{"Remove the cause of this error in etcd-1", func(p *person) { p.onVolume(1, "rm error") }}},
+		needs: []need{{"Remove the cause of its error", func(p *person) { p.onVolume(1, "rm error") }}},
 		cause: "Crashes", words: []string{"vault is sealed"}, actions: []string{"RepairContainer"}, inRollout: true,
 	},
 
@@ -153,7 +164,7 @@ var mishaps = map[string]mishap{
 	},
 	"pod: quota": {
 		strike: typed("kubectl create quota few --hard=pods=2 && kubectl delete pod etcd-1"),
-		needs:  []need{{"the API server refuses etcd-1", typed("kubectl delete quota few")}},
+		needs:  []need{{"keeps Kubernetes from creating", typed("kubectl delete quota few")}},
 		cause:  "PodNotCreated", words: []string{"quota: few"}, actions: []string{"AllowCreation"}, inRollout: true,
 	},
 	"pod: Secret deleted": {
@@ -162,7 +173,7 @@ var mishaps = map[string]mishap{
 			return etcdset.Template(withSecret("extra"))
 		},
 		strike: typed("kubectl delete secret extra && kubectl delete pod etcd-1"),
-		needs:  []need{{"object or network that etcd-1 waits for", typed("kubectl create secret generic extra")}},
+		needs:  []need{{"object or network that the pod waits for", typed("kubectl create secret generic extra")}},
 		cause:  "SetUpFails", words: []string{`"extra" not found`}, actions: []string{"SupplyObject"}, inRollout: true,
 	},
 
@@ -172,7 +183,7 @@ var mishaps = map[string]mishap{
 			t.Spec.SecurityContext.FSGroup = t.Spec.SecurityContext.RunAsUser
 		}),
 		strike: crashesWith(1, "chmod 0 data/member/snap/db"),
-		needs:  []need{{"its owner, its mode", func(p *person) { p.onVolume(1, "chmod 600 data/member/snap/db") }}},
+		needs:  []need{{"access to that path", func(p *person) { p.onVolume(1, "chmod 600 data/member/snap/db") }}},
 		cause:  "VolumeUnusable", words: []string{"permission denied"}, actions: []string{"RepairVolume"},
 	},
 	"volume: claim deleted": {
@@ -188,7 +199,7 @@ var mishaps = map[string]mishap{
 		strike: typed(`kubectl get pvc data-etcd-1 -o json | kubectl patch --local -f - --type=merge -o json \
 			-p '{"metadata":{"annotations":null},"spec":{"volumeName":null}}' >claim.json
 			kubectl scale statefulset etcd --replicas=0; kubectl replace --force -f claim.json; kubectl scale statefulset etcd --replicas=3`),
-		needs: []need{{"Supply a PersistentVolume", func(p *person) { p.createHostVolume(p.namespace+"-again", "data-etcd-1") }}},
+		needs: []need{{"Keep the claim", func(p *person) { p.createHostVolume(p.namespace+"-again", "data-etcd-1") }}},
 		cause: "VolumeOutOfReach", actions: []string{"SupplyVolume"}, deletes: []int{1},
 	},
 
@@ -198,7 +209,7 @@ var mishaps = map[string]mishap{
 	},
 	"node: zone empty": {
 		prepare: withHostVolume, strike: func(p *person) { p.pinsVolume(p.zoneLabel(), "b") },
-		needs: []need{{"Add such a node", func(p *person) { p.types("kubectl label nodes --all " + p.zoneLabel() + "=b") }}},
+		needs: []need{{"Keep the claim", func(p *person) { p.types("kubectl label nodes --all " + p.zoneLabel() + "=b") }}},
 		cause: "VolumeOutOfReach", words: []string{"zone in (b)"}, actions: []string{"SupplyNode"}, inRollout: true,
 	},
 	"node: cordoned": {
@@ -225,7 +236,7 @@ var mishaps = map[string]mishap{
 			p.types("kubectl rollout restart statefulset etcd")
 		},
 		needs: []need{{"startupProbe", changes(withStartupProbe)}},
-		cause: "ProbeFails", words: []string{"Liveness probe failed"}, actions: []string{"RepairProbe"},
+		cause: "ProbeFails", words: []string{"Liveness probe failed"}, actions: []string{"RevertTemplate", "RepairProbe"},
 	},
 	"probe: wrong path": {
 		strike: changes(func(t *corev1.PodTemplateSpec) { t.Spec.Containers[0].ReadinessProbe.HTTPGet.Path = "/redy" }),

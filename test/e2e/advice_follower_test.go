@@ -25,7 +25,9 @@ type shownAdvice struct {
 	Faults               []struct{ Cause, Action string }
 }
 
-func (s shownAdvice) isWell() bool { return s.Converged && s.Healthy && s.Cause == "" }
+func (s shownAdvice) isWell() bool {
+	return (s.Converged || s.Phase == "Unmanaged") && s.Healthy && s.Cause == ""
+}
 
 var (
 	offeredCommand = regexp.MustCompile(`run:\s+((?:kubectl|etcdctl) .*)`)
@@ -44,13 +46,15 @@ func firstChange(text string) string {
 	return ""
 }
 
-// screen returns what status shows on a small terminal, on which it must fit.
+var quotes = regexp.MustCompile(`(?m)^  seen in .*\n(    .*\n)*`)
+
+// screen returns what status shows on a small terminal, on which it must fit apart from its quotes.
 func (p *person) screen() string {
 	p.Helper()
 	const columns, maxRows = 80, 24
 	screen, _ := p.tries("TERM=xterm NO_COLOR=1 script -qec 'stty cols 80; kubectl etcdroll status sts/etcd' /dev/null </dev/null | tr -d '\\r'")
 	rows := 0
-	for line := range strings.SplitSeq(strings.TrimSpace(screen), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSpace(quotes.ReplaceAllString(screen, "")), "\n") {
 		rows += (utf8.RuneCountInString(line) + columns - 1) / columns
 	}
 	if rows > maxRows {
@@ -163,5 +167,13 @@ func (p *person) pastes(command string) {
 	if strings.Contains(command, "replace-member") {
 		command = "echo" + command[strings.LastIndex(command, " "):] + " | timeout 180 " + command
 	}
-	p.types(command)
+	p.lastOutput = p.types(command)
+}
+
+// pastesTheUnlock follows the end of replace-member.
+func pastesTheUnlock(p *person) {
+	p.pastes(firstChange(p.lastOutput))
+	p.checkContains(p.types("kubectl get statefulset etcd -o jsonpath={.spec.updateStrategy}"), `"partition":0`)
+	p.waitReady()
+	p.waitWrites()
 }

@@ -3,14 +3,13 @@ package e2e
 import (
 	"flag"
 	"maps"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/writer"
@@ -24,9 +23,11 @@ type mishap struct {
 	ordered  bool // OrderedReady in place of Parallel, which starts faster
 	founds   bool // the template has --initial-cluster-state=new; otherwise a ConfigMap says existing once etcd runs
 	alone    bool // it touches a node, which other tests share
-	prepare  func(*testbed) func(*appsv1.StatefulSet)
-	strike   func(*person)
-	needs    []need
+	// unmanaged takes the StatefulSet away from etcdroll before the mishap strikes.
+	unmanaged bool
+	prepare   func(*testbed) func(*appsv1.StatefulSet)
+	strike    func(*person)
+	needs     []need
 
 	cause   string   // of a fault that the person acts on
 	words   []string // on the screens
@@ -63,6 +64,9 @@ func (m mishap) run(t *testing.T, inRollout bool) {
 		p.waitFor("the rollout does not begin", func(v observer.View) bool { return isUpdated(v, len(v.Pods)-1) })
 		p.plugin("pause", "etcd")
 		p.waitReady()
+	}
+	if m.unmanaged {
+		p.plugin("remove", "etcd")
 	}
 	claims := p.claimUIDs()
 	m.strike(p)
@@ -124,7 +128,7 @@ func TestFollowingTheAdviceStartsANewClusterThatWantsToJoin(t *testing.T) {
 	s.create(optionsWith(withoutPartition, etcdset.Template(withFlags(canJoin))))
 	s.startPrograms(s.installRightsToRepair())
 	const founds = "--initial-cluster-state=new"
-	f := follower{person: s.newPerson(), needs: []need{{"never held data, set " + founds, changes(withFlags(founds))}}}
+	f := follower{person: s.newPerson(), needs: []need{{"#found-a-new-cluster", changes(withFlags(founds))}}}
 	f.followsUntilWell()
 }
 
@@ -159,33 +163,14 @@ func TestFollowingTheAdviceKeepsAnOutvotedSurvivor(t *testing.T) {
 	}
 }
 
-// unfollowed says why no mishap follows a remedy.
-var unfollowed = map[string]string{
-	"FoundCluster":    "TestFollowingTheAdviceStartsANewClusterThatWantsToJoin does",
-	"RestoreSnapshot": "TestTheDatabaseOfASurvivorWithPasswordsIsRestored does",
-	"ReplaceByHand":   "no case keeps its data outside volumeClaimTemplates",
-	"SupplyImage":     "a test cannot take an image away from a node",
-	"UpdatePeerURL":   "its member still serves, so the follower has nothing to heal",
-	"Investigate":     "it only reads",
-}
-
-func TestEachRemedyIsFollowedOrListed(t *testing.T) {
-	source, err := os.ReadFile("../../internal/diagnosis/remedy.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var followed, left []string
+func TestEachProcedureIsPasted(t *testing.T) {
+	var followed []string
 	for _, m := range mishaps {
 		followed = append(followed, m.actions...)
 	}
-	for _, found := range regexp.MustCompile(`Action = "(\w+)"`).FindAllStringSubmatch(string(source), -1) {
-		if !slices.Contains(followed, found[1]) {
-			left = append(left, found[1])
-			t.Logf("no mishap follows %s: %s", found[1], unfollowed[found[1]])
+	for action := range diagnosis.Procedures {
+		if !slices.Contains(followed, string(action)) {
+			t.Errorf("no mishap follows %s", action)
 		}
-	}
-	slices.Sort(left)
-	if listed := slices.Sorted(maps.Keys(unfollowed)); !slices.Equal(left, listed) {
-		t.Errorf("no mishap follows %v, but the list has %v", left, listed)
 	}
 }

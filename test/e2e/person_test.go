@@ -29,6 +29,7 @@ type person struct {
 	*testbed
 	home         string
 	placeholders []string // pairs of a placeholder of the documents and its value
+	lastOutput   string   // of the last command that was pasted
 }
 
 func (s *testbed) newPerson() *person {

@@ -41,7 +41,7 @@ func selectPromises() error { return flag.Set("test.run", exactly(promiseTests()
 
 // promiseTests returns the names of the tests that run with a realistic DNS cache.
 func promiseTests() []string {
-	names := []string{"TestEveryPromiseHasARollout", "TestEachRemedyIsFollowedOrListed"}
+	names := []string{"TestEveryPromiseHasARollout", "TestEachProcedureIsPasted"}
 	for _, p := range promises {
 		name := runtime.FuncForPC(reflect.ValueOf(p.rollout).Pointer()).Name()
 		names = append(names, name[strings.LastIndexByte(name, '.')+1:])

@@ -8,14 +8,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/oldnames"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // glossary has a line with the kind, the name and the meaning of each word that no table of the code explains.
-// An underscore in a name stands for a space. What to do may follow after a bar.
+// An underscore in a name stands for a space.
 //
 //go:embed glossary.txt
 var glossary string
@@ -27,6 +29,8 @@ type explanation struct {
 	Kind    string `json:"kind"` // reason, gate, finding, or one of the glossary
 	Meaning string `json:"meaning"`
 	Remedy  string `json:"remedy,omitempty"`
+	// Override is the command that waives a gate or a finding.
+	Override string `json:"override,omitempty"`
 
 	advice guard.Advice
 }
@@ -76,6 +80,14 @@ func explain(c *plugin.CLI, args []string) error {
 		if e.Remedy != "" && len(args) > 0 {
 			c.PrintLines(plugin.AdviceLines(c.Style(), "What to do: ", "  ", e.advice))
 		}
+		if e.Override != "" && len(args) > 0 {
+			text := "If it does no harm, set REASON to why."
+			if e.Kind == "finding" {
+				text = "If it does no harm, set FINDING to its name as status prints it, and REASON to why."
+			}
+			advice := guard.Say(text).Run("To override it, in place of all other overrides", e.Override)
+			c.PrintLines(plugin.AdviceLines(c.Style(), "Last resort: ", "  ", advice))
+		}
 	}
 	return nil
 }
@@ -88,17 +100,23 @@ func explanations() []explanation {
 		list = append(list, newExplanation("reason", string(r.Reason), r.Meaning, r.Advice))
 	}
 	for _, g := range guard.Gates() {
-		advice := g.Advice
+		e := newExplanation("gate", string(g.Gate), "passes when "+g.Passes+".", g.Advice)
 		if g.Kind == guard.Soft {
-			advice.Text += " In an emergency, you can override this gate: https://github.com/etcdroll/etcdroll/blob/main/docs/gates.md#override-a-gate"
+			e.Override = overrideCommand("gate=" + string(g.Gate))
 		}
-		list = append(list, newExplanation("gate", string(g.Gate), "passes when "+g.Passes+".", advice))
+		list = append(list, e)
 	}
 	// An override names the rehearsal like a gate.
 	list = append(list, newExplanation("gate", string(roll.RehearsalGate),
 		"passes when a Job has tried the next pod, if the setting rehearse asks for this.", roll.Explain(roll.ReasonRehearsalFailed).Advice))
 	for _, c := range guard.Causes() {
-		list = append(list, newExplanation("finding", string(c.Code), c.Meaning+" (gate "+string(c.Gate)+").", guard.Say(c.SafeWay+".")))
+		e := newExplanation("finding", string(c.Code), c.Meaning+" (gate "+string(c.Gate)+").", guard.Say(c.SafeWay+"."))
+		e.Override = overrideCommand("gate=" + string(c.Gate) + ",finding=${FINDING:?}")
+		list = append(list, e)
+	}
+	for _, c := range diagnosis.Causes {
+		advice := c.Advice().Run("For the next step in your cluster", "kubectl etcdroll status NAME")
+		list = append(list, newExplanation("cause", string(c.Cause), c.Meaning, advice))
 	}
 	for line := range strings.Lines(glossary) {
 		list = append(list, parseEntry(line))
@@ -106,15 +124,18 @@ func explanations() []explanation {
 	return list
 }
 
+// overrideCommand lasts until midnight. It fails unless a person has set its variables.
+func overrideCommand(what string) string {
+	const revision = `$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}')`
+	return "kubectl annotate statefulset NAME " + plugin.FieldManagerFlag + " --overwrite " + events.AnnotationOverride +
+		`="` + what + ",revision=" + revision + `,until=$(date -u +%FT23:59:59Z),reason=${REASON:?}"`
+}
+
 func parseEntry(line string) explanation {
-	entry, remedy, _ := strings.Cut(strings.TrimSpace(line), " | ")
-	parts := strings.SplitN(entry, " ", 3)
-	kind, name, advice := parts[0], strings.ReplaceAll(parts[1], "_", " "), guard.Say(remedy)
-	switch kind {
-	case "alert":
-		advice.Text = "Follow https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#" + strings.ToLower(name)
-	case "cause":
-		advice = advice.Run("For the next step in your cluster", "kubectl etcdroll status NAME")
+	parts := strings.SplitN(strings.TrimSpace(line), " ", 3)
+	kind, name, advice := parts[0], strings.ReplaceAll(parts[1], "_", " "), guard.Advice{}
+	if kind == "alert" {
+		advice.Text = "Follow " + diagnosis.Runbooks + strings.ToLower(name)
 	}
 	return newExplanation(kind, name, parts[2], advice)
 }

@@ -22,7 +22,7 @@ func TestEachNameOfTheDiagnosisIsExplained(t *testing.T) {
 		for _, found := range constant.FindAllStringSubmatch(string(source), -1) {
 			count++
 			if !slices.ContainsFunc(known, func(e explanation) bool { return e.Kind == kinds[found[1]] && e.Name == found[2] }) {
-				t.Errorf("glossary.txt lacks the %s %s", kinds[found[1]], found[2])
+				t.Errorf("explain lacks the %s %s", kinds[found[1]], found[2])
 			}
 		}
 	}

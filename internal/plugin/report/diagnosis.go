@@ -48,6 +48,7 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 		s.addOffer(o)
 	}
 	s.addFaults(cluster, d.faults)
+	s.addWitnesses(e.witnesses(cluster))
 	s.addServices(e.services)
 	for _, note := range cluster.Notes() {
 		s.addNote(note)

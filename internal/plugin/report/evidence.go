@@ -10,7 +10,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
@@ -42,8 +41,9 @@ type Evidence struct {
 	settingsFail bool // config.yaml can be read, and does not work
 
 	// These are read at the first use, because only the answers of the members show whether they matter.
-	runs         map[string]func() diagnosis.Run // by pod
-	missed       map[string]func() []guard.ID    // by pod
+	runs         map[string]func() diagnosis.Run       // by pod
+	quotes       map[string]func() diagnosis.Witnesses // by pod
+	missed       map[string]func() []guard.ID          // by pod
 	allTemplates func() (revisions.List, error)
 	memberOn     func(revision string, index int) podspec.Member
 	severalNodes func() guard.Answer
@@ -62,6 +62,7 @@ func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 	e := Evidence{
 		failures: map[string]diagnosis.Failure{}, claims: map[string]diagnosis.Claim{},
 		signs: map[string]diagnosis.Signs{}, runs: map[string]func() diagnosis.Run{}, missed: map[string]func() []guard.ID{},
+		quotes: map[string]func() diagnosis.Witnesses{},
 	}
 	e.allTemplates = sync.OnceValues(func() (revisions.List, error) { return revisions.Read(ctx, c, set) })
 	e.pinning = readPins(ctx, c)
@@ -85,6 +86,7 @@ func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 			e.readPod(ctx, c, set, pod, pods)
 		}
 		e.readHazards(pod)
+		e.quotes[pod.Name] = sync.OnceValue(func() diagnosis.Witnesses { return readWitnesses(ctx, c, pod, e.failures[pod.Name]) })
 	}
 	for names, i := plugin.ReadSet(set), 0; i < names.PodCount(); i++ {
 		if name := names.PodName(i); !owned[name] {
@@ -166,7 +168,7 @@ func readFailure(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod, histor
 		return readLog(ctx, c, pod, corev1.PodLogOptions{Container: failed.Name, Previous: previous, TailLines: new(int64(2000))})
 	})
 	if etcd := podspec.OfPod(pod, podspec.NoConfigMaps).Etcd().Container; etcd != nil && etcd.Name != failed.Name {
-		failure = diagnosis.Failure{Error: failure.Error, IsBesideEtcd: true} // it may be about other files, such as a backup
+		failure = diagnosis.Failure{Error: failure.Error, LastWords: failure.LastWords, IsBesideEtcd: true} // it may be about other files
 	}
 	switch probe := fatalProbe(history, *failed); {
 	case failure.Kind != diagnosis.Unexplained:
@@ -209,17 +211,6 @@ func failedContainer(pod *corev1.Pod) *corev1.ContainerStatus {
 	return lookup.Find(pod.Status.ContainerStatuses, hasEnded)
 }
 
-// eventsOf returns the latest Event first.
-func eventsOf(ctx context.Context, c *plugin.Cluster, object metav1.Object) []corev1.Event {
-	about := metav1.ListOptions{FieldSelector: "involvedObject.uid=" + string(object.GetUID())}
-	list, err := c.Client.CoreV1().Events(object.GetNamespace()).List(ctx, about)
-	if err != nil {
-		return nil
-	}
-	slices.SortFunc(list.Items, func(a, b corev1.Event) int { return b.LastTimestamp.Compare(a.LastTimestamp.Time) })
-	return list.Items
-}
-
 // fatalProbe returns the error of the probe for which the kubelet has ended the container's last run, or "". Only the
 // words of its Events name the probe.
 func fatalProbe(history []corev1.Event, s corev1.ContainerStatus) string {
@@ -231,7 +222,7 @@ func fatalProbe(history []corev1.Event, s corev1.ContainerStatus) string {
 	}
 	for _, probe := range []string{"liveness probe", "startup probe"} {
 		if kill := event("Killing", probe); kill != nil && !kill.LastTimestamp.Before(&lastEnd(s).StartedAt) {
-			return diagnosis.ReadProbe(cmp.Or(event("Unhealthy", probe), kill).Message)
+			return safetext.Foreign(cmp.Or(event("Unhealthy", probe), kill).Message)
 		}
 	}
 	return ""
@@ -244,6 +235,9 @@ func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Clus
 	rollout := diagnosis.Rollout{
 		Base: baseOf(o), Replaces: restartingPod(o), Halted: IsHalted(o), Paused: o.Paused, ByKubectl: install.ByKubectl(set),
 		Revert: install.Revert(set, cmp.Or(e.templates[baseOf(o)], &revisions.Revision{}).Number),
+	}
+	if policy := set.Spec.PersistentVolumeClaimRetentionPolicy; policy != nil {
+		rollout.ScalingDeletesClaims = policy.WhenScaled == appsv1.DeletePersistentVolumeClaimRetentionPolicyType
 	}
 	if IsRolling(o) && phaseOf(o) == roll.PhaseRolling {
 		rollout.Prepares = slices.Contains([]roll.Reason{roll.ReasonRehearsing, roll.ReasonRunningHook, roll.ReasonCurrentRevisionSet}, o.Status.Reason)

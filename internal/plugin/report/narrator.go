@@ -185,7 +185,7 @@ func (n *Narrator) Untold(p plugin.Problem) plugin.Problem {
 		return p
 	}
 	if slices.Equal(p.Evidence, told.Evidence) {
-		p.Evidence = nil
+		p.Evidence, p.Witnesses = nil, nil
 	}
 	if p.Etcd == told.Etcd {
 		p.Etcd = ""
@@ -243,8 +243,8 @@ func (s Status) standstill() (gist string, texts []string) {
 		if isStopped {
 			title = stopWords(s.Phase, s.Reason)
 		}
-		texts = []string{withDetail(title, terminal.OneLine(strings.Join(p.Evidence, "; "))), "  etcd: " + s.Health.String()}
-		texts = append(texts, p.WhatToDo(terminal.Style{})...)
+		texts = []string{withDetail(title, terminal.OneLine(strings.Join(p.Evidence, "; ")))}
+		texts = slices.Concat(texts, p.Quotes(terminal.Style{}), []string{"  etcd: " + s.Health.String()}, p.WhatToDo(terminal.Style{}))
 	case s.Phase == roll.PhasePaused && s.Paused:
 		return "paused", []string{"paused; to continue, run: " + s.Command("resume")}
 	case s.Reason == roll.ReasonNotApproved:

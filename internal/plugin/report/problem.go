@@ -17,7 +17,7 @@ func (s Status) Problem() plugin.Problem { return s.ProblemFor(false) }
 
 // ProblemFor has the commands that override the findings, if wide.
 func (s Status) ProblemFor(wide bool) plugin.Problem {
-	p := plugin.Problem{Etcd: s.Health.String(), Flags: s.Flags}
+	p := plugin.Problem{Etcd: s.Health.String(), Witnesses: s.Witnesses, Flags: s.Flags}
 	p.What, p.Code = s.headline()
 	findings, then := lookup.Where(s.open, Finding.isLasting), []guard.Advice(nil)
 	switch {

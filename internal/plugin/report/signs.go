@@ -1,9 +1,7 @@
 package report
 
 import (
-	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +14,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -42,53 +41,26 @@ func whyAbsent(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, 
 		return diagnosis.Signs{}
 	}
 	parts := strings.SplitN(last.Message, " failed error: ", 2)
-	return diagnosis.Signs{NotCreated: parts[len(parts)-1]}
+	return diagnosis.Signs{NotCreated: safetext.Foreign(parts[len(parts)-1])}
 }
 
-// warningsOf takes from the Events what the status of the pod lacks.
-func warningsOf(pod *corev1.Pod, history []corev1.Event) diagnosis.Signs {
-	if pod.Status.PodIP == "" {
-		return diagnosis.Signs{SetUp: setUpError(history)}
+// warningsOf takes from the Events the stage that the status of the pod does not show. A Normal one marks progress, so
+// the warnings before it are over.
+func warningsOf(pod *corev1.Pod, history []corev1.Event) (signs diagnosis.Signs) {
+	signs.ProbeFails = slices.ContainsFunc(history, func(e corev1.Event) bool { return e.Reason == "Unhealthy" })
+	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if !s.Ready {
+			signs.Unready += s.Name + " "
+		}
 	}
-	signs := diagnosis.Signs{Pull: pullError(pod, history)}
-	if e := lookup.Find(history, func(e corev1.Event) bool { return e.Reason == "Unhealthy" }); e != nil {
-		signs.Probe = diagnosis.ReadProbe(e.Message)
+	awaitsSetUp := pod.Spec.NodeName != "" && pod.Status.PodIP == "" && pod.Status.Phase == corev1.PodPending
+	for _, e := range history {
+		if !awaitsSetUp || e.Type == corev1.EventTypeNormal {
+			break
+		}
+		signs.SetUp += e.Message + "\n"
 	}
 	return signs
-}
-
-// setUpError prefers an Event with a cause to the later ones in which the kubelet only says that it still waits.
-func setUpError(history []corev1.Event) string {
-	timeout, isAttached := "", false
-	for _, e := range history {
-		switch {
-		case e.Reason == "SuccessfulAttachVolume":
-			isAttached = true
-		case e.Reason == "FailedMount" && onlyTimesOut.MatchString(e.Message):
-			timeout = cmp.Or(timeout, e.Message)
-		case e.Reason == "FailedMount", e.Reason == "FailedCreatePodSandBox":
-			return e.Message
-		case e.Reason == "FailedAttachVolume" && !isAttached:
-			return e.Message
-		}
-	}
-	return timeout
-}
-
-var onlyTimesOut = regexp.MustCompile(`^Unable to (attach or )?mount volumes.*(timed out|timeout expired|deadline exceeded)`)
-
-// pullError is for older kubelets, which leave the error out of the pod's status while they back off.
-func pullError(pod *corev1.Pod, history []corev1.Event) string {
-	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		if s.State.Waiting == nil || s.State.Waiting.Reason != "ImagePullBackOff" {
-			continue
-		}
-		isOfImage := func(e corev1.Event) bool { return strings.HasPrefix(e.Message, `Failed to pull image "`+s.Image+`"`) }
-		if e := lookup.Find(history, isOfImage); e != nil && !strings.Contains(s.State.Waiting.Message, "ErrImagePull") {
-			return e.Message
-		}
-	}
-	return ""
 }
 
 func containerNamed(spec corev1.PodSpec, name string) *corev1.Container {

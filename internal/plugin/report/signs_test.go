@@ -11,16 +11,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
-func TestTheErrorOfAPullOutlastsTheBackOff(t *testing.T) {
-	const words = `Failed to pull image "etcd:v9": 401 Unauthorized`
-	backsOff := corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff"}}
-	status := corev1.PodStatus{PodIP: "10.0.0.1", ContainerStatuses: []corev1.ContainerStatus{{Image: "etcd:v9", State: backsOff}}}
-	history := []corev1.Event{{Message: "Error: ImagePullBackOff"}, {Message: words}}
-	if got := warningsOf(&corev1.Pod{Status: status}, history).Pull; got != words {
-		t.Errorf("%q", got)
-	}
-}
-
 func TestAnUnboundClaimHasTheWordsOfItsProvisioner(t *testing.T) {
 	named := func(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "db", Name: name} }
 	c := &plugin.Cluster{Client: fake.NewClientset(

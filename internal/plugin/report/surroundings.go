@@ -90,5 +90,5 @@ func whyUnbound(ctx context.Context, c *plugin.Cluster, namespace string, claim 
 		return ""
 	}
 	warning := slices.IndexFunc(history, func(e corev1.Event) bool { return e.Type == corev1.EventTypeWarning })
-	return history[max(0, warning)].Message
+	return safetext.Foreign(history[max(0, warning)].Message)
 }

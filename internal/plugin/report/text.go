@@ -50,6 +50,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 		lines = append(lines, p.Lines(style)...)
 	} else {
 		add(s.question(), s.activity(p))
+		lines = append(lines, p.Quotes(style)...)
 		lines = append(lines, p.WhatToDo(style)...)
 		add("no action needed", s.whyNoAction())
 	}

@@ -6,6 +6,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/stored"
@@ -53,6 +54,8 @@ type Status struct {
 	LastResort string   `json:"lastResort,omitempty"`
 	Changes    []string `json:"changes,omitempty"` // of the template
 	Faults     []fault  `json:"faults,omitempty"`  // of the data, the pods and the membership
+
+	Witnesses []diagnosis.Witnesses `json:"witnesses,omitempty"`
 
 	Healthy bool     `json:"healthy,omitempty"` // all pods are Ready, all members have answered with a leader, and etcd has no alarm
 	Down    []string `json:"down,omitempty"`    // each member that is down now, and why

@@ -2,15 +2,48 @@ package diagnosis
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/quorum"
 	"github.com/etcdroll/etcdroll/internal/safetext"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// This file is about members that were added and have never started. etcd lists them without a name.
+// This file finds members that etcd lists at an address where none answers.
 
+// Hazards has a finding for each member that can still serve with a wrong URL, which shows when it needs a snapshot.
+func (c Cluster) Hazards() (list []Finding) {
+	for _, r := range where(c.Rows, Row.isListedAtAClosedPort) {
+		evidence := "is listed with the peer URL " + r.Entry.URLs + ", where it does not listen"
+		list = append(list, Finding{r.Name, WrongPeerURL, evidence, r.updateURL("To list the URL that it advertises")})
+	}
+	return list
+}
+
+// plainURL matches one URL that a shell leaves as it is.
+var plainURL = regexp.MustCompile(`^https?://[a-z0-9.-]+:\d+$`)
+
+// isListedAtAClosedPort is false if the list has another host than the member advertises, which may be a proxy.
+func (r Row) isListedAtAClosedPort() bool {
+	if !plainURL.MatchString(r.Entry.URLs) || !plainURL.MatchString(r.Signs.PeerURL) {
+		return false
+	}
+	both := podspec.ParseClientURLs(r.Entry.URLs + "," + r.Signs.PeerURL)
+	if len(both) != 2 {
+		return false
+	}
+	listensAt := func(u podspec.ClientURL) bool {
+		return slices.ContainsFunc(podspec.ParseClientURLs(r.Signs.PeerListeners), func(l podspec.ClientURL) bool {
+			return l.Scheme == u.Scheme && l.Port == u.Port
+		})
+	}
+	listed, advertised := both[0], both[1]
+	return listed.Host == advertised.Host && listensAt(advertised) && !listensAt(listed)
+}
+
+// isUnstarted says that the member was added and has never started. etcd lists it without a name.
 func isUnstarted(p guard.Peer) bool { return p.ID != 0 && p.Name == "" && p.URLs != "" }
 
 // cannotJoinAs needs etcd's own refusal, because two different URLs can resolve to one address.
@@ -20,18 +53,16 @@ func (r Row) cannotJoinAs(p guard.Peer) bool {
 }
 
 // wronglyAdded is nil unless the pod fails because its member was added with another URL than it advertises.
-func (r Row) wronglyAdded() *Finding {
+func (c Cluster) wronglyAdded(r Row) *Finding {
 	if !isUnstarted(r.Entry) || !r.cannotJoinAs(r.Entry) {
 		return nil
 	}
 	evidence := fmt.Sprintf("cannot join: member %s was added at %s, but the pod advertises %s",
 		r.Entry.ID, safetext.OneLine(r.Entry.URLs, ErrorWidth), r.Signs.PeerURL)
-	remedy := UpdatePeerURL.With(guard.Say("Once the two agree, the pod joins at its next start, within five minutes.").
-		Run("If that member is meant for this pod", r.updateOfURL()))
+	remedy := r.updateURL("If that member is meant for this pod")
 	// The request for an update cannot say that the member is a learner, and removing a learner costs nothing.
 	if r.Entry.Learner {
-		remedy = RemoveMember.With(guard.Say("Add the learner again, with the pod's URL.").
-			Run("To remove it first", removal(r.Entry)))
+		remedy = c.removal(r.Entry, "The learner must be added again.", "To remove it first")
 	}
 	return &Finding{r.Name, WrongPeerURL, evidence, remedy}
 }
@@ -52,14 +83,8 @@ func (c Cluster) awaitedVoter() *Finding {
 		}
 		evidence := fmt.Sprintf("member %s was added at %s, and has never started",
 			awaited[0].ID, safetext.OneLine(awaited[0].URLs, ErrorWidth))
-		advice := guard.Say(fmt.Sprintf("Without its vote, etcd cannot remove it. To start it, set in one apply: "+
-			"replicas %d, --initial-cluster-state=existing, and all members in --initial-cluster. "+
-			"If no pod can have that URL, save a snapshot of %s, and restore it: see %srestore-a-snapshot for how.",
-			len(voters), r.Name, Runbooks))
-		if c.Set.Management == guard.OrderedReady && !r.Pod.Ready {
-			advice.Text += " Kubernetes adds no pod while " + r.Name + " is not Ready. " + c.changeToParallel()
-		}
-		return &Finding{"etcd", TooFewPods, evidence, SetJoinFlags.With(advice)}
+		remedy := seeRunbook("The quorum needs its vote, even to remove it.", "an-added-member-never-started")
+		return &Finding{"etcd", TooFewPods, evidence, remedy}
 	}
 	return nil
 }

@@ -1,0 +1,127 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+)
+
+// witnesses quotes each pod that is down or late.
+func (e *Evidence) witnesses(c diagnosis.Cluster) (list []diagnosis.Witnesses) {
+	for _, r := range c.DownOrLate() {
+		w := diagnosis.Witnesses{Pod: r.Name, Command: "kubectl describe statefulset NAME"}
+		if read := e.quotes[r.Name]; read != nil {
+			w = read()
+			w.Quotes = slices.Clone(w.Quotes)
+		}
+		c.Differences(r, &w)
+		w.Command = guard.Advice{Command: w.Command}.For(guard.Subject{Set: c.Set, Pod: r.Name}).Command
+		list = append(list, w)
+	}
+	return list
+}
+
+// addWitnesses begins with the pod that the advice is about.
+func (s *Status) addWitnesses(list []diagnosis.Witnesses) {
+	isFirst := func(w diagnosis.Witnesses) bool { return len(s.Faults) > 0 && w.Pod == s.Faults[0].Subject }
+	if first := slices.IndexFunc(list, isFirst); first > 0 {
+		list = slices.Concat(list[first:first+1], list[:first], list[first+1:])
+	}
+	for _, w := range list {
+		w.Command = s.Flags.Command(w.Command)
+		s.Witnesses = append(s.Witnesses, w)
+	}
+}
+
+// readWitnesses takes the log of a container that has ended from the failure, which is about the same run.
+func readWitnesses(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod, failure diagnosis.Failure) diagnosis.Witnesses {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	w, state := diagnosis.Witnesses{Pod: pod.Name, Command: "kubectl describe pod POD"}, observe.Pod(pod, "")
+	w.Add("state", state.Detail)
+	quoteEvents(&w, eventsOf(ctx, c, pod), c.Clock())
+	etcd := podspec.OfPod(pod, podspec.NoConfigMaps).Etcd().Container
+	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		isEtcd := etcd != nil && etcd.Name == s.Name
+		if s.Ready && !isEtcd {
+			continue
+		}
+		if !strings.Contains(state.Detail, "container "+s.Name+" ") {
+			w.Add("container "+s.Name, stateOf(s))
+		}
+		source, command := "log of "+s.Name, "kubectl logs POD -c "+s.Name
+		switch hasRun := s.State.Running != nil || lastEnd(s) != nil; {
+		case s.Name == failure.Container && s.State.Running != nil:
+			w.Add(source, failure.LastWords...)
+			w.Command = command + " --previous"
+		case s.Name == failure.Container:
+			w.Add(source, failure.LastWords...)
+			w.Command = command
+		case hasRun && !state.NodeSilent:
+			log := readLog(ctx, c, pod, corev1.PodLogOptions{Container: s.Name, TailLines: new(int64(1000))})
+			w.Add(source, diagnosis.ReadLog(log).LastWords...)
+			if failure.Container == "" {
+				w.Command = command
+			}
+		}
+		if ended := lastEnd(s); ended != nil {
+			w.Add("last message of "+s.Name, diagnosis.ReadLog(ended.Message).LastWords...)
+		}
+	}
+	return w
+}
+
+// stateOf is "" for a container that runs for the first time, or only waits for those before it.
+func stateOf(s corev1.ContainerStatus) (text string) {
+	if waits := s.State.Waiting; waits != nil && waits.Message != "" {
+		text = waits.Reason + " " + waits.Message
+	}
+	if ended := lastEnd(s); ended != nil {
+		return withDetail(fmt.Sprintf("last exit code %d (%s)", ended.ExitCode, ended.Reason), text)
+	}
+	return text
+}
+
+// quoteEvents takes the latest Warning of each reason. One that is not recent has its age, because it may be over.
+func quoteEvents(w *diagnosis.Witnesses, history []corev1.Event, now time.Time) {
+	seen := map[string]bool{}
+	for _, e := range history {
+		if e.Type == corev1.EventTypeNormal || seen[e.Reason] {
+			continue
+		}
+		source := "Event " + e.Reason
+		if at := lastSeen(e); !at.IsZero() && now.Sub(at) > 2*time.Minute {
+			source += ", " + ShortDuration(now.Sub(at).Seconds()) + " ago"
+		}
+		seen[e.Reason] = true
+		w.Add(source, e.Message)
+	}
+}
+
+// eventsOf returns the latest Event first.
+func eventsOf(ctx context.Context, c *plugin.Cluster, object metav1.Object) []corev1.Event {
+	about := metav1.ListOptions{FieldSelector: "involvedObject.uid=" + string(object.GetUID())}
+	list, err := c.Client.CoreV1().Events(object.GetNamespace()).List(ctx, about)
+	if err != nil {
+		return nil
+	}
+	slices.SortStableFunc(list.Items, func(a, b corev1.Event) int { return lastSeen(b).Compare(lastSeen(a)) })
+	return list.Items
+}
+
+// lastSeen also knows the fields of the newer API for Events, which the scheduler uses.
+func lastSeen(e corev1.Event) time.Time {
+	return cmp.Or(cmp.Or(e.Series, &corev1.EventSeries{}).LastObservedTime.Time, e.LastTimestamp.Time, e.EventTime.Time)
+}
