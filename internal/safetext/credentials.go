@@ -30,6 +30,8 @@ var credentialForms = []*regexp.Regexp{
 	regexp.MustCompile(`(?P<before>-----BEGIN [A-Z ]*PRIVATE KEY-----)(?s:.*?)(?P<after>-----END [A-Z ]*PRIVATE KEY-----)`),
 	regexp.MustCompile(`(?P<before>-----BEGIN [A-Z ]*PRIVATE KEY-----)(?:(?:\s|\\n)*[\w+/=]{16,})+`),
 	regexp.MustCompile(`\beyJ[\w-]{4,}\.[\w-]{4,}(?:\.[\w-]*)?`), // a JWT
+	// Before etcd 3.5, the log has no fields, and quotes a slow request with its keys.
+	regexp.MustCompile(`(?P<before>\b(?:key|range_end):\\")[^"]*(?P<after>\\")`),
 	// etcdctl also reads a password from its standard input.
 	regexp.MustCompile(`(?P<before>\b(?:echo|printf) )[^|;&$\n]+(?P<after> \|[^|;&\n]*(?:--user|user add|passw))`),
 	// In a URL, the digits after a colon may be a port, and an @ may lead the digest of an image.
@@ -51,7 +53,8 @@ const gap = `(?:["']?,[ \t]*|["']?(?:[ \t]|\\\r?\n)+)`
 
 var credentialPlaces = []place{
 	// The name of a user stays, and the password after its colon goes.
-	{regexp.MustCompile(`(?i)((?:--user|\b\w*_user(?:name)?)(?:=|:? +|` + gap + `)|(?:^|[\s"'])-u` + gap + `?|\buser add` + gap + `)["']?[^\s:"'/]+:`), isLiteral},
+	{regexp.MustCompile(`(?i)((?:--user|\b\w*_user(?:name)?)(?:=|:? +|` + gap + `)|` +
+		`(?:^|[\s"'])-u` + gap + `?|\buser add` + gap + `)["']?[^\s:"'/]+:`), isLiteral},
 	{regexp.MustCompile(`(?:^|[\s="'\[(])(root):`), isPasswordOfRoot},
 	{regexp.MustCompile(`(?i)(authorization)["']?[:=][ \t]*["'\[]?(?:bearer|basic|token) +`), isLiteral},
 	{regexp.MustCompile(`([\w.-]+)(?::[-=]|[ \t]*=[ \t]?)`), isAssigned},
@@ -123,7 +126,8 @@ var (
 	variable = regexp.MustCompile(`^\$(\{?[A-Za-z_]\w*\}?|\([\w<]+\)?)$`)
 	// choice has the values that choose a behaviour. The last two are those of etcd's --auth-token.
 	choice   = regexp.MustCompile(`(?i)^(true|false|yes|no|on|off|simple|jwt(,.*)?)$`)
-	location = regexp.MustCompile(`^(\.{0,2}|\$\{?\w+\}?|\$\(\w+\))(/[a-z0-9_.-]+)+/?(,.*)?$|^[\w./-]+\.(pem|key|pub|crt|json)(,.*)?$|` +
+	location = regexp.MustCompile(`^(\.{0,2}|\$\{?\w+\}?|\$\(\w+\))(/[a-z0-9_.-]+)+/?(,.*)?$|` +
+		`^[\w./-]+\.(pem|key|pub|crt|json)(,.*)?$|` +
 		`^\w+://[\w.-]+(:\d+)?/?(,.*)?$`)
 	letterAndDigit = regexp.MustCompile(`[A-Za-z].*\d|\d.*[A-Za-z]`)
 )
@@ -152,14 +156,21 @@ func isAssigned(name, value, rest string) bool {
 	return passwordName.MatchString(name) || !location.MatchString(unquoted(value))
 }
 
+// inProse matches a flag of etcd that takes no credential, with the next word of a sentence.
+var inProse = regexp.MustCompile(`(-cert-auth|^--auth-token) [a-z]+$`)
+
 func followsFlag(flag, value, rest string) bool {
-	return !strings.HasPrefix(unquoted(value), "--") && isAssigned(flag, value, rest)
+	isNextFlag := strings.HasPrefix(unquoted(value), "--")
+	return !isNextFlag && !inProse.MatchString(flag+" "+value) && isAssigned(flag, value, rest)
 }
+
+var nameOfObject = regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)+$`)
 
 // followsColon tells a setting in YAML or JSON from a chain of errors, such as "auth: invalid auth options".
 func followsColon(name, value, rest string) bool {
 	isPath := strings.Contains(name, "/")
-	if isPath || !isAssigned(unquoted(name), value, rest) {
+	namesSecret := strings.EqualFold(name, "secret") && nameOfObject.MatchString(unquoted(value))
+	if isPath || namesSecret || !isAssigned(unquoted(name), value, rest) {
 		return false
 	}
 	isQuoted := value != unquoted(value)

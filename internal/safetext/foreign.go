@@ -41,8 +41,9 @@ func filterQuoted(quoted string) string {
 	return quoted
 }
 
-// A shell traces an argument with line breaks on several lines, in single quotes.
-const restOfTrace = `\++ (?:[ =]'[^'\n]*'|[ =]'[^'\n]*\n[^']*'(?m:$| )|[^\n])*`
+// The prompt of a trace may name a line of the script. A shell traces an argument with line breaks on several lines,
+// in single quotes.
+const restOfTrace = `\++(?:\S*:\d+\S*)? (?:[ =]'[^'\n]*'|[ =]'[^'\n]*\n[^']*'(?m:$| )|[^\n])*`
 
 var (
 	traceOnItsLine = regexp.MustCompile(`(?m)^[ \t]*` + restOfTrace + `\n?`)
@@ -56,10 +57,12 @@ func withoutTraces(text string) string {
 
 var (
 	// consoleEntry has the columns of zap: the time, the level, some names, the message, and the fields.
-	consoleEntry = regexp.MustCompile(`\S+\t(?i:debug|info|warn|error|dpanic|panic|fatal)\t(?:[^\t]*\t)*?([^\t]*)(?:\t(\{.*))?$`)
+	consoleEntry = regexp.MustCompile(`\S+\t(?i:debug|info|warn|error|dpanic|panic|fatal)\t` +
+		`(?:[^\t]*\t)*?([^\t]*)(?:\t(\{.*))?$`)
 	// tailOfEntry is what remains of an entry if only the end of a log is kept.
-	tailOfEntry = regexp.MustCompile(`^[^{]*", ?"[\w-]+": ?.*\}\s*$`)
-	startOfKey  = regexp.MustCompile(`, ?"[\w-]+":`)
+	tailOfEntry   = regexp.MustCompile(`^[^{]*", ?"[\w-]+": ?.*\}\s*$`)
+	startOfObject = regexp.MustCompile(`\{ *"`)
+	startOfKey    = regexp.MustCompile(`, ?"[\w-]+":`)
 )
 
 // withoutFields keeps only msg and error of the entries in a line. The other fields of etcd carry keys and tokens.
@@ -78,15 +81,16 @@ func withoutFields(line string) string {
 	}
 	var kept strings.Builder
 	for {
-		start := strings.Index(line, `{"`)
-		if start < 0 {
+		at := startOfObject.FindStringIndex(line)
+		if at == nil {
 			return kept.String() + line
 		}
+		start := at[0]
 		e, length := readEntry(line[start:])
 		if e.isOfLog {
 			kept.WriteString(line[:start] + e.String())
 		} else {
-			length = len(`{"`)
+			length = len("{")
 			kept.WriteString(line[:start+length])
 		}
 		line = line[start+length:]

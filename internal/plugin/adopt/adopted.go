@@ -32,7 +32,8 @@ func (f adoptFacts) commandForTheRest() string {
 }
 
 // onOneScreen is the report of an adoption, without the changes and the settings. While it is too long, the last note
-// shrinks to its code, and then the last warning loses its remedy. No warning goes. forTheRest is the command that shows all.
+// shrinks to its code, and then the last warning loses its remedy. No warning goes.
+// forTheRest is the command that shows all.
 func (r adoptReport) onOneScreen(style terminal.Style, forTheRest string) []string {
 	r.Changes, r.Derived, r.Findings = nil, nil, slices.Clone(r.Findings)
 	var codes []string

@@ -8,9 +8,9 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -28,7 +28,7 @@ func checkDowntime(facts adoptFacts) []check.Finding {
 	if facts.observed.Limits.AllowDowntime {
 		return []check.Finding{{Severity: check.Warn, Code: "DowntimeAllowed", What: what + " (allowDowntime is set)"}}
 	}
-	const grow = "run three members (" + diagnosis.Runbooks + "add-members). "
+	const grow = "run three members (" + runbook.Address + "add-members). "
 	found := check.Finding{Severity: check.Stop, Code: "TooFewMembers", Setting: guard.Setting{Key: "allowDowntime", Value: "true"}, What: what,
 		Remedy: grow + "Or accept the interruption, and write allowDowntime: true into the " + observe.ConfigKey + " of etcdroll"}
 	if !facts.configNeedsPerson() {

@@ -8,8 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -40,7 +40,7 @@ func checkProbes(facts adoptFacts) (list []check.Finding) {
 		remedy := replaceCheck("readinessProbe")
 		if facts.firstPodMayWaitInVain() {
 			remedy += ". If the container waits for other pods, only podManagementPolicy: Parallel helps (" +
-				diagnosis.Runbooks + "recreate-the-statefulset)"
+				runbook.Address + "recreate-the-statefulset)"
 		}
 		list = append(list, check.Finding{Severity: check.Warn, Code: "ReadinessNeedsQuorum", Remedy: remedy,
 			What: "if all pods stop, Kubernetes starts only the first one again, because the readinessProbe of container " +

@@ -7,8 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -84,7 +84,7 @@ func (f adoptFacts) guideForHook() string {
 	if f.canRebuildMembers() {
 		return podspec.StopHookGuide
 	}
-	return diagnosis.Runbooks + "restore-a-snapshot"
+	return runbook.Address + "restore-a-snapshot"
 }
 
 // canRebuildMembers says that the others keep a quorum while one member starts anew, and that its data then lasts.
