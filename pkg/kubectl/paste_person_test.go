@@ -176,6 +176,8 @@ var knownCommands = []struct {
 			w.applyNew(b)
 			return err
 		}},
+	// It stops no member. The gates then judge the older template, and this world lets them go on refusing it.
+	{regexp.MustCompile(`^etcdctl downgrade (?:validate|enable) 3\.\d\b`), func(*pasteWorld, []string) error { return nil }},
 	{regexp.MustCompile(`^kubectl annotate statefulset etcd (\S+)-$`), func(w *pasteWorld, found []string) error {
 		delete(w.annotations, found[0])
 		return nil

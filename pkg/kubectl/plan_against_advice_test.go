@@ -120,7 +120,7 @@ func TestTheRemedyNamesWhatToCorrect(t *testing.T) {
 
 func TestADowngradeThatNoMemberWouldReportGetsOneAnswer(t *testing.T) {
 	got := against(t, exampleWith(t, "3.6.16", "3.4.38"), exampleWith(t, "3.6.16", "3.5.35"))
-	if !strings.Contains(got.out, "restore a snapshot") || strings.Contains(got.out, "downgrade enable") || strings.Contains(got.out, "without --against") {
+	if !strings.Contains(got.out, "#restore-a-snapshot") || strings.Contains(got.out, "downgrade enable") || strings.Contains(got.out, "without --against") {
 		t.Errorf("want only the snapshot as the way back: %s %s", got.out, got.err)
 	}
 }
