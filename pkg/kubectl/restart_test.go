@@ -104,7 +104,7 @@ func TestRestartRefusesAPodOfAnotherStatefulSet(t *testing.T) {
 func TestStatusExplainsAnEviction(t *testing.T) {
 	set := newStatefulSet(markConverged)
 	set.Annotations[events.AnnotationRollout] = strings.Replace(set.Annotations[events.AnnotationRollout], `"done":true`, `"eviction":{"index":2,"podUID":"uid-2"}`, 1)
-	cluster := newTestCluster(withPods(set, oldRevision)...)
+	cluster := clusterWithEtcdroll(set)
 	if cluster.run(t, "status", "etcd"); !golden.Matches(t, "", cluster.out.String()) {
 		t.Error(cluster.out.String())
 	}
