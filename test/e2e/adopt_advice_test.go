@@ -141,7 +141,7 @@ func TestTheRecipeChangesImmutableFieldsAndRestartsNoPod(t *testing.T) {
 		set.Spec.PodManagementPolicy = appsv1.ParallelPodManagement
 	})
 	refusal := p.pluginExits(exitStop, "plan", "-f", filepath.Join(p.home, "statefulset.yaml"))
-	p.checkContains(refusal, "#change-an-immutable-field")
+	p.checkContains(refusal, "#recreate-the-statefulset")
 	// The volumes of the nodes are directories, so only the request of each claim grows.
 	p.types(`kubectl patch $(kubectl get storageclass -o name) -p '{"allowVolumeExpansion":true}'`)
 	p.follows(adoptGuide, "patch pvc")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -66,27 +67,27 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
 
 // addFindings gives each cause a line and its advice, in place of a message that has them all in one sentence.
 func (a *answer) addFindings(p Plan, offered guard.Advice, wide bool) {
-	findings := lookup.Where(p.Findings, func(f report.Finding) bool {
+	list := lookup.Where(p.Findings, func(f findings.Finding) bool {
 		return !slices.ContainsFunc(p.Gates, func(g gateResult) bool { return g.follows && g.Name == string(f.Gate) })
 	})
-	byGates := p.Next.Reason == string(roll.ReasonGatesFailed) && len(findings) > 0
-	besideProblem := p.Problem != nil && p.Problem.Reason == p.Next.Reason && len(findings) > 1
+	byGates := p.Next.Reason == string(roll.ReasonGatesFailed) && len(list) > 0
+	besideProblem := p.Problem != nil && p.Problem.Reason == p.Next.Reason && len(list) > 1
 	if !byGates && !besideProblem {
 		return
 	}
-	if first := lookup.Find(findings, report.Finding.IsAboutTemplate); first != nil {
+	if first := lookup.Find(list, findings.Finding.IsAboutTemplate); first != nil {
 		a.problem.Code = first.Key
 	}
 	a.problem.Evidence, a.problem.Advice = nil, nil
-	a.problem = report.WithFindings(a.problem, findings, wide)
+	a.problem = findings.AddTo(a.problem, list, wide)
 	a.problem.Advice = append(a.problem.Advice, offered)
 }
 
 // hasTold says that the problem names each finding of this gate. The settings and credentials have the gate "".
 func (p Plan) hasTold(gate string) bool {
-	own := lookup.Where(p.Findings, func(f report.Finding) bool { return string(f.Gate) == gate })
+	own := lookup.Where(p.Findings, func(f findings.Finding) bool { return string(f.Gate) == gate })
 	evidence := strings.Join(p.answer.problem.Evidence, "\n")
-	return len(own) > 0 && !slices.ContainsFunc(own, func(f report.Finding) bool { return !strings.Contains(evidence, f.What) })
+	return len(own) > 0 && !slices.ContainsFunc(own, func(f findings.Finding) bool { return !strings.Contains(evidence, f.What) })
 }
 
 func withThreshold(measured, threshold string) string {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
@@ -55,7 +56,7 @@ type Plan struct {
 
 	GatesFor      string                     `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
 	Gates         []gateResult               `json:"gates"`
-	Findings      []report.Finding           `json:"findings,omitempty"` // each cause of the gates that fail
+	Findings      []findings.Finding         `json:"findings,omitempty"` // each cause of the gates that fail
 	Configuration []observe.ExplainedSetting `json:"configuration"`
 	Warnings      []string                   `json:"warnings,omitempty"`
 	Notes         []string                   `json:"notes,omitempty"`
@@ -223,7 +224,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 			g.follows = f.Blocks() && (!isCause || s.Explains(observed.Observed, f, prediction.Plan))
 			p.Gates = append(p.Gates, g)
 		}
-		p.Findings = report.Findings(s.Flags, observed.Observed, prediction, observed.ConfigProblem)
+		p.Findings = findings.List(s.Flags, observed.Observed, prediction, observed.ConfigProblem)
 	}
 	p.answer = p.newAnswer(s, offer, wide)
 	p.Configuration, p.NextWindow = observed.Settings.Explain(), observed.Schedule.Opens

@@ -12,8 +12,8 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
-	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -59,7 +59,7 @@ const (
 )
 
 // finding is one cause because of which the files must not be applied.
-type finding = report.Finding
+type finding = findings.Finding
 
 func newProposal(set *appsv1.StatefulSet, basis basis) proposal {
 	return proposal{
@@ -82,7 +82,7 @@ func printProposals(c *plugin.CLI, proposals []proposal) error {
 	var lines, blocked []string
 	for i := range proposals {
 		p := &proposals[i]
-		p.Findings = append([]finding{}, report.FinalFirst(p.Findings)...)
+		p.Findings = append([]finding{}, findings.FinalFirst(p.Findings)...)
 		if p.Blocked = len(p.Findings) > 0; p.Blocked {
 			blocked = append(blocked, p.Namespace+"/"+p.Name)
 		}
@@ -192,7 +192,7 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 	}
 	// An override needs the name of the revision, and an etcdroll that reads it.
 	canOverrideNow := observed.Set.UpdateRevision != unappliedRevision && p.basis == liveMembers && !p.Unguarded
-	for _, f := range report.Findings(flags, observed.Observed, forecast, problemOf(observed)) {
+	for _, f := range findings.List(flags, observed.Observed, forecast, problemOf(observed)) {
 		if !canOverrideNow {
 			f.Override = ""
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/internal/plugin/report"
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -63,7 +63,7 @@ func (p proposal) problemLines(style terminal.Style, wide bool) []string {
 	case p.Unguarded && p.basis == liveMembers, len(keys) == 0:
 		return lines
 	case p.basis == liveMembers:
-		return append(lines, plugin.Problem{LastResorts: report.Overrides(p.Findings, wide)}.WhatToDo(style)...)
+		return append(lines, plugin.Problem{LastResorts: findings.Overrides(p.Findings, wide)}.WhatToDo(style)...)
 	case !wide:
 		return append(lines, "  last resort: A finding can be waived; -o wide shows how.")
 	}

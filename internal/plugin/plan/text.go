@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -36,8 +37,8 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 		add("not rehearsed", terminal.OneLine(strings.Join(p.NotChecked, "; ")))
 	}
 	lines = append(lines, p.gateLines(style, all)...)
-	untold := lookup.Where(p.Findings, func(f report.Finding) bool { return !p.hasTold(string(f.Gate)) })
-	lines = append(lines, plugin.Problem{LastResorts: report.Overrides(untold, all)}.WhatToDo(style)...)
+	untold := lookup.Where(p.Findings, func(f findings.Finding) bool { return !p.hasTold(string(f.Gate)) })
+	lines = append(lines, plugin.Problem{LastResorts: findings.Overrides(untold, all)}.WhatToDo(style)...)
 	if all && len(p.Configuration) > 0 {
 		lines = append(append(lines, "  settings"), p.configurationTable(style)...)
 	}

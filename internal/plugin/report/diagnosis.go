@@ -12,6 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -181,7 +182,7 @@ func (d causeFinder) rolloutFault() (string, guard.Advice) {
 		return "", guard.Advice{}
 	}
 	if found := d.templateFinding(); found != nil {
-		return "the new template is refused: " + found.Key + ": " + found.What, found.advice
+		return "the new template is refused: " + found.Key + ": " + found.What, found.Advice
 	}
 	if d.o.Record.RehearsalSays != "" {
 		return d.failedRehearsal(), guard.Say("Correct the template. If it is right, supply what it lacks; etcdroll retries.")
@@ -190,8 +191,8 @@ func (d causeFinder) rolloutFault() (string, guard.Advice) {
 }
 
 // templateFinding is the first objection of a gate to the new template; nil if there is none.
-func (d causeFinder) templateFinding() *Finding {
-	return lookup.Find(d.open, Finding.IsAboutTemplate)
+func (d causeFinder) templateFinding() *findings.Finding {
+	return lookup.Find(d.open, findings.Finding.IsAboutTemplate)
 }
 
 // waitBeforeRepair is for a pod that is down and lacks the new template, while the function waits for a person. It then

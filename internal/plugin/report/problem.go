@@ -7,6 +7,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -19,10 +20,10 @@ func (s Status) Problem() plugin.Problem { return s.ProblemFor(false) }
 func (s Status) ProblemFor(wide bool) plugin.Problem {
 	p := plugin.Problem{Etcd: s.Health.String(), Witnesses: s.Witnesses, Flags: s.Flags}
 	p.What, p.Code = s.headline()
-	findings, then := lookup.Where(s.open, Finding.isLasting), []guard.Advice(nil)
+	list, then := lookup.Where(s.open, findings.Finding.IsLasting), []guard.Advice(nil)
 	switch {
 	case s.Cause != "" && s.cause.key != "":
-		p = WithFindings(p, s.open, wide)
+		p = findings.AddTo(p, s.open, wide)
 		p.Evidence, p.LastResorts = append(p.Evidence, s.cause.evidence...), slices.Insert(p.LastResorts, 0, s.cause.lastResort)
 		then = []guard.Advice{s.revert.For(guard.Subject{Set: s.observed.Set})}
 	case s.Cause != "":
@@ -37,11 +38,11 @@ func (s Status) ProblemFor(wide bool) plugin.Problem {
 	case s.isInStep():
 		p.Evidence = []string{s.Step.String()}
 	case s.findingsLead:
-		findings, then = s.open, []guard.Advice{s.offer.advice, guard.Say("The rollout then continues by itself.")}
+		list, then = s.open, []guard.Advice{s.offer.advice, guard.Say("The rollout then continues by itself.")}
 	default:
 		p.Evidence, p.Advice = s.lastReport()
 	}
-	p = WithFindings(p, findings, wide)
+	p = findings.AddTo(p, list, wide)
 	p.Advice = append(p.Advice, then...)
 	switch {
 	case s.Health.State == noQuorum && s.Replicas > 0:

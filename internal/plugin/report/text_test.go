@@ -3,7 +3,7 @@ package report
 import (
 	"testing"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -17,7 +17,7 @@ func TestNewMeasurementsKeepTheWayOut(t *testing.T) {
 	for version, purpose := range map[string]string{"this": "if it hangs, run", "an earlier": ""} {
 		s := Status{
 			Namespace: "db", Name: "etcd", Phase: roll.PhaseBlocked, Reason: roll.ReasonGatesFailed, Health: Health{allUp, "writes work"},
-			blocking: guard.Verdict{{Gate: "AllReady", Measured: "2 of 3", Threshold: "3"}},
+			open: []findings.Finding{{Gate: "AllReady", Key: "AllReady", What: "2 of 3 (needed: 3)"}}, findingsLead: true,
 		}
 		s.offer = s.Rejudge(roll.Status{Message: old}, roll.Record{Purpose: purpose, Command: "kubectl delete"})
 		if got := s.Problem().Error(); got != want {

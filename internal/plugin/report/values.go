@@ -9,6 +9,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -84,13 +85,13 @@ type Status struct {
 	Started     *time.Time `json:"started,omitempty"`
 	Seconds     float64    `json:"secondsRolling,omitempty"`
 
-	Step     *stepStatus    `json:"step,omitempty"`
-	Job      *jobStatus     `json:"job,omitempty"`
-	Members  []memberStatus `json:"members,omitempty"`
-	Gates    []failedGate   `json:"blockedBy,omitempty"`
-	Findings []Finding      `json:"findings,omitempty"`
-	Warnings []string       `json:"warnings,omitempty"` // about the template; they refuse nothing
-	Notes    []string       `json:"notes,omitempty"`
+	Step     *stepStatus        `json:"step,omitempty"`
+	Job      *jobStatus         `json:"job,omitempty"`
+	Members  []memberStatus     `json:"members,omitempty"`
+	Gates    []failedGate       `json:"blockedBy,omitempty"`
+	Findings []findings.Finding `json:"findings,omitempty"`
+	Warnings []string           `json:"warnings,omitempty"` // about the template; they refuse nothing
+	Notes    []string           `json:"notes,omitempty"`
 
 	NotChecked []string `json:"notChecked,omitempty"` // by the rehearsals of this rollout
 
@@ -104,7 +105,7 @@ type Status struct {
 	noteParts map[string]guard.Advice
 
 	// open are the Findings that stop the rollout now. If findingsLead, they say it better than the function's message.
-	open         []Finding
+	open         []findings.Finding
 	findingsLead bool
 
 	// restarting is the pod that may be down without a fault.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -33,18 +34,18 @@ func (s *Status) addVerdict(o roll.Observed) {
 // addFindings joins what this command finds now, and what only the function can know: whether it has its credentials.
 func (s *Status) addFindings(o roll.Observed, forecast roll.Forecast) {
 	problem := s.reportedProblem()
-	s.Findings = Findings(s.Flags, o, forecast, problem)
+	s.Findings = findings.List(s.Flags, o, forecast, problem)
 	if !s.objects {
 		return
 	}
-	s.open = lookup.Where(s.Findings, func(f Finding) bool {
+	s.open = lookup.Where(s.Findings, func(f findings.Finding) bool {
 		// Without the settings, the gates have judged by their defaults.
 		isGuess := s.Reason == roll.ReasonConfigInvalid && !f.Final
 		isReported := f.Gate == "" || slices.Contains(o.Record.BlockedBy, string(f.Gate))
-		return isReported || !isGuess && (anyAnswers(o) || f.isLasting())
+		return isReported || !isGuess && (anyAnswers(o) || f.IsLasting())
 	})
 	missesOne := slices.ContainsFunc(o.Record.Findings, func(key string) bool {
-		return !slices.ContainsFunc(s.Findings, func(f Finding) bool { return f.Key == key })
+		return !slices.ContainsFunc(s.Findings, func(f findings.Finding) bool { return f.Key == key })
 	})
 	isAboutGates := s.Reason == roll.ReasonGatesFailed || s.Phase == roll.PhasePaused || problem != nil && len(s.open) > 1
 	s.findingsLead = isAboutGates && len(s.open) > 0 && !missesOne

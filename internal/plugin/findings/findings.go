@@ -1,4 +1,4 @@
-package report
+package findings
 
 import (
 	"cmp"
@@ -33,7 +33,8 @@ type Finding struct {
 	// overrideByPerson is Override with the shell variable REASON, without which it fails.
 	overrideByPerson string
 	needed           string
-	advice           guard.Advice
+	// Advice has the parts of Remedy.
+	Advice guard.Advice `json:"-"`
 }
 
 // overrideLasts is long enough for a rollout, and short enough to be harmless if it is forgotten.
@@ -42,14 +43,14 @@ const overrideLasts = 12 * time.Hour
 // defaultReason is for programs. A person must type one.
 const defaultReason = "checked by hand"
 
-// Findings lists the problem, if there is one, and each cause that blocks the step of the forecast. It leaves out what
+// List has the problem, if there is one, and each cause that blocks the step of the forecast. It leaves out what
 // ends by itself.
-func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.Forecast, problem *roll.ConfigProblem) (list []Finding) {
+func List(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.Forecast, problem *roll.ConfigProblem) (list []Finding) {
 	if problem != nil {
 		what, advice := plugin.SplitMessage(problem.Message)
 		advice.Text = roll.Explain(problem.Reason).Advice.Text
 		list = append(list, Finding{
-			Code: guard.Code(problem.Reason), Key: string(problem.Reason), What: what, Remedy: flags.Advice(advice), Setting: problem.Setting, advice: advice,
+			Code: guard.Code(problem.Reason), Key: string(problem.Reason), What: what, Remedy: flags.Advice(advice), Setting: problem.Setting, Advice: advice,
 		})
 	}
 	for _, f := range forecast.Verdict.Without(guard.ReadyLongEnough).Causes().ByCause(observed.Snapshot, forecast.Plan).Objections() {
@@ -58,7 +59,7 @@ func Findings(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.F
 		}
 		found := Finding{
 			Gate: f.Gate, Code: f.Code, Key: cmp.Or(f.Key, string(f.Gate)), What: f.Measured, Remedy: flags.Advice(f.Advice),
-			Setting: f.Setting, Final: f.Final, advice: f.Advice,
+			Setting: f.Setting, Final: f.Final, Advice: f.Advice,
 		}
 		if f.Key == "" && f.Threshold != "" && !found.IsAboutTemplate() {
 			found.needed = " (needed: " + f.Threshold + ")"
@@ -107,13 +108,13 @@ func (f Finding) IsAboutTemplate() bool {
 	return f.Gate == guard.ChangeSafe || f.Gate == guard.UpgradeSupported || f.Code == guard.CodeFlagRemoved
 }
 
-// isLasting is for what stays when the members are healthy. Beside another cause, other findings only follow from that.
-func (f Finding) isLasting() bool {
+// IsLasting is for what stays when the members are healthy. Beside another cause, other findings only follow from that.
+func (f Finding) IsLasting() bool {
 	return f.Gate == "" || f.Gate == guard.TemplateSafe || f.IsAboutTemplate()
 }
 
-// WithFindings is how all commands tell the findings. It adds those that the problem does not name yet.
-func WithFindings(p plugin.Problem, findings []Finding, wide bool) plugin.Problem {
+// AddTo is how all commands tell the findings. It adds those that the problem does not name yet.
+func AddTo(p plugin.Problem, findings []Finding, wide bool) plugin.Problem {
 	for _, f := range findings {
 		if slices.ContainsFunc(p.Evidence, func(fact string) bool { return strings.Contains(fact, f.What) }) {
 			continue
@@ -122,7 +123,7 @@ func WithFindings(p plugin.Problem, findings []Finding, wide bool) plugin.Proble
 		if f.Key != p.Code {
 			fact = f.Key + ": " + fact
 		}
-		p.Evidence, p.Advice = append(p.Evidence, fact), append(p.Advice, f.advice)
+		p.Evidence, p.Advice = append(p.Evidence, fact), append(p.Advice, f.Advice)
 	}
 	p.LastResorts = append(p.LastResorts, Overrides(findings, wide)...)
 	return p
