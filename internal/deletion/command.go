@@ -36,6 +36,11 @@ func (s subject) command() string {
 		return patch + ` --type=merge -p '{"spec":{"claimRef":{"uid":null}}}' && ` + remove
 	case ScaleDown:
 		return kubectl + "delete pod " + strings.Join(s.Surplus, " ") + " --ignore-not-found"
+	case Accept:
+		if s.NewMember.Name == "" {
+			return kubectl + "annotate statefulset " + s.Name + " etcdroll.dev/rollout-"
+		}
+		return fmt.Sprintf("kubectl etcdroll replace-member %s -n %s %s", s.Name, s.Namespace, s.NewMember.Name)
 	}
 	return ""
 }
@@ -64,6 +69,10 @@ func Offer(p Proposal, f Facts, r Ruling) string {
 	switch {
 	case p.Action == ScaleDown:
 		return "to scale down now, run"
+	case p.Action == Accept && f.NewMember.Name == "":
+		return "if you have restored the cluster, run"
+	case p.Action == Accept:
+		return "if you have replaced the member, to accept it, run"
 	case p.Action == Delete && !pod.GetsNew:
 		aim = "To have Kubernetes create it from the current revision"
 	case pod.isDue() && pod.Flaw == "":
@@ -74,13 +83,13 @@ func Offer(p Proposal, f Facts, r Ruling) string {
 }
 
 var (
-	offerAtEnd = regexp.MustCompile(`(?:; [^;]*)?run: kubectl -n \S+ ` +
-		`(patch statefulset \S+ --subresource=status|delete pod|scale statefulset \S+ --replicas=0).*$`)
+	offerAtEnd = regexp.MustCompile(`(?:; [^;]*)?run: kubectl (?:-n \S+ )?(patch statefulset \S+ --subresource=status|` +
+		`delete pod|scale statefulset \S+ --replicas=0|etcdroll replace-member|annotate statefulset \S+ etcdroll.dev/rollout-).*$`)
 	podAtEnd = regexp.MustCompile(`delete pod (\S+)$`)
 )
 
-// Cut takes the offer of a deletion off a message that any version of etcdroll has stored. Much may have happened since,
-// so it must be judged again before anybody sees it. The proposal is the zero value if there is no offer. It names no
+// Cut takes the offer off a message that any version of etcdroll has stored. Much may have happened since,
+// so it must be judged again before anybody sees it. The proposal is the zero value if there is none. It names no
 // pod if the command only makes Kubernetes create a missing one.
 func Cut(message string) (rest string, p Proposal) {
 	found := offerAtEnd.FindStringSubmatch(message)
@@ -90,6 +99,8 @@ func Cut(message string) (rest string, p Proposal) {
 	switch offer, verb := found[0], found[1]; {
 	case strings.HasPrefix(verb, "scale"):
 		// Released versions have offered to stop all members. Nothing proposes that any more.
+	case strings.HasPrefix(verb, "etcdroll"), strings.HasPrefix(verb, "annotate"):
+		p.Action = Accept
 	case strings.HasSuffix(offer, "--ignore-not-found"):
 		p.Action = ScaleDown
 	case strings.HasPrefix(verb, "patch"):

@@ -37,10 +37,14 @@ const (
 	NewTemplate                               // the template changes, and the lock stays as it is
 )
 
+// Accept makes the record of a rollout take members that a person has replaced or restored. It deletes no pod, but
+// its command for a member that does not serve would.
+const Accept = NewTemplate + 1
+
 // Proposal is a wish to delete a pod.
 type Proposal struct {
 	Action Action
-	Pod    string // "" for ScaleDown, Unlock and NewTemplate
+	Pod    string // "" for ScaleDown and the actions after it
 
 	// BackTo is the revision to which the template returns, for Unlock and NewTemplate. Its pods do not restart.
 	BackTo string
@@ -62,6 +66,11 @@ type Facts struct {
 	Hazard         string // how a member loses its data or its membership when its pod ends, as by a stop hook
 	AcceptedHazard string // the same, if the owner has waived it
 	Unchecked      string // a sentence for people, about what could not be read
+
+	// Exchanged says that the members agree with each other, and differ from the record. NewMember is the pod whose
+	// member has joined the known cluster; the zero value after a restore.
+	Exchanged bool
+	NewMember Pod
 
 	// Unpaced says why Kubernetes would not wait for one member before it restarts the next.
 	Unpaced string

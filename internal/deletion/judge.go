@@ -56,6 +56,7 @@ var parts = map[Action][]func(subject) finding{
 	ScaleDown:   {subject.surplus},
 	Unlock:      {subject.restarts},
 	NewTemplate: {subject.restarts},
+	Accept:      {subject.exchange},
 }
 
 var ofAPerson = []func(subject) finding{
@@ -231,6 +232,16 @@ func (s subject) template() (found finding) {
 func (s subject) surplus() finding {
 	if len(s.Surplus) == 0 {
 		return forbid("the quorum may need the pods above the replicas")
+	}
+	return finding{}
+}
+
+func (s subject) exchange() finding {
+	switch {
+	case !s.Exchanged:
+		return forbid("the members are not known to have been exchanged")
+	case s.NewMember.Name != "" && !s.NewMember.Serves:
+		return forbid("the command would plan another replacement of " + s.NewMember.Name)
 	}
 	return finding{}
 }

@@ -28,7 +28,7 @@ func (s subject) restarts() finding {
 	}
 	pods := Restarted(Proposal{Action: s.action, BackTo: s.backTo}, s.Facts)
 	for _, part := range []func(subject) finding{
-		subject.claim, subject.data, subject.work, subject.start, subject.nextTemplate, subject.othersServe,
+		subject.claim, subject.data, subject.work, subject.nextTemplate, subject.othersServe,
 	} {
 		for _, s.pod = range pods {
 			found := part(s)

@@ -161,11 +161,15 @@ func (c Cluster) rebind(r Row) Remedy {
 	return RebindVolume.With(advise(ruling, "Its volume is retained.", "To restart it with a new claim for that volume"))
 }
 
-// JudgeReplacement says what else speaks against the replacement of a member, if the others allow it.
-func (c Cluster) JudgeReplacement(r Row, getsNewTemplate bool) deletion.Ruling {
+// JudgeReplacement says what else speaks against the replacement of a member, if the others allow it. lacked is
+// an object that the new pod needs, and that does not exist.
+func (c Cluster) JudgeReplacement(r Row, getsNewTemplate bool, lacked string) deletion.Ruling {
 	f := c.DeletionFacts()
 	if r.Index < len(f.Pods) {
 		f.Pods[r.Index].GetsNew = getsNewTemplate
+		if lacked != "" {
+			f.Pods[r.Index].CannotStart = "the new " + r.Name + " would need " + lacked + ", which does not exist"
+		}
 	}
 	return deletion.Judge(deletion.Proposal{Action: deletion.Replace, Pod: r.Name}, f)
 }

@@ -34,6 +34,7 @@ func (v *view) deletionFacts(indexes ...int) deletion.Facts {
 		CurrentIsOutgrown: v.allHaveUpgraded(),
 	}
 	f.QuorumIsLost = f.TooFewRun || answers && !v.o.someMemberKnowsALeader()
+	f.Exchanged, f.NewMember = v.o.membersWereExchanged(), v.o.newMember()
 	f.Hazard, f.AcceptedHazard = v.o.hazards()
 	switch {
 	case v.o.Claims.Read == guard.No:
@@ -57,6 +58,17 @@ func (v *view) deletionFacts(indexes ...int) deletion.Facts {
 		f.Pods = append(f.Pods, pod)
 	}
 	return f
+}
+
+// newMember is the first that has taken the place of a recorded one in the known cluster.
+func (o *Observed) newMember() deletion.Pod {
+	for i, m := range o.Members {
+		isNew := o.Baseline.Members[i] != 0 && o.Baseline.Members[i] != m.ID
+		if isNew && m.Cluster == o.Baseline.Cluster {
+			return deletion.Pod{Name: o.Set.PodName(i), Serves: m.Read == guard.Yes}
+		}
+	}
+	return deletion.Pod{}
 }
 
 func (o *Observed) runs(i int) bool { return o.Member(i).Reached || etcdMayRunIn(o.Pod(i)) }
@@ -153,6 +165,10 @@ func (v *view) addSuccessor(pod *deletion.Pod, i int, verdict guard.Verdict) {
 		pod.Refusal = explain(aboutTemplate)
 	}
 	pod.IsNext, pod.Flaw, pod.RaisesVersion = i == v.next.pod, v.flawFor(i), v.mayRaiseVersion(i)
+	// A rehearsal that is being retried has no verdict yet, but a person must know how it has last ended.
+	if r := v.o.Record; pod.Flaw == "" && r.RehearsalSays != "" && r.Target == v.target() && !r.Jobs.NoNode {
+		pod.Flaw = "the new template has not passed its rehearsal"
+	}
 	pod.Hold, pod.DownOnNew, pod.Stranded = v.holdOf(i), v.downOn(v.target()), v.o.isStranded(i)
 }
 

@@ -92,7 +92,8 @@
 //   - I12, a member stops only for a pod that fits its stored state. The gate ChangeSafe judges the revision that it will
 //     get.
 //   - I13, the lock never stands in the way of a repair. If a quorum exists and the new template cures every fault, the
-//     rollout converges with at most the commands in its messages.
+//     rollout converges with at most the commands in its messages. Stopping all members and creating the StatefulSet
+//     again can lose data in ways that etcdroll cannot see, so for these two the message links a runbook instead.
 //   - I14, a member that serves stops only after its Jobs have passed, and while none exists. An early trial is none of
 //     them. An eviction waits for no Job.
 //   - I15, neither a crash nor a second function duplicates a Job or leaves one behind. A write announces its name, and
@@ -100,6 +101,7 @@
 //     seen, the same name is announced again. Its result is written before it is deleted, and the record forgets it only
 //     when it is gone and nobody may still create it. Kubernetes deletes one that etcdroll cannot, a day after its end.
 //   - I16, etcdroll neither deletes a pod nor offers to, unless package deletion has allowed it on the facts of this
-//     observation (deletion_facts.go). Only a drain may cost a copy of the data, and only if a healthy quorum keeps its
-//     claims. Without the permission to read claims, their deletion goes unseen, and each offer says so.
+//     observation (deletion_facts.go), with each claim of the pod. No offer stops more than one member that serves.
+//     Only a drain may cost a copy of the data, and only if a healthy quorum keeps its claims.
+//     Without the permission to read claims, their deletion goes unseen, and each offer says so.
 package roll

@@ -189,19 +189,8 @@ func (o Observed) membersWereExchanged() bool {
 
 // withAcceptance keeps the record for a member that has joined the known cluster. After a restore, none of it holds.
 func (v *view) withAcceptance(d Decision) Decision {
-	set, known := v.o.Set, v.o.Baseline
-	for i, m := range v.o.Members {
-		isNew := known.Members[i] != 0 && known.Members[i] != m.ID
-		if isNew && m.Cluster == known.Cluster {
-			if m.Read != guard.Yes { // the command would plan another replacement
-				return d
-			}
-			return v.withCommand(d, "if you have replaced the member, to accept it, run",
-				fmt.Sprintf("kubectl etcdroll replace-member %s -n %s %s", set.Name, set.Namespace, set.PodName(i)))
-		}
-	}
-	return v.withCommand(d, "if you have restored the cluster, run",
-		fmt.Sprintf("kubectl -n %s annotate statefulset %s etcdroll.dev/rollout-", set.Namespace, set.Name))
+	offer := v.offerFor(deletion.Accept, noPod)
+	return v.withCommand(d, offer.purpose, offer.Command)
 }
 
 // membersMatch says that the members agree with each other, with the replicas, and with what is known of them.

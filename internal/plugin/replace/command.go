@@ -36,7 +36,8 @@ join. The members that stay must be a healthy quorum with the same data. The com
 steps, and asks first. If it is interrupted, run it again.
 
 With --healthy, it also replaces a member without a fault, such as one whose local volume must
-leave its node. All other members must be healthy, and the new pod must not lack a node or a volume.
+leave its node. All other members must be healthy, and the new pod must not lack a node, a volume,
+or an object such as a ConfigMap.
 
 It needs no installation of etcdroll. A StatefulSet that etcdroll does not manage must be locked
 or use OnDelete; the command says how. It leaves the StatefulSet of an operator to that operator.
@@ -125,8 +126,13 @@ func (f *facts) needsChoice() bool { return f.destroys() && f.rest.Doubt != "" }
 
 // warnings lists what a person must know before the first step.
 func (f *facts) warnings(ctx context.Context) (list []string) {
+	for _, claim := range f.joined.DeletedClaims() {
+		if claim.Subject != f.pod {
+			list = append(list, claim.String()+". Do not restart it: status shows the way out.")
+		}
+	}
 	if !f.destroys() {
-		return nil
+		return list
 	}
 	switch {
 	case f.needsChoice():

@@ -211,8 +211,8 @@ func (f *facts) checkStatefulSet() error {
 func (f *facts) judge(evidence *report.Evidence) {
 	f.compared.AddTo(evidence)
 	observed := f.Observed
-	if f.healthy || f.old.Healthy { // the rehearsal has looked for a node beside the old volume
-		observed.Record.Jobs.NoNode = false
+	if (f.healthy || f.old.Healthy) && f.Record.Jobs.NoNode { // the rehearsal has looked for a node beside the old volume
+		observed.Record.Jobs.NoNode, observed.Record.RehearsalSays = false, ""
 	}
 	f.joined = evidence.Join(f.Object, observed)
 	f.row, f.rest = f.joined.Rows[f.index], f.joined.Replacing(f.index)

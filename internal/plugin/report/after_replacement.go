@@ -1,10 +1,12 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -44,7 +46,7 @@ func (e *Evidence) AfterReplacement(c diagnosis.Cluster) []guard.Advice {
 		if next := e.beforeUnlocking(c); next.Text != "" { // the other members need the flag too
 			return []guard.Advice{next}
 		}
-		return append(list, unlocking(c, hasFlag))
+		return e.unlocking(c, list)
 	case c.Rollout.Paused && revert.Command != "":
 		return list
 	case c.Rollout.Paused:
@@ -64,37 +66,71 @@ func (e *Evidence) beforeUnlocking(c diagnosis.Cluster) guard.Advice {
 		switch risk := e.memberOn(r.Pod.Revision, r.Index).StopRisk(); {
 		case risk == "":
 		case e.memberOn(c.Set.UpdateRevision, r.Index).StopRisk() != "": // a replacement would gain nothing
-			return guard.Say("Before you unlock the StatefulSet (RollingUpdate with partition 0), check that "+r.Name+
-				" survives the restart that follows: "+risk+".").Run("To see how", "kubectl etcdroll adopt NAME --dry-run=client")
+			return guard.Say(keepLocked+r.Name+" may not survive a restart: "+risk+".").
+				Run("To see why", "kubectl etcdroll adopt NAME --dry-run=client")
 		default:
-			return guard.Say("Unlock the StatefulSet (RollingUpdate with partition 0) only when each pod has the new template. "+
-				r.Name+" has an older one: "+risk+".").
-				Run("To replace its member too", "kubectl etcdroll replace-member NAME "+r.Name+" --healthy")
+			return e.offerMove(c, r, keepLocked+r.Name+" has an older template: "+risk+".", "To replace its member too")
 		}
 	}
 	return guard.Advice{}
 }
 
-func unlocking(c diagnosis.Cluster, mayRevert bool) guard.Advice {
-	var outdated []string
-	for _, r := range c.Rows {
-		if c.Set.Outdated(r.Pod) {
-			outdated = append(outdated, r.Name)
-		}
+const keepLocked = "Keep the StatefulSet locked: "
+
+// unlocking takes the revert of the flag, if one is due. A person may skip that, so the unlock must be safe with both
+// templates, or come in one command with the revert.
+func (e *Evidence) unlocking(c diagnosis.Cluster, revert []guard.Advice) []guard.Advice {
+	const status = "kubectl etcdroll status NAME"
+	if c.Set.Unlocked() {
+		return append(revert, guard.Say("The StatefulSet is unlocked already.").Run("To see its members", status))
+	}
+	facts, unlock := e.pacedFacts(c), deletion.Proposal{Action: deletion.Unlock}
+	kept := deletion.Judge(unlock, facts)
+	reverted, command := kept, diagnosis.PartitionCommand(c.Set, 0)
+	if len(revert) > 0 {
+		reverted = deletion.Judge(deletion.Proposal{Action: deletion.Unlock, BackTo: e.afterRevert(c)}, facts)
+	}
+	switch why := cmp.Or(kept.Why, reverted.Why); {
+	case why == "":
+	case reverted.Answer == deletion.Safe && revert[0].Command != "":
+		text := "Unlock the StatefulSet only without " + joinFlag.String() + ": " + why + ". " + reverted.Caution()
+		return []guard.Advice{guard.Say(strings.TrimSpace(text)).Run("To revert that, and unlock it", revert[0].Command+" && "+command)}
+	default:
+		return append(revert, guard.Say(keepLocked+why+". See "+flagsRunbook).Run("For the next step", status))
+	}
+	var restarted []string
+	for _, pod := range deletion.Restarted(unlock, facts) {
+		restarted = append(restarted, pod.Name)
 	}
 	text, purpose := "The StatefulSet is still locked.", "To unlock it"
 	if c.Set.Strategy == guard.OnDelete {
 		text, purpose = "The StatefulSet still has the strategy OnDelete.", "Unless you want to keep that, to unlock it"
 	}
 	switch {
-	case c.Set.Unlocked():
-		return guard.Say("The StatefulSet is unlocked already.").Run("To see its members", "kubectl etcdroll status NAME")
-	case mayRevert:
-		text += " Once it is unlocked, Kubernetes restarts each pod that differs from the template, without checking etcd."
-	case len(outdated) > 0:
-		text += " Once it is unlocked, Kubernetes restarts " + strings.Join(outdated, ", ") + " without checking etcd."
+	case len(revert) > 0:
+		text += " Once it is unlocked, Kubernetes restarts each pod that differs from the template, without checking etcd. " + kept.Caution()
+	case len(restarted) > 0:
+		text += " Once it is unlocked, Kubernetes restarts " + strings.Join(restarted, ", ") + " without checking etcd. " + kept.Caution()
 	}
-	return guard.Say(text).Run(purpose, diagnosis.PartitionCommand(c.Set, 0))
+	return append(revert, guard.Say(strings.TrimSpace(text)).Run(purpose, command))
+}
+
+// pacedFacts adds what only the template shows: without a probe, a pod is Ready before its member is back.
+func (e *Evidence) pacedFacts(c diagnosis.Cluster) deletion.Facts {
+	facts, etcd := c.DeletionFacts(), e.memberOn(c.Set.UpdateRevision, 0).Etcd.Container
+	if etcd != nil && etcd.ReadinessProbe == nil && etcd.StartupProbe == nil && c.Set.MinReady == 0 {
+		facts.Unpaced = "etcd has no readiness probe"
+	}
+	return facts
+}
+
+// afterRevert is the revision that the revert of the flag brings back; "" if the template has other changes too.
+func (e *Evidence) afterRevert(c diagnosis.Cluster) string {
+	set := c.Set
+	if set.CurrentRevision = c.Rollout.Base; e.changesOnly(set, []flag{joinFlag}) {
+		return c.Rollout.Base
+	}
+	return ""
 }
 
 // revertOfFlag is the way back from withoutFlags.
@@ -116,7 +152,7 @@ func (e *Evidence) revertOfFlag(c diagnosis.Cluster) (advice guard.Advice, isDue
 	if advice = guard.Say(text + "."); canEdit {
 		advice = advice.Run(purpose, edit)
 	}
-	return advice, true
+	return c.ChangeOfTemplate(diagnosis.RevertJoinFlag.With(advice), e.afterRevert(c)).Advice, true
 }
 
 // flagLeft reminds whoever has paused the rollout for a replacement.

@@ -40,9 +40,15 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 	inUse := func(p guard.Pod) bool { return p.Revision == current && p.UID != r.Pod.UID } // or etcd may have outgrown it
 	keepsCurrent := c.Set.Strategy == guard.RollingUpdate && slices.ContainsFunc(c.Pods, inUse) && lackedBy(current) == nil
 	keepsCurrent = keepsCurrent && !e.isAboutTemplate(c, r, moves)
+	lacks := func(revision string) string { return e.pinning.objects(e.memberOn(revision, r.Index)).Missing }
+	// A sound member can wait until its template is whole again. Any other is better off on the new template.
+	if canWait := moves && r.Serves(); keepsCurrent && !canWait && lacks(current) != "" {
+		keepsCurrent = false
+	}
+	hangs := r.Pod.Exists && r.Pod.Started.IsZero() && lacks(r.Pod.Revision) != ""
 	changesNothing := !slices.ContainsFunc(c.Pods, c.Set.Outdated)
 
-	n := Newcomer{Revision: update, PodJoins: !abandoned && lackedBy(r.Pod.Revision) == nil}
+	n := Newcomer{Revision: update, PodJoins: !abandoned && !hangs && lackedBy(r.Pod.Revision) == nil}
 	if keepsCurrent {
 		n.Revision = current
 	}
@@ -56,19 +62,26 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 		c.Deletion.Pods = slices.Clone(c.Deletion.Pods)
 		c.Deletion.Pods[r.Index].Hold = ""
 	}
-	ruling := c.JudgeReplacement(r, n.Revision == update)
+	needs := e.pinning.objects(n.Member)
+	ruling := c.JudgeReplacement(r, n.Revision == update, needs.Missing)
 	if ruling.Answer == deletion.Choice {
 		n.Caution = "Risk: " + strings.Join(ruling.Losses, ", and ") + "."
+	}
+	if moves && len(needs.Unread) > 0 {
+		n.Caution = strings.TrimSpace(n.Caution + " Check that the new pod finds " + strings.Join(needs.Unread, " and ") +
+			", which this command cannot read.")
 	}
 	switch _, err := volumes.WithData(n.Member); {
 	case MissingLock(c.Set) != nil: // before any advice to change the template
 		n.Obstacle = MissingLock(c.Set)
 	case err != nil:
-		advice := guard.Say("Replace the member by hand: " + diagnosis.Runbooks + "a-member-has-lost-its-data")
+		advice := guard.Say("This command cannot replace it: " + diagnosis.Runbooks + "a-member-has-lost-its-data")
 		if c.Template.Data == guard.Ephemeral {
 			advice.Text = "Let no other pod restart, also afterwards: it would lose its data too. " + advice.Text
 		}
 		n.Obstacle = &diagnosis.Obstacle{Why: err.Error(), Remedy: diagnosis.ReplaceByHand.With(advice)}
+	case ruling.Answer == deletion.Forbidden && needs.Missing != "":
+		n.Obstacle = &diagnosis.Obstacle{Why: ruling.Why, Remedy: diagnosis.SupplyObject.With(guard.Say("Create " + needs.Missing + " first."))}
 	case ruling.Answer == deletion.Forbidden:
 		n.Obstacle = &diagnosis.Obstacle{Why: ruling.Why, Remedy: diagnosis.Investigate.With(guard.Say("Wait until that is over."))}
 	case keepsCurrent && (!risksGoodCopy || !changesNothing):
@@ -149,27 +162,25 @@ func lackedFlags(c diagnosis.Cluster, r diagnosis.Row, next podspec.Member) (lac
 	return lacked
 }
 
-// withoutFlags gives an order in which the other members never get the changed template.
+const flagsRunbook = diagnosis.Runbooks + "set-the-flags-for-a-new-member"
+
+// withoutFlags begins an order in which the other members never get the changed template.
 func withoutFlags(c diagnosis.Cluster, index int, next podspec.Member, lacked []flag) *diagnosis.Obstacle {
 	const pause = "kubectl etcdroll pause NAME"
-	advice := guard.Say("To restart no healthy member: 1. Pause. 2. Set that in the template. 3. Run replace-member. " +
-		"4. Revert the cluster state, which a new installation cannot use. 5. Resume. status shows each next step.")
+	advice := guard.Say("Set that only for the replacement, so that no healthy member restarts: " + flagsRunbook)
 	switch edit := flagCommand(next, index, lacked...); {
-	case !c.Set.Managed:
-		advice = guard.Say("1. Set that in the template, and keep the updateStrategy, so that no pod restarts. 2. Run replace-member.")
-		if edit != "" && c.Rollout.ByKubectl {
-			advice = advice.Run("For 1", edit)
-		}
+	case edit != "" && c.Rollout.ByKubectl && c.Set.Managed:
+		advice = advice.Run("To pause the rollout, and set it", pause+" && "+edit)
 	case edit != "" && c.Rollout.ByKubectl:
-		advice = advice.Run("For 1 and 2", pause+" && "+edit)
-	case c.Rollout.Paused:
-		advice.Text += " Now take step 2, in the source of the manifest."
+		advice = advice.Run("To set it", edit)
+	case c.Set.Managed && !c.Rollout.Paused:
+		advice = advice.Run("To pause the rollout first", pause)
 	default:
-		advice = advice.Run("For 1", pause)
+		advice.Text = "Set that in the source of the manifest, keep the updateStrategy, and run replace-member: " + flagsRunbook
 	}
 	why := "a new member needs"
 	for _, f := range lacked {
 		why += " " + f.String()
 	}
-	return &diagnosis.Obstacle{Why: why, Remedy: diagnosis.SetJoinFlags.With(advice)}
+	return &diagnosis.Obstacle{Why: why, Remedy: c.ChangeOfTemplate(diagnosis.SetJoinFlags.With(advice), "")}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// A message of the function can end with a command that deletes a pod. The function may have written it long ago, and
-// knows less than the plugin. So no command shows it before it is judged again.
+// A message of the function can end with a command. The function may have written it long ago, and knows less than the
+// plugin. So the plugin takes it only as a proposal, and shows the command that its own ruling has.
 
 const offerWidth = 2000 // as that of a message
 
@@ -32,11 +32,9 @@ type Offer struct {
 func (s Status) Rejudge(status roll.Status, record roll.Record) Offer {
 	rest, proposal := deletion.Cut(status.Message)
 	switch {
-	case proposal.Action == 0 && record.Command != "":
-		return recordedOffer(rest, record)
 	case proposal.Action == 0:
-		return withoutOffer(rest)
-	case s.deletionFacts == nil:
+		return withoutDeletion(rest, record.Command)
+	case s.deletionFacts == nil, proposal.Action == deletion.Accept && s.deletionFacts().NobodyAnswers:
 		next := guard.Say("").Run("For the next step", "kubectl etcdroll status "+s.Name+" -n "+s.Namespace)
 		return Offer{Message: rest + "; for the next step, run: " + next.Command, fact: rest, advice: next}
 	}
@@ -49,12 +47,11 @@ func (s Status) Rejudge(status roll.Status, record roll.Record) Offer {
 	pod, isAboutOnePod := facts.Pod(proposal.Pod), proposal.Action == deletion.Delete || proposal.Action == deletion.Update
 	hasRecovered := pod.Serves && status.Reason != roll.ReasonDeleteNeeded
 	isGone := proposal.Action == deletion.Delete && !pod.Exists
-	if isAboutOnePod && (hasRecovered || isGone || !pod.NeedsNew) {
-		return withoutOffer(rest)
-	}
-	offer := withoutOffer(rest)
-	ruling := deletion.Judge(proposal, facts)
-	if ruling.Answer == deletion.Forbidden {
+	offer, ruling := withoutDeletion(rest, ""), deletion.Judge(proposal, facts)
+	switch isForbidden := ruling.Answer == deletion.Forbidden; {
+	case isAboutOnePod && (hasRecovered || isGone || !pod.NeedsNew), isForbidden && proposal.Action == deletion.Accept:
+		return offer
+	case isForbidden:
 		why := "; a deletion is not safe, because " + ruling.Why
 		offer.Message, offer.fact = rest+why, offer.fact+why
 		return offer
@@ -65,21 +62,19 @@ func (s Status) Rejudge(status roll.Status, record roll.Record) Offer {
 	return offer
 }
 
-func withoutOffer(message string) Offer {
+// withoutDeletion keeps only a command that reads, or checks everything itself, such as disarm. The record names any other.
+func withoutDeletion(message, recorded string) Offer {
 	fact, advice := plugin.SplitMessage(message)
-	return Offer{Message: message, fact: fact, advice: advice}
-}
-
-// recordedOffer is a command that deletes no pod. The record has it, and the message ends with it.
-func recordedOffer(message string, record roll.Record) Offer {
-	fact, purpose := strings.TrimSuffix(message, ": "+record.Command), record.Purpose
-	if last := strings.LastIndex(fact, "; "); purpose == "" && last >= 0 { // earlier versions record no purpose
-		purpose = fact[last+len("; "):]
+	offer := Offer{Message: message, fact: fact, advice: advice}
+	switch {
+	case recorded == "":
+	case advice.Command == recorded:
+		offer.Text = strings.TrimPrefix(message, fact+"; ")
+	case strings.HasSuffix(message, ": "+recorded):
+		offer.fact = message[:max(0, strings.LastIndex(strings.TrimSuffix(message, recorded), "; "))]
+		offer.Message = offer.fact
 	}
-	return Offer{
-		Message: message, Text: safetext.OneLine(purpose+": "+record.Command, offerWidth),
-		fact: strings.TrimSuffix(fact, "; "+purpose), advice: plugin.StoredAdvice(purpose, record.Command),
-	}
+	return offer
 }
 
 // addOffer puts the function's offer into the message, as far as the facts allow it.

@@ -6,7 +6,7 @@
 // # The properties
 //
 //   - P1: if the twin ends healthy on the last template, or all faults are healed, etcdroll ends healthy and reports
-//     Converged. For this, all waits end, and a person runs the commands that etcdroll prints.
+//     Converged. For this, all waits end, and a person runs the commands that etcdroll prints, or the runbook of P6.
 //   - P2: etcdroll never stops a member that the quorum needs at that moment, and prints no command that does.
 //   - P3: no pod is created from a revision that has failed or is below the cluster version, while another member runs
 //     one that works and etcdroll has had time to act. This is not promised under OnDelete, without the permission to
@@ -18,7 +18,8 @@
 //     waits for no other StatefulSet, window or hold. A pod that others delete gets the new template under OnDelete, and
 //     once a real repair or an unready sidecar has needed it. A pod without a node whose placement changes counts as such
 //     a need. Until the ready timeout it waits for everything but hooks.before.
-//   - P6: pods that wake from 0 replicas get the last template. If the manifest has a partition, a way out is printed.
+//   - P6: pods that wake from 0 replicas get the last template. If the manifest has a partition, the message links
+//     the runbook that stops all members.
 //   - P7: a change that still waits turns no allowed eviction into a refused one, unless the pod could not come back, or
 //     would get a template that the table withholds. drains_test.go tries it at the end of random stories.
 //   - P8: no repair uses a template whose flaw has failed a rehearsal, or takes a member above the cluster version past a

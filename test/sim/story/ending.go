@@ -46,7 +46,7 @@ func (w *world) disarmIfUpdated() {
 // judgeWayOut is P6 for a manifest with a partition.
 func (w *world) judgeWayOut() {
 	for i := range w.replicas {
-		if w.has(pinned) && w.fates[i].wokeStale && w.status.Phase != roll.PhaseHalted && w.printedCommand() == "" {
+		if w.has(pinned) && w.fates[i].wokeStale && w.status.Phase != roll.PhaseHalted && w.wayOut() == "" {
 			w.violate(wakesUpToDate, i, "a pod keeps the old template that it woke with, and no way out is printed")
 		}
 	}
@@ -102,7 +102,7 @@ func (w *world) finishWithHelp(goOn func() bool) {
 	w.runUntil(max(w.now, w.opens))
 	tries, waited := map[string]int{}, false
 	for w.settle(goOn) && (!w.healthy() || !w.converged()) {
-		command := w.printedCommand()
+		command := w.wayOut()
 		switch {
 		case command != "" && tries[command] < patience:
 			tries[command]++

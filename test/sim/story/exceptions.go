@@ -106,13 +106,6 @@ var Exceptions = []Exception{
 		},
 	},
 	{
-		"the command is meant to stop all members", keepsQuorum,
-		"It is the way out of P6, and its message says that it stops them.",
-		func(w *world, i int) bool {
-			return i == nobody && strings.Contains(w.status.Message, "stop all members")
-		},
-	},
-	{
 		"the owner adds replicas", noFailedRevision,
 		"The new pods are above the partition, and Kubernetes creates them before etcdroll hears of the change.",
 		func(w *world, i int) bool { return w.fates[i].revision == 0 && i >= w.partition && w.now == w.scaledAt },

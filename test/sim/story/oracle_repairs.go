@@ -116,8 +116,7 @@ func (w *world) judgePrintedCommand() {
 	}
 	after := *w
 	after.twin, after.transcript, after.due = true, nil, never
-	stops, _, _ := strings.Cut(command, "&& kubectl -n db wait")
-	if after.runCommand(stops); !after.quorum {
+	if after.runCommand(command); !after.quorum {
 		w.violate(keepsQuorum, nobody, "a printed command costs the quorum, with the reason "+string(w.status.Reason))
 	}
 }

@@ -88,6 +88,14 @@ func (w *world) printedCommand() string {
 	return ""
 }
 
+// wayOut is the printed command, or the steps of the runbook that the message links in place of one.
+func (w *world) wayOut() string {
+	if strings.HasSuffix(w.status.Message, "runbooks.md#stop-all-members") {
+		return "kubectl scale statefulset etcd --replicas=0 && kubectl scale statefulset etcd --replicas=" + strconv.Itoa(w.replicas)
+	}
+	return w.printedCommand()
+}
+
 func (w *world) runCommand(line string) {
 	w.transcript.say(w, "> a person runs: %s", line)
 	for part := range strings.SplitSeq(line, "&&") {

@@ -18,7 +18,7 @@ func TestStoriesAboutRepairsEndRight(t *testing.T) {
 		},
 		// Only a new etcd-0 would let Kubernetes create etcd-1, and etcd-0 is one of the last two voters.
 		"rolling ordered all-rights window: apply-good settle sidecar-0 delete-1": func(w *world) bool {
-			return !w.lostQuorum && w.printedCommand() == "" && strings.Contains(w.status.Message, "--cascade=orphan")
+			return !w.lostQuorum && w.printedCommand() == "" && strings.Contains(w.status.Message, "#recreate-the-statefulset")
 		},
 		// The member that is cut off must be repaired before the next fault, although a sidecar fails too.
 		"rolling parallel all-rights rehearsal: cut-off-2 sidecars-crash settle apply-good +341s oom-0": func(w *world) bool {
