@@ -121,8 +121,8 @@ type Pod struct {
 	Hold          string // what the rollout would make this pod wait for
 	RaisesVersion bool   // the new template may raise the minor version of etcd for good
 
-	// CannotStart says why it is known not to start on the revision that the proposal gives it.
-	CannotStart string
+	// Lacks is an object that the revision which it gets needs, and that does not exist, such as "ConfigMap extra".
+	Lacks string
 }
 
 // Claim is a claim with the data of a member that is being deleted. Only its pod keeps it from going.

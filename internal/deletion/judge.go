@@ -60,7 +60,8 @@ var parts = map[Action][]func(subject) finding{
 }
 
 var ofAPerson = []func(subject) finding{
-	subject.claim, subject.data, subject.work, subject.vote, subject.creation, subject.refusal, subject.template,
+	subject.claim, subject.data, subject.work, subject.vote, subject.creation,
+	subject.start, subject.refusal, subject.template,
 }
 
 // Judge says whether the pod may be deleted.
@@ -184,7 +185,16 @@ func (s subject) creation() finding {
 	return finding{}
 }
 
-func (s subject) start() finding { return forbid(s.pod.CannotStart) }
+// start lets a pod go whose member has no vote to lose. The gates judge the template of an Update.
+func (s subject) start() finding {
+	if s.action == Update || s.action != Replace && s.pod.HasNoVote {
+		return finding{}
+	}
+	if s.pod.Lacks != "" {
+		return forbid("the new " + s.pod.Name + " would need " + s.pod.Lacks + ", which does not exist")
+	}
+	return finding{}
+}
 
 // changesTemplate says that the pod gets the new template, which it lacks now.
 func (s subject) changesTemplate() bool {

@@ -37,7 +37,8 @@ func TestEachHazardForbidsOrIsNamed(t *testing.T) {
 		"a restart without it":        {Restart, doomed, Forbidden, "data-etcd-1"},
 		"a deletion without two":      {Delete, withWAL, Forbidden, "claim data-etcd-1 and claim wal-etcd-1 are"},
 		"rebinding one of two":        {Rebind, withWAL, Forbidden, "outlive"},
-		"a replacement cannot start":  {Replace, func(_ *Facts, p *Pod) { p.CannotStart = "no ConfigMap" }, Forbidden, "no ConfigMap"},
+		"a replacement cannot start":  {Replace, func(_ *Facts, p *Pod) { p.Lacks = "ConfigMap a" }, Forbidden, "ConfigMap a"},
+		"nor can a voter":             {Delete, func(_ *Facts, p *Pod) { silent(p); p.Lacks = "ConfigMap a" }, Forbidden, "ConfigMap a"},
 		"a drain costs one copy":      {Drain, doomed, Choice, "loses its data"},
 		"a drain costs the quorum's":  {Drain, func(f *Facts, p *Pod) { doomed(f, p); p.OthersKeepClaims = false }, Forbidden, "quorum"},
 		"a replacement wants that":    {Replace, doomed, Safe, ""},
@@ -78,7 +79,7 @@ func TestEachHazardForbidsOrIsNamed(t *testing.T) {
 }
 
 func TestWithoutFactsEverythingIsForbidden(t *testing.T) {
-	for action := range NewTemplate + 2 {
+	for action := range Accept + 2 {
 		if r := Judge(Proposal{Action: action, Pod: "etcd-1"}, Facts{}); r.Answer != Forbidden || r.Why == "" {
 			t.Errorf("action %d: %+v", action, r)
 		}
@@ -87,8 +88,9 @@ func TestWithoutFactsEverythingIsForbidden(t *testing.T) {
 
 func TestEachOfferIsFoundAgainInItsMessage(t *testing.T) {
 	f := crashing()
+	f.Exchanged = true
 	f.Surplus, f.Pods[0].Flaw, f.Unchecked = []string{"etcd-3", "etcd-4"}, "a; b", "Look first."
-	for _, p := range []Proposal{{Action: Delete, Pod: "etcd-1"}, {Action: Update, Pod: "etcd-1"}, {Action: ScaleDown}} {
+	for _, p := range []Proposal{{Action: Delete, Pod: "etcd-1"}, {Action: Update, Pod: "etcd-1"}, {Action: ScaleDown}, {Action: Accept}} {
 		r := Judge(p, f)
 		message := "a gate; another; " + Offer(p, f, r) + ": " + r.Command
 		if rest, found := Cut(message); rest != "a gate; another" || found != p {

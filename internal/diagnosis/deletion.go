@@ -166,10 +166,7 @@ func (c Cluster) rebind(r Row) Remedy {
 func (c Cluster) JudgeReplacement(r Row, getsNewTemplate bool, lacked string) deletion.Ruling {
 	f := c.DeletionFacts()
 	if r.Index < len(f.Pods) {
-		f.Pods[r.Index].GetsNew = getsNewTemplate
-		if lacked != "" {
-			f.Pods[r.Index].CannotStart = "the new " + r.Name + " would need " + lacked + ", which does not exist"
-		}
+		f.Pods[r.Index].GetsNew, f.Pods[r.Index].Lacks = getsNewTemplate, lacked
 	}
 	return deletion.Judge(deletion.Proposal{Action: deletion.Replace, Pod: r.Name}, f)
 }

@@ -33,6 +33,21 @@ func readPins(ctx context.Context, c *plugin.Cluster) pins {
 	}
 }
 
+// addNeeds costs requests, so it is only for the running pods whose restart a remedy may propose.
+func (e *Evidence) addNeeds(c *diagnosis.Cluster) {
+	for i, pod := range c.Deletion.Pods {
+		mayBeProposed := len(pod.Claims) > 0 || e.signs[pod.Name].NewCA.Source != "" || !pod.Serves && c.Snapshot.Member(i).Reached
+		if e.pinning.objects == nil || pod.HasNoVote || !mayBeProposed {
+			continue
+		}
+		revision := c.Set.CurrentRevision
+		if pod.GetsNew {
+			revision = c.Set.UpdateRevision
+		}
+		c.Deletion.Pods[i].Lacks = e.pinning.objects(e.memberOn(revision, i)).Missing
+	}
+}
+
 // moveAdvice is for a member that cannot take its volume to where the new template wants it. No wait ends that. The
 // advice is empty if there is no such member.
 func (e *Evidence) moveAdvice(c diagnosis.Cluster, rehearsalHasNoNode bool) guard.Advice {
