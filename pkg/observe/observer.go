@@ -76,7 +76,8 @@ type Observation struct {
 	configReadable bool                  // config.yaml, taken alone, is valid, so the limits are known
 	settingsUsable bool                  // it also fits the template, so etcdroll may connect to its pods
 	forPerson      bool                  // the plugin reads, with the permissions of its user
-	readAt         time.Time             // local time at the moment when the API server's time was Now
+	returningOf    func(index int) *roll.Returning
+	readAt         time.Time // local time at the moment when the API server's time was Now
 }
 
 // Connection is how the members were asked, for the commands with which a person changes etcd.

@@ -63,7 +63,19 @@ func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, presen
 			s.Members[i].Detail += "; " + edited
 		}
 	}
+	if s.forPerson {
+		s.returningOf = func(index int) *roll.Returning { return s.returning(&c, index) }
+	}
 	return safetext.JoinErrors(cmp.Or(present.err, future.err))
+}
+
+// ReturningOf compares the member at this index with the pod that the current revision would give it, as for an
+// eviction. It is nil if the pod does not exist, if no pod runs that revision, or unless Measure has made the observation.
+func (s *Observation) ReturningOf(index int) *roll.Returning {
+	if s.returningOf == nil || !s.Pod(index).Owned {
+		return nil
+	}
+	return s.returningOf(index)
 }
 
 // returning takes the current revision from a pod that runs it, if possible from the evicted one.

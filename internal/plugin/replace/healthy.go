@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
 	"github.com/etcdroll/etcdroll/internal/stored"
@@ -28,7 +27,7 @@ func (f *facts) checkMove(ctx context.Context, next report.Newcomer) error {
 			return f.refuse("etcdroll is about to restart a member, or has just done so",
 				guard.Say("Run this again when that pod is back.").Run("To keep a rollout from going on", "kubectl etcdroll pause NAME"))
 		}
-		if err := f.checkReturn(ctx); err != nil {
+		if err := f.checkReturn(); err != nil {
 			return err
 		}
 		if f.revision == f.Record.Target && f.Record.Jobs.Refused && f.Set.Outdated(f.row.Pod) {
@@ -51,23 +50,14 @@ func (f *facts) checkMove(ctx context.Context, next report.Newcomer) error {
 
 // checkReturn judges a pod that keeps the current revision as its eviction would be judged. The gates of this look are
 // about the new template only, and an object of the current one may have changed, such as a certificate.
-func (f *facts) checkReturn(ctx context.Context) error {
-	if f.revision == f.Set.UpdateRevision {
-		return nil
-	}
-	observer := f.cluster.Observer(f.cluster.API)
-	observer.AsIfManaged = true
-	target := events.Target{Namespace: f.Set.Namespace, Name: f.Set.Name}
-	evicted, _, err := observer.Decide(ctx, target, roll.Intent{Kind: roll.Evict, PodUID: f.row.Pod.UID})
-	if err != nil {
-		return plugin.WithRemedy("observe", err)
-	}
-	if evicted.Returning == nil {
+func (f *facts) checkReturn() error {
+	returning := f.ReturningOf(f.index)
+	if f.revision == f.Set.UpdateRevision || returning == nil {
 		return nil
 	}
 	s := f.Snapshot
 	s.Successors = make([]guard.Successor, f.index+1)
-	s.Successors[f.index] = evicted.Returning.Successor
+	s.Successors[f.index] = returning.Successor
 	if found := guard.JudgeGate(guard.ChangeSafe, s, guard.Plan{Pod: f.index, Evicts: true}); found.Blocks() {
 		return f.refuse("the new pod would get a template that is not safe: "+found.Measured, found.Advice)
 	}
