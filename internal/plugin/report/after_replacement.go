@@ -96,7 +96,7 @@ func (e *Evidence) unlocking(c diagnosis.Cluster, revert []guard.Advice) []guard
 		text := "Unlock the StatefulSet only without " + joinFlag.String() + ": " + why + ". " + reverted.Caution()
 		return []guard.Advice{guard.Say(strings.TrimSpace(text)).Run("To revert that, and unlock it", revert[0].Command+" && "+command)}
 	default:
-		return append(revert, guard.Say(keepLocked+why+". See "+flagsRunbook).Run("For the next step", status))
+		return append(revert, guard.Say(keepLocked+why+" ("+flagsRunbook+").").Run("For the next step", status))
 	}
 	var restarted []string
 	for _, pod := range deletion.Restarted(unlock, facts) {

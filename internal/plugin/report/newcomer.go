@@ -75,7 +75,7 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 	case MissingLock(c.Set) != nil: // before any advice to change the template
 		n.Obstacle = MissingLock(c.Set)
 	case err != nil:
-		advice := guard.Say("This command cannot replace it: " + diagnosis.Runbooks + "a-member-has-lost-its-data")
+		advice := guard.Say("It must be replaced by hand: " + diagnosis.Runbooks + "a-member-has-lost-its-data")
 		if c.Template.Data == guard.Ephemeral {
 			advice.Text = "Let no other pod restart, also afterwards: it would lose its data too. " + advice.Text
 		}
@@ -167,7 +167,7 @@ const flagsRunbook = diagnosis.Runbooks + "set-the-flags-for-a-new-member"
 // withoutFlags begins an order in which the other members never get the changed template.
 func withoutFlags(c diagnosis.Cluster, index int, next podspec.Member, lacked []flag) *diagnosis.Obstacle {
 	const pause = "kubectl etcdroll pause NAME"
-	advice := guard.Say("Set that only for the replacement, so that no healthy member restarts: " + flagsRunbook)
+	advice := guard.Say("Set that only for the replacement, so that no healthy member restarts (" + flagsRunbook + ").")
 	switch edit := flagCommand(next, index, lacked...); {
 	case edit != "" && c.Rollout.ByKubectl && c.Set.Managed:
 		advice = advice.Run("To pause the rollout, and set it", pause+" && "+edit)
@@ -176,7 +176,7 @@ func withoutFlags(c diagnosis.Cluster, index int, next podspec.Member, lacked []
 	case c.Set.Managed && !c.Rollout.Paused:
 		advice = advice.Run("To pause the rollout first", pause)
 	default:
-		advice.Text = "Set that in the source of the manifest, keep the updateStrategy, and run replace-member: " + flagsRunbook
+		advice.Text = "Set that in the source of the manifest, keep the updateStrategy, and run replace-member (" + flagsRunbook + ")."
 	}
 	why := "a new member needs"
 	for _, f := range lacked {

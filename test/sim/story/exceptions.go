@@ -2,7 +2,6 @@ package story
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
