@@ -30,7 +30,7 @@ func (s subject) command() string {
 		// Without the UID, the volume is reserved for the next claim of that name. If the pod went first, that claim
 		// would get an empty volume.
 		patch := "kubectl patch pv"
-		for _, claim := range s.pod.Claims {
+		for _, claim := range s.ClaimsOf(s.pod.Name) {
 			patch += " " + claim.Volume
 		}
 		return patch + ` --type=merge -p '{"spec":{"claimRef":{"uid":null}}}' && ` + remove

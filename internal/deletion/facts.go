@@ -67,6 +67,10 @@ type Facts struct {
 	AcceptedHazard string // the same, if the owner has waived it
 	Unchecked      string // a sentence for people, about what could not be read
 
+	// FurtherClaims has, by the name of a pod, its deleted claims after the first. Pod must stay comparable, because
+	// package roll exports these facts.
+	FurtherClaims map[string]Claims
+
 	// Exchanged says that the members agree with each other, and differ from the record. NewMember is the pod whose
 	// member has joined the known cluster; the zero value after a restore.
 	Exchanged bool
@@ -104,7 +108,7 @@ type Pod struct {
 	KeptOut bool
 
 	// The data.
-	Claims           Claims
+	Claim            Claim  // the first that is being deleted. Facts.ClaimsOf has all
 	OthersKeepClaims bool   // a healthy quorum without it has claims that are not being deleted
 	Fault            string // of its copy, which no new pod cures
 
@@ -127,7 +131,7 @@ type Pod struct {
 
 // Claim is a claim with the data of a member that is being deleted. Only its pod keeps it from going.
 type Claim struct {
-	Name     string
+	Deleted  string // its name; "" for no claim
 	Volume   string // "" if a shell could interpret its name
 	Retained bool   // the volume outlives the claim
 }
@@ -144,7 +148,7 @@ func (list Claims) Retained() bool {
 func (list Claims) String() string {
 	var names []string
 	for _, c := range list {
-		names = append(names, "claim "+c.Name)
+		names = append(names, "claim "+c.Deleted)
 	}
 	return strings.Join(names, " and ")
 }
@@ -165,6 +169,15 @@ func (f Facts) Pod(name string) Pod {
 		}
 	}
 	return Pod{}
+}
+
+// ClaimsOf lists the claims of the pod that are being deleted.
+func (f Facts) ClaimsOf(pod string) Claims {
+	first := f.Pod(pod).Claim
+	if first.Deleted == "" {
+		return nil
+	}
+	return append(Claims{first}, f.FurtherClaims[pod]...)
 }
 
 // isDue says that etcdroll would replace the pod now, if it had the permissions.

@@ -86,7 +86,7 @@ func Judge(p Proposal, f Facts) Ruling {
 }
 
 func (s subject) claim() finding {
-	claims := s.pod.Claims
+	claims := s.ClaimsOf(s.pod.Name)
 	switch {
 	case s.action == Rebind && (len(claims) == 0 || !claims.Retained()):
 		return forbid("a volume of " + s.pod.Name + " is not known to outlive its claim")

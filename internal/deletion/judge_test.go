@@ -16,11 +16,11 @@ func crashing() Facts {
 // Case SS-50 in test/cases.
 func TestEachHazardForbidsOrIsNamed(t *testing.T) {
 	silent := func(p *Pod) { p.HasNoVote, p.GatesPass, p.Runs = false, false, true }
-	doomed := func(_ *Facts, p *Pod) { p.Claims = Claims{{Name: "data-etcd-1", Volume: "pv-1"}} }
-	retained := func(f *Facts, p *Pod) { doomed(f, p); p.Claims[0].Retained = true }
+	doomed := func(_ *Facts, p *Pod) { p.Claim = Claim{Deleted: "data-etcd-1", Volume: "pv-1"} }
+	retained := func(f *Facts, p *Pod) { doomed(f, p); p.Claim.Retained = true }
 	withWAL := func(f *Facts, p *Pod) {
 		retained(f, p)
-		p.Claims = append(p.Claims, Claim{Name: "wal-etcd-1", Volume: "pv-2"})
+		f.FurtherClaims = map[string]Claims{p.Name: {{Deleted: "wal-etcd-1", Volume: "pv-2"}}}
 	}
 	for name, c := range map[string]struct {
 		action Action

@@ -19,7 +19,7 @@ func servingOnOld() Facts {
 
 func TestAChangeOfTheStatefulSetIsJudgedForEachPodThatItRestarts(t *testing.T) {
 	unlock, edit, revert := Proposal{Action: Unlock}, Proposal{Action: NewTemplate}, Proposal{Action: NewTemplate, BackTo: "old"}
-	doomed := func(i int) func(*Facts) { return func(f *Facts) { f.Pods[i].Claims = Claims{{Name: "wal"}} } }
+	doomed := func(i int) func(*Facts) { return func(f *Facts) { f.Pods[i].Claim.Deleted = "wal" } }
 	unlocked := func(f *Facts) { f.Pods[0].Unlocked, f.Pods[1].Unlocked, f.Pods[2].Unlocked = true, true, true }
 	down := func(f *Facts) { f.Pods[1].Serves, f.Pods[1].HasNoVote = false, true }
 	unpaced := func(f *Facts) { f.Unpaced = "no probe" }

@@ -113,14 +113,14 @@ func (c Cluster) DeletedClaims() (list []Finding) {
 	doomed := where(c.Rows, func(r Row) bool { return c.Snapshot.Claims.Of(r.Index).Name != "" && r.Name != c.Note.Pod })
 	var unretained []string
 	for _, r := range doomed {
-		for _, claim := range c.Deletion.Pod(r.Name).Claims {
+		for _, claim := range c.Deletion.ClaimsOf(r.Name) {
 			if !claim.Retained && claim.Volume != "" {
 				unretained = append(unretained, claim.Volume)
 			}
 		}
 	}
 	for _, r := range doomed {
-		claims, reason := c.Deletion.Pod(r.Name).Claims, "the claim is"
+		claims, reason := c.Deletion.ClaimsOf(r.Name), "the claim is"
 		if len(claims) > 1 {
 			reason = "they are"
 		}

@@ -29,6 +29,7 @@ func (v *view) deletionFacts(indexes ...int) deletion.Facts {
 	answers := slices.ContainsFunc(v.o.Members, func(m guard.Member) bool { return m.Reached })
 	f := deletion.Facts{
 		Namespace: set.Namespace, Name: set.Name, Replicas: set.Replicas, Surplus: v.surplusPods(),
+		FurtherClaims:     map[string]deletion.Claims{},
 		NobodyAnswers:     !answers,
 		TooFewRun:         !v.o.hasQuorum() && len(v.o.podsWhere(v.o.runs)) < quorum.OfPods(set.Replicas),
 		CurrentIsOutgrown: v.allHaveUpgraded(),
@@ -53,7 +54,7 @@ func (v *view) deletionFacts(indexes ...int) deletion.Facts {
 		pod.Revision, pod.Unlocked = v.o.Pod(i).Revision, set.Unlocked() && i >= set.Partition
 		verdict := v.judge(v.o.planFor(i))
 		v.addVote(&pod, i, verdict)
-		v.addClaim(&pod, i)
+		v.addClaims(&f, &pod, i)
 		v.addSuccessor(&pod, i, verdict)
 		f.Pods = append(f.Pods, pod)
 	}
@@ -136,12 +137,16 @@ func (o *Observed) quorumWithout(index int, counts func(i int) bool) bool {
 
 func (o *Observed) keepsClaim(i int) bool { return o.Claims.Of(i).Name == "" }
 
-func (v *view) addClaim(pod *deletion.Pod, i int) {
+func (v *view) addClaims(f *deletion.Facts, pod *deletion.Pod, i int) {
+	var all deletion.Claims
 	for _, claim := range v.o.Claims.AllOf(i) {
 		if !guard.IsPlainName(claim.Volume) {
 			claim.Volume = ""
 		}
-		pod.Claims = append(pod.Claims, deletion.Claim(claim))
+		all = append(all, deletion.Claim{Deleted: claim.Name, Volume: claim.Volume, Retained: claim.Retained})
+	}
+	if len(all) > 0 {
+		pod.Claim, f.FurtherClaims[pod.Name] = all[0], all[1:]
 	}
 	pod.OthersKeepClaims = v.o.quorumWithout(i, v.o.keepsClaim)
 }

@@ -1,6 +1,9 @@
 package roll
 
-import "github.com/etcdroll/etcdroll/pkg/guard"
+import (
+	"github.com/etcdroll/etcdroll/internal/runbook"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
 
 // scaledToZero prepares for the return of a StatefulSet without pods, once. No member is left that a lock could
 // protect, and the owner may come back with a new template or a restored cluster. So the partition becomes 0, and the
@@ -30,7 +33,7 @@ func scaledToZero(v *view) (Decision, bool) {
 }
 
 const wokeOnOldTemplate = "the pods came back from 0 replicas with an old template, as they do if the manifest sets the partition; " +
-	"if they must not run it, see " + runbookSections + "stop-all-members"
+	"if they must not run it, see " + runbook.Address + "stop-all-members"
 
 // wokeOnOldTemplate says that this rollout has begun with such pods, and has replaced none of them.
 func (v *view) wokeOnOldTemplate() bool {

@@ -5,13 +5,12 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // This file finds the command that may end a block. It only proposes deletions, and package deletion judges them.
-
-const runbookSections = "https://github.com/etcdroll/etcdroll/blob/main/docs/runbooks.md#"
 
 // blockWithWayOut reports gates that do not pass. If waiting may not help, the message ends with a command that does.
 func (v *view) blockWithWayOut(r Reason, verdict guard.Verdict, message string) Decision {
@@ -53,7 +52,7 @@ func (v *view) whyNotCreatedYet() string {
 	}
 	return fmt.Sprintf("; Kubernetes creates %s only when %s is Ready, whose member serves and must keep running: "+
 		"repair its sidecar or what its probe checks, or change to podManagementPolicy Parallel (%srecreate-the-statefulset)",
-		v.o.Set.PodName(missing), v.o.Set.PodName(unready), runbookSections)
+		v.o.Set.PodName(missing), v.o.Set.PodName(unready), runbook.Address)
 }
 
 // offerRepair ends the report d with the command that replaces this pod, unless it is too early or forbidden.

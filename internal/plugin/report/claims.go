@@ -97,7 +97,7 @@ func BeforeGoingOn(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulS
 	if warning == nil {
 		return nil, nil
 	}
-	isUnsaved := func(f diagnosis.Finding) bool { return !cluster.Deletion.Pod(f.Subject).Claims.Retained() }
+	isUnsaved := func(f diagnosis.Finding) bool { return !cluster.Deletion.ClaimsOf(f.Subject).Retained() }
 	why := "etcdroll may not read claims, so its rollout would delete such a pod"
 	switch install.NewFunctionView(ctx, c).MayReadClaims(ctx) {
 	case guard.Yes:

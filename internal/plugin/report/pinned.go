@@ -36,7 +36,7 @@ func readPins(ctx context.Context, c *plugin.Cluster) pins {
 // addNeeds costs requests, so it is only for the running pods whose restart a remedy may propose.
 func (e *Evidence) addNeeds(c *diagnosis.Cluster) {
 	for i, pod := range c.Deletion.Pods {
-		mayBeProposed := len(pod.Claims) > 0 || e.signs[pod.Name].NewCA.Source != "" || !pod.Serves && c.Snapshot.Member(i).Reached
+		mayBeProposed := pod.Claim.Deleted != "" || e.signs[pod.Name].NewCA.Source != "" || !pod.Serves && c.Snapshot.Member(i).Reached
 		if e.pinning.objects == nil || pod.HasNoVote || !mayBeProposed {
 			continue
 		}
