@@ -152,6 +152,30 @@ var mishaps = map[string]mishap{
 		},
 		cause: "PodEdited", actions: restarted,
 	},
+	"pod: registry gone": {
+		strike: func(p *person) {
+			p.types("kubectl set image pod/etcd-0 pod/etcd-1 pod/etcd-2 etcd=gone.invalid/etcd:v3.6.16")
+			p.sees("no quorum")
+			changes(etcdset.WithEnv("MIRROR", "yes"))(p)
+		},
+		cause: "ImageMissing", words: []string{"delete pod"},
+	},
+	"pod: left over by a scale-down": {
+		replicas: 5, ordered: true,
+		prepare: func(s *testbed) func(*appsv1.StatefulSet) {
+			return etcdset.Template(withBackupTo(s.createStore("first")))
+		},
+		strike: func(p *person) {
+			p.writesOnlyTo(0)
+			p.kubectl("patch", "service", "first", "--patch", `{"spec":{"selector":{"app":"gone"}}}`)
+			p.waitFor("a sidecar stays Ready", func(v observer.View) bool { return !v.Pods[0].Up() })
+			p.administers("member remove " + p.idOf(4))
+			p.administers("member remove " + p.idOf(3))
+			p.types("kubectl scale statefulset etcd --replicas=3")
+			changes(withBackupTo(p.createStore("second")))(p)
+		},
+		words: []string{"delete pod etcd-3 etcd-4"},
+	},
 	"pod: finalizer": {
 		strike: func(p *person) {
 			p.setFinalizers("etcd-1", "example.com/held")

@@ -5,8 +5,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/golden"
 )
 
@@ -31,6 +33,15 @@ func TestEachNameOfTheDiagnosisIsExplained(t *testing.T) {
 	}
 }
 
+func procedures() string {
+	var names []string
+	for action := range diagnosis.Procedures {
+		names = append(names, string(action))
+	}
+	slices.Sort(names)
+	return strings.Join(names, ", ")
+}
+
 func TestTheDocumentOfNamesIsGenerated(t *testing.T) {
 	const path = "../../../docs/names.md"
 	text := "# Names in the output\n\n<!-- written by `make generate`, do not edit -->\n\n" +
@@ -40,7 +51,8 @@ func TestTheDocumentOfNamesIsGenerated(t *testing.T) {
 		{"health", "Health", "The first line of `status` begins with what the clients of etcd have."},
 		{"role", "Roles", "`status NAME` shows the role of each member."},
 		{"cause", "Causes", "`status NAME -o json` has one in `faults[].cause` for each fault. `status NAME` prints the command for the first."},
-		{"action", "Actions", "`faults[].action` is the kind of the remedy."},
+		{"action", "Actions", "`faults[].action` is the kind of the remedy. Only these procedures have a command that changes something: " +
+			procedures() + "."},
 		{"risk", "Risks", "`faults[].risk` is the worst that the remedy can do."},
 	} {
 		rows := slices.DeleteFunc(explanations(), func(e explanation) bool { return e.Kind != section.kind })
