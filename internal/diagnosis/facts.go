@@ -51,7 +51,6 @@ type Signs struct {
 	SetUp       string // the warnings that keep it from getting an address, unfiltered
 	ProbeFails  bool
 	Unready     string // the names of its containers that are not ready, with spaces between them
-	Provision   string // why its claim gets no volume
 	Edit        string // a field in which it differs from a Ready pod of its revision
 	MemoryLimit int64  // of the container that has failed, if the latest template has the same
 

@@ -20,8 +20,6 @@ type Failure struct {
 	Revision  int64  // that etcd found in its database; 0 if the log does not say
 	// IsBesideEtcd says that the container is an init container or a sidecar.
 	IsBesideEtcd bool
-	// Run says how far an etcd has come that has ended without an error of its own.
-	Run Run
 	// LastWords are the witnesses in its log.
 	LastWords []string
 }
@@ -130,7 +128,7 @@ func ReadLog(log string) (f Failure) {
 		return f
 	}
 	lines = filtered(lines)
-	f.Run, f.LastWords = ReadRun("", log), lastWords(lines)
+	f.LastWords = lastWords(lines)
 	const nearTheEnd = 8 // an earlier line did not end the container
 	for _, line := range lines[max(0, len(lines)-nearTheEnd):] {
 		if level := levelOf(line); level == nil || level == errorLevel {

@@ -50,6 +50,12 @@ func (c Cluster) Findings() (list []Finding) {
 	return append(list, c.strayFindings()...)
 }
 
+// Notes warn of what is no fault yet, and may become one. Their commands have real names.
+func (c Cluster) Notes() []guard.Advice {
+	notes := []guard.Advice{c.newCANote().For(guard.Subject{Set: c.Set}), c.policyNote()}
+	return where(notes, func(note guard.Advice) bool { return note.Text != "" })
+}
+
 func (c Cluster) rank(f Finding) int {
 	switch {
 	case f.Cause == Diverged:
@@ -102,28 +108,19 @@ func (c Cluster) mayPromote(r Row) bool {
 func (c Cluster) judgeNote(r Row) (Cause, string) {
 	switch {
 	case r.Entry.ID == 0:
-		return Unfinished, "it has no member" + c.podWaits(r)
+		return Unfinished, "it has no member"
 	case r.Entry.ID == c.Note.Member:
 		return StaleNote, "its member is still listed, and nothing shows that its data is damaged"
 	case r.Entry.Learner || r.Entry.Name == "":
-		return Unfinished, "its new member does not vote yet" + c.podWaits(r)
+		return Unfinished, "its new member does not vote yet"
 	case r.Serves():
 		return Unfinished, "its new member is healthy, and etcdroll has yet to accept it"
 	}
 	return StaleNote, "it has a new voter, and nothing shows that its data is damaged"
 }
 
-// podWaits continues a sentence with what keeps the pod from starting. That it crashes without a member is no news.
-func (c Cluster) podWaits(r Row) string {
-	hasRun := !r.Pod.Started.IsZero() || r.hasFailed()
-	if hasRun || WhyDown(c.Snapshot, r.Index) == "" {
-		return ""
-	}
-	return ", and its pod " + c.symptom(r)
-}
-
 func (c Cluster) unexplainedAlarm() Finding {
-	evidence, advice := "not all members were compared", guard.Say(Alarm.entry().Hint)
+	advice := guard.Say(Alarm.entry().Hint)
 	switch {
 	case c.Hashes == nil:
 		advice = advice.Run("To compare them", "kubectl etcdroll status NAME")
@@ -132,10 +129,7 @@ func (c Cluster) unexplainedAlarm() Finding {
 	default:
 		advice = advice.Run("When all of them run, to compare them as etcd's user root", "etcdctl endpoint hashkv --cluster")
 	}
-	for _, r := range where(c.Rows, func(r Row) bool { return !r.Member.Reached }) {
-		evidence += "; " + r.Name + ": " + safetext.BothEnds(cmp.Or(r.Failure.Error, r.Pod.Detail, "no answer"), ErrorWidth)
-	}
-	return Finding{"etcd", Alarm, evidence, Investigate.With(advice)}
+	return Finding{"etcd", Alarm, "not all members were compared", Investigate.With(advice)}
 }
 
 func (c Cluster) strayFindings() (list []Finding) {

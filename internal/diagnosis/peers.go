@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -34,17 +33,6 @@ func (c Cluster) policyExplains(r Row) bool {
 func (c Cluster) aloneLostItsPeers(r Row) bool {
 	outlastsPod := tlsError.MatchString(r.Run.PeerError) || lookupError.MatchString(r.Run.PeerError)
 	return r.Member.Reached && c.Leader >= 0 && !outlastsPod
-}
-
-// hasMoved says that the member's data has another address than its flags, as after a reinstallation on old volumes.
-// The short and the long form of a name are one address.
-func (r Row) hasMoved() bool {
-	if !plainURL.MatchString(r.Run.ListedURL) || !plainURL.MatchString(r.Signs.PeerURL) {
-		return false
-	}
-	host := func(url string) string { return strings.Split(url, ":")[1] + "." }
-	listed, advertised := host(r.Run.ListedURL), host(r.Signs.PeerURL)
-	return !strings.HasPrefix(listed, advertised) && !strings.HasPrefix(advertised, listed)
 }
 
 // policyNote is for members that still have the connections from before the policy.

@@ -19,8 +19,6 @@ type Run struct {
 	Voters    int    // in its last configuration
 	HasLeader bool   // as far as the log goes
 	PeerError string // the last one
-	// ListedURL is the member's peer URL in its own data; "" if the log does not say, or has several.
-	ListedURL string
 }
 
 const stillJoining = "failed to publish local member"
@@ -31,7 +29,6 @@ var (
 	peerField    = regexp.MustCompile(`"remote-(?:peer|member)-id": ?"([0-9a-f]+)"`)
 	peerLine     = regexp.MustCompile(`prober detected unhealthy status|failed to reach the peer URL`)
 	votersLine   = regexp.MustCompile(`switched to configuration voters=\(([\d ]*)\)`)
-	listedLine   = regexp.MustCompile(`-peer-id": ?"([0-9a-f]+)", ?"[a-z-]+-peer-urls": ?\[(?:"([^"]+)"\])?`)
 )
 
 // ReadRun takes the beginning of the log, and its end. They may overlap.
@@ -50,8 +47,6 @@ func ReadRun(start, end string) Run {
 			run.HasLeader = false
 		case votersLine.MatchString(line):
 			run.Voters = len(strings.Fields(votersLine.FindStringSubmatch(line)[1]))
-		case run.Member != 0 && firstID(listedLine, line) == run.Member:
-			run.ListedURL = listedLine.FindStringSubmatch(line)[2]
 		case peerLine.MatchString(line):
 			if entry := parseLine(line); entry.Error != "" {
 				run.PeerError = safetext.EachCause(safetext.Foreign(entry.Error), ErrorWidth)

@@ -60,8 +60,6 @@ func (c Cluster) stageOfEnd(r Row) Cause {
 		return NothingToJoin
 	case kind == DiskFull, kind == NoAccess:
 		return VolumeUnusable
-	case r.isKilledWithoutPeers():
-		return CutOff
 	case kind == ProbeFailed:
 		return ProbeFails
 	case kind == NoMemory:

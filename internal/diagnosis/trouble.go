@@ -126,14 +126,12 @@ func (c Cluster) symptom(r Row) string {
 	case r.Pod.NodeSilent:
 		return "is on node " + r.Pod.Node + ", which does not report"
 	case r.waitsForVolume():
-		return withDetail("cannot get its volume: "+r.Claim.String(), r.Signs.Provision)
+		return "cannot get its volume: " + r.Claim.String()
 	case c.policyExplains(r):
 		return "has no leader, and " + r.Signs.Policy.Gap
 	case c.stage(r) == Edited:
 		return state + "; its " + r.Signs.Edit + " differs from that of a pod that works on the same template"
 	case r.Pod.Trouble == guard.ImageTrouble, r.Pod.Trouble == guard.ConfigTrouble && r.Failure.Error == "":
-	case r.isKilledWithoutPeers():
-		return "is killed by a probe while it has no leader: " + r.Failure.Run.PeerError
 	case r.Failure.Kind == ProbeFailed:
 		return "is killed: " + r.Failure.Error
 	case r.Failure.Error != "" && (r.Pod.SidecarFails || r.Failure.IsBesideEtcd):
@@ -159,13 +157,6 @@ func (r Row) isCutOff() bool {
 		return r.Member.Leader == 0
 	}
 	return r.Run.Joining && !r.Run.HasLeader
-}
-
-// isKilledWithoutPeers says that the failed probe is only a consequence: etcd was still waiting for its cluster.
-func (r Row) isKilledWithoutPeers() bool {
-	last := r.Failure.Run
-	missedPeers := last.Joining && !last.HasLeader && last.PeerError != ""
-	return r.Failure.Kind == ProbeFailed && missedPeers && !serves(r.Member)
 }
 
 func (r Row) doesNotFollow() bool { return !r.Member.Reached && r.Run.Joining && r.Run.HasLeader }

@@ -43,14 +43,12 @@ func (c Cluster) DownOrLate() []Row {
 	})
 }
 
-// Differences are the witnesses that only a comparison gives.
-func (c Cluster) Differences(r Row, w *Witnesses) {
+// Injection is a witness that only the comparison with the other pods gives; "" if there is none.
+func (c Cluster) Injection(r Row) string {
 	if added := c.newlyInjected(r); len(added) > 0 {
-		w.Add("admission", "has injected "+strings.Join(added, ", ")+", which the working pods lack")
+		return "has injected " + strings.Join(added, ", ") + ", which the working pods lack"
 	}
-	if r.hasMoved() {
-		w.Add("peer URL", "its data lists it at "+r.Run.ListedURL+", and its flags have "+r.Signs.PeerURL)
-	}
+	return ""
 }
 
 // etcd writes its levels as JSON, in zap's format for consoles, or before 3.5 as one letter.

@@ -91,7 +91,7 @@ func TestStatusNamesHowFarAKilledMemberHadCome(t *testing.T) {
 	const missesPeers = `{"level":"warn","msg":"prober detected unhealthy status","error":"lookup etcd-1.etcd: no such host"}
 {"level":"warn","msg":"failed to publish local member to cluster through raft"}`
 	for _, test := range []struct{ log, wanted, unwanted string }{
-		{missesPeers, "no such host", "startupProbe"},
+		{missesPeers, "no such host", "replace-member"},
 		{`{"level":"info","msg":"ready to serve client requests"}`, "ready to serve", "no leader"},
 		{`{"level":"info","msg":"opened backend db"}`, "opened backend db", "no leader"},
 	} {

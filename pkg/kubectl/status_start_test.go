@@ -44,9 +44,6 @@ func TestStatusSaysWhyMembersDoNotComeUp(t *testing.T) {
 		noHost  = "dial tcp: lookup etcd-1.old: no such host"
 		waysOut = "#a-member-is-down"
 	)
-	listedAt := func(host string) string {
-		return `{"msg":"added member","local-member-id":"a0","added-peer-id":"a0","added-peer-peer-urls":["http://` + host + `:2380"]}`
-	}
 	missesPeers := func(why string, before ...string) []string {
 		return slices.Concat(before, []string{
 			`{"level":"warn","msg":"prober detected unhealthy status","error":"` + why + `"}`,
@@ -72,8 +69,7 @@ func TestStatusSaysWhyMembersDoNotComeUp(t *testing.T) {
 		"one script fails":         {nil, 1, scriptFails, waysOut, "replace-member"},
 		"all scripts fail":         {nil, 3, scriptFails, "bad member ID", "replace-member"},
 		"peers reject each other":  {missesPeers("EOF", rejected), 3, unready, "does not match any of DNSNames", "delete pod"},
-		"former addresses":         {missesPeers(noHost, listedAt("etcd-0.old")), 3, unready, "at http://etcd-0.old:2380", "headless"},
-		"a longer form of a name":  {missesPeers(noHost, listedAt("etcd-0.etcd.db.svc")), 3, unready, "no such host", "flags have http://etcd-0"},
+		"former addresses":         {missesPeers(noHost), 3, unready, "lookup etcd-1.old", "restore"},
 		"no claim gets a volume":   {nil, 3, pending, "is not bound", "delete"},
 		"one claim gets no volume": {nil, 1, pending, "Keep the claim", "delete"},
 	} {

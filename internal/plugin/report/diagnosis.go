@@ -112,7 +112,7 @@ func (d causeFinder) membersDown() cause {
 	if first.Cause == diagnosis.OutdatedCA {
 		return c
 	}
-	if d.Reason == roll.ReasonPodNotRecreated && first.Remedy.Action == diagnosis.Investigate {
+	if d.Reason == roll.ReasonPodNotRecreated && d.signs[first.Subject].NotCreated == "" {
 		c.evidence = append(c.evidence, d.wordsOfFunction()) // it has read the Events
 	}
 	// A probe or a script that asks all members fails for one that has no pod.

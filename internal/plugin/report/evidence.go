@@ -86,7 +86,7 @@ func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 			e.readPod(ctx, c, set, pod, pods)
 		}
 		e.readHazards(pod)
-		e.quotes[pod.Name] = sync.OnceValue(func() diagnosis.Witnesses { return readWitnesses(ctx, c, pod, e.failures[pod.Name]) })
+		e.quotes[pod.Name] = sync.OnceValue(func() diagnosis.Witnesses { return e.readWitnesses(ctx, c, pod) })
 	}
 	for names, i := plugin.ReadSet(set), 0; i < names.PodCount(); i++ {
 		if name := names.PodName(i); !owned[name] {
@@ -255,6 +255,7 @@ func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Clus
 	if read := e.missed[o.Set.PodName(c.Leader)]; read != nil && len(c.Runs) > 0 {
 		c.LeaderMisses = read()
 	}
+	e.addNeeds(&c)
 	return c
 }
 

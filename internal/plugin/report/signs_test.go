@@ -7,7 +7,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
-	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
@@ -18,7 +17,7 @@ func TestAnUnboundClaimHasTheWordsOfItsProvisioner(t *testing.T) {
 		&corev1.Event{ObjectMeta: named("a"), Type: corev1.EventTypeNormal, Message: "waiting for a volume"},
 		&corev1.Event{ObjectMeta: named("b"), Type: corev1.EventTypeWarning, Message: "no capacity"},
 	)}
-	if got := whyUnbound(t.Context(), c, "db", diagnosis.Claim{Name: "data", State: diagnosis.Unbound}); got != "no capacity" {
+	if got := whyUnbound(t.Context(), c, "db", "data"); got != "no capacity" {
 		t.Errorf("%q", got)
 	}
 }

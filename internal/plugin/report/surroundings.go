@@ -20,8 +20,8 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
-// readSurroundings adds the signs that other objects have about each pod: its CAs, the NetworkPolicies, and the Events of
-// its claim. What the user may not read gives no sign.
+// readSurroundings adds the signs that other objects have about each pod: its CAs and the NetworkPolicies.
+// What the user may not read gives no sign.
 func (e *Evidence) readSurroundings(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
@@ -31,7 +31,7 @@ func (e *Evidence) readSurroundings(ctx context.Context, c *plugin.Cluster, set 
 	files := credentials.NewCertificateFiles(ctx, c.API)
 	for _, pod := range pods {
 		signs := e.signs[pod.Name]
-		signs.Policy, signs.Provision = policies[pod.Name], whyUnbound(ctx, c, set.Namespace, e.claims[pod.Name])
+		signs.Policy = policies[pod.Name]
 		addCAs(&signs, files.Of(set, pod, configMaps), observe.Pod(pod, set.UID).Started, c.Clock())
 		e.signs[pod.Name] = signs
 	}
@@ -74,21 +74,4 @@ func readPolicies(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 		}
 	}
 	return found
-}
-
-// whyUnbound returns the words of the provisioner, or else those of the controller that waits for it.
-func whyUnbound(ctx context.Context, c *plugin.Cluster, namespace string, claim diagnosis.Claim) string {
-	if claim.State != diagnosis.Unbound {
-		return ""
-	}
-	object, err := c.Client.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, claim.Name, metav1.GetOptions{})
-	if err != nil {
-		return ""
-	}
-	history := eventsOf(ctx, c, object)
-	if len(history) == 0 {
-		return ""
-	}
-	warning := slices.IndexFunc(history, func(e corev1.Event) bool { return e.Type == corev1.EventTypeWarning })
-	return safetext.Foreign(history[max(0, warning)].Message)
 }

@@ -26,7 +26,7 @@ func (e *Evidence) witnesses(c diagnosis.Cluster) (list []diagnosis.Witnesses) {
 			w = read()
 			w.Quotes = slices.Clone(w.Quotes)
 		}
-		c.Differences(r, &w)
+		w.Add("admission", c.Injection(r))
 		w.Command = guard.Advice{Command: w.Command}.For(guard.Subject{Set: c.Set, Pod: r.Name}).Command
 		list = append(list, w)
 	}
@@ -46,13 +46,16 @@ func (s *Status) addWitnesses(list []diagnosis.Witnesses) {
 }
 
 // readWitnesses takes the log of a container that has ended from the failure, which is about the same run.
-func readWitnesses(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod, failure diagnosis.Failure) diagnosis.Witnesses {
+func (e *Evidence) readWitnesses(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod) diagnosis.Witnesses {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	w, state := diagnosis.Witnesses{Pod: pod.Name, Command: "kubectl describe pod POD"}, observe.Pod(pod, "")
 	w.Add("state", state.Detail)
 	quoteEvents(&w, eventsOf(ctx, c, pod), c.Clock())
-	etcd := podspec.OfPod(pod, podspec.NoConfigMaps).Etcd().Container
+	if claim := e.claims[pod.Name]; claim.State == diagnosis.Unbound {
+		w.Add("claim "+claim.Name, whyUnbound(ctx, c, pod.Namespace, claim.Name))
+	}
+	failure, etcd := e.failures[pod.Name], podspec.OfPod(pod, podspec.NoConfigMaps).Etcd().Container
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		isEtcd := etcd != nil && etcd.Name == s.Name
 		if s.Ready && !isEtcd {
@@ -108,6 +111,16 @@ func quoteEvents(w *diagnosis.Witnesses, history []corev1.Event, now time.Time) 
 		seen[e.Reason] = true
 		w.Add(source, e.Message)
 	}
+}
+
+// whyUnbound takes Events of any type, because a claim that only waits for its provisioner has no Warning.
+func whyUnbound(ctx context.Context, c *plugin.Cluster, namespace, name string) string {
+	claim, err := c.Client.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return ""
+	}
+	history := append(eventsOf(ctx, c, claim), corev1.Event{})
+	return history[max(0, slices.IndexFunc(history, func(e corev1.Event) bool { return e.Type == corev1.EventTypeWarning }))].Message
 }
 
 // eventsOf returns the latest Event first.
