@@ -387,7 +387,9 @@ func (s *truth) runKubelet(i int) {
 		return
 	}
 	p.placed = p.placed || !p.nodeAway && !s.blueprints[p.template].fitsNoNode
-	if s.isWorse(p.template, i) && !p.ready && s.now.Sub(p.readySince) >= provenAfter {
+	// A pod that crashes earlier, for a cause of its own, shows nothing about its memory limit.
+	showsTemplate := !p.placed || slices.Contains([]string{oddFlag, outOfMemory}, s.whyCrashes(i))
+	if showsTemplate && s.isWorse(p.template, i) && !p.ready && s.now.Sub(p.readySince) >= provenAfter {
 		s.blueprints[p.template].refused = true
 	}
 	switch crash := s.whyCrashes(i); {
