@@ -43,7 +43,7 @@ func TestStatusShowsTheErrorAndBlamesOnlyAChangeThatCouldCauseIt(t *testing.T) {
 		"a script that gives up":    {flag, crashing(0, "no peers, giving up"), nil, "giving up", "rollout undo"},
 		"a start error":             {image, crashing(128, `exec: "etcd": executable file not found`), nil, "not found", "rollout undo"},
 		"a registry that is down":   {flag, imageMissing, nil, "ErrImagePull", "Check the registry"},
-		"a damaged file":            {flag, crashing(2, inStorage), nil, "odd page", "replace-member"},
+		"a damaged file":            {flag, crashing(2, inStorage), nil, "odd page", "#set-the-flags-for-a-new-member"},
 		"the same under a new etcd": {image, crashing(2, inStorage), nil, "odd page", "rollout undo"},
 		"a full disk":               {request, crashing(2, strings.Replace(inStorage, "odd page", "no space left", 1)), nil, "no space", "room on that volume"},
 	} {
