@@ -67,6 +67,9 @@ type Facts struct {
 	AcceptedHazard string // the same, if the owner has waived it
 	Unchecked      string // a sentence for people, about what could not be read
 
+	// SurplusMembers is by how many the longest member list exceeds the replicas.
+	SurplusMembers int
+
 	// FurtherClaims has, by the name of a pod, its deleted claims after the first. Pod must stay comparable, because
 	// package roll exports these facts.
 	FurtherClaims map[string]Claims

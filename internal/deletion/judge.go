@@ -243,6 +243,9 @@ func (s subject) surplus() finding {
 	if len(s.Surplus) == 0 {
 		return forbid("the quorum may need the pods above the replicas")
 	}
+	if s.SurplusMembers > 1 {
+		return forbid("etcd still lists several members above the replicas, which would all stop at once")
+	}
 	return finding{}
 }
 

@@ -35,6 +35,9 @@ func (v *view) deletionFacts(indexes ...int) deletion.Facts {
 		CurrentIsOutgrown: v.allHaveUpgraded(),
 	}
 	f.QuorumIsLost = f.TooFewRun || answers && !v.o.someMemberKnowsALeader()
+	for _, m := range v.o.Members {
+		f.SurplusMembers = max(f.SurplusMembers, len(m.Peers)-set.Replicas)
+	}
 	f.Exchanged, f.NewMember = v.o.membersWereExchanged(), v.o.newMember()
 	f.Hazard, f.AcceptedHazard = v.o.hazards()
 	switch {

@@ -144,6 +144,7 @@ func TestAScaleDownBehindAnUnreadyPodHasAWayOut(t *testing.T) {
 	}{
 		"the members have left":       {stuck, command},
 		"the quorum needs the others": {with(outdated(5), sidecarFails(0, 1), silent(2), scaled(3), leftOver), ""},
+		"two members would stop":      {with(outdated(5), sidecarFails(0, 1, 2), scaled(3), leftOver), ""},
 		"Kubernetes will scale":       {with(outdated(3), leftOver), ""},
 		"under Parallel it does so":   {with(stuck, parallel), ""},
 	} {
