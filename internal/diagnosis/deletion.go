@@ -49,29 +49,38 @@ func (c Cluster) restart(r Row, text, aim string, otherwise Remedy) Remedy {
 	return RestartPod.With(advise(ruling, text, aim))
 }
 
-// orNewTemplate adds the way to a waiting template, if the logs show that no quorum has formed. Such members answer
-// nobody, so the function cannot tell them from a fault in its own network, and would hold a correction back for good.
-func (c Cluster) orNewTemplate(check Remedy) Remedy {
-	cutOff := where(c.Rows, Row.isCutOff)
-	if AnyAnswers(c.Snapshot) || len(c.Rows)-len(cutOff) >= c.quorum() {
-		return check
+// curable are the stages at which another template may help.
+var curable = []Cause{NoNode, ImageMissing, SetUpFails, OutOfMemory, ProbeFails, Crashes, VolumeUnusable, SidecarFails}
+
+// orNewTemplate adds the way to the latest template where the function does not show it: on a StatefulSet that it does
+// not manage, and if only the logs show that no quorum has formed. Such members answer nobody, so the function cannot
+// tell them from a fault in its own network, and would hold a correction back for good.
+func (c Cluster) orNewTemplate(r Row, cause Cause, remedy Remedy) Remedy {
+	pods := where(c.Rows, Row.isCutOff)
+	noneHasJoined := cause == CutOff && !AnyAnswers(c.Snapshot) && len(c.Rows)-len(pods) < c.quorum()
+	switch {
+	case noneHasJoined:
+	case !slices.Contains(curable, cause), c.Set.Managed && !c.QuorumLost:
+		return remedy
+	default:
+		pods = []Row{r}
 	}
 	whyNot := ""
-	for _, r := range slices.Backward(cutOff) {
-		pod := c.Deletion.Pod(r.Name)
-		// Only the function takes a changed currentRevision back.
-		if mayGetIt := c.Set.Managed || pod.GetsNew; !mayGetIt || !pod.NeedsNew {
-			continue
+	for _, r := range slices.Backward(pods) {
+		switch pod, ruling := c.Deletion.Pod(r.Name), c.judgeDeletion(deletion.Update, r); {
+		case !pod.NeedsNew, pod.Serves:
+		case !c.Set.Managed && !pod.GetsNew: // only the function would take a changed currentRevision back
+			whyNot = " Because of the partition, " + r.Name + " lacks the latest template. " +
+				"With the update strategy OnDelete, each deleted pod gets it."
+		case ruling.Answer == deletion.Forbidden:
+			whyNot = " " + r.Name + " does not get the new template: " + ruling.Why + "."
+		case !c.Set.Managed, noneHasJoined:
+			text := cause.entry().Hint + " " + r.Name + " still has an earlier template."
+			return RestartPod.With(advise(ruling, text, "If the latest one is the cure"))
 		}
-		ruling := c.judgeDeletion(deletion.Update, r)
-		if ruling.Answer != deletion.Forbidden {
-			text := CutOff.entry().Hint + " Only if the new template is the cure, give it to " + r.Name + ", and run status again."
-			return RestartPod.With(advise(ruling, text, "To do so"))
-		}
-		whyNot = " No pod gets the new template: " + ruling.Why + "."
 	}
-	check.Text = strings.TrimSpace(whyNot + " " + check.Text)
-	return check
+	remedy.Text += whyNot
+	return remedy
 }
 
 func advise(ruling deletion.Ruling, text, aim string) guard.Advice {

@@ -135,8 +135,8 @@ func (c Cluster) remedy(r Row) (Cause, Remedy) {
 		return stage, c.revert(stage.entry().Hint + " The new template may be at fault, because no other pod has tried it.")
 	case stage == CutOff && c.aloneLostItsPeers(r):
 		return stage, c.restart(r, stage.entry().Hint, "If they are right, to give it a new network", stage.hint())
-	case stage == CutOff:
-		return stage, c.orNewTemplate(stage.hint())
+	case stage == ProbeFails:
+		return stage, c.ChangeOfTemplate(stage.hint(), "")
 	}
 	return stage, stage.hint()
 }

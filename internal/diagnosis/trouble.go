@@ -66,6 +66,7 @@ func (c Cluster) Troubles() []Finding {
 		}
 		f := Finding{Subject: r.Name, Evidence: safetext.EachCause(c.symptom(r), symptomWidth)}
 		f.Cause, f.Remedy = c.remedy(r)
+		f.Remedy = c.orNewTemplate(r, f.Cause, f.Remedy)
 		f.Remedy.Advice = f.Remedy.For(guard.Subject{Set: c.Set, Pod: r.Name, Node: cmp.Or(r.Claim.Node, r.Pod.Node)})
 		if c.needsOthersFirst(r, f.Cause) {
 			later = append(later, f)

@@ -70,8 +70,8 @@ func TestStatusSaysWhatKeepsACorrectedTemplateFromAPod(t *testing.T) {
 		c.updateStatefulSet(t, newStatefulSet(append(changes, changeTemplate)...))
 		return c
 	}
-	corrected(1, "bad flag", neverAdopted).statusSays(t, "because of the partition", "delete pod")
-	corrected(1, "bad flag", rolledByKubernetes, removesMemberAtStop).statusSays(t, "but do not delete it: ", "delete pod")
+	corrected(1, "bad flag", neverAdopted).statusSays(t, "Because of the partition", "delete pod")
+	corrected(1, "bad flag", rolledByKubernetes, removesMemberAtStop).statusSays(t, "does not get the new template: ", "delete pod")
 	corrected(1, "panic: open /data: permission denied", rolledByKubernetes).statusSays(t, "access to that path", "do not delete")
 	corrected(1, "panic: open /data: permission denied", rolledByKubernetes).statusSays(t, "delete pod etcd-0", "do not delete")
 	corrected(3, "bad flag", markConverged, removesMemberAtStop).statusSays(t, "does not get the new template: ", "delete pod")

@@ -116,7 +116,7 @@ func TestStatusSaysWhyMembersWithoutAQuorumGetNoNewTemplate(t *testing.T) {
 	set.Spec.Template.Spec.TerminationGracePeriodSeconds = new(int64(2))
 	c.updateStatefulSet(t, set)
 	c.run(t, "status", "etcd")
-	if out := c.out.String(); strings.Contains(out, "delete pod") || !strings.Contains(out, "No pod gets the new template: ") {
+	if out := c.out.String(); strings.Contains(out, "delete pod") || !strings.Contains(out, "does not get the new template: ") {
 		t.Errorf("want the cause, and no offer:\n%s", out)
 	}
 }

@@ -8,10 +8,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -40,8 +38,9 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 	}
 	cluster := e.Join(set, o)
 	d := causeFinder{s, e, set, o, cluster, e.faultsOf(cluster)}
-	if !o.Set.Managed {
-		d.withoutEtcdroll(set, cluster)
+	if s.operator != "" {
+		d.leaveToOperator(set)
+	} else {
 		s.addStopHazard(cluster)
 	}
 	if len(o.Pods) > 0 {
@@ -64,7 +63,7 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 	if len(d.faults.claims) > 0 && !d.claimsComeFirst() {
 		found.evidence = append(found.evidence, describeClaims(d.faults.claims))
 	}
-	if o.Set.Managed || plugin.OperatorOf(set) == "" {
+	if s.operator == "" {
 		found.lastResort = cmp.Or(found.lastResort, e.moveAdvice(cluster, o.Record.Jobs.NoNode))
 	}
 	s.setCause(found)
@@ -136,8 +135,6 @@ func (d causeFinder) membersDown() cause {
 		c.evidence = append(c.evidence, fault)
 	case isStranded && wait.Command != "":
 		c.advice = guard.Advice{}
-	case !mayHelp:
-		c.evidence = append(c.evidence, d.whyNoOffer(first)...)
 	}
 	if d.Health.State == noQuorum {
 		c.advice.Text = strings.TrimSpace("Do not restart a member that answers. " + c.advice.Text)
@@ -151,18 +148,6 @@ func (d causeFinder) membersDown() cause {
 		c.lastResort = wait
 	}
 	return c
-}
-
-// whyNoOffer is for a corrected template that reaches no pod. Without a quorum, only a person's deletion could bring it.
-func (d causeFinder) whyNoOffer(f diagnosis.Finding) []string {
-	if !d.o.Set.Managed || d.Health.State != noQuorum || !isStuckOnEarlierTemplate(f, d.cluster) {
-		return nil
-	}
-	ruling := deletion.Judge(deletion.Proposal{Action: deletion.Update, Pod: f.Subject}, d.cluster.DeletionFacts())
-	if ruling.Answer != deletion.Forbidden {
-		return nil
-	}
-	return []string{f.Subject + " does not get the new template: " + ruling.Why}
 }
 
 // wordsOfFunction is its message without the command.

@@ -2,12 +2,10 @@ package report
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -44,13 +42,11 @@ var besideTheOperator = []diagnosis.Action{
 	diagnosis.SupplyVolume, diagnosis.SupplyImage, diagnosis.UncordonNode, diagnosis.RepairNetwork, diagnosis.ChooseCopy,
 }
 
-// withoutEtcdroll changes the remedies that count on the function, or that would work against an operator.
-func (found faults) withoutEtcdroll(set *appsv1.StatefulSet, c diagnosis.Cluster) {
+// leaveToOperator changes the remedies that would work against an operator.
+func (found faults) leaveToOperator(set *appsv1.StatefulSet) {
 	for _, list := range [][]diagnosis.Finding{found.claims, found.ofData, found.troubles, found.leftOver} {
 		for i, f := range list {
 			switch action := f.Remedy.Action; {
-			case plugin.OperatorOf(set) == "":
-				list[i].Remedy = byHand(f, c)
 			case action == diagnosis.RetainVolume:
 				list[i].Remedy.Text = "Do not restart it. Retain the volume, and then repair the claim through its operator."
 			case !slices.Contains(besideTheOperator, action):
@@ -60,49 +56,10 @@ func (found faults) withoutEtcdroll(set *appsv1.StatefulSet, c diagnosis.Cluster
 	}
 }
 
-// byHand adds the steps that the function would take.
-func byHand(f diagnosis.Finding, c diagnosis.Cluster) diagnosis.Remedy {
-	remedy, pod := f.Remedy, c.Deletion.Pod(f.Subject)
-	isStuck, hasEarlier := isStuckOnEarlierTemplate(f, c), f.Subject+" still has an earlier template"
-	findsNoQuorum := f.Cause == diagnosis.CutOff && pod.NeedsNew && !diagnosis.AnyAnswers(c.Snapshot)
-	switch {
-	case (isStuck || findsNoQuorum) && !pod.GetsNew:
-		remedy.Text += " " + hasEarlier + ", because of the partition. If the latest one is the cure, " +
-			"set the update strategy OnDelete, which restarts no pod, and run status again. " +
-			"Any pod that is deleted or evicted then gets it too."
-		return remedy
-	case isStuck:
-		ruling := deletion.Judge(deletion.Proposal{Action: deletion.Delete, Pod: f.Subject}, c.DeletionFacts())
-		if ruling.Answer != deletion.Forbidden {
-			text := strings.TrimSpace(hasEarlier + ". " + ruling.Caution())
-			// Few templates cure a volume, so its own repair comes first.
-			if f.Cause == diagnosis.VolumeUnusable {
-				text = remedy.Text + " " + text
-			}
-			return diagnosis.RestartPod.With(guard.Say(text).Run(ruling.Aim("If the latest one is the cure"), ruling.Command))
-		}
-		remedy.Text += " " + hasEarlier + ", but do not delete it: " + ruling.Why + "."
-	}
-	if remedy.Action == diagnosis.RepairProbe {
-		return c.ChangeOfTemplate(remedy, "")
-	}
-	return remedy
-}
-
-// isStuckOnEarlierTemplate finds the pod that Kubernetes leaves broken after the template was corrected or reverted.
-func isStuckOnEarlierTemplate(f diagnosis.Finding, c diagnosis.Cluster) bool {
-	curable := []diagnosis.Cause{
-		diagnosis.NoNode, diagnosis.ImageMissing, diagnosis.SetUpFails, diagnosis.OutOfMemory, diagnosis.ProbeFails,
-		diagnosis.Crashes, diagnosis.VolumeUnusable, diagnosis.SidecarFails,
-	}
-	pod := c.Deletion.Pod(f.Subject)
-	return pod.NeedsNew && !pod.Serves && slices.Contains(curable, f.Cause)
-}
-
 // addStopHazard qualifies all advice that leads to a restart, such as for a CA, the quota or the nodes. On a managed
 // StatefulSet, the gates do that.
 func (s *Status) addStopHazard(c diagnosis.Cluster) {
-	if hazard := c.StopHazard(); hazard != "" && s.operator == "" {
+	if hazard := c.StopHazard(); hazard != "" && !c.Set.Managed {
 		s.addNote(guard.Say("save a snapshot before you restart a pod or change the template, which can cost members: " + hazard + "."))
 	}
 }
