@@ -59,9 +59,11 @@ func (s subject) nextTemplate() finding {
 }
 
 // othersServe is stricter than a quorum, because Kubernetes chooses the moment, and counts a pod that is Ready as up.
+// A member that runs without a leader counts too, because it may be the last one with the data.
 func (s subject) othersServe() finding {
+	mayBeNeeded := s.pod.Runs || !s.pod.HasNoVote
 	for _, other := range s.Pods {
-		if !s.pod.HasNoVote && other.Name != s.pod.Name && !other.Serves {
+		if mayBeNeeded && other.Name != s.pod.Name && !other.Serves {
 			return forbid("Kubernetes may restart " + s.pod.Name + " while " + other.Name + " does not serve")
 		}
 	}

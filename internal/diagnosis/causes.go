@@ -95,7 +95,7 @@ var Causes = []Entry{
 	{OutdatedCA, "A member refuses valid certificates, because it still has the CA that it loaded at its start.",
 		"The Secret is right.", Investigate, "etcd-has-an-outdated-ca"},
 	{MajorityLost, "Too few members have their data for a quorum.",
-		"Too few members have their data for a quorum. Bring a volume back if you can.", RestoreSnapshot, "restore-a-snapshot"},
+		"Too few members have their data for a quorum, so delete nothing yet.", RestoreSnapshot, "restore-a-snapshot"},
 	{Busy, "A member defragments its database or receives a snapshot.", "Wait, and do not restart it.", Investigate, memberDown},
 	{CutOff, "A member runs, and reaches no leader.",
 		"Check the network to its peers: NetworkPolicies, DNS and the peer certificates.", RepairNetwork, memberDown},

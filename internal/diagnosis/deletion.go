@@ -91,14 +91,18 @@ func advise(ruling deletion.Ruling, text, aim string) guard.Advice {
 // would follow are not safe, the remedy begins with a lock, under which the change restarts no pod.
 func (c Cluster) ChangeOfTemplate(remedy Remedy, backTo string) Remedy {
 	ruling := deletion.Judge(deletion.Proposal{Action: deletion.NewTemplate, BackTo: backTo}, c.DeletionFacts())
-	if ruling.Answer == deletion.Safe || !c.Set.Unlocked() {
+	if !c.Set.Unlocked() {
+		return remedy
+	}
+	if ruling.Answer == deletion.Safe {
+		remedy.Text = strings.TrimSpace(remedy.Text + " " + ruling.Caution())
 		return remedy
 	}
 	first, lock := "First set the update strategy OnDelete", setOnDelete
 	if c.Set.Managed {
 		first, lock = "First lock the StatefulSet", PartitionCommand(c.Set, c.Set.Replicas)
 	}
-	remedy.Text = strings.TrimSpace(remedy.Text + " " + first + ": " + ruling.Why + ".")
+	remedy.Text = strings.TrimSpace(remedy.Text + " " + first + ". Risk otherwise: " + ruling.Why + ".")
 	if onlyReads := strings.Contains(remedy.Command, " rollout history "); remedy.Command != "" && !onlyReads {
 		remedy.Command = lock + " && " + remedy.Command
 	}

@@ -85,8 +85,7 @@ func (c Cluster) findingOf(r Row) Finding {
 	case len(c.rowsWith(Diverged)) > 0:
 		f.Remedy = Diverged.hint()
 	case cause == Unfinished && r.Claim.State == Unbound:
-		f.Evidence = "its new pod has no volume, because " + r.Claim.String()
-		f.Remedy = SupplyVolume.With(guard.Say("Supply an empty PersistentVolume, or repair the provisioner. Then run status again."))
+		f.Evidence, f.Remedy = r.Claim.String(), SupplyVolume.With(guard.Say("Supply an empty PersistentVolume, or repair the provisioner."))
 	case cause == Unfinished && r.Serves() && r.Votes(): // what is left needs nothing of the others
 		f.Remedy = replacing(r, cause)
 	default:

@@ -127,6 +127,8 @@ func (c Cluster) remedy(r Row) (Cause, Remedy) {
 		return stage, c.restart(r, stage.entry().Hint, "Afterwards, to create the pod again", stage.hint())
 	case stage == Hangs:
 		return stage, c.restart(r, "A slow disk can block it for a while.", "To restart it, which keeps its data", stage.hint())
+	case r.Failure.Kind == DiskFull:
+		return stage, RepairVolume.With(Entry{Hint: "Give etcd room on that volume.", Runbook: "a-volume-is-full"}.Advice())
 	case stage == OutOfMemory:
 		return stage, c.moreMemory(r)
 	case c.policyExplains(r):

@@ -16,7 +16,8 @@ var (
 	resourceField  = regexp.MustCompile(`\.resources\.`)
 	probeField     = regexp.MustCompile(`\]\.\w+Probe\.`)
 	programField   = regexp.MustCompile(`\]\.(image$|(args|command)(\[|$)|env\[ETCD_)`)
-	objectField    = regexp.MustCompile(`\.(volumes|volumeMounts|envFrom|valueFrom)\b`)
+	objectField    = regexp.MustCompile(`\.(envFrom|valueFrom)\b`)
+	volumeField    = regexp.MustCompile(`\.volumes\[([^\]]+)\]`)
 	variableField  = regexp.MustCompile(`\.env\[(\w+)\]`)
 	placementField = regexp.MustCompile(`spec\.(nodeSelector|nodeName|affinity|tolerations|topologySpread|priority|schedul)`)
 	// The scheduler also looks at these.
@@ -82,7 +83,9 @@ func (r Row) isExplainedBy(field string, stage Cause) bool {
 	case ImageMissing:
 		return pullField.MatchString(field)
 	case SetUpFails:
-		return objectField.MatchString(field)
+		volume := volumeField.FindStringSubmatch(field)
+		isNamed := volume != nil && strings.Contains(r.Signs.SetUp, `"`+volume[1]+`"`)
+		return isNamed || r.Pod.Trouble == guard.ConfigTrouble && objectField.MatchString(field)
 	case OutOfMemory:
 		return r.failsIn(field) && (programField.MatchString(field) || strings.HasSuffix(field, ".limits.memory"))
 	case ProbeFails:

@@ -29,25 +29,18 @@ func WhyDown(s guard.Snapshot, i int) string {
 	case pod.HeldBy != "":
 		return "has stopped, and the finalizer " + pod.HeldBy + " keeps it"
 	case pod.Terminating:
-		return withDetail("is terminating", pod.Disruption)
+		return safetext.WithDetail("is terminating", pod.Disruption)
 	case s.Busy(i) != "":
 		return s.Busy(i)
 	case !pod.Ready:
-		return withDetail("is not Ready", pod.Detail)
+		return safetext.WithDetail("is not Ready", pod.Detail)
 	case !AnyAnswers(s):
 	case !m.Reached:
-		return withDetail("does not answer", m.Detail)
+		return safetext.WithDetail("does not answer", m.Detail)
 	case m.Leader == 0:
 		return "has no leader"
 	}
 	return ""
-}
-
-func withDetail(text, detail string) string {
-	if detail == "" {
-		return text
-	}
-	return text + ": " + detail
 }
 
 // symptomWidth has room for an error, and for the words that lead to it.
@@ -120,7 +113,7 @@ func (c Cluster) symptom(r Row) string {
 	case c.awaitedBefore(r) != "":
 		return state + ": under OrderedReady, Kubernetes waits until " + c.awaitedBefore(r) + " is Ready"
 	case !r.Pod.Exists:
-		return withDetail(state, r.Signs.NotCreated)
+		return safetext.WithDetail(state, r.Signs.NotCreated)
 	case r.Pod.Terminating:
 	case c.busyWith(r) != "":
 		return c.busyWith(r)
@@ -142,9 +135,9 @@ func (c Cluster) symptom(r Row) string {
 	case r.doesNotFollow():
 		return "knows a leader, but has not caught up with it since its start"
 	case r.isCutOff():
-		return withDetail("has no leader", r.Run.PeerError)
+		return safetext.WithDetail("has no leader", r.Run.PeerError)
 	case c.hangs(r):
-		return withDetail("runs, but no longer answers", r.Member.Detail)
+		return safetext.WithDetail("runs, but no longer answers", r.Member.Detail)
 	}
 	return state
 }

@@ -51,17 +51,19 @@ func (c Cluster) Injection(r Row) string {
 	return ""
 }
 
-// etcd writes its levels as JSON, in zap's format for consoles, or before 3.5 as one letter.
+// A level stands in JSON, in zap's format for consoles, as one letter before etcd 3.5, or as Bitnami's scripts write it.
 var (
-	routineLevel = regexp.MustCompile(`"level":"(debug|info)"|\t(debug|info)\t| [DIN] \| `)
-	warningLevel = regexp.MustCompile(`"level":"warn"|\twarn\t| W \| `)
-	errorLevel   = regexp.MustCompile(`"level":"(error|d?panic|fatal)"|\t(error|d?panic|fatal)\t| [EC] \| `)
-	numbers      = regexp.MustCompile(`[\d.]+`)
+	routineLevel = regexp.MustCompile(`(?i:"level":"(debug|info)")|\t(debug|info)\t| [DIN] \| |(DEBUG|INFO) \S* ?==>`)
+	warningLevel = regexp.MustCompile(`(?i:"level":"warn(ing)?")|\twarn\t| W \| |WARN \S* ?==>`)
+	errorLevel   = regexp.MustCompile(`(?i:"level":"(error|d?panic|fatal)")|\t(error|d?panic|fatal)\t| [EC] \| |ERROR\S* ==>`)
+	// A warning with an error of its own says more than the many that only report its consequences.
+	warningWithError = regexp.MustCompile(`"level":"warn".*"error":`)
+	numbers          = regexp.MustCompile(`[\d.]+`)
 )
 
-// levelOf is nil for a line that etcd has not written.
+// levelOf is nil for a line without a level.
 func levelOf(line string) *regexp.Regexp {
-	for _, level := range []*regexp.Regexp{errorLevel, warningLevel, routineLevel} {
+	for _, level := range []*regexp.Regexp{errorLevel, warningWithError, warningLevel, routineLevel} {
 		if level.MatchString(line) {
 			return level
 		}
@@ -69,7 +71,7 @@ func levelOf(line string) *regexp.Regexp {
 	return nil
 }
 
-// filtered takes the text between etcd's lines as a whole, because a trace or a key can take several lines.
+// filtered takes the text between the lines with a level as a whole, because a trace or a key can take several lines.
 func filtered(lines []string) (result []string) {
 	for len(lines) > 0 {
 		n := slices.IndexFunc(lines, func(line string) bool { return levelOf(line) != nil })
@@ -88,7 +90,7 @@ func filtered(lines []string) (result []string) {
 
 // lastWords returns the last few warnings, errors and lines without a level, such as those of a script, in their order.
 // The very last line counts at any level, because it shows how far a start has come. Of lines that differ only in their
-// numbers, it takes the latest.
+// numbers, it takes the latest. Indented ones are the frames of a stack.
 func lastWords(lines []string) (words []string) {
 	const ofEachLevel = 3
 	seen, count := map[string]bool{}, map[*regexp.Regexp]int{routineLevel: ofEachLevel}
@@ -96,7 +98,8 @@ func lastWords(lines []string) (words []string) {
 		level := levelOf(line)
 		// The filter is slow, and most lines of a member in trouble are repetitions.
 		raw := numbers.ReplaceAllString(line, "")
-		if len(words) > 0 && count[level] >= ofEachLevel || seen[raw] {
+		isFrame := strings.HasPrefix(line, "  ") || strings.HasPrefix(line, "\t")
+		if len(words) > 0 && (count[level] >= ofEachLevel || isFrame) || seen[raw] {
 			continue
 		}
 		text := strings.TrimSpace(safetext.Foreign(line))

@@ -11,3 +11,11 @@ func BothEnds(text string, length int) string {
 	head, tail := string(all[:length/3]), string(all[len(all)-length*2/3+len("... "):])
 	return head[:strings.LastIndexByte(head, ' ')+1] + "... " + tail[strings.IndexByte(tail, ' ')+1:]
 }
+
+// WithDetail continues the text with a colon, if there is a detail.
+func WithDetail(text, detail string) string {
+	if detail == "" {
+		return text
+	}
+	return text + ": " + detail
+}

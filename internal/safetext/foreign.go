@@ -130,7 +130,7 @@ func readEntry(text string) (e logEntry, length int) {
 		switch words, _ := value.(string); key {
 		case "msg":
 			e.msg = words
-		case "error":
+		case "error", "err":
 			e.err = words
 		}
 		if err != nil {

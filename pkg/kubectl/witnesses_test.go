@@ -103,6 +103,50 @@ func TestAHaltAtANewPodBlamesNothingWithoutEvidence(t *testing.T) {
 	}
 }
 
+func TestLaterNoiseHidesNoCause(t *testing.T) {
+	const health = `{"level":"warn","msg":"/health error"}
+{"level":"warn","msg":"serving /health false"}
+{"level":"warn","msg":"waiting for ReadIndex"}`
+	for cause, log := range map[string]string{
+		"no such host": `{"level":"warn","msg":"prober","error":"lookup etcd-1: no such host"}` + "\n" + health,
+		"no domain":    "etcd 11:59 ERROR ==> no domain\n" + strings.Repeat("etcd INFO  ==> a\n", 9) + "etcd INFO  ==> b\netcd INFO  ==> c",
+		"no such user": "Error: no such user\nTraceback:\n  File a\n  File b\n  File c\nCalledProcessError",
+		"AccessDenied": `{"level":"ERROR","msg":"upload failed","err":"AccessDenied"}`,
+		"could not":    "",
+	} {
+		clusterThatLogs([]string{log}, 1, crashing(1, "")).statusSays(t, cause, "replace-member")
+	}
+	c := clusterThatLogs(nil, 1, imageMissing)
+	for minutesAgo, message := range []string{"Error: ImagePullBackOff", "Error: ErrImagePull", "Failed to pull image: 429"} {
+		c.kubeletReports(t, minutesAgo, "Failed", message)
+	}
+	c.statusSays(t, "Failed to pull image: 429", "replace-member")
+}
+
+func TestAChangedVolumeIsBlamedOnlyIfAnEventNamesIt(t *testing.T) {
+	addsVolume := func(s *appsv1.StatefulSet) {
+		s.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "tmp", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+	}
+	for message, isBlamed := range map[string]bool{`SetUp failed for volume "tmp"`: true, "failed to assign an IP address": false} {
+		c := haltedAtFirstPod(addsVolume, func(*corev1.Pod) {}, func(p *corev1.Pod) { p.Status = corev1.PodStatus{Phase: corev1.PodPending} })
+		c.members[2] = guard.Member{Problem: guard.Unreachable}
+		c.kubeletReports(t, 1, "Failed", message)
+		if out := outputOf(t, c, "status", "etcd", "-o", "json"); strings.Contains(out, "TemplateFails") != isBlamed {
+			t.Errorf("%s:\n%s", message, out)
+		}
+	}
+}
+
+func TestNoChangeOfAnUnlockedTemplateRestartsTheLastMemberThatRuns(t *testing.T) {
+	c := clusterThatLogs(nil, 2, func(p *corev1.Pod) {
+		crashing(137, "")(p)
+		p.Status.ContainerStatuses[0].LastTerminationState.Terminated.Reason = "OOMKilled"
+	})
+	c.members[2].Leader, c.members[2].Read = 0, guard.No
+	c.updateStatefulSet(t, newStatefulSet(rolledByKubernetes))
+	c.statusSays(t, "First set the update strategy OnDelete", "delete pod")
+}
+
 func TestTheTraceOfAProbeReachesNoPipeline(t *testing.T) {
 	c := newTestCluster(newStatefulSet(markConverged), newPod(0, oldRevision), newPod(1, oldRevision, runsUnready), newPod(2, oldRevision))
 	c.kubeletReports(t, 1, "Unhealthy", "Readiness probe failed: + etcdctl --user root:hunter2 endpoint health\nError: unhealthy cluster")

@@ -50,13 +50,6 @@ func spaceAdvice(observed roll.Observed) guard.Advice {
 
 func anyAnswers(observed roll.Observed) bool { return diagnosis.AnyAnswers(observed.Snapshot) }
 
-func withDetail(text, detail string) string {
-	if detail == "" {
-		return text
-	}
-	return text + ": " + detail
-}
-
 // IsDegraded reports whether the rollout has finished, and a member is down all the same.
 func (s Status) IsDegraded() bool { return s.Converged && len(s.Down) > 0 }
 

@@ -210,7 +210,7 @@ func (n *Narrator) longWait(s Status) []Told {
 		return nil
 	}
 	n.told[id] = true
-	return []Told{n.line(s.now, withDetail(awaited, terminal.OneLine(detail)))}
+	return []Told{n.line(s.now, safetext.WithDetail(awaited, terminal.OneLine(detail)))}
 }
 
 // IsOutdated says that a person has answered what the status shows, with another template or a resume.
@@ -243,14 +243,14 @@ func (s Status) standstill() (gist string, texts []string) {
 		if isStopped {
 			title = stopWords(s.Phase, s.Reason)
 		}
-		texts = []string{withDetail(title, terminal.OneLine(strings.Join(p.Evidence, "; ")))}
+		texts = []string{safetext.WithDetail(title, terminal.OneLine(strings.Join(p.Evidence, "; ")))}
 		texts = slices.Concat(texts, p.Quotes(terminal.Style{}), []string{"  etcd: " + s.Health.String()}, p.WhatToDo(terminal.Style{}))
 	case s.Phase == roll.PhasePaused && s.Paused:
 		return "paused", []string{"paused; to continue, run: " + s.Command("resume")}
 	case s.Reason == roll.ReasonNotApproved:
 		texts = []string{stopWords(s.Phase, s.Reason) + "; to approve, run: " + s.Command("approve")}
 	case isStopped && s.Reason != roll.ReasonPaused:
-		texts = []string{withDetail(stopWords(s.Phase, s.Reason), s.Message)}
+		texts = []string{safetext.WithDetail(stopWords(s.Phase, s.Reason), s.Message)}
 	default:
 		return "", nil
 	}
@@ -301,7 +301,7 @@ func (s Status) awaited() (text, detail string) {
 // Awaited says what a rollout waits for that has neither stopped nor met a fault.
 func (s Status) Awaited() string {
 	text, detail := s.awaited()
-	return withDetail(cmp.Or(text, CoolingDown), terminal.OneLine(detail))
+	return safetext.WithDetail(cmp.Or(text, CoolingDown), terminal.OneLine(detail))
 }
 
 // Result ends the story of a StatefulSet that has converged. It is empty if no restart was told.

@@ -65,7 +65,7 @@ func causeOfRestart(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod, s c
 		return how
 	}
 	log := readLog(ctx, c, pod, corev1.PodLogOptions{Container: s.Name, Previous: true, TailLines: new(int64(2000))})
-	return withDetail(how, diagnosis.ReadLog(log+"\n"+ended.Message).Error)
+	return safetext.WithDetail(how, diagnosis.ReadLog(log+"\n"+ended.Message).Error)
 }
 
 func (r restart) describe(now time.Time) string {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -78,7 +79,7 @@ func WhyNotReady(name string, pod guard.Pod) string {
 	case pod.Terminating:
 		return "waiting until the old " + name + " has stopped"
 	}
-	return withDetail("waiting until the new "+name+" is Ready", pod.Detail)
+	return safetext.WithDetail("waiting until the new "+name+" is Ready", pod.Detail)
 }
 
 // afterReady describes a new pod that is Ready. Before the next step, all members must

@@ -244,7 +244,7 @@ func Table(sets []Status, style terminal.Style, withNamespace, wide bool) []stri
 	lines := t.Lines(style, wide)
 	for _, s := range sets {
 		for _, f := range s.mistakes {
-			lines = append(lines, "warning: "+terminal.OneLine(withDetail(f.What, f.Remedy)))
+			lines = append(lines, "warning: "+terminal.OneLine(safetext.WithDetail(f.What, f.Remedy)))
 		}
 		for _, w := range s.Warnings {
 			lines = append(lines, plugin.AdviceLines(style, "warning: "+s.Namespace+"/"+s.Name+": ", "  ", s.partsOf(w))...)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -58,26 +59,27 @@ func (e *Evidence) readWitnesses(ctx context.Context, c *plugin.Cluster, pod *co
 	failure, etcd := e.failures[pod.Name], podspec.OfPod(pod, podspec.NoConfigMaps).Etcd().Container
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		isEtcd := etcd != nil && etcd.Name == s.Name
-		if s.Ready && !isEtcd {
+		if s.Ready && (!isEtcd || state.SidecarFails) {
 			continue
 		}
 		if !strings.Contains(state.Detail, "container "+s.Name+" ") {
 			w.Add("container "+s.Name, stateOf(s))
 		}
-		source, command := "log of "+s.Name, "kubectl logs POD -c "+s.Name
+		words, command := failure.LastWords, "kubectl logs POD -c "+s.Name
 		switch hasRun := s.State.Running != nil || lastEnd(s) != nil; {
-		case s.Name == failure.Container && s.State.Running != nil:
-			w.Add(source, failure.LastWords...)
-			w.Command = command + " --previous"
-		case s.Name == failure.Container:
-			w.Add(source, failure.LastWords...)
+		case !hasRun, state.NodeSilent:
+			continue
+		case s.Name != failure.Container:
+			words = diagnosis.ReadLog(readLog(ctx, c, pod, corev1.PodLogOptions{Container: s.Name, TailLines: new(int64(1000))})).LastWords
+		case s.State.Running != nil:
+			command += " --previous"
+		}
+		if len(words) == 0 {
+			words = []string{"(it is empty, or this command could not read it)"}
+		}
+		w.Add("log of "+s.Name, words...)
+		if s.Name == cmp.Or(failure.Container, s.Name) {
 			w.Command = command
-		case hasRun && !state.NodeSilent:
-			log := readLog(ctx, c, pod, corev1.PodLogOptions{Container: s.Name, TailLines: new(int64(1000))})
-			w.Add(source, diagnosis.ReadLog(log).LastWords...)
-			if failure.Container == "" {
-				w.Command = command
-			}
 		}
 		if ended := lastEnd(s); ended != nil {
 			w.Add("last message of "+s.Name, diagnosis.ReadLog(ended.Message).LastWords...)
@@ -92,23 +94,23 @@ func stateOf(s corev1.ContainerStatus) (text string) {
 		text = waits.Reason + " " + waits.Message
 	}
 	if ended := lastEnd(s); ended != nil {
-		return withDetail(fmt.Sprintf("last exit code %d (%s)", ended.ExitCode, ended.Reason), text)
+		return safetext.WithDetail(fmt.Sprintf("last exit code %d (%s)", ended.ExitCode, ended.Reason), text)
 	}
 	return text
 }
 
-// quoteEvents takes the latest Warning of each reason. One that is not recent has its age, because it may be over.
+// quoteEvents takes the latest three Warnings of each reason, because the kubelet follows the one with the cause by two
+// that only say that it still waits. One that is not recent has its age, because it may be over.
 func quoteEvents(w *diagnosis.Witnesses, history []corev1.Event, now time.Time) {
-	seen := map[string]bool{}
+	seen := map[string]int{}
 	for _, e := range history {
-		if e.Type == corev1.EventTypeNormal || seen[e.Reason] {
+		if seen[e.Reason]++; e.Type == corev1.EventTypeNormal || seen[e.Reason] > 3 {
 			continue
 		}
 		source := "Event " + e.Reason
 		if at := lastSeen(e); !at.IsZero() && now.Sub(at) > 2*time.Minute {
 			source += ", " + ShortDuration(now.Sub(at).Seconds()) + " ago"
 		}
-		seen[e.Reason] = true
 		w.Add(source, e.Message)
 	}
 }
