@@ -38,7 +38,7 @@ func TestTheDatabaseOfASurvivorWithPasswordsIsRestored(t *testing.T) {
 	p.createsClaim("backup")
 	p.losesData(2)
 	p.losesData(1)
-	p.sees("no quorum", "save a survivor's data", "#etcd-has-lost-its-quorum")
+	p.sees("no quorum", "#restore-a-snapshot", "#etcd-has-lost-its-quorum")
 
 	p.follows(runbooks, "--cascade=foreground")
 	p.follows(runbooks, "member/snap/db", "POD", "etcd-0", "busybox:1.37", cp)
