@@ -43,7 +43,8 @@ func (c Cluster) mayBeTemplate(r Row, stage Cause) bool {
 	// The scheduler and the registry read few fields. If none of those has changed, the cause is elsewhere.
 	isDecided := (stage == NoNode || stage == ImageMissing) && len(c.Changed) > 0
 	isOfPod := slices.Contains([]Cause{NoNode, ImageMissing, SetUpFails, VolumeUnusable, ProbeFails, SidecarFails, Crashes, CutOff, NotUp}, stage)
-	return isOfPod && !isDecided && c.isAloneOnTemplate(r) && !c.hasOtherCause(r)
+	mayStillStart := c.Rollout.Replaces == r.Name
+	return isOfPod && !isDecided && !mayStillStart && c.isAloneOnTemplate(r) && !c.hasOtherCause(r)
 }
 
 // hasOtherCause says that the evidence points away from the template, or that the pod may still become Ready.

@@ -59,7 +59,7 @@ func (p Problem) details(style terminal.Style) (lines []string) {
 	label := "cause: "
 	for i, fact := range p.Evidence {
 		if fact != "" && !slices.Contains(p.Evidence[:i], fact) {
-			lines = append(lines, style.Wrap(indent+label, deeper, terminal.OneLine(fact))...)
+			lines = append(lines, style.Wrap(indent+label, deeper, terminal.OneLine(unlessSaid(fact, p.Evidence[:i])))...)
 			label = "also: "
 		}
 	}
@@ -68,6 +68,18 @@ func (p Problem) details(style terminal.Style) (lines []string) {
 		lines = append(lines, style.Wrap(indent+"etcd: ", deeper, terminal.OneLine(p.Etcd))...)
 	}
 	return append(lines, p.WhatToDo(style)...)
+}
+
+// unlessSaid shortens a long fact that an earlier one has said of another subject.
+func unlessSaid(fact string, earlier []string) string {
+	const oneRow = 72
+	subject, rest, _ := strings.Cut(fact, " ")
+	for _, other := range earlier {
+		if otherSubject, otherRest, _ := strings.Cut(other, " "); otherRest == rest && len(fact) > oneRow {
+			return subject + " has the same fault as " + otherSubject
+		}
+	}
+	return fact
 }
 
 // ofOnePod matches the ordinals, addresses and IDs by which the same words differ from pod to pod.

@@ -123,6 +123,11 @@ func TestLaterNoiseHidesNoCause(t *testing.T) {
 	c.statusSays(t, "Failed to pull image: 429", "replace-member")
 }
 
+func TestTheSameLongFaultIsToldOnce(t *testing.T) {
+	c := clusterThatLogs(nil, 3, crashing(1, "panic: "+strings.Repeat("a long error ", 8)))
+	c.statusSays(t, "also: etcd-2 has the same fault as etcd-0", "etcd-1 crashes")
+}
+
 func TestAChangedVolumeIsBlamedOnlyIfAnEventNamesIt(t *testing.T) {
 	addsVolume := func(s *appsv1.StatefulSet) {
 		s.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "tmp", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}

@@ -260,7 +260,7 @@ var mishaps = map[string]mishap{
 			p.types("kubectl rollout restart statefulset etcd")
 		},
 		needs: []need{{"startupProbe", changes(withStartupProbe)}},
-		cause: "ProbeFails", words: []string{"Liveness probe failed"}, actions: []string{"RevertTemplate", "RepairProbe"},
+		cause: "ProbeFails", words: []string{"Liveness probe failed"}, actions: []string{"RepairProbe"},
 	},
 	"probe: wrong path": {
 		strike: changes(func(t *corev1.PodTemplateSpec) { t.Spec.Containers[0].ReadinessProbe.HTTPGet.Path = "/redy" }),

@@ -138,7 +138,7 @@ func (f *follower) actsOn(shown shownAdvice) bool {
 		command = firstChange(screen)
 	}
 	switch {
-	case !hasAll(screen, []string{shown.Advice}), command == "" && !isNeeded: // the state has changed meanwhile
+	case !hasAll(screen, strings.Split(shown.Advice, ". ")), command == "" && !isNeeded: // the state has changed meanwhile
 		return false
 	case command != "" && command != firstChange(screen):
 		f.Fatalf("the first command on the screen is not %q:\n%s", command, screen)
