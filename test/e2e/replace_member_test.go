@@ -91,7 +91,7 @@ func TestThePrintedOrderForTheFlagRestartsNoHealthyMember(t *testing.T) {
 	const healthyPods = "kubectl get pod etcd-0 etcd-2 -o jsonpath='{.items[*].metadata.uid}'"
 	before := p.types(healthyPods)
 	p.losesData(1)
-	p.checkContains(p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1", "--yes"), canJoin, "pause etcd", "Resume")
+	p.checkContains(p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1", "--yes"), canJoin, "pause etcd", "#set-the-flags-for-a-new-member")
 	p.plugin("pause", "etcd")
 	p.startRollout(withFlags(canJoin))
 	if out := p.plugin("replace-member", "etcd", "etcd-1", "--yes"); strings.Contains(out, "no hashes") {
