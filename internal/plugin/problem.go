@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -85,29 +86,36 @@ func unlessSaid(fact string, earlier []string) string {
 // ofOnePod matches the ordinals, addresses and IDs by which the same words differ from pod to pod.
 var ofOnePod = regexp.MustCompile(`-\d+\b|\d+\.[\d.:]+|[0-9a-f-]{12,}`)
 
-// Quotes shows the witnesses. It leaves out what the evidence has, and what another pod has said already.
-func (p Problem) Quotes(style terminal.Style) (lines []string) {
+// newWitnesses leaves out the quotes that the evidence has, and what another pod has said already.
+func (p Problem) newWitnesses() (list []diagnosis.Witnesses) {
 	evidence, saidBy := strings.Join(p.Evidence, "\n"), map[string]string{}
 	for i, w := range p.Witnesses {
-		var own []string
-		for _, q := range w.Quotes {
+		w.Quotes = lookup.Where(w.Quotes, func(q diagnosis.Quote) bool {
 			gist := ofOnePod.ReplaceAllString(q.Words, "")
 			saidBy[gist] = cmp.Or(saidBy[gist], w.Pod)
-			if saidBy[gist] == w.Pod && !strings.Contains(evidence, q.Words) {
-				own = append(own, style.Wrap(deeper, deeper+indent, terminal.OneLine(q.Source+": "+q.Words))...)
+			return saidBy[gist] == w.Pod && !strings.Contains(evidence, q.Words)
+		})
+		if len(w.Quotes) > 0 || i == 0 {
+			list = append(list, w)
+		}
+	}
+	return list
+}
+
+// Quotes shows the witnesses.
+func (p Problem) Quotes(style terminal.Style) (lines []string) {
+	for _, w := range p.newWitnesses() {
+		for i, q := range w.Quotes {
+			if i == 0 {
+				lines = append(lines, indent+"seen in "+w.Pod+":")
 			}
-		}
-		if len(own) > 0 {
-			lines = append(append(lines, indent+"seen in "+w.Pod+":"), own...)
-		}
-		if len(own) > 0 || i == 0 {
-			lines = append(lines, style.WrapCommand(indent, deeper, "to read more:", w.Command)...)
+			lines = append(lines, style.Wrap(deeper, deeper+indent, terminal.OneLine(q.Source+": "+q.Words))...)
 		}
 	}
 	return lines
 }
 
-// WhatToDo shows the advice, the last resorts and the runbook. Of several pieces with one command, the first counts.
+// WhatToDo shows the advice, the last resorts, and where to read more. Of several pieces with one command, the first counts.
 func (p Problem) WhatToDo(style terminal.Style) (lines []string) {
 	shown := map[string]bool{"": true}
 	add := func(first string, list []guard.Advice) {
@@ -121,6 +129,9 @@ func (p Problem) WhatToDo(style terminal.Style) (lines []string) {
 	}
 	add(indent+"what to do: ", p.Advice)
 	add(indent+"last resort: ", p.LastResorts)
+	for _, w := range p.newWitnesses() {
+		lines = append(lines, style.WrapCommand(indent, deeper, "to read more:", w.Command)...)
+	}
 	if p.Runbook != "" {
 		lines = append(lines, indent+"runbook: "+p.Runbook)
 	}

@@ -184,14 +184,14 @@ func (n *Narrator) Untold(p plugin.Problem) plugin.Problem {
 	if told.What == "" || told.Code != p.Code {
 		return p
 	}
-	if slices.Equal(p.Evidence, told.Evidence) {
-		p.Evidence, p.Witnesses = nil, nil
-	}
 	if p.Etcd == told.Etcd {
 		p.Etcd = ""
 	}
 	if plain := (terminal.Style{}); slices.Equal(p.WhatToDo(plain), told.WhatToDo(plain)) {
 		p.Advice, p.LastResorts, p.Runbook = []guard.Advice{guard.Say("See above.")}, nil, ""
+	}
+	if slices.Equal(p.Evidence, told.Evidence) {
+		p.Evidence, p.Witnesses = nil, nil
 	}
 	return p
 }

@@ -79,6 +79,6 @@ func (e *Evidence) offerMove(c diagnosis.Cluster, r diagnosis.Row, why, purpose 
 		return guard.Say(why).Run(purpose, "kubectl etcdroll replace-member NAME "+r.Name+" --healthy")
 	}
 	advice := first.Remedy.Advice
-	advice.Text = strings.TrimSpace(why + " It cannot move yet: " + first.Why + ". " + advice.Text)
+	advice.Text = strings.TrimSpace(why + " replace-member cannot move it yet: " + first.Why + ". " + advice.Text)
 	return advice
 }
