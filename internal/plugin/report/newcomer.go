@@ -167,7 +167,7 @@ const flagsRunbook = diagnosis.Runbooks + "set-the-flags-for-a-new-member"
 // withoutFlags begins an order in which the other members never get the changed template.
 func withoutFlags(c diagnosis.Cluster, index int, next podspec.Member, lacked []flag) *diagnosis.Obstacle {
 	const pause = "kubectl etcdroll pause NAME"
-	advice := guard.Say("Set that only for the replacement, so that no healthy member restarts (" + flagsRunbook + ").")
+	advice := guard.Say("Set that only for replace-member, so that no healthy member restarts (" + flagsRunbook + ").")
 	switch edit := flagCommand(next, index, lacked...); {
 	case edit != "" && c.Rollout.ByKubectl && c.Set.Managed:
 		advice = advice.Run("To pause the rollout, and set it", pause+" && "+edit)
