@@ -183,6 +183,9 @@ func (o *Observer) copyMetadata(s *Observation) {
 	s.OverrideDigest = stored.OverrideDigest(annotations)
 	var problem *roll.ConfigProblem
 	s.Overrides, s.Notes, problem = stored.Overrides(annotations[events.AnnotationOverride])
+	if problem != nil {
+		problem.HidesOverrides = true
+	}
 	s.ConfigProblem = cmp.Or(problem, stored.ReleaseProblem(s.Release))
 }
 

@@ -72,6 +72,9 @@ type ConfigProblem struct {
 	Message string
 	Setting guard.Setting // that solves the problem, if there is one
 	Command string        // that solves the problem, if there is one; Message ends with it
+
+	// HidesOverrides says that the overrides cannot be read, so it is not known which findings a person has waived.
+	HidesOverrides bool
 }
 
 // SolvedBy names the setting that solves the problem.

@@ -22,9 +22,10 @@ func (v *view) hasNewTemplate() bool {
 	return v.next.pod != noPod && v.o.Set.StatusCurrent() && v.o.Intent.Kind != Evict
 }
 
-// canJudgeTemplate needs no credentials, but it needs the limits. Without those, no pod was compared with its successor.
+// canJudgeTemplate needs no credentials, but it needs the overrides and the limits. Without the limits, no pod was
+// compared with its successor.
 func (v *view) canJudgeTemplate() bool {
-	knowsLimits := v.o.ConfigProblem == nil || len(v.o.Successors) > 0
+	knowsLimits := v.o.ConfigProblem == nil || len(v.o.Successors) > 0 && !v.o.ConfigProblem.HidesOverrides
 	return v.hasNewTemplate() && knowsLimits
 }
 
