@@ -212,7 +212,7 @@ func (s *session) waitNoProblem() {
 func (s *session) adopt() {
 	s.begin = s.watch.Mark()
 	const fromOutside = " --via=port-forward" // unlike this test, a user's machine has no route to the pods
-	s.reads(s.types(strings.TrimSpace(s.adopts[0])+fromOutside), "etcd/etcd", "partition: 0 -> 3")
+	s.reads(s.types(strings.TrimSpace(s.adopts[0])+fromOutside), "etcd/etcd: adopted")
 	if set := s.live(); !events.IsManaged(set.Labels) || *set.Spec.UpdateStrategy.RollingUpdate.Partition != 3 {
 		s.Errorf("after adopt: labels %v, update strategy %v", set.Labels, set.Spec.UpdateStrategy.RollingUpdate)
 	}
