@@ -44,7 +44,7 @@ func (d Dropped) Matters() bool {
 
 // AtStake is what would be lost with the annotations. It has no ID.
 func (o Observed) AtStake() Dropped {
-	record, status := &o.Record, o.Status
+	record, status := o.Record.onlyAtStake(), o.Status
 	d := Dropped{UID: record.UID, Paused: o.Paused}
 	if record.Done {
 		return d

@@ -111,7 +111,7 @@ func (v *view) finish(d Decision) Decision {
 	r.GatesPassed = v.gatesPassed()
 	r.VerdictIsDue = r.VerdictIsDue && d.Write.Status.Phase == v.o.Status.Phase
 	if phase := d.Write.Status.Phase; phase != PhaseBlocked && phase != PhasePaused { // a pause can show a refusal
-		r.forgetBlock()
+		r.reset(blockChange)
 	}
 	if r.Command == "" {
 		r.Purpose, r.Losses = "", 0

@@ -160,7 +160,7 @@ type Summary struct {
 
 // Record is what etcdroll must remember because it cannot be read from the cluster. It is
 // stored in one annotation of the StatefulSet. It is valid only for the StatefulSet with
-// this UID and the rollout to Target.
+// this UID and the rollout to Target. record_lifetimes.go says what resets each field.
 type Record struct {
 	UID        string    `json:"uid,omitempty"`
 	Seq        int64     `json:"seq"`                  // sequence number; every write of etcdroll to the StatefulSet raises it by one
@@ -226,7 +226,6 @@ type Record struct {
 	Asleep       bool      `json:"asleep,omitempty"`      // etcdroll has seen the StatefulSet without replicas and pods
 	Woke         bool      `json:"woke,omitempty"`        // this rollout has begun with the return from there
 
-	// These maps are only replaced as a whole.
 	SilentSince map[string]time.Time `json:"silentSince,omitempty"` // by the UID of a pod whose member has not served since
 	Placements  map[string]string    `json:"placements,omitempty"`  // guard.Template.Placement, by revision
 	Busy        map[string]busySpell `json:"busy,omitempty"`        // by the UID of a pod
@@ -254,18 +253,18 @@ type Record struct {
 	Spread   bool     `json:"spread,omitempty"` // see beginsSpread
 	Mismatch Mismatch `json:"mismatch,omitzero"`
 
-	Remarks  guard.Remarks `json:"remarks,omitzero"`   // about Target; only replaced as a whole
+	Remarks  guard.Remarks `json:"remarks,omitzero"`   // about Target
 	Remarked bool          `json:"remarked,omitempty"` // this rollout has had remarks, so their one Event is written
 
 	Dropped        Dropped         `json:"dropped,omitzero"`
 	StartedRefused *StartedRefused `json:"startedRefused,omitempty"`
 
-	// Repeats has the latest write of each kind; see repeats.go. It is only replaced as a whole.
+	// Repeats has the latest write of each kind; see repeats.go.
 	Repeats []repetition `json:"repeats,omitempty"`
 	// ScaledFrom is the number of members before a scale-up, until the new ones have been healthy.
 	ScaledFrom int `json:"scaledFrom,omitempty"`
 
-	// These lists are only for people, and only replaced as a whole.
+	// These lists are only for people.
 	Elections []Election       `json:"elections,omitempty"`
 	Replaced  []ReplacedMember `json:"replaced,omitempty"`
 
@@ -274,35 +273,12 @@ type Record struct {
 	History []Summary `json:"-"`
 }
 
-// clone copies the record, so that a decision does not change the observation. It does not copy Eviction,
-// UnconfirmedMove, BrokenLink, Findings, Starts, OldEntries, Promotion, Recovery, Revisions, Unguarded, Jobs and History, because they are only replaced as a whole.
-func (r Record) clone() Record {
-	if r.Step != nil {
-		r.Step = new(*r.Step)
-	}
-	r.Members = copied(r.Members)
-	r.Attempts = copied(r.Attempts)
-	r.MoveTries = copied(r.MoveTries)
-	r.Pods = copied(r.Pods)
-	r.RecentRevisions = slices.Clone(r.RecentRevisions)
-	r.BlockedBy, r.About = slices.Clone(r.BlockedBy), slices.Clone(r.About)
-	r.Overrides = slices.Clone(r.Overrides)
-	r.Stops = slices.Clone(r.Stops)
-	return r
-}
-
 // showsObjection says that gates or a rehearsal stand behind the message of the status, which may be that of a pause.
 func (r Record) showsObjection() bool { return len(r.BlockedBy) > 0 || r.Refused != "" }
 
 // blockedByTemplate says that a gate about the template is among those that fail.
 func (r Record) blockedByTemplate() bool {
 	return slices.ContainsFunc(templateGates, func(g guard.Gate) bool { return slices.Contains(r.BlockedBy, string(g)) })
-}
-
-// forgetBlock removes what the record says about the last block.
-func (r *Record) forgetBlock() {
-	r.BlockedBy, r.Findings, r.Command, r.Refused = nil, nil, "", ""
-	r.AlsoWaits, r.BlockedWhile, r.RehearsalSays, r.Losses = "", "", "", 0
 }
 
 // begin records a step that replaces a pod.

@@ -324,14 +324,12 @@ func (j *Jobs) addNotChecked(texts ...string) {
 	}
 }
 
-// summary leaves out what only the rules need.
+// summary is what the history shows about the Jobs of a rollout.
 func (j Jobs) summary() Jobs {
-	j.Current, j.Rehearsal, j.Owed, j.Reported = nil, nil, nil, time.Time{}
-	j.BeforeRuns, j.BeforeFor, j.Refused = 0, time.Time{}, false
-	j.NoNode, j.RefusedAt, j.Retried = false, time.Time{}, time.Time{}
-	j.Trial, j.Undecided, j.Problem = Trial{Stage: j.Trial.Stage}, 0, ""
-	j.Early, j.Tried, j.Untried = false, time.Time{}, ""
-	return j
+	return Jobs{
+		Rehearsals: j.Rehearsals, FirstPassed: j.FirstPassed, NotChecked: j.NotChecked, Version: j.Version,
+		Trial: Trial{Stage: j.Trial.Stage}, Skipped: j.Skipped, Dropped: j.Dropped, Before: j.Before,
+	}
 }
 
 func (j Job) reason() Reason {

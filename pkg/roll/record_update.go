@@ -71,50 +71,49 @@ func (r Record) forRolloutOf(o Observed) Record {
 	if target := o.Set.UpdateRevision; target == "" || r.Target == target && !beginsAgain {
 		return r.clone()
 	}
-	return r.clone().newRollout(o)
+	return r.newRollout(o)
 }
 
-// newRollout is the record of a new rollout that follows the one in r. It keeps a running
-// eviction, the history and the sequence number, so that events of older steps are still
-// ignored. After an unfinished rollout it also keeps what etcdroll must still watch: the
-// running step, and the member ids and raft terms, which show a replaced member or an election.
+// newRollout returns the record of the rollout that follows the one in r. An unfinished one goes into the history.
 func (r Record) newRollout(o Observed) Record {
 	target := o.Set.UpdateRevision
-	next := Record{UID: o.Set.UID, Seq: r.Seq, FirstSeq: r.Seq, Target: target, Started: o.Now, EverConverged: r.EverConverged, History: r.History, Eviction: r.Eviction}.clone()
-	next.BrokenLink, next.Starts, next.OldEntries = r.BrokenLink, r.Starts, r.OldEntries
-	next.Base, next.OldVersion, next.Asleep = o.base(), r.OldVersion, r.Asleep
-	next.SilentSince, next.SilenceChecked, next.Busy = r.SilentSince, r.SilenceChecked, r.Busy
-	next.Placements, next.BeforeBase = r.Placements, r.BeforeBase
-	next.Mismatch, next.Dropped = r.Mismatch, r.Dropped
-	next.Repeats, next.ScaledFrom = r.Repeats, r.ScaledFrom
-	if r.Target == target {
-		next.StartedRefused = r.StartedRefused
-	} else {
-		next.forgetWrites(writesRevision, replacesPod, movesLeader)
+	next := r
+	next.reset(newRollout)
+	if r.Target != target {
+		next.reset(templateChange)
+		next.VerdictIsDue = o.StandsStill() || r.VerdictIsDue
 	}
+	if r.Done {
+		next.reset(freshStart)
+	} else if r.isWorthASummary() {
+		summary := r.Summary()
+		summary.Ended, summary.Superseded = o.Now, true
+		next.addToHistory(summary)
+	}
+	next.UID, next.Target, next.Started = o.Set.UID, target, o.Now
+	next.FirstSeq, next.FirstTerm = next.Seq, next.Term
+	next.Base = o.base()
 	if next.Base == "" && o.Set.CurrentRevision != target {
 		next.Base = o.Set.CurrentRevision
 	}
-	next.VerdictIsDue = r.Target != target && (o.StandsStill() || r.VerdictIsDue)
-	next.Spread = r.beginsSpread(o)
-	next.Jobs.Current = r.Jobs.Current // it must still be deleted
-	next.Revisions, next.FoundUnlockedAt, next.Promotion = r.lastRevisions(), r.FoundUnlockedAt, r.Promotion
-	if !r.Done {
-		somethingHappened := len(r.Pods)+len(r.Stops)+len(r.Unguarded)+len(r.Replaced) > 0
-		if somethingHappened && r.Target != "" { // a new StatefulSet has no revision until it has a status
-			summary := r.Summary()
-			summary.Ended, summary.Superseded = o.Now, true
-			next.addToHistory(summary)
-		}
-		old := func(s SeenRevision) bool { return o.Now.Sub(s.At) > time.Hour }
-		next.Step, next.RecentRevisions = r.Step, slices.DeleteFunc(slices.Clone(r.RecentRevisions), old)
-		next.Cluster, next.Members = r.Cluster, r.Members
-		next.FirstTerm, next.Term, next.UnplannedAt = r.Term, r.Term, r.UnplannedAt
-		next.UnconfirmedMove, next.UnwatchedSince = r.UnconfirmedMove, r.UnwatchedSince
-	}
-	enoughToHalt := max(0, o.Limits.RevisionsPerHour) + 1 // the record need not remember more
-	next.RecentRevisions = latest(enoughToHalt, append(next.RecentRevisions, SeenRevision{target, o.Now}))
-	return next
+	next.Spread, next.Revisions = r.beginsSpread(o), r.lastRevisions()
+	next.noteTemplate(o)
+	return next.clone()
+}
+
+// isWorthASummary says that something has happened in this rollout. That of a new StatefulSet has no Target until
+// Kubernetes has written a status.
+func (r Record) isWorthASummary() bool {
+	return r.Target != "" && len(r.Pods)+len(r.Stops)+len(r.Unguarded)+len(r.Replaced) > 0
+}
+
+// noteTemplate adds the present template to those of the last hour. One more than the limit halts the rollout, so the
+// record keeps no more.
+func (r *Record) noteTemplate(o Observed) {
+	isOld := func(s SeenRevision) bool { return o.Now.Sub(s.At) > time.Hour }
+	recent := slices.DeleteFunc(slices.Clone(r.RecentRevisions), isOld)
+	enoughToHalt := max(0, o.Limits.RevisionsPerHour) + 1
+	r.RecentRevisions = latest(enoughToHalt, append(recent, SeenRevision{o.Set.UpdateRevision, o.Now}))
 }
 
 // latest keeps only the last entries, at most count. Otherwise the record would grow without end, for example if a

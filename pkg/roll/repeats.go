@@ -97,8 +97,9 @@ func (r *Record) countOf(a aim) repeat.Count {
 	return repeat.Count{}
 }
 
-func (r *Record) forgetWrites(kinds ...writeKind) {
-	r.keepWrites(func(w repetition) bool { return !slices.Contains(kinds, w.Kind) })
+// forgetWrites lets the writes of this kind count from 0 again.
+func (r *Record) forgetWrites(kind writeKind) {
+	r.keepWrites(func(w repetition) bool { return w.Kind != kind })
 }
 
 func (r *Record) keepWrites(keep func(repetition) bool) {

@@ -34,11 +34,9 @@ func (v *view) halted() Decision {
 		return v.watchHalt()
 	}
 	d := v.resume("; etcdroll checks all gates again")
-	r := &d.Write.Record // all limits count from 0 again
-	r.Attempts, r.MoveTries, r.Contention, r.RecentRevisions = nil, nil, 0, nil
-	r.Cluster, r.Members, r.BrokenLink = 0, nil, nil // a person may have replaced a member, or repaired the network
-	r.forgetWrites(writesRevision, replacesPod, movesLeader)
-	if p := r.Promotion; p != nil {
+	r := &d.Write.Record
+	r.reset(manualResume)
+	if p := r.Promotion; p != nil { // its writes are a count that ends in a halt, too
 		r.Promotion = &Promotion{From: p.From, To: p.To, Writes: min(p.Writes, 1)}
 	}
 	return d
@@ -76,10 +74,11 @@ func (v *view) withResume(d Decision) Decision {
 	return d
 }
 
+// resume ends the halt. why continues the message.
 func (v *view) resume(why string) Decision {
 	d := v.step(StepResume, ReasonResumed, noPod, "the rollout continues after halt "+v.o.Status.HaltID+why)
 	r := &d.Write.Record
-	r.Step, r.Recovery, r.PassingHalt = nil, nil, false
+	r.reset(haltChange)
 	if job := r.Jobs.Current; job != nil && job.Failure != "" { // once its Job is deleted, the hook is due again
 		r.Jobs.Current = new(*job)
 		r.Jobs.Current.Over = true

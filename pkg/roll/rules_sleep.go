@@ -26,9 +26,8 @@ func scaledToZero(v *view) (Decision, bool) {
 		*r = r.newRollout(v.o)
 		d.Outcome, d.Write.Status.Phase, r.BlockedBy = Blocked, PhaseBlocked, []string{string(guard.StatefulSetSupported)}
 	}
-	r.Cluster, r.Members, r.Starts, r.Revisions, r.BrokenLink = 0, nil, nil, nil, nil
-	r.FirstTerm, r.Term, r.UnconfirmedMove, r.Step, r.Eviction, r.Promotion = 0, 0, nil, nil, nil, nil
-	r.Asleep, r.Woke = true, false
+	r.reset(sleep)
+	r.Asleep = true
 	return d, true
 }
 

@@ -154,7 +154,7 @@ func (v *view) noteWait(w wait, index int) Decision {
 	d := v.step(StepNote, reason, index, message)
 	d.Outcome, d.After, d.Write.Status.Phase = Done, 0, phase
 	r := &d.Write.Record
-	r.forgetBlock()
+	r.reset(blockChange)
 	r.VerdictIsDue = false
 	r.WaitsUntil, r.About = until.UTC(), nil
 	r.RecentRevisions = latest(1, r.RecentRevisions) // templates that come and go now restart no member

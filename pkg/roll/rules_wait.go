@@ -74,20 +74,15 @@ func (v *view) markConverged() Decision {
 		summary.Steps++ // this one
 		r.addToHistory(summary)
 	}
-	r.Done, r.EverConverged, r.About, r.Hold = true, true, nil, Hold{}
-	r.Step, r.RecentRevisions, r.UnconfirmedMove, r.Spread = nil, nil, nil, false
-	r.Attempts, r.MoveTries, r.Pods, r.Stops, r.Overrides = nil, nil, nil, nil, nil // the summary has them
-	r.Promotion, r.Recovery, r.PassingHalt, r.Revisions, r.FoundUnlockedAt = nil, nil, false, nil, time.Time{}
-	r.PromotedForNode, r.Elections, r.Replaced, r.ScaledFrom = false, nil, nil, 0
-	r.forgetWrites(writesRevision, replacesPod, createsJob)
+	if r.Base != "" && r.Base != r.Target {
+		r.BeforeBase = r.Base
+	}
+	r.reset(convergence)
+	r.Done, r.EverConverged = true, true
 	// After a record that only a drain has begun, that drain may still be trying to move the leader.
 	if v.o.Status.Phase != PhaseConverged {
 		r.forgetWrites(movesLeader)
 	}
-	if r.Base != "" && r.Base != r.Target {
-		r.BeforeBase = r.Base
-	}
-	r.Jobs, r.Base, r.OldVersion, r.Asleep, r.Woke = Jobs{}, "", "", false, false
 	d.Write.Status = Status{Phase: PhaseConverged, ConvergedRevision: v.target(), ConvergedRelease: v.o.Release}
 	d.Write.GiveUpPartitionOwnership = v.o.OwnsPartitionField // a tool that has waited for the end of the rollout applies next, and must get no conflict
 	return d

@@ -115,8 +115,8 @@ func (v *view) halt(r Reason, index int, message string) Decision {
 		d.Step, d.Write.Partition, d.Write.SetPartition = StepLock, v.o.Set.Replicas, true
 	}
 	d.Outcome, d.After = Halted, 0
-	d.Write.Record.Step, d.Write.Record.About = nil, v.about(r, index, nil)
-	d.Write.Record.Recovery, d.Write.Record.PassingHalt = nil, false
+	d.Write.Record.reset(haltChange)
+	d.Write.Record.About = v.about(r, index, nil)
 	d.Write.Status.Phase = PhaseHalted
 	d.Write.Status.HaltedRevision = v.rec.Target
 	return d
@@ -134,7 +134,7 @@ func (v *view) report(r Reason, index int, verdict guard.Verdict, message string
 	d.Outcome, d.After, d.Verdict = Blocked, 2*time.Second, verdict
 	rec := &d.Write.Record
 	d.Write.Status.Phase, rec.About = PhaseBlocked, v.about(r, index, verdict)
-	rec.forgetBlock()
+	rec.reset(blockChange)
 	rec.VerdictIsDue = false
 	for _, f := range verdict.Objections() {
 		rec.BlockedBy = append(rec.BlockedBy, string(f.Gate))
