@@ -65,7 +65,7 @@
 //     StatefulSet is locked, and after the gates have passed: every other pod is up, every other member has caught up, and
 //     a quorum remains. A pod that is down, or whose member is no voter, costs none, so others may be down too. The resourceVersion
 //     lets only one of two functions write, and the caller reads the other pods again right before. No other step follows
-//     until the new pod is up.
+//     until the new pod is up. The blind eviction of I6 takes the members of Ready pods on trust, and may stop the leader.
 //   - I2, etcdroll never takes down a leader that has another member to hand over to (needsLeaderMove). Who leads is the
 //     last thing read before the write. If the member wins an election before Kubernetes replaces its pod, etcdroll locks
 //     again. A leader before etcd 3.3 hands over by itself. With allowDowntime, one of two members may be evicted while it
@@ -82,7 +82,8 @@
 //   - I6, missing or worse data can block a step, but never allow one. Package guard names the exceptions. A rehearsal
 //     passes with a note for what it cannot try, and is skipped with a Warning if only its own pod is refused.
 //     A member that stays silent can be repaired, and one whose probe fails
-//     too can be evicted, if the others are a quorum without it.
+//     too can be evicted, if the others are a quorum without it. A function that has been blind for two minutes
+//     (record_blind.go) allows one eviction at a time on what Kubernetes shows, but never a step of a rollout.
 //   - I7, the same state always gives the same decision. The order of lists and maps does not matter.
 //   - I8, only markConverged writes that the rollout has converged: locked, healthy, and after the last hook.
 //   - I9, etcdroll moves the leader only away from the next pod, and to one on the new revision if there is one.

@@ -93,7 +93,7 @@ func (v *view) finish(d Decision) Decision {
 		d.Write, d.Step = v.step(StepNote, d.Reason, d.Pod, d.Message).Write, StepNote
 	case v.hidesCooldown(d):
 		d.Write, d.Step = v.step(StepNote, d.Reason, d.Pod, v.cooldownText()).Write, StepNote
-	case v.annotationOutdated(), v.mismatchChanged(d), v.remarksChanged():
+	case v.annotationOutdated(), v.mismatchChanged(d), v.remarksChanged(), v.blindnessChanged():
 		d.Write, d.Step = &Write{Record: v.rec.clone(), Status: v.o.Status}, StepNote
 	}
 	if d.Write == nil {

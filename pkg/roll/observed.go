@@ -64,6 +64,8 @@ type Intent struct {
 
 	// For Evict: the pod, and the request for its eviction.
 	PodUID, Request string
+	// CanWait says that no drain depends on the eviction, so a blind function never allows it.
+	CanWait bool
 }
 
 // ConfigProblem says why the configuration, or a Secret that it names, cannot be used.
@@ -75,6 +77,8 @@ type ConfigProblem struct {
 
 	// HidesOverrides says that the overrides cannot be read, so it is not known which findings a person has waived.
 	HidesOverrides bool
+	// Forbidden says that the function may not read or use the credentials. Nothing is known to be wrong with them.
+	Forbidden bool
 }
 
 // SolvedBy names the setting that solves the problem.

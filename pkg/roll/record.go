@@ -253,6 +253,8 @@ type Record struct {
 	Spread   bool     `json:"spread,omitempty"` // see beginsSpread
 	Mismatch Mismatch `json:"mismatch,omitzero"`
 
+	Blind Blindness `json:"blind,omitzero"`
+
 	Remarks  guard.Remarks `json:"remarks,omitzero"`   // about Target
 	Remarked bool          `json:"remarked,omitempty"` // this rollout has had remarks, so their one Event is written
 

@@ -33,6 +33,7 @@ func (r Record) updated(o Observed) Record {
 	r.noteBusyMembers(&o)
 	r.notePlacements(&o)
 	r.noteMismatch(&o)
+	r.noteBlindness(&o)
 	if r.Done {
 		return r // elections between two rollouts are not counted
 	}

@@ -41,6 +41,8 @@ func nothingOutdated(v *view) (Decision, bool) {
 		return v.wait(ReasonForming, noPod, inASecond, explain(verdict)), true
 	case v.gateReason(verdict) == ReasonNeverBootstrapped:
 		return v.blockWithWayOut(ReasonNeverBootstrapped, verdict, "no pod has become Ready and no member answers: "+explain(verdict)), true
+	case v.o.isBlind():
+		return v.blockWithWayOut(ReasonNoMemberAnswers, verdict, explain(verdict)), true
 	}
 	return v.blockWithWayOut(ReasonForming, verdict, explain(verdict)), true
 }

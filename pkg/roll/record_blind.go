@@ -1,0 +1,68 @@
+package roll
+
+import (
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// The function is blind if Kubernetes calls a pod Ready, and the function gets no word from any member. A NetworkPolicy,
+// a service mesh or a missing permission does that to a healthy etcd, so it is no evidence against an eviction.
+
+const (
+	// blindLimit is how long a blind function refuses evictions. The webhook waits as long for one that does not answer.
+	blindLimit = 2 * time.Minute
+	// blindLingers bridges the pauses of a tool that retries seldom. After a longer one, the time begins again.
+	blindLingers = 10 * time.Minute
+)
+
+// Blindness says that a drain has met a blind function, and that no check has reached a member since. The function keeps
+// nothing in memory, so the record has the time.
+type Blindness struct {
+	Seconds int       `json:"seconds,omitempty"` // for which it had lasted at Checked
+	Checked time.Time `json:"checked"`
+}
+
+// isBlind is false as soon as there is evidence: a member has answered, has refused the credentials or shows its work in
+// its metrics, or a mistake in the configuration has kept the function from asking.
+func (o *Observed) isBlind() bool {
+	if !o.Probed || !o.anyPod(o.readyButUnreachable) || o.anyPod(o.hasShownLife) {
+		return false
+	}
+	problem := o.ConfigProblem
+	return problem == nil || problem.Forbidden || slices.ContainsFunc(o.Members, givesNoAnswer)
+}
+
+func (o *Observed) hasShownLife(i int) bool {
+	switch o.Member(i).Problem {
+	case guard.CertificateRefused, guard.Unauthenticated, guard.PermissionDenied:
+		return true
+	}
+	return o.Member(i).Reached || o.Busy(i) != ""
+}
+
+// lasted counts at most gapInChecks of the time since the last check, so that two failures far apart are no two minutes.
+func (b Blindness) lasted(now time.Time) time.Duration {
+	unchecked := now.Sub(b.Checked)
+	if unchecked > blindLingers {
+		return 0
+	}
+	return time.Duration(b.Seconds)*time.Second + min(unchecked, gapInChecks)
+}
+
+// noteBlindness lets any check end the blindness. Only a drain counts its time, because that costs writes.
+func (r *Record) noteBlindness(o *Observed) {
+	switch {
+	case o.anyPod(o.hasShownLife):
+		r.Blind = Blindness{}
+	case o.Intent.Kind == Evict && o.isBlind() && o.Now.Sub(r.Blind.Checked) >= noteChecksEvery:
+		now := o.Now.UTC().Truncate(time.Second)
+		r.Blind = Blindness{Seconds: int(r.Blind.lasted(now).Seconds()), Checked: now}
+	}
+}
+
+// blindnessChanged says that the record must be written, even after a refused eviction or beside a wait.
+func (v *view) blindnessChanged() bool {
+	return v.o.Probed && v.o.Set.StatusCurrent() && v.rec.Blind != v.o.Record.Blind
+}
