@@ -66,7 +66,7 @@ func (r reader) adoptWithTLS() {
 	const page = "docs/tls.md"
 	r.types(r.command(page, "certificates.sh"))
 	r.types(r.command(page, "make install"))
-	r.reads(r.types(r.command(page, "etcdroll adopt")), ": adopted")
+	r.reads(r.types(strings.TrimSpace(r.command(page, "etcdroll adopt"))+" -o wide"), ": adopted", "ConfigMap etcd-etcdroll", "partition: 0 -> 3")
 	r.reads(r.types(r.command(page, "etcdroll status")), "all members up", "Converged")
 	r.types(r.command("docs/install.md", "helm upgrade"))
 }
