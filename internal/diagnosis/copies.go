@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -22,7 +23,7 @@ func (c Cluster) sameData(a, b Row) guard.Answer {
 
 // agreeing returns those of the rows that have the hash of r.
 func (c Cluster) agreeing(r Row, rows []Row) []Row {
-	return where(rows, func(other Row) bool { return c.sameData(r, other) == guard.Yes })
+	return lookup.Where(rows, func(other Row) bool { return c.sameData(r, other) == guard.Yes })
 }
 
 // AgreesWithQuorum says that the member is one of a quorum with the same hash.
@@ -51,7 +52,7 @@ func isAhead(a, b Row) bool { return b.Answers() && b.Member.Lacks(a.revision())
 
 // Hashable returns the voters of the leader's cluster that answer.
 func (c Cluster) Hashable() []Row {
-	return where(c.Rows, func(r Row) bool { return r.Answers() && r.Votes() })
+	return lookup.Where(c.Rows, func(r Row) bool { return r.Answers() && r.Votes() })
 }
 
 // CopiesMayDiffer says that there is a cause to hash, which stalls each member's writes. A member that has lost its data
@@ -65,7 +66,7 @@ func (c Cluster) CopiesMayDiffer() bool {
 
 // contradicting returns the rows of the leader's cluster that cannot have the same history as r.
 func (c Cluster) contradicting(r Row) []Row {
-	return where(c.Rows, func(other Row) bool { return !other.Foreign && (isAhead(r, other) || isAhead(other, r)) })
+	return lookup.Where(c.Rows, func(other Row) bool { return !other.Foreign && (isAhead(r, other) || isAhead(other, r)) })
 }
 
 // otherHistory returns the evidence that the copy has not come from the same writes as those of a quorum, or "".
@@ -83,7 +84,7 @@ func (c Cluster) otherHistory(r Row) string {
 		return r.Failure.Error
 	}
 	others := c.contradicting(r)
-	backers := len(where(c.Rows, Row.Serves)) - len(where(others, Row.Serves))
+	backers := len(lookup.Where(c.Rows, Row.Serves)) - len(lookup.Where(others, Row.Serves))
 	if len(others) == 0 || backers >= c.quorum() {
 		return ""
 	}
@@ -96,7 +97,7 @@ func (c Cluster) otherCluster(r Row) string {
 	text := fmt.Sprintf("it is in another cluster than %s, with ID %s and a member list of %d; "+
 		"it is at revision %d, and %[1]s at %[5]d",
 		leader.Name, r.Member.Cluster, len(r.Member.Peers), r.revision(), leader.revision())
-	if more := where(c.Rows, func(other Row) bool { return other.Foreign && other.Index != r.Index }); len(more) > 0 {
+	if more := lookup.Where(c.Rows, func(other Row) bool { return other.Foreign && other.Index != r.Index }); len(more) > 0 {
 		text += "; also apart from " + leader.Name + ": " + names(more)
 	}
 	return text
@@ -114,7 +115,7 @@ func (c Cluster) ownerOf(id guard.ID) string {
 
 // judgeHash returns "" if the hash of the member speaks for it, or says nothing.
 func (c Cluster) judgeHash(r Row) (Cause, string) {
-	differing := where(c.Rows, func(other Row) bool { return c.sameData(r, other) == guard.No })
+	differing := lookup.Where(c.Rows, func(other Row) bool { return c.sameData(r, other) == guard.No })
 	if len(differing) == 0 || c.AgreesWithQuorum(r) {
 		return "", ""
 	}
@@ -163,7 +164,7 @@ func (c Cluster) Judge(r Row) (cause Cause, evidence string) {
 }
 
 func (c Cluster) rowsWith(wanted ...Cause) []Row {
-	return where(c.Rows, func(r Row) bool {
+	return lookup.Where(c.Rows, func(r Row) bool {
 		cause, _ := c.Judge(r)
 		return slices.Contains(wanted, cause)
 	})
@@ -171,5 +172,5 @@ func (c Cluster) rowsWith(wanted ...Cause) []Row {
 
 // Differing returns the pods that give clients other data than the rest.
 func (c Cluster) Differing() []Row {
-	return where(c.rowsWith(Diverged, Damaged), func(r Row) bool { return r.Member.Reached })
+	return lookup.Where(c.rowsWith(Diverged, Damaged), func(r Row) bool { return r.Member.Reached })
 }

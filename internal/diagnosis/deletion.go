@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -35,18 +36,17 @@ func (c Cluster) judgeDeletion(action deletion.Action, r Row) deletion.Ruling {
 	return deletion.Judge(deletion.Proposal{Action: action, Pod: r.Name}, c.DeletionFacts())
 }
 
-// restart proposes to delete the pod. If that is forbidden, it returns the other remedy, with the reason.
-func (c Cluster) restart(r Row, text, aim string, otherwise Remedy) Remedy {
+// restart proposes to delete the pod, after what the hint asks for.
+func (c Cluster) restart(r Row, cause Cause) Remedy {
 	isYoung := !r.Pod.Started.IsZero() && !c.hasSettled(r)
 	if serves(r.Member) || isYoung { // a restart would cure nothing yet
-		return otherwise
+		return cause.hint()
 	}
 	ruling := c.judgeDeletion(deletion.Delete, r)
 	if ruling.Answer == deletion.Forbidden {
-		otherwise.Text = strings.TrimSpace("Do not restart it: " + ruling.Why + ". " + otherwise.Text)
-		return otherwise
+		return cause.hint("Do not restart it: " + ruling.Why + ".")
 	}
-	return RestartPod.With(advise(ruling, text, aim))
+	return RestartPod.With(advise(ruling, cause.entry().Hint, "If it stays down, to create the pod again with its data"))
 }
 
 // curable are the stages at which another template may help.
@@ -56,7 +56,7 @@ var curable = []Cause{NoNode, ImageMissing, SetUpFails, OutOfMemory, ProbeFails,
 // not manage, and if only the logs show that no quorum has formed. Such members answer nobody, so the function cannot
 // tell them from a fault in its own network, and would hold a correction back for good.
 func (c Cluster) orNewTemplate(r Row, cause Cause, remedy Remedy) Remedy {
-	pods := where(c.Rows, Row.isCutOff)
+	pods := lookup.Where(c.Rows, Row.isCutOff)
 	noneHasJoined := cause == CutOff && !AnyAnswers(c.Snapshot) && len(c.Rows)-len(pods) < c.quorum()
 	switch {
 	case noneHasJoined:
@@ -103,7 +103,7 @@ func (c Cluster) ChangeOfTemplate(remedy Remedy, backTo string) Remedy {
 		first, lock = "First lock the StatefulSet", PartitionCommand(c.Set, c.Set.Replicas)
 	}
 	remedy.Text = strings.TrimSpace(remedy.Text + " " + first + ". Risk otherwise: " + ruling.Why + ".")
-	if onlyReads := strings.Contains(remedy.Command, " rollout history "); remedy.Command != "" && !onlyReads {
+	if remedy.Command != "" {
 		remedy.Command = lock + " && " + remedy.Command
 	}
 	return remedy
@@ -123,7 +123,7 @@ func PartitionCommand(set guard.Set, partition int) string {
 // DeletedClaims has a finding for each claim with data that is being deleted, the one to begin with first. All volumes
 // are retained before the first pod goes, because any pod can be lost at any time.
 func (c Cluster) DeletedClaims() (list []Finding) {
-	doomed := where(c.Rows, func(r Row) bool { return c.Snapshot.Claims.Of(r.Index).Name != "" && r.Name != c.Note.Pod })
+	doomed := lookup.Where(c.Rows, func(r Row) bool { return c.Snapshot.Claims.Of(r.Index).Name != "" && r.Name != c.Note.Pod })
 	var unretained []string
 	for _, r := range doomed {
 		for _, claim := range c.Deletion.ClaimsOf(r.Name) {

@@ -18,8 +18,8 @@ type Facts struct {
 	Runs     map[string]Run     // by the name of the pod
 	// LeaderMisses has the members that fail the probes of the leader.
 	LeaderMisses []guard.ID
-	// CannotStart says, by the name of the pod, why no template would let a new member join there.
-	CannotStart map[string]*Obstacle
+	// Newcomer says why no template would let a new member join in that pod, or else what a replacement risks there.
+	Newcomer func(Row) (_ *Obstacle, caution string)
 	// Hashes lacks the members that gave none. It is nil if none was asked.
 	Hashes map[guard.ID]etcd.Hash
 	// Changed has the paths of the fields in which the new template differs from the last working one.

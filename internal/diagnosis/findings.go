@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -53,7 +54,7 @@ func (c Cluster) Findings() (list []Finding) {
 // Notes warn of what is no fault yet, and may become one. Their commands have real names.
 func (c Cluster) Notes() []guard.Advice {
 	notes := []guard.Advice{c.newCANote().For(guard.Subject{Set: c.Set}), c.policyNote()}
-	return where(notes, func(note guard.Advice) bool { return note.Text != "" })
+	return lookup.Where(notes, func(note guard.Advice) bool { return note.Text != "" })
 }
 
 func (c Cluster) rank(f Finding) int {
@@ -90,7 +91,12 @@ func (c Cluster) findingOf(r Row) Finding {
 		f.Remedy = replacing(r, cause)
 	default:
 		f.Remedy = replacing(r, cause)
-		if o := cmp.Or(c.Replacing(r.Index).Obstacle, c.CannotStart[r.Name]); o != nil {
+		o, caution := c.Replacing(r.Index).Obstacle, ""
+		if o == nil && c.Newcomer != nil && f.Remedy.Action == ReplaceMember {
+			o, caution = c.Newcomer(r)
+		}
+		f.Remedy.Text = strings.TrimSpace(f.Remedy.Text + " " + caution)
+		if o != nil {
 			f.Evidence, f.Remedy = strings.TrimRight(evidence, ".?")+". It cannot be replaced yet: "+o.Why, o.Remedy
 		}
 	}
@@ -159,7 +165,7 @@ func (c Cluster) wasOfThisSet(p guard.Peer) bool {
 // outrunLeader finds a survivor whose log is longer than that of a new cluster with the old IDs. Each leader crashes when
 // it meets the survivor, so the members that crash are not the ones to keep.
 func (c Cluster) outrunLeader() *Finding {
-	crashed := where(c.Rows, func(r Row) bool { return r.Failure.Kind == Outrun })
+	crashed := lookup.Where(c.Rows, func(r Row) bool { return r.Failure.Kind == Outrun })
 	if len(crashed) == 0 {
 		return nil
 	}
@@ -175,7 +181,7 @@ func (c Cluster) outrunLeader() *Finding {
 // tooFewPods finds a StatefulSet that was scaled down further than its members can bear.
 func (c Cluster) tooFewPods() []Finding {
 	for _, r := range c.Rows {
-		voters := len(where(r.Member.Peers, func(p guard.Peer) bool { return !p.Learner && !c.mayBeOfAnyPod(p) }))
+		voters := len(lookup.Where(r.Member.Peers, func(p guard.Peer) bool { return !p.Learner && !c.mayBeOfAnyPod(p) }))
 		// After a restart without a quorum, a member answers nobody. Its log has the voters, and names a pod that it misses.
 		missesPods := !r.Member.Reached && r.isCutOff() && strings.Contains(r.Run.PeerError, "lookup "+c.Set.Name+"-")
 		if missesPods {

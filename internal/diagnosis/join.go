@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/quorum"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -68,10 +69,10 @@ func Join(f Facts) Cluster {
 // match pairs the rows and entries that are left, where each of the two fits only the other.
 func (c *Cluster) match(fits func(Row, guard.Peer) bool) {
 	for _, p := range slices.Clone(c.Strays) {
-		rows := where(c.Rows, func(r Row) bool { return r.Entry.ID == 0 && fits(r, p) })
-		if len(rows) == 1 && len(where(c.Strays, func(q guard.Peer) bool { return fits(rows[0], q) })) == 1 {
+		rows := lookup.Where(c.Rows, func(r Row) bool { return r.Entry.ID == 0 && fits(r, p) })
+		if len(rows) == 1 && len(lookup.Where(c.Strays, func(q guard.Peer) bool { return fits(rows[0], q) })) == 1 {
 			c.Rows[rows[0].Index].Entry = p
-			c.Strays = where(c.Strays, func(q guard.Peer) bool { return q != p })
+			c.Strays = lookup.Where(c.Strays, func(q guard.Peer) bool { return q != p })
 		}
 	}
 }
@@ -98,7 +99,7 @@ func mainLeader(s guard.Snapshot) int {
 		if !serves(m) || m.ID != m.Leader || m.Peers == nil {
 			continue
 		}
-		followers := where(s.Members, func(o guard.Member) bool { return o.Cluster == m.Cluster && o.Leader == m.ID })
+		followers := lookup.Where(s.Members, func(o guard.Member) bool { return o.Cluster == m.Cluster && o.Leader == m.ID })
 		if len(followers) > most {
 			best, most = i, len(followers)
 		}
@@ -122,12 +123,8 @@ func (c Cluster) isForeign(i int) bool {
 
 // quorum also counts the pods without a member, so that a removal never makes fewer copies enough.
 func (c Cluster) quorum() int {
-	voters := where(c.Member(c.Leader).Peers, func(p guard.Peer) bool { return !p.Learner })
+	voters := lookup.Where(c.Member(c.Leader).Peers, func(p guard.Peer) bool { return !p.Learner })
 	return quorum.OfBoth(len(voters), c.Set.Replicas)
-}
-
-func where[T any](list []T, wanted func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), func(element T) bool { return !wanted(element) })
 }
 
 func names(rows []Row) string {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -28,7 +29,7 @@ func (c Cluster) hasOutdatedCA(r Row) bool {
 }
 
 func (c Cluster) refusedPeers() []Row {
-	return where(c.Rows, func(r Row) bool { return r.isRefusedByPeers() && r.Signs.HasValidPeerCertificate })
+	return lookup.Where(c.Rows, func(r Row) bool { return r.isRefusedByPeers() && r.Signs.HasValidPeerCertificate })
 }
 
 // isKeptOut says that the member has restarted already, and waits for peers that still have the outdated CA.
@@ -39,7 +40,7 @@ func (c Cluster) isKeptOut(r Row) bool {
 // outdatedCAs has one finding, about the member to restart next. It begins with the highest pod, because under
 // OrderedReady a restarted one that waits for its peers keeps Kubernetes from creating those above it.
 func (c Cluster) outdatedCAs() []Finding {
-	outdated := where(c.Rows, c.hasOutdatedCA)
+	outdated := lookup.Where(c.Rows, c.hasOutdatedCA)
 	if len(outdated) == 0 {
 		return nil
 	}
@@ -63,7 +64,7 @@ func (c Cluster) outdatedCAs() []Finding {
 
 func (c Cluster) reloadCA(next Row) Remedy {
 	isOnItsWay := func(r Row) bool { return c.IsRestarting(r.Index) && (r.Pod.Missing() || r.Pod.Started.IsZero()) }
-	if away := where(c.Rows, isOnItsWay); len(away) > 0 {
+	if away := lookup.Where(c.Rows, isOnItsWay); len(away) > 0 {
 		return OutdatedCA.hint("First wait until " + names(away) + " runs again.")
 	}
 	ruling := c.judgeDeletion(deletion.Delete, next)
@@ -77,7 +78,7 @@ func (c Cluster) reloadCA(next Row) Remedy {
 
 // newCANote is for the time in which a rollout can still load the new CA.
 func (c Cluster) newCANote() (note guard.Advice) {
-	behind := where(c.Rows, func(r Row) bool { return r.Signs.NewCA.Source != "" && !r.Pod.Missing() })
+	behind := lookup.Where(c.Rows, func(r Row) bool { return r.Signs.NewCA.Source != "" && !r.Pod.Missing() })
 	if len(behind) == 0 || slices.ContainsFunc(c.Rows, c.hasOutdatedCA) {
 		return note
 	}
@@ -89,9 +90,7 @@ func (c Cluster) newCANote() (note guard.Advice) {
 	case ca.Refusal != "":
 		return guard.Say(text + "It does not verify the peer certificate (" + ca.Refusal + "), so a member that restarts " +
 			"cannot join. First put the old CA beside it, or renew an expired certificate.")
-	case !slices.ContainsFunc(behind, isUpdated):
-		return guard.Say(text + "Let the rollout finish before the old CA expires.")
-	case !c.Set.Managed:
+	case !c.Set.Managed, !slices.ContainsFunc(behind, isUpdated): // a rollout that is under way restarts them anyway
 		return guard.Say(text + restart + " See " + Runbooks + OutdatedCA.entry().Runbook)
 	}
 	return guardedRestart(text + restart)

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/quorum"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -15,7 +16,7 @@ import (
 
 // Hazards has a finding for each member that can still serve with a wrong URL, which shows when it needs a snapshot.
 func (c Cluster) Hazards() (list []Finding) {
-	for _, r := range where(c.Rows, Row.isListedAtAClosedPort) {
+	for _, r := range lookup.Where(c.Rows, Row.isListedAtAClosedPort) {
 		evidence := "is listed with the peer URL " + r.Entry.URLs + ", where it does not listen"
 		list = append(list, Finding{r.Name, WrongPeerURL, evidence, r.updateURL("To list the URL that it advertises")})
 	}
@@ -75,8 +76,8 @@ func (c Cluster) awaitedVoter() *Finding {
 		return isUnstarted(p) && !slices.ContainsFunc(c.Rows, mayBecomeIt)
 	}
 	for _, r := range c.Rows {
-		voters := where(r.Member.Peers, func(p guard.Peer) bool { return !p.Learner })
-		awaited := where(voters, hasNoPod)
+		voters := lookup.Where(r.Member.Peers, func(p guard.Peer) bool { return !p.Learner })
+		awaited := lookup.Where(voters, hasNoPod)
 		isNeeded := len(awaited) > 0 && len(voters)-len(awaited) < quorum.OfList(len(voters))
 		if !c.QuorumLost || !isNeeded {
 			continue

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -37,7 +38,7 @@ func (c Cluster) aloneLostItsPeers(r Row) bool {
 
 // policyNote is for members that still have the connections from before the policy.
 func (c Cluster) policyNote() (note guard.Advice) {
-	separated := where(c.Rows, func(r Row) bool { return r.Signs.Policy.Gap != "" })
+	separated := lookup.Where(c.Rows, func(r Row) bool { return r.Signs.Policy.Gap != "" })
 	if len(separated) == 0 || slices.ContainsFunc(separated, c.policyExplains) {
 		return note
 	}

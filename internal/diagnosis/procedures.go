@@ -78,7 +78,8 @@ func promotion(r Row) Remedy {
 	return PromoteLearner.With(guard.Say("").Run("Once it has caught up", "etcdctl member promote "+r.Entry.ID.String()))
 }
 
-// removal is for a member that is known not to vote. While the data is in doubt, its copy may be the one to keep.
+// removal is for a member on whose vote no quorum rests: a learner, or one that cannot run.
+// While the data is in doubt, its copy may be the one to keep.
 func (c Cluster) removal(p guard.Peer, text, purpose string) Remedy {
 	if len(c.rowsWith(Diverged)) > 0 {
 		return Diverged.hint()
@@ -94,7 +95,7 @@ func (r Row) updateURL(purpose string) Remedy {
 // scaleUp needs the volumes of the pods. Empty members could found a cluster with the old IDs, and outvote the survivor.
 func (c Cluster) scaleUp(voters int) Remedy {
 	if c.Rollout.ScalingDeletesClaims || c.Template.Data == guard.Ephemeral {
-		return TooFewPods.hint("Do not scale up yet, because the data of the other pods has gone with them.")
+		return TooFewPods.hint("Do not scale up yet, because the data of the other pods may have gone with them.")
 	}
 	return ScaleUp.With(guard.Say("").Run("To bring the pods back", fmt.Sprintf("kubectl scale statefulset NAME --replicas=%d", voters)))
 }

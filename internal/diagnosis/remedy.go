@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -102,10 +103,8 @@ func seeRunbook(text, section string) Remedy {
 	return Investigate.With(Entry{Hint: text, Runbook: section}.Advice())
 }
 
-const manual = "https://github.com/etcdroll/etcdroll/blob/main/docs/"
-
 // Runbooks is the address of the runbooks, up to the name of a section.
-const Runbooks = manual + "runbooks.md#"
+const Runbooks = runbook.Address
 
 // SaveBoth is the advice for copies between which only a person can choose.
 const SaveBoth = saveEach + " See " + Runbooks + differentData

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -39,11 +40,11 @@ func (p Replacement) Keeps(id guard.ID) bool {
 // Replacing judges the replacement of the member at this index. It does not ask whether that member needs one.
 func (c Cluster) Replacing(index int) (p Replacement) {
 	isOther := func(r Row) bool { return r.Index != index }
-	p.Keepers = where(where(c.Rows, isOther), func(r Row) bool { return c.whyNoKeeper(r) == "" })
+	p.Keepers = lookup.Where(lookup.Where(c.Rows, isOther), func(r Row) bool { return c.whyNoKeeper(r) == "" })
 	if majority := c.majority(p.Keepers); majority != nil {
 		p.Keepers, p.Compared = majority, true
 	}
-	others := where(c.Rows, isOther)
+	others := lookup.Where(c.Rows, isOther)
 	p.Obstacle = cmp.Or(c.tooFewStay(others, p.Keepers), c.cannotJoin(index, others))
 	if diverged := c.rowsWith(Diverged); len(diverged) > 0 {
 		_, evidence := c.Judge(diverged[0])
@@ -54,7 +55,7 @@ func (c Cluster) Replacing(index int) (p Replacement) {
 		p.Doubt = "etcd has the alarm CORRUPT, and the damaged member may be one that stays"
 	}
 	if !slices.ContainsFunc(c.Differing(), isOther) {
-		p.Settled = where(c.Alarms, func(a guard.Alarm) bool {
+		p.Settled = lookup.Where(c.Alarms, func(a guard.Alarm) bool {
 			namesOther := slices.ContainsFunc(others, func(r Row) bool { return r.Votes() && r.Entry.ID == a.Member })
 			return a.Kind == guard.AlarmCorrupt && (!namesOther || p.Keeps(a.Member))
 		})
@@ -65,7 +66,7 @@ func (c Cluster) Replacing(index int) (p Replacement) {
 // AgainstMove says what else speaks against the replacement of a member without a fault, or returns nil. A quorum that
 // stays is not enough to give up a good copy.
 func (c Cluster) AgainstMove(index int) *Obstacle {
-	for _, r := range where(c.Rows, func(r Row) bool { return r.Index != index }) {
+	for _, r := range lookup.Where(c.Rows, func(r Row) bool { return r.Index != index }) {
 		fault := cmp.Or(c.whyNoKeeper(r), WhyDown(c.Snapshot, r.Index))
 		if claim := c.Snapshot.Claims.Of(r.Index).Name; claim != "" {
 			fault = "is losing its claim " + claim
@@ -140,7 +141,7 @@ func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
 func (c Cluster) repairFirst(r Row) Remedy {
 	remedy := Investigate.With(guard.Say("").Run("To see all members", "kubectl etcdroll status NAME -o wide"))
 	if cause, _ := c.Judge(r); cause == "" {
-		for _, f := range where(c.Troubles(), func(f Finding) bool { return f.Subject == r.Name }) {
+		for _, f := range lookup.Where(c.Troubles(), func(f Finding) bool { return f.Subject == r.Name }) {
 			remedy = f.Remedy
 		}
 	}
@@ -159,7 +160,7 @@ func (c Cluster) cannotJoin(index int, others []Row) *Obstacle {
 	if len(c.Strays) > 0 {
 		return obstacle(Stray.hint(), "it is not known which pod has member %s", c.Strays[0].ID)
 	}
-	oldPatch := where(c.Rows, func(r Row) bool { return r.Serves() && needsAllVoters(r.Member.Version) })
+	oldPatch := lookup.Where(c.Rows, func(r Row) bool { return r.Serves() && needsAllVoters(r.Member.Version) })
 	for _, r := range others {
 		isWaitedFor := c.Set.Management == guard.OrderedReady && r.Index < index
 		switch {

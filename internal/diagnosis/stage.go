@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -71,7 +72,7 @@ func (c Cluster) stageOfEnd(r Row) Cause {
 }
 
 func (c Cluster) majorityIsLost() bool {
-	lost := where(c.Rows, func(r Row) bool {
+	lost := lookup.Where(c.Rows, func(r Row) bool {
 		wentWithPod := !r.Pod.Exists && c.Template.Data == guard.Ephemeral
 		return wentWithPod || r.hasLostData() && !c.templateExplains(r)
 	})
@@ -81,8 +82,8 @@ func (c Cluster) majorityIsLost() bool {
 // newlyInjected returns the containers that admission has added to the pod, and that the working pods lack. The
 // injection may have been turned on long ago, because it shows only when a pod is created.
 func (c Cluster) newlyInjected(r Row) []string {
-	working := where(c.Rows, func(other Row) bool { return other.Serves() && other.Pod.Ready })
-	return where(strings.Fields(r.Signs.Injected), func(name string) bool {
+	working := lookup.Where(c.Rows, func(other Row) bool { return other.Serves() && other.Pod.Ready })
+	return lookup.Where(strings.Fields(r.Signs.Injected), func(name string) bool {
 		hasIt := func(other Row) bool { return slices.Contains(strings.Fields(other.Signs.Injected), name) }
 		return len(working) > 0 && !slices.ContainsFunc(working, hasIt)
 	})
@@ -105,7 +106,7 @@ func (c Cluster) awaitedBefore(r Row) string {
 func (c Cluster) remedy(r Row) (Cause, Remedy) {
 	stage := c.stage(r)
 	switch {
-	case stage != Hangs && c.templateFails(r, stage):
+	case c.templateFails(r, stage):
 		return BadTemplate, c.revert("")
 	case stage == Disowned:
 		return stage, r.restoreLabels()
@@ -121,12 +122,8 @@ func (c Cluster) remedy(r Row) (Cause, Remedy) {
 		return stage, seeRunbook("If this lasts, check its node.", NodeDown.entry().Runbook)
 	case stage == NoNode && c.Deletion.Pod(r.Name).Stranded:
 		return stage, SupplyNode.With(guard.Say("It needs the new template, or a node that fits the old one."))
-	case stage == Edited:
-		return stage, c.restart(r, "The pod itself was changed.", "To create it from the template again", stage.hint())
-	case stage == Injected:
-		return stage, c.restart(r, stage.entry().Hint, "Afterwards, to create the pod again", stage.hint())
-	case stage == Hangs:
-		return stage, c.restart(r, "A slow disk can block it for a while.", "To restart it, which keeps its data", stage.hint())
+	case stage == Edited, stage == Injected, stage == Hangs:
+		return stage, c.restart(r, stage)
 	case r.Failure.Kind == DiskFull:
 		return stage, RepairVolume.With(Entry{Hint: "Give etcd room on that volume.", Runbook: "a-volume-is-full"}.Advice())
 	case stage == OutOfMemory:
@@ -136,7 +133,7 @@ func (c Cluster) remedy(r Row) (Cause, Remedy) {
 	case c.mayBeTemplate(r, stage):
 		return stage, c.revert(stage.entry().Hint + " The new template may be at fault, because no other pod has tried it.")
 	case stage == CutOff && c.aloneLostItsPeers(r):
-		return stage, c.restart(r, stage.entry().Hint, "If they are right, to give it a new network", stage.hint())
+		return stage, c.restart(r, stage)
 	case stage == ProbeFails:
 		return stage, c.ChangeOfTemplate(stage.hint(), "")
 	}

@@ -35,29 +35,31 @@ var (
 // templateFails says that only the new template fails, and that one of its changes explains how.
 func (c Cluster) templateFails(r Row, stage Cause) bool {
 	explains := func(field string) bool { return r.isExplainedBy(field, stage) }
-	return c.isAloneOnTemplate(r) && !c.hasOtherCause(r) && slices.ContainsFunc(c.Changed, explains)
+	return c.onlyNewTemplateFails(r) && slices.ContainsFunc(c.Changed, explains)
 }
 
-// mayBeTemplate says that a revert is worth a try, because only the new template fails, and nothing shows another cause.
+// mayBeTemplate says that a revert is worth a try without such a change, once the pod has had its time.
 func (c Cluster) mayBeTemplate(r Row, stage Cause) bool {
 	// The scheduler and the registry read few fields. If none of those has changed, the cause is elsewhere.
 	isDecided := (stage == NoNode || stage == ImageMissing) && len(c.Changed) > 0
-	isOfPod := slices.Contains([]Cause{NoNode, ImageMissing, SetUpFails, VolumeUnusable, ProbeFails, SidecarFails, Crashes, CutOff, NotUp}, stage)
-	mayStillStart := c.Rollout.Replaces == r.Name
-	return isOfPod && !isDecided && !mayStillStart && c.isAloneOnTemplate(r) && !c.hasOtherCause(r)
+	if isWithinItsTime := c.Rollout.Replaces == r.Name; isDecided || isWithinItsTime {
+		return false
+	}
+	isOfPod := slices.Contains(curable, stage) || stage == CutOff || stage == NotUp
+	return isOfPod && c.onlyNewTemplateFails(r)
 }
 
-// hasOtherCause says that the evidence points away from the template, or that the pod may still become Ready.
-func (c Cluster) hasOtherCause(r Row) bool {
+// onlyNewTemplateFails is false if the pod is merely slow, or if the evidence points away from the template.
+func (c Cluster) onlyNewTemplateFails(r Row) bool {
 	hasStopped := r.hasFailed() || r.Pod.Trouble != guard.NoTrouble || r.Signs.SetUp != ""
 	hadItsPeers := r.Member.Reached && r.isCutOff() && r.Run.HasServed
 	switch {
 	case !hasStopped && !c.Rollout.Halted, hadItsPeers, r.Pod.Terminating:
-		return true
-	case r.Failure.Kind == DiskFull, stillAttached.MatchString(r.Signs.SetUp):
-		return true
+		return false
+	case r.Failure.Kind == DiskFull, stillAttached.MatchString(r.Signs.SetUp), c.policyExplains(r):
+		return false
 	}
-	return c.policyExplains(r)
+	return c.isAloneOnTemplate(r)
 }
 
 // isAloneOnTemplate says that the pod is the only one to have tried the new template, while the old one works.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/quorum"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -90,7 +91,7 @@ func (c Cluster) onlySuffers(r Row) bool {
 	outOfSpace := slices.ContainsFunc(c.Alarms, func(a guard.Alarm) bool { return a.Kind == guard.AlarmNoSpace })
 	// Under OrderedReady, the others may be missing because this pod is not Ready.
 	holdsOthersBack := !r.Member.Reached && c.Set.Management == guard.OrderedReady && !c.Pod(len(c.Rows)-1).Exists
-	tooFewRun := c.QuorumLost && len(where(c.Rows, runs)) < quorum.OfPods(len(c.Rows))
+	tooFewRun := c.QuorumLost && len(lookup.Where(c.Rows, runs)) < quorum.OfPods(len(c.Rows))
 	return r.Member.Reached && outOfSpace || runs(r) && tooFewRun && !holdsOthersBack
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 )
 
@@ -37,7 +38,7 @@ func (w *Witnesses) Add(source string, texts ...string) {
 
 // DownOrLate leaves out a pod that only suffers from the others, and an ordinary restart while it is young.
 func (c Cluster) DownOrLate() []Row {
-	return where(c.Rows, func(r Row) bool {
+	return lookup.Where(c.Rows, func(r Row) bool {
 		isLate := !r.Pod.Missing() && !r.Pod.Ready && c.Now.Sub(r.Pod.Created) > settleTime
 		return c.isDown(r) && (isLate || !c.IsRestarting(r.Index))
 	})

@@ -96,7 +96,7 @@ func TestStatusNeedsNoAdoption(t *testing.T) {
 		"out of memory": {set: plain, down: outOfMemory, once: []string{"strategy OnDelete"}, never: needAdoption},
 		"out of space": {
 			set: plain, prepare: func(c *testCluster) { c.alarms = []guard.Alarm{{Kind: guard.AlarmNoSpace, Text: "NOSPACE"}} },
-			once: []string{"etcdctl alarm disarm"}, never: needAdoption,
+			once: []string{"#etcd-is-out-of-space"}, never: needAdoption,
 		},
 		"in a rolling update": {
 			set: newStatefulSet(leftToKubernetes, changeTemplate), down: newPod(2, newRevision, justReady),

@@ -23,7 +23,6 @@ var procedureFiles = []string{
 	"internal/plugin/report/after_replacement.go",
 	"internal/plugin/report/flag_commands.go",
 	"internal/plugin/report/pinned.go",
-	"internal/plugin/report/unmanaged.go",
 }
 
 // harmless has the words that only look risky, by file.

@@ -10,16 +10,15 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-const (
-	manual     = "https://github.com/etcdroll/etcdroll/blob/main/docs/"
-	causeWidth = diagnosis.ErrorWidth // for each pod
-)
+const causeWidth = diagnosis.ErrorWidth // for each pod
 
 // causeFinder finds the one cause that a person should look at first, and the safest command for it.
 type causeFinder struct {
@@ -91,10 +90,10 @@ func (d causeFinder) alarm() cause {
 		return cause{}
 	}
 	advice := spaceAdvice(d.o)
-	if !d.o.Set.Managed {
-		advice = d.spaceAdviceByHand()
-	} else if advice.Command == "" {
-		advice = guard.Say(advice.Text + " After that rollout, disarm the alarm (" + manual + "runbooks.md#etcd-is-out-of-space).")
+	if d.operator != "" {
+		advice = plugin.LeaveToOperator(d.set)
+	} else if advice.Command == "" || !d.o.Set.Managed { // the command disarm is for managed StatefulSets
+		advice = guard.Say(advice.Text + " The alarm stays until you disarm it (" + runbook.Address + "etcd-is-out-of-space).")
 	}
 	largest := slices.MaxFunc(d.o.Members, func(a, b guard.Member) int { return cmp.Compare(a.DBSize, b.DBSize) })
 	fact := fmt.Sprintf("etcd has raised the alarm for a full database; now the largest has %d bytes, %d of them in use", largest.DBSize, largest.DBInUse)
@@ -223,7 +222,7 @@ func (d causeFinder) blockedTemplate() cause {
 }
 
 func (d causeFinder) invalidSettings() cause {
-	if d.Reason != roll.ReasonConfigInvalid || !d.settingsFail {
+	if d.Reason != roll.ReasonConfigInvalid || !isInSettingsFile(d.offer.fact) {
 		return cause{}
 	}
 	return cause{predicate: cannotRollOut, code: string(d.Reason), evidence: []string{d.offer.fact}, advice: editSettings(d.set)}

@@ -19,7 +19,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
 	"github.com/etcdroll/etcdroll/internal/safetext"
-	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
@@ -31,14 +30,13 @@ import (
 
 // Evidence is what a person may read and the function may not. What the person may not read either is left out.
 type Evidence struct {
-	templates    revisions.List
-	failures     map[string]diagnosis.Failure // by pod
-	claims       map[string]diagnosis.Claim   // by pod
-	signs        map[string]diagnosis.Signs   // by pod
-	deleted      guard.Claims
-	hashes       map[guard.ID]etcd.Hash
-	services     clientServices
-	settingsFail bool // config.yaml can be read, and does not work
+	templates revisions.List
+	failures  map[string]diagnosis.Failure // by pod
+	claims    map[string]diagnosis.Claim   // by pod
+	signs     map[string]diagnosis.Signs   // by pod
+	deleted   guard.Claims
+	hashes    map[guard.ID]etcd.Hash
+	services  clientServices
 
 	// These are read at the first use, because only the answers of the members show whether they matter.
 	runs         map[string]func() diagnosis.Run       // by pod
@@ -71,7 +69,6 @@ func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 		e.templates, _ = e.allTemplates()
 	}
 	e.memberOn = e.membersOn(ctx, c, set)
-	e.settingsFail = set.Annotations[events.AnnotationReason] == string(roll.ReasonConfigInvalid) && settingsFail(ctx, c, set)
 	e.services = readServices(ctx, c, set, pods)
 	e.deleted = readDeletedClaims(ctx, c, set, pods)
 	owned := map[string]bool{}
@@ -121,20 +118,6 @@ func (e *Evidence) membersOn(ctx context.Context, c *plugin.Cluster, set *appsv1
 		}
 		return podspec.MemberOf(set, index, configMaps[revision])
 	}
-}
-
-func settingsFail(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) bool {
-	name := set.Annotations[events.AnnotationConfig]
-	if !guard.IsPlainName(name) {
-		return false
-	}
-	config, err := c.API.ConfigMap(ctx, set.Namespace, name)
-	if err != nil {
-		return false
-	}
-	text, hasKey := config.Data[settings.ConfigKey]
-	_, problem := settings.Configure(set, text, c.ConfigMapsOf(ctx, set))
-	return !hasKey || problem != nil
 }
 
 func (e *Evidence) readPod(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pod *corev1.Pod, all []*corev1.Pod) {

@@ -2,7 +2,6 @@ package report
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
@@ -24,21 +23,12 @@ type fault struct {
 type faults struct{ claims, ofData, troubles, leftOver []diagnosis.Finding }
 
 func (e *Evidence) faultsOf(c diagnosis.Cluster) (found faults) {
-	c.CannotStart = map[string]*diagnosis.Obstacle{}
-	cautions := map[string]string{}
-	for _, f := range c.Findings() {
-		for _, r := range c.Rows {
-			if r.Name == f.Subject && f.Remedy.Action == diagnosis.ReplaceMember {
-				next := e.Newcomer(c, r)
-				c.CannotStart[r.Name], cautions[r.Name] = next.Obstacle, next.Caution
-			}
-		}
+	c.Newcomer = func(r diagnosis.Row) (*diagnosis.Obstacle, string) {
+		next := e.Newcomer(c, r)
+		return next.Obstacle, next.Caution
 	}
 	for _, f := range c.Findings() {
-		if f.Remedy.Action == diagnosis.ReplaceMember {
-			f.Remedy.Text = strings.TrimSpace(f.Remedy.Text + " " + cautions[f.Subject])
-		}
-		if isAboutData(f) && !e.newMemberFails(c, f) {
+		if f.Cause != diagnosis.Stray && !e.newMemberFails(c, f) {
 			found.ofData = append(found.ofData, f)
 		} else {
 			found.leftOver = append(found.leftOver, f)
@@ -84,8 +74,6 @@ func (e *Evidence) newMemberFails(c diagnosis.Cluster, f diagnosis.Finding) bool
 	hasFault := r.Pod.Trouble != guard.NoTrouble && !r.Failure.Kind.IsOfData()
 	return hasFault && e.Newcomer(c, *r).PodJoins
 }
-
-func isAboutData(f diagnosis.Finding) bool { return f.Cause != diagnosis.Stray }
 
 // dataFault comes before all other causes, because their remedies restart members.
 func (d causeFinder) dataFault() cause {

@@ -178,7 +178,7 @@ func (v *LiveSet) Status() Status {
 	s.addSharedNode(observed, evidence)
 	s.Restarts = v.restarts
 	s.AddObstacle(v.obstacle)
-	s.addSettingsProblem(v.Set, v.Answer.mayRestOnUser, v.Answer.settingsFail)
+	s.addSettingsProblem(v.Set, v.Answer.mayRestOnUser)
 	if s.Phase == phaseUnmanaged {
 		s.addWhoManages()
 	}
@@ -207,8 +207,8 @@ type membersAnswer struct {
 	hashes    map[guard.ID]etcd.Hash
 	clockSkew time.Duration // how far the API server's clock is ahead of the local clock
 
-	// These say where the ConfigProblem of the observation may come from.
-	mayRestOnUser, settingsFail bool
+	// mayRestOnUser says that the function need not have the ConfigProblem of the observation.
+	mayRestOnUser bool
 }
 
 // AskMembers asks the members as roll-fn does, but with the rights of the user. The user may lack a right that
@@ -223,7 +223,7 @@ func AskMembers(ctx context.Context, c *plugin.Cluster, name string) membersAnsw
 	}
 	a := membersAnswer{observed: observed}
 	if p := observed.ConfigProblem; p != nil {
-		a.mayRestOnUser, a.settingsFail = mayRestOnUser(ctx, c, observed.Object, p), settingsFail(ctx, c, observed.Object)
+		a.mayRestOnUser = mayRestOnUser(ctx, c, observed.Object, p)
 	}
 	if p := observed.ConfigProblem; p != nil && p.Reason == roll.ReasonConfigInvalid && observed.Members == nil {
 		if guessed, _, err := c.Observer(withoutConfig{c.API}).Measure(ctx, observed.Target); err == nil && anyAnswers(guessed.Observed) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -34,7 +35,7 @@ func mayRestOnUser(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulS
 }
 
 // addSettingsProblem adds what this command has found, and the function has not reported.
-func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser, fileIsWrong bool) {
+func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser bool) {
 	p := s.observed.ConfigProblem
 	if p == nil || strings.HasSuffix(s.observed.Status.Message, p.Message) || s.cause.code == string(diagnosis.OutdatedCA) {
 		return
@@ -43,14 +44,14 @@ func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser, file
 	switch hasOther := s.Problem().What != ""; {
 	case !s.observed.Set.Managed:
 		note.Text = "this command cannot work out how to ask the members: " + fact +
-			". Its settings need no installation of etcdroll: " + manual + "configuration.md"
+			". Its settings need no installation of etcdroll: https://github.com/etcdroll/etcdroll/blob/main/docs/configuration.md"
 	case mayRestOnUser:
 		note.Text = "this command, which reads with your own permissions, cannot ask the members (" + string(p.Reason) + "): " + fact + "."
 	case hasOther:
 		note.Text = "a setting is wrong too (" + string(p.Reason) + "): " + fact + "."
 	default:
 		advice := guard.Say(s.observed.Advice(p.Reason).Text).Run(note.Purpose, note.Command)
-		if fileIsWrong {
+		if isInSettingsFile(fact) {
 			advice = editSettings(set)
 		}
 		s.setCause(cause{predicate: cannotRollOut, code: string(p.Reason), evidence: []string{fact}, advice: advice})
@@ -58,6 +59,8 @@ func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser, file
 	}
 	s.addNote(note)
 }
+
+func isInSettingsFile(problem string) bool { return strings.HasPrefix(problem, settings.ConfigKey+":") }
 
 func editSettings(set *appsv1.StatefulSet) guard.Advice {
 	command := "kubectl edit configmap " + set.Annotations[events.AnnotationConfig] + " -n " + set.Namespace

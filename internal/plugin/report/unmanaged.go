@@ -7,7 +7,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
-	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -83,18 +82,4 @@ func replacedByKubernetes(o roll.Observed) string {
 		}
 	}
 	return ""
-}
-
-// spaceAdviceByHand does without the command disarm, which is for managed StatefulSets.
-func (d causeFinder) spaceAdviceByHand() guard.Advice {
-	if d.operator != "" {
-		return plugin.LeaveToOperator(d.set)
-	}
-	if room := guard.JudgeGate(guard.DatabaseBelowQuota, d.o.Snapshot, guard.HealthOnly); !room.Passed {
-		return guard.Say(room.Advice.Text + " Then disarm the alarm.")
-	}
-	if lookup.Find(d.o.Alarms, func(a guard.Alarm) bool { return a.Kind != guard.AlarmNoSpace }) != nil {
-		return guard.Say("Deal with the other alarm first, because etcdctl disarms all of them at once.")
-	}
-	return guard.Say("Every database has room again.").Run("To allow writes again", "etcdctl alarm disarm")
 }
