@@ -33,5 +33,9 @@ var (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	os.Exit(cluster.RunOnNodes(m, os.Stderr, *keepLogs, func(c *cluster.Cluster) { shared = c }, "helm"))
+	tools := []string{"helm"}
+	if hasOpenTofu {
+		tools = append(tools, "tofu", terraformProvider)
+	}
+	os.Exit(cluster.RunOnNodes(m, os.Stderr, *keepLogs, func(c *cluster.Cluster) { shared = c }, tools...))
 }

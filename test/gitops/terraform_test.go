@@ -13,7 +13,7 @@ import (
 
 var localExec = regexp.MustCompile(`(?s)command\s+= <<-EOT\n(.*?)\n\s*EOT`)
 
-// The recipe for Terraform runs a command after each apply. The command must return only when
+// The recipe for Terraform runs a command after each apply. Also without the plugin, the command must return only when
 // the rollout has converged.
 func TestTheCommandOfTheTerraformRecipeWaits(t *testing.T) {
 	t.Parallel()

@@ -1,6 +1,10 @@
 # Applies the StatefulSet, and then waits for etcdroll in a separate resource. If
 # the wait fails, Terraform does not taint the StatefulSet, and the next apply
 # waits again.
+#
+# Put the plugin kubectl-etcdroll on the PATH. With it, a refused template or a
+# halted rollout fails the apply at once, with its cause. Without it, they run
+# into the timeout.
 
 terraform {
   required_version = ">= 1.4" # terraform_data
@@ -43,7 +47,11 @@ resource "terraform_data" "rolled_out" {
   provisioner "local-exec" {
     environment = { NAMESPACE = var.namespace, NAME = var.set, RELEASE = local.release }
     command     = <<-EOT
-      kubectl -n "$NAMESPACE" wait "statefulset/$NAME" --timeout=30m --for=jsonpath='{.metadata.annotations.etcdroll\.dev/converged}'="$RELEASE"
+      if command -v kubectl-etcdroll >/dev/null; then
+        kubectl etcdroll wait "$NAME" -n "$NAMESPACE" --timeout=30m
+      else
+        kubectl -n "$NAMESPACE" wait "statefulset/$NAME" --timeout=30m --for=jsonpath='{.metadata.annotations.etcdroll\.dev/converged}'="$RELEASE"
+      fi
     EOT
   }
 }

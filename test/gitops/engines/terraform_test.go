@@ -11,7 +11,7 @@ import (
 )
 
 // This test does not run Terraform. It only parses the file with the parser of Terraform. test/gitops runs
-// the command in it.
+// it with OpenTofu.
 func TestTheTerraformFileParsesAndWaitsForTheRelease(t *testing.T) {
 	file, diagnostics := hclparse.NewParser().ParseHCLFile(recipes + "terraform/main.tf")
 	if diagnostics.HasErrors() {
@@ -26,8 +26,8 @@ func TestTheTerraformFileParsesAndWaitsForTheRelease(t *testing.T) {
 			t.Fatal(diagnostics)
 		}
 		want := `kubectl -n "$NAMESPACE" wait "statefulset/$NAME" --timeout=30m --for=jsonpath='{.metadata.annotations.etcdroll\.dev/converged}'="$RELEASE"`
-		if got := strings.TrimSpace(value.AsString()); got != want {
-			t.Errorf("the command is\n%s\nwant\n%s", got, want)
+		if got := strings.TrimSpace(value.AsString()); !strings.Contains(got, want) {
+			t.Errorf("the command is\n%s\nand lacks\n%s", got, want)
 		}
 		return
 	}
