@@ -100,7 +100,7 @@ func TestTheExampleOfAPullRequestIsRefused(t *testing.T) {
 
 func TestAPassWithoutAClusterSaysWhatItHasNotSeen(t *testing.T) {
 	next := exampleWith(t, "v3.6.16", "v3.6.17", "      containers:", "      serviceAccountName: elsewhere\n      containers:")
-	got := withoutCluster(t, next, "plan", "-f", "-", "--against", oldExample)
+	got := withoutCluster(t, next, "plan", "-f", "-", "--against", oldExample, "-o", "wide")
 	if got.code != plugin.ExitDone || !golden.Matches(t, "", got.out) {
 		t.Errorf("exit code %d: %s", got.code, got.out)
 	}
@@ -154,22 +154,22 @@ func TestEachPairOfFilesGetsItsVerdict(t *testing.T) {
 		"no namespace in the older":        {[2]string{plain, with(", namespace: db", "")}, "", 0, 0},
 		"server defaults in the older":     {[2]string{plain, fromServer}, "", 0, 0},
 		"server defaults in the newer":     {[2]string{fromServer, plain}, "", 0, 0},
-		"a skipped version":                {[2]string{with("v3.6.16", "v3.7.3"), with("v3.6.16", "v3.5.35")}, "UpgradeSupported", 3, 0},
-		"a setting that 3.7 ignores":       {[2]string{with(append(checksData, "v3.6.16", "v3.7.3")...), with(checksData...)}, "", 3, 1},
-		"no version in the older":          {[2]string{plain, with("v3.6.16", "latest")}, "", 3, 0},
-		"authentication may be on":         {[2]string{with("v3.6.16", "v3.5.35"), with("v3.6.16", "v3.4.37")}, "", 3, 0},
+		"a skipped version":                {[2]string{with("v3.6.16", "v3.7.3"), with("v3.6.16", "v3.5.35")}, "UpgradeSupported", 3, 1},
+		"a setting that 3.7 ignores":       {[2]string{with(append(checksData, "v3.6.16", "v3.7.3")...), with(checksData...)}, "", 3, 3},
+		"no version in the older":          {[2]string{plain, with("v3.6.16", "latest")}, "", 3, 1},
+		"authentication may be on":         {[2]string{with("v3.6.16", "v3.5.35"), with("v3.6.16", "v3.4.37")}, "", 3, 2},
 		"a quota meant as gigabytes":       {[2]string{with("4294967296", "8"), plain}, "QuotaTooSmall", 3, 0},
 		"another name":                     {[2]string{with("--name=$(POD_NAME)", "--name=m-$(POD_NAME)"), plain}, "NameChanges", 3, 0},
 		"a larger claim":                   {[2]string{with("20Gi", "30Gi"), plain}, "ImmutableField", 0, 0},
 		"too few replicas":                 {[2]string{with("replicas: 3", "replicas: 1"), plain}, "TooFewReplicas", 0, 0},
 		"a move after a stop":              {[2]string{with("etcd/data", "etcd/x"), with("replicas: 3", "replicas: 0")}, "DataMoves", 3, 0},
-		"more replicas":                    {[2]string{with("replicas: 3", "replicas: 5"), plain}, "", 0, 0},
+		"more replicas":                    {[2]string{with("replicas: 3", "replicas: 5"), plain}, "", 0, 1},
 		"a dropped label":                  {[2]string{plain, with(labelled...)}, "LabelRemoved", 0, 0},
-		"a ConfigMap on neither side":      {[2]string{fromConfigMap, plain}, "", 3, 0},
-		"a name in a ConfigMap on neither": {[2]string{strings.Replace(fromConfigMap, "- --name=$(POD_NAME)", "", 1), plain}, "", 3, 0},
+		"a ConfigMap on neither side":      {[2]string{fromConfigMap, plain}, "", 3, 1},
+		"a name in a ConfigMap on neither": {[2]string{strings.Replace(fromConfigMap, "- --name=$(POD_NAME)", "", 1), plain}, "", 3, 1},
 		"a ConfigMap that moves the data":  {[2]string{fromConfigMap + fmt.Sprintf(settings, "/var/lib/etcd/x"), plain}, "DataMoves", 3, 0},
 		"a ConfigMap only in the older":    {[2]string{fromConfigMap, plain + fmt.Sprintf(settings, "/var/lib/etcd/data")}, "", 3, 1},
-		"a mistake beside a missing one":   {[2]string{strings.Replace(fromConfigMap, "--quota-", "--quote-", 1), plain}, "FlagsInvalid/quote-backend-bytes", 3, 0},
+		"a mistake beside a missing one":   {[2]string{strings.Replace(fromConfigMap, "--quota-", "--quote-", 1), plain}, "FlagsInvalid/quote-backend-bytes", 3, 1},
 		"an old flaw without a restart":    {[2]string{with(ephemeral...), with(ephemeral...)}, "", 0, 1},
 		"an old flaw with a restart":       {both(ephemeral...), "DataNotPersistent", 3, 0},
 		"an old flaw and missing settings": {both(append(ephemeral, setName, setName+", annotations: {etcdroll.dev/config: c}")...), "", 3, 0},
@@ -208,7 +208,7 @@ func TestOnlyCertificatesThatSeemGeneratedGoUnchecked(t *testing.T) {
 		"a CA is replaced": {rendered(next, "other", ""), "PeerNotTrusted"},
 	} {
 		got := against(t, test.newer, rendered(set, "own", ""), "-n", "db")
-		isNoted := strings.Contains(got.out, "not checked: the certificates in Secret etcd-certs")
+		isNoted := strings.Contains(got.out, "the certificates in Secret etcd-certs")
 		if strings.Join(got.keys(), " ") != test.findings || isNoted != (test.findings == "") {
 			t.Errorf("%s: %s %s", name, got.err, got.out)
 		}
@@ -262,7 +262,7 @@ func TestAProbeOfAPortThatASidecarMayServeIsOnlyAWarningAtAFirstStart(t *testing
 }
 
 func TestPlanWithoutAClusterNamesWhyItHasNoVerdict(t *testing.T) {
-	broken := exampleWith(t, "replicas: 3", "replicas: three")
+	broken := exampleWith(t, "  replicas: 3", "\treplicas: 3")
 	for name, test := range map[string]struct {
 		stdin string
 		args  []string

@@ -43,7 +43,7 @@ func TestFilesWarnOfAPolicyThatSeparatesMembers(t *testing.T) {
 		"a policy for both":       {chart("v2") + clients + peers("app: etcd"), older, ""},
 		"a dropped policy":        {chart("v1") + clients, older, "prunes"},
 		"a new StatefulSet":       {chart("v1") + clients, "", "NetworkPolicy clients"},
-		"a faulty policy":         {chart("v2") + clients + peers("app: [a]"), older, ""},
+		"a faulty policy":         {chart("v2") + clients + peers("app: [a]"), older, "not checked"},
 		"a policy of Calico":      {chart("v1") + strings.Replace(clients, "networking.k8s.io", "projectcalico.org", 1), "", ""},
 	} {
 		got := against(t, c.newer, c.older)

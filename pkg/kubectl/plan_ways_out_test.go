@@ -36,15 +36,15 @@ func TestARefusalOfFilesHasTheWayOutThatFits(t *testing.T) {
 	}
 }
 
-func TestAnObjectThatTheFilesLackGetsOneNote(t *testing.T) {
+func TestAnObjectThatTheFilesLackGetsOneNoteAndAWarningIfItIsNew(t *testing.T) {
 	usual := against(t, exampleWith(t, "3.6.16", "3.6.17"), exampleWith(t)).proposals[0].Notes
 	for _, source := range []string{"configMapRef", "secretRef"} {
 		files := exampleWith(t, "        env:", "        envFrom: [{"+source+": {name: tuning}}]\n        env:")
-		for _, older := range []string{exampleWith(t), strings.Replace(files, "3.6.16", "3.6.15", 1)} {
-			notes := against(t, files, older).proposals[0].Notes
-			notes = slices.DeleteFunc(notes, func(note string) bool { return slices.Contains(usual, note) })
-			if t.Log(notes); len(notes) != 1 || !strings.Contains(notes[0], "tuning") {
-				t.Errorf("%s: %q", source, notes)
+		for warnings, older := range []string{strings.Replace(files, "3.6.16", "3.6.15", 1), exampleWith(t)} {
+			p := against(t, files, older).proposals[0]
+			notes := slices.DeleteFunc(p.Notes, func(note string) bool { return slices.Contains(usual, note) || slices.Contains(p.Warnings, note) })
+			if len(notes) != 1 || !strings.Contains(notes[0], "tuning") || len(p.Warnings) != warnings {
+				t.Errorf("%s: notes %q, warnings %q", source, notes, p.Warnings)
 			}
 		}
 	}

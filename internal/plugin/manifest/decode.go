@@ -112,6 +112,9 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 	if e.kind == kindStatefulSet || e.kind == kindBudget {
 		e.words = fmt.Sprint(u.Object)
 	}
+	if o.mend(e, u, twice) {
+		twice = nil
+	}
 	object := kind.empty()
 	unknown, err := convert(u.Object, kind.empty, object)
 	if set, isSet := object.(*appsv1.StatefulSet); isSet && err == nil && !slices.ContainsFunc(twice, mayHideEtcd) {

@@ -28,6 +28,8 @@ type entry struct {
 
 	// unknownFields is the note on the fields that its type lacks.
 	unknownFields string
+	// mended is the fault that ObjectsBefore has removed.
+	mended string
 
 	// readings has each copy of a StatefulSet, also of a faulty one. It is empty if one of them cannot be read.
 	readings []*appsv1.StatefulSet

@@ -62,6 +62,9 @@ func misfit(path string, value any, fits func(any) bool) error {
 
 // describe names the type of a value, but not the value, which may be a password.
 func describe(value any) string {
+	if value == "" {
+		return "empty"
+	}
 	switch value.(type) {
 	case map[string]any:
 		return "a mapping"

@@ -17,6 +17,9 @@ type Objects struct {
 	filledLater map[id]bool // objects that will exist, but whose content the files lack
 	notes       []string
 	aliased     int // bytes that the YAML aliases of all documents stand for
+
+	// newer is the other side, if these are the older manifests of a change.
+	newer map[id]*entry
 }
 
 // Notes says what was skipped although the user may expect it to count. A command prints them.
@@ -57,13 +60,14 @@ func (o Objects) ConfigMap(namespace, name string) (*corev1.ConfigMap, error) {
 	return e.object.(*corev1.ConfigMap), nil
 }
 
-// Services returns the Services of the namespace, and the faults of those that cannot be used.
-func (o Objects) Services(namespace string) (list []*corev1.Service, faults []error) {
+// Services returns the Services of the namespace, and by name the faults of those that cannot be used.
+func (o Objects) Services(namespace string) (list []*corev1.Service, faults map[string]error) {
+	faults = map[string]error{}
 	for _, e := range o.entries {
 		switch {
 		case e.kind != kindService || e.namespace != namespace:
 		case e.fault != nil:
-			faults = append(faults, e.fault)
+			faults[e.name] = e.fault
 		default:
 			list = append(list, e.object.(*corev1.Service))
 		}

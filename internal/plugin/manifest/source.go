@@ -67,8 +67,10 @@ func (s Source) Load(stdin io.Reader) Input {
 //
 // A faulty object must not stop the work on another. So Objects fails only for a StatefulSet that may run etcd, and
 // for a budget that may select its pods. A faulty ConfigMap or Secret fails when it is asked for.
-func (in Input) Objects(namespace string) (Objects, error) {
-	objects := Objects{byID: map[id]*entry{}, filledLater: map[id]bool{}, notes: slices.Clone(in.notes)}
+func (in Input) Objects(namespace string) (Objects, error) { return in.objects(namespace, nil) }
+
+func (in Input) objects(namespace string, newer map[id]*entry) (Objects, error) {
+	objects := Objects{newer: newer, byID: map[id]*entry{}, filledLater: map[id]bool{}, notes: slices.Clone(in.notes)}
 	problems := slices.Clone(in.problems)
 	for _, f := range in.files {
 		text, err := safetext.Decode(f.content)

@@ -8,8 +8,10 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
@@ -18,7 +20,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // judgeAgainst judges the files as judgeFiles would in a healthy cluster that runs the older ones.
@@ -71,63 +72,95 @@ func nothingToJudge(source manifest.Source, removed []pair, only string) error {
 }
 
 func (s sides) judge(ctx context.Context, flags plugin.ClusterFlags, one pair, all []pair) (proposal, error) {
-	if one.newer == nil {
+	switch {
+	case one.newer == nil:
 		return judgeRemoval(one.older, all), nil
+	case one.older == nil:
+		return s.judgeFirstStart(ctx, flags, one)
+	}
+	return s.judgeChange(ctx, flags, one)
+}
+
+func (s sides) judgeFirstStart(ctx context.Context, flags plugin.ClusterFlags, one pair) (proposal, error) {
+	c, err := s.compare(ctx, flags, one)
+	if err != nil {
+		return proposal{}, err
+	}
+	p := s.conclude(ctx, c, proposal{})
+	s.warnOfPolicies(&p, one)
+	p.doubt = cmp.Or(p.doubt, "--against lacks this StatefulSet, so nothing was compared")
+	p.Notes = append(p.Notes, "it got only the checks for a first start. If it is not new, check what you have passed to --against. "+
+		"adopt -f also checks whether etcdroll can manage it",
+		"not checked: whether etcd really starts, and the images, nodes, admission policies and other objects of the cluster")
+	return p, nil
+}
+
+func (s sides) judgeChange(ctx context.Context, flags plugin.ClusterFlags, one pair) (proposal, error) {
+	neverApplied := s.older.Mended(one.older)
+	one.older = one.older.DeepCopy()
+	if why := selectorFault(one.older.Spec.Selector, one.older); why != "" && selectorFault(one.newer.Spec.Selector, one.newer) == "" {
+		neverApplied, one.older.Spec.Selector = append(neverApplied, why), one.newer.Spec.Selector
 	}
 	// The claims of a StatefulSet without pods still have the data of its members.
-	wakesUp := one.older != nil && podspec.Replicas(one.older) == 0 && podspec.Replicas(one.newer) > 0
+	wakesUp := podspec.Replicas(one.older) == 0 && podspec.Replicas(one.newer) > 0
 	if wakesUp {
-		one.older = one.older.DeepCopy()
 		one.older.Spec.Replicas = one.newer.Spec.Replicas
 	}
-	p, err := s.compare(ctx, flags, one)
+	c, err := s.compare(ctx, flags, one)
 	if err != nil {
-		return p, err
+		return proposal{}, err
 	}
+	p := s.conclude(ctx, c, s.unchanged(ctx, flags, one.older, len(c.proposal.PodsToReplace) > 0))
 	if wakesUp {
 		p.Changes = append(p.Changes, revisions.Change{Field: "spec.replicas", From: "0", To: fmt.Sprint(podspec.Replicas(one.newer))})
 	}
-	hasConflict := slices.ContainsFunc(p.Findings, func(f finding) bool { return f.Gate == guard.ChangeSafe })
-	if s.guessesNamespace && hasConflict {
-		p.Notes = append(p.Notes, "the namespace counts as default, also in addresses and certificates. To name another one, add -n")
-	}
-	s.warnOfPolicies(&p, one)
-	if one.older == nil {
-		p.excuse("this would keep etcdroll from rolling it out: ", p.onlyHindersEtcdroll)
-		p.doubt = cmp.Or(p.doubt, "--against lacks this StatefulSet, so nothing was compared")
-		p.Notes = append(p.Notes, "it got only the checks for a first start. If it is not new, check what you have passed to --against. "+
-			"adopt -f also checks whether etcdroll can manage it",
-			"not checked: whether etcd really starts, and the images, nodes, admission policies and other objects of the cluster")
-		return p, nil
-	}
-	if len(p.Findings) > 0 {
-		unchanged := sides{newer: s.older, older: s.older, against: s.against}
-		before, err := unchanged.compare(ctx, flags, pair{newer: one.older, older: one.older})
+	if len(neverApplied) > 0 && len(p.Findings) == 0 {
+		// The values of the repair count as unchanged, so only the checks for a first start judge them.
+		first, err := s.judgeFirstStart(ctx, flags, pair{newer: one.newer})
 		if err != nil {
-			return p, err
+			return proposal{}, err
 		}
-		p.excuse("the older manifests have this too, and it can block a rollout: ", func(f finding) bool {
-			isOld := slices.ContainsFunc(before.Findings, func(old finding) bool { return old.Key == f.Key && old.What == f.What })
-			return isOld && !p.countsAlthoughOld(f)
-		})
+		p.Findings = lookup.Where(first.Findings, func(f finding) bool { return f.Gate == guard.ChangeSafe })
 	}
 	if len(p.Findings) > 0 && len(p.ofInput) == 0 {
 		for _, text := range s.older.UnknownFields(one.older) {
 			p.warnOfInput("--against may not be what runs: " + text)
 		}
 	}
-	s.warnOfDroppedObjects(&p, one.newer)
-	s.warnOfBrokenServices(&p, one)
+	for _, text := range neverApplied {
+		p.warnOfInput("--against cannot be what runs, so only the rest was compared: " + text)
+	}
+	s.warnOfPolicies(&p, one)
+	s.warnOfUnknownVersion(&p, one)
+	s.warnOfAbsentObjects(&p, one)
 	if p.Unguarded {
 		p.Notes = append(p.Notes, "without the label "+events.LabelManaged+", nothing guards its rollout, unless you have adopted it in the cluster")
 	}
 	p.Notes = append(p.Notes, "not checked: what really runs, the members' health, data and memory use, whether the new pod starts, "+
 		"and the images, nodes, Services and other objects that only the cluster has")
-	return p, nil
+	return p, s.judgeServices(&p, one)
 }
 
-// compare runs the gates. A finding that may rest only on what the files do not show becomes a note.
-func (s sides) compare(ctx context.Context, flags plugin.ClusterFlags, one pair) (proposal, error) {
+// unchanged returns what the gates say of the older manifests themselves. If the change restarts the pods, so does this,
+// because some rules judge only a pod that is replaced. If it fails, everything counts as the work of the change.
+func (s sides) unchanged(ctx context.Context, flags plugin.ClusterFlags, older *appsv1.StatefulSet, restarts bool) proposal {
+	same := older.DeepCopy()
+	if restarts {
+		metav1.SetMetaDataAnnotation(&same.Spec.Template.ObjectMeta, "restarted", "for a comparison")
+	}
+	s.newer = s.older
+	c, _ := s.compare(ctx, flags, pair{newer: same, older: older})
+	return c.proposal
+}
+
+// comparison is all that the gates say of a change, with what they have seen.
+type comparison struct {
+	proposal proposal
+	change   change
+	observed offline.Observation
+}
+
+func (s sides) compare(ctx context.Context, flags plugin.ClusterFlags, one pair) (comparison, error) {
 	basis, cluster := noPredecessor, offline.Unstarted(one.newer, s.older)
 	if one.older != nil {
 		basis, cluster = olderFiles, offline.Running(one.older, s.older)
@@ -136,10 +169,10 @@ func (s sides) compare(ctx context.Context, flags plugin.ClusterFlags, one pair)
 	after := change.after(nil)
 	observed, err := cluster.Observe(ctx, after, after.set, s.newer)
 	if err != nil {
-		return proposal{}, err
+		return comparison{}, err
 	}
 	if err := s.against.Refusal(cluster.Faults()...); err != nil {
-		return proposal{}, err
+		return comparison{}, err
 	}
 	if s.waives { // a waiver is for one conflict, and must not take along those that have the same root
 		for _, successor := range observed.Successors {
@@ -157,111 +190,26 @@ func (s sides) compare(ctx context.Context, flags plugin.ClusterFlags, one pair)
 	}
 	p.addForecast(flags, observed.Observation, forecast)
 	p.comparedNothing = len(observed.Successors) == 0
-	p.excuseOldHooks(ctx, change)
-	p.explainDowngrade(observed.Snapshot)
-	p.setAsideUnproven(observed)
-	return p, nil
+	p.isStranger = p.Unguarded && one.newer.Annotations[events.AnnotationConfig] == ""
+	return comparison{p, change, observed}, nil
 }
 
-// setAsideUnproven notes the objects that the files lack. What stays open gets no note of its own.
-func (p *proposal) setAsideUnproven(observed offline.Observation) {
-	gaps := observed.NotChecked()
-	var open, conflicts []string
-	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool {
-		isUnproven := observed.RestsOnGap(guard.Finding{Gate: f.Gate, Code: f.Code, Key: f.Key, Measured: f.What, Final: f.Final})
-		switch {
-		case !isUnproven:
-		case f.Gate == guard.ChangeSafe && len(gaps) > 0: // its words would state etcd's defaults as facts
-			conflicts = append(conflicts, f.Key)
-		default:
-			open = append(open, unprovenText(f, observed))
-		}
-		return isUnproven
-	})
-	if len(conflicts) > 0 {
-		open = append(open, "whether the change has "+strings.Join(conflicts, ", "))
+// conclude leaves of the comparison what concerns the author of the change.
+func (s sides) conclude(ctx context.Context, c comparison, unchanged proposal) proposal {
+	p := c.proposal
+	p.demoteOldWarnings(unchanged)
+	if p.basis == olderFiles {
+		p.excuseOldHooks(ctx, c.change)
 	}
-	for _, successor := range observed.Successors {
-		open = append(open, successor.NotChecked...)
+	p.weighFindings(unchanged, c.observed)
+	p.noteGaps(c.observed)
+	mayRestOnNamespace := func(f finding) bool {
+		return slices.Contains([]guard.Code{guard.CodePeerURLMismatch, guard.CodePeerCertificateInvalid, guard.CodeClientURLInvalid}, f.Code)
 	}
-	slices.Sort(open)
-	switch rest := strings.Join(slices.Compact(open), "; "); {
-	case rest == "":
-	case len(gaps) == 0:
-		gaps = []string{rest}
-	default:
-		gaps[len(gaps)-1] += ". Also unknown: " + rest
+	if s.guessesNamespace && slices.ContainsFunc(p.Findings, mayRestOnNamespace) {
+		p.warn("the namespace counts as default, also in addresses and certificates. To name another one, add -n")
 	}
-	for _, text := range gaps {
-		p.Notes = append(p.Notes, "not checked: "+text)
-	}
-}
-
-// explainDowngrade says why the finding stays after the user has followed its remedy.
-func (p *proposal) explainDowngrade(s guard.Snapshot) {
-	running, target := guard.ParseVersion(s.Member(0).Version), s.TargetVersion()
-	membersCanShowIt := running.AtLeast(guard.Version{Major: 3, Minor: 6})
-	for i, f := range p.Findings {
-		if f.Gate == guard.UpgradeSupported && target.Minor == running.Minor-1 && membersCanShowIt {
-			p.Findings[i].Remedy += " Files cannot show that you have done so: then run plan -f without --against."
-		}
-	}
-}
-
-// unprovenText avoids the words of the finding where they speak of permissions or of members that did not answer.
-func unprovenText(f finding, observed offline.Observation) string {
-	switch {
-	case f.Code == guard.Code(roll.ReasonCredentialsInvalid):
-		return "whether etcdroll's credentials fit"
-	case f.Gate == guard.UpgradeSupported && !guard.ParseVersion(observed.Member(0).Version).Known():
-		return "whether etcd supports a change of the version, because the tag of the older image names none"
-	}
-	return "the files do not show enough to rule out " + f.Key + ": " + f.What
-}
-
-// excuse turns findings into warnings.
-func (p *proposal) excuse(why string, isExcused func(finding) bool) {
-	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool {
-		excused := isExcused(f)
-		if excused {
-			p.warn(why + f.Key + ": " + f.What)
-		}
-		return excused
-	})
-}
-
-// countsAlthoughOld says whether a finding that both sides have is a reason against this change.
-func (p *proposal) countsAlthoughOld(f finding) bool {
-	if len(p.PodsToReplace) == 0 {
-		return false
-	}
-	// The older files are taken to run, so the cluster probably has other certificates, or the namespace is wrong.
-	contradictsPremise := f.Gate == guard.ChangeSafe || f.Code == guard.Code(roll.ReasonCredentialsInvalid)
-	return !contradictsPremise && !p.onlyHindersEtcdroll(f)
-}
-
-// onlyHindersEtcdroll says that the finding harms no member, and is about a StatefulSet that etcdroll does not roll out.
-func (p *proposal) onlyHindersEtcdroll(f finding) bool {
-	isAboutAccess := f.Code == guard.Code(roll.ReasonConfigInvalid) || f.Code == guard.Code(roll.ReasonCredentialsInvalid)
-	isAboutSteps := f.Gate == guard.StatefulSetSupported || f.Gate == guard.DisruptionAllowed
-	// An invalid config.yaml ends the check early, so a pass would say nothing.
-	return p.Unguarded && (isAboutSteps || isAboutAccess && !p.comparedNothing)
-}
-
-// warnOfDroppedObjects only warns, because the older files may just be more complete, and not every tool prunes.
-func (s sides) warnOfDroppedObjects(p *proposal, set *appsv1.StatefulSet) {
-	var dropped []string
-	settings := podspec.KeyRef{Kind: "ConfigMap", Name: set.Annotations[events.AnnotationConfig]}
-	for _, object := range append(podspec.RequiredObjects(&set.Spec.Template.Spec), settings) {
-		name := object.Kind + " " + object.Name
-		isDropped := s.older.Creates(object.Kind, set.Namespace, object.Name) && !s.newer.Creates(object.Kind, set.Namespace, object.Name)
-		if isDropped && !slices.Contains(dropped, name) {
-			dropped = append(dropped, name)
-		}
-	}
-	if len(dropped) > 0 {
-		p.warn("the StatefulSet needs " + strings.Join(dropped, ", ") + ", which only --against has. Make sure that your tool does not prune it")
-	}
+	return p
 }
 
 // judgeRemoval refuses what looks like a new name. A StatefulSet that is only absent may be in files that were not passed.

@@ -2,44 +2,103 @@ package plan
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 )
 
+// judgeImmutableFields follows ValidateStatefulSetUpdate of Kubernetes. The differences only put the answer into words.
 func (p *proposal) judgeImmutableFields(live, proposed *appsv1.StatefulSet) {
+	before, after := immutablePart(live), immutablePart(proposed)
+	if equality.Semantic.DeepEqual(before, after) {
+		return
+	}
+	changes := revisions.Differences("spec", withNamedClaims(before), withNamedClaims(after))
+	p.Changes = append(p.Changes, changes...)
 	remedy := "keep the old value. A tool that replaces the StatefulSet for it, as Pulumi does, stops all members. " +
 		wayToRecreate(live, proposed)
-	for _, c := range revisions.Differences("spec", immutableFields(live), immutableFields(proposed)) {
-		p.Changes = append(p.Changes, c)
-		p.find("ImmutableField", remedy, "the API server refuses a change of %s", c.Field)
+	p.find(codeImmutableField, remedy, "the API server refuses a change of %s", fieldsIn(changes))
+}
+
+// immutablePart returns the spec as the API server stores it, without the fields that an update may change.
+func immutablePart(set *appsv1.StatefulSet) appsv1.StatefulSetSpec {
+	spec := *set.Spec.DeepCopy()
+	spec.Replicas, spec.Ordinals, spec.MinReadySeconds = nil, nil, 0
+	spec.Template, spec.UpdateStrategy = corev1.PodTemplateSpec{}, appsv1.StatefulSetUpdateStrategy{}
+	spec.RevisionHistoryLimit, spec.PersistentVolumeClaimRetentionPolicy = nil, nil
+
+	spec.PodManagementPolicy = cmp.Or(spec.PodManagementPolicy, appsv1.OrderedReadyPodManagement)
+	for i := range spec.VolumeClaimTemplates {
+		claim := &spec.VolumeClaimTemplates[i]
+		claim.TypeMeta = metav1.TypeMeta{}
+		claim.Status.Phase = cmp.Or(claim.Status.Phase, corev1.ClaimPending)
+		claim.Spec.VolumeMode = cmp.Or(claim.Spec.VolumeMode, new(corev1.PersistentVolumeFilesystem))
+		for _, list := range []corev1.ResourceList{claim.Spec.Resources.Requests, claim.Spec.Resources.Limits} {
+			for name, size := range list {
+				size.RoundUp(resource.Milli)
+				list[name] = size
+			}
+		}
 	}
+	return spec
+}
+
+// withNamedClaims lets a difference name its claim template, as it names a container.
+func withNamedClaims(spec appsv1.StatefulSetSpec) any {
+	type namedClaim struct {
+		Name string `json:"name"`
+		corev1.PersistentVolumeClaim
+	}
+	named := struct {
+		appsv1.StatefulSetSpec
+		Claims []namedClaim `json:"volumeClaimTemplates"`
+	}{StatefulSetSpec: spec}
+	for _, claim := range spec.VolumeClaimTemplates {
+		named.Claims = append(named.Claims, namedClaim{claim.Name, claim})
+	}
+	return named
+}
+
+func fieldsIn(changes []revisions.Change) string {
+	const named = 3
+	var fields []string
+	for _, c := range changes {
+		fields = append(fields, c.Field)
+	}
+	switch {
+	case len(fields) == 0:
+		return "spec.volumeClaimTemplates or spec.selector, even if only an order or an empty value differs"
+	case len(fields) > named:
+		return fmt.Sprintf("%s and %d more fields", fields[0], len(fields)-1)
+	}
+	return strings.Join(fields, ", ")
 }
 
 // wayToRecreate offers the recipe only if a new StatefulSet can take over the running pods.
 func wayToRecreate(live, proposed *appsv1.StatefulSet) string {
 	const restore = ", so see " + diagnosis.Runbooks + "restore-a-snapshot"
-	haveSameName := func(a, b corev1.PersistentVolumeClaim) bool { return a.Name == b.Name }
 	switch {
 	case live.Spec.ServiceName != proposed.Spec.ServiceName:
 		return "The members would get other DNS names" + restore
-	case !slices.EqualFunc(live.Spec.VolumeClaimTemplates, proposed.Spec.VolumeClaimTemplates, haveSameName):
+	case !slices.Equal(claimNames(live), claimNames(proposed)):
 		return "The running pods have other claims" + restore
 	}
 	return "To change it while the pods keep running, follow " + diagnosis.Runbooks + "recreate-the-statefulset"
 }
 
-func immutableFields(set *appsv1.StatefulSet) map[string]any {
-	var claims []map[string]any
+func claimNames(set *appsv1.StatefulSet) (names []string) {
 	for _, claim := range set.Spec.VolumeClaimTemplates {
-		claims = append(claims, map[string]any{"name": claim.Name, "metadata": map[string]string{"name": claim.Name}, "spec": claim.Spec})
+		names = append(names, claim.Name)
 	}
-	return map[string]any{
-		"selector": set.Spec.Selector, "serviceName": set.Spec.ServiceName, "volumeClaimTemplates": claims,
-		"podManagementPolicy": cmp.Or(set.Spec.PodManagementPolicy, appsv1.OrderedReadyPodManagement),
-	}
+	slices.Sort(names)
+	return names
 }

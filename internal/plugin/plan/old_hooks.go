@@ -2,16 +2,54 @@ package plan
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
-// excuseOldHooks passes the apply with which the remedy for a harmful hook begins. Under OnDelete, Kubernetes stops no
-// pod, and neither does etcdroll while one has the hook.
+// excuseOldHooks turns the findings about the stop hooks of the running pods into warnings, where they are no reason
+// against this change.
 func (p *proposal) excuseOldHooks(ctx context.Context, c change) {
+	if !slices.ContainsFunc(p.Findings, isRestartRisk) {
+		return
+	}
+	risks := risksOf(ctx, c.after(nil), c.proposed)
+	if p.Unguarded {
+		p.excuseUnchangedHooks(ctx, c, risks)
+	}
+	if len(risks) == 0 {
+		p.excuseRemovalUnderOnDelete(c)
+	}
+}
+
+func isRestartRisk(f finding) bool { return f.Code == guard.CodeRestartRisk }
+
+// excuseUnchangedHooks is for hooks that cannot be read. Their owner has lived with them at each restart so far.
+func (p *proposal) excuseUnchangedHooks(ctx context.Context, c change, proposedRisks []guard.Risk) {
+	before := unreadHooks(risksOf(ctx, c.present, c.live))
+	// The digest of a hook covers the image that has its script, but a new image does not change what the pod calls.
+	after := unreadHooks(risksOf(ctx, c.after(nil), withImagesOf(c.live, c.proposed)))
+	if !slices.EqualFunc(before, after, func(a, b guard.Risk) bool { return a.Script == b.Script }) {
+		return
+	}
+	for _, hook := range slices.Concat(before, unreadHooks(proposedRisks)) {
+		p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool { return strings.HasSuffix(f.Key, "/"+hook.Script) })
+	}
+	for _, hook := range before {
+		p.warn("not new in this change: " + hook.What)
+	}
+}
+
+// excuseRemovalUnderOnDelete passes the apply with which the remedy for a harmful hook begins. Under OnDelete, Kubernetes
+// stops no pod, and neither does etcdroll while one has the hook.
+func (p *proposal) excuseRemovalUnderOnDelete(c change) {
 	isOnDelete := func(set *appsv1.StatefulSet) bool {
 		return set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType
 	}
@@ -20,19 +58,37 @@ func (p *proposal) excuseOldHooks(ctx context.Context, c change) {
 	if !isOnDelete(c.proposed) || expectsRollout {
 		return
 	}
-	cluster, maps := c.after(nil), podspec.ConfigMaps{}
-	for _, name := range podspec.UsedObjects("ConfigMap", &c.proposed.Spec.Template.Spec) {
-		if m, err := cluster.ConfigMap(ctx, p.Namespace, name); err == nil {
+	for _, f := range lookup.Where(p.Findings, isRestartRisk) {
+		p.warn("this apply restarts no pod. Go on with " + podspec.StopHookGuide + " because of " + f.Key + ": " + f.What)
+		p.doubt = "you must replace the members yourself"
+	}
+	p.Findings = slices.DeleteFunc(p.Findings, isRestartRisk)
+}
+
+func risksOf(ctx context.Context, cluster observe.API, set *appsv1.StatefulSet) []guard.Risk {
+	maps := podspec.ConfigMaps{}
+	for _, name := range podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec) {
+		if m, err := cluster.ConfigMap(ctx, set.Namespace, name); err == nil {
 			maps[name] = m.Data
 		}
 	}
-	if len(podspec.Template(c.proposed, maps).Risks) > 0 {
-		return
+	return podspec.Template(set, maps).Risks
+}
+
+// unreadHooks leaves out proven harm, which has no digest, and start scripts, which have another code.
+func unreadHooks(risks []guard.Risk) []guard.Risk {
+	return lookup.Where(risks, func(r guard.Risk) bool { return r.Script != "" && r.Code != guard.CodeScriptUnreadable })
+}
+
+func withImagesOf(other, set *appsv1.StatefulSet) *appsv1.StatefulSet {
+	set = set.DeepCopy()
+	from, to := &other.Spec.Template.Spec, &set.Spec.Template.Spec
+	for _, old := range slices.Concat(from.InitContainers, from.Containers) {
+		for _, containers := range [][]corev1.Container{to.InitContainers, to.Containers} {
+			if i := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == old.Name }); i >= 0 {
+				containers[i].Image = old.Image
+			}
+		}
 	}
-	before := len(p.Findings)
-	p.excuse("this apply restarts no pod. Go on with "+podspec.StopHookGuide+" because of ",
-		func(f finding) bool { return f.Code == guard.CodeRestartRisk })
-	if len(p.Findings) < before {
-		p.doubt = "you must replace the members yourself"
-	}
+	return set
 }

@@ -122,8 +122,8 @@ changes, the order of the pods, the leader moves and each finding. Pass changed 
 Secrets and Services as well. With NAME, the StatefulSet need not be adopted.
 
 With -f and --against, it needs no cluster, kubeconfig or label. It takes the members and their
-versions from the older manifests, and says what it could not check. Exit code 0 then means only
-that the files show no mistake.
+versions from the older manifests, and judges what changes. Exit code 0 then means only that the
+files show no mistake. -o wide adds each change, and what it could not check.
 
 Exit codes:
   0  the rollout continues or would begin, or there is nothing to do

@@ -63,7 +63,7 @@ func (s sides) warnOfPolicies(p *proposal, one pair) {
 func (p *proposal) policiesIn(files manifest.Objects) (_ []networkingv1.NetworkPolicy, areUsable bool) {
 	policies, fault := files.NetworkPolicies(p.Namespace)
 	if fault != nil {
-		p.Notes = append(p.Notes, "not checked: the NetworkPolicies, because of "+terminal.OneLine(fault.Error()))
+		p.advise("not checked: the NetworkPolicies, because of " + terminal.OneLine(fault.Error()))
 	}
 	return policies, fault == nil
 }

@@ -40,6 +40,11 @@ type proposal struct {
 	basis           basis
 	comparedNothing bool // no member was compared with its successor
 
+	// isStranger says that nothing in the files asks for etcdroll, so its credentials and settings are of no interest.
+	isStranger bool
+	// interrupts says that too few members remain while one restarts.
+	interrupts bool
+
 	// ofInput are the warnings that say what was not read. They come first, because they may explain each finding.
 	ofInput []string
 	// doubt is a warning that the first line must not hide.
@@ -72,6 +77,15 @@ func (p *proposal) warn(text string) {
 	p.Notes, p.Warnings = append(p.Notes, text), append(p.Warnings, text)
 }
 
+// advise is for a note that a person should read before the apply. Of a comparison of files, the short output has no notes.
+func (p *proposal) advise(text string) {
+	if p.basis == liveMembers {
+		p.Notes = append(p.Notes, text)
+		return
+	}
+	p.warn(text)
+}
+
 func (p *proposal) warnOfInput(text string) {
 	p.warn(text)
 	p.ofInput = append(p.ofInput, text)
@@ -79,16 +93,15 @@ func (p *proposal) warnOfInput(text string) {
 
 // printProposals returns the error for the exit code if one of them has a finding.
 func printProposals(c *plugin.CLI, proposals []proposal) error {
-	var lines, blocked []string
+	var blocked []string
 	for i := range proposals {
 		p := &proposals[i]
 		p.Findings = append([]finding{}, findings.FinalFirst(p.Findings)...)
 		if p.Blocked = len(p.Findings) > 0; p.Blocked {
 			blocked = append(blocked, p.Namespace+"/"+p.Name)
 		}
-		lines = append(lines, p.lines(c.Style(), c.Wide())...)
 	}
-	if err := c.Print(proposals, lines); err != nil || len(blocked) == 0 {
+	if err := c.Print(proposals, linesOfAll(proposals, c.Style(), c.Wide())); err != nil || len(blocked) == 0 {
 		return err
 	}
 	return plugin.Fail(plugin.ExitStop, "do not apply these manifests: the rollout of %s would not be safe, or would be blocked", strings.Join(blocked, ", "))
@@ -142,8 +155,12 @@ func (c change) describe(ctx context.Context, basis basis, observed *observe.Obs
 		p.warnOfInput(text)
 	}
 	_, faults := c.files.Services(c.live.Namespace)
-	for _, fault := range faults {
-		p.Notes = append(p.Notes, "skipped: "+terminal.OneLine(fault.Error()))
+	for _, name := range lookup.SortedKeys(faults) {
+		if text := "skipped: " + terminal.OneLine(faults[name].Error()); name == c.proposed.Spec.ServiceName {
+			p.warnOfInput(text)
+		} else {
+			p.Notes = append(p.Notes, text)
+		}
 	}
 	p.judgeMetadata(c.live, c.proposed)
 	p.judgeSpec(c.live, c.proposed, observed.Snapshot)
@@ -202,9 +219,18 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 	for _, text := range remarks.Warnings {
 		p.warn(text)
 	}
-	p.Notes = append(p.Notes, remarks.Notes...)
+	for _, text := range remarks.Notes {
+		p.advise(text)
+	}
 	for _, f := range forecast.Verdict.Without(guard.ChangeSafe).Notes() {
-		p.Notes = append(p.Notes, string(f.Gate)+": "+f.Note)
+		switch text := string(f.Gate) + ": " + f.Note; {
+		case f.Gate == guard.QuorumRemains && p.Unguarded:
+			p.interrupts = true
+		case f.Gate == guard.UpgradeSupported && observed.TargetVersion().Known():
+			p.advise(text)
+		default:
+			p.Notes = append(p.Notes, text)
+		}
 	}
 	if jobs := jobsToRun(observed); len(jobs) > 0 && len(p.PodsToReplace) > 0 && !p.Unguarded {
 		p.Notes = append(p.Notes, "the rollout runs these Jobs, which this command does not try: "+strings.Join(jobs, "; "))

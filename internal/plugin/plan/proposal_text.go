@@ -1,17 +1,47 @@
 package plan
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
+	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
+// linesOfAll begins with the worst verdict, because a reader may stop at the first line.
+func linesOfAll(proposals []proposal, style terminal.Style, wide bool) (lines []string) {
+	isRenamed := slices.ContainsFunc(proposals, func(p proposal) bool { return p.basis == noSuccessor && p.Blocked })
+	worstFirst := slices.SortedStableFunc(slices.Values(proposals), func(a, b proposal) int { return b.gravity() - a.gravity() })
+	for _, p := range worstFirst {
+		if isNewName := isRenamed && p.basis == noPredecessor; !isNewName || p.Blocked {
+			lines = append(lines, p.lines(style, wide)...)
+		}
+	}
+	return lines
+}
+
+func (p proposal) gravity() int {
+	switch {
+	case p.Blocked && p.basis == noSuccessor:
+		return 4
+	case p.Blocked:
+		return 3
+	case p.doubt != "", len(p.Warnings) > 0, len(p.Waived) > 0:
+		return 2
+	case len(p.PodsToReplace) > 0:
+		return 1
+	}
+	return 0
+}
+
+// lines are short for a comparison of files, because a job prints them for each pull request.
 func (p proposal) lines(style terminal.Style, wide bool) []string {
+	isShort := !wide && p.basis != liveMembers
 	lines := []string{style.Paint(terminal.Bold, p.Namespace+"/"+p.Name) + ": " + p.verdict(style)}
 	add := func(label, text string) {
 		lines = append(lines, style.Wrap("  "+label+": ", "    ", terminal.OneLine(text))...)
@@ -19,15 +49,11 @@ func (p proposal) lines(style terminal.Style, wide bool) []string {
 	for _, text := range p.ofInput {
 		lines = append(lines, check.ListLines(style, []check.Finding{{Severity: check.Warn, What: text}}, plugin.Problem{})...)
 	}
-	for _, c := range p.Changes {
-		add("change", c.String())
+	for _, text := range p.changeTexts(isShort && !p.Blocked) {
+		add("change", text)
 	}
-	switch {
-	case len(p.PodsToReplace) == 0:
-	case p.predictsLeader():
-		add("order", stepsToCome(p.PodsToReplace, p.LeaderMoves))
-	default:
-		add("order", strings.Join(p.PodsToReplace, ", "))
+	if len(p.PodsToReplace) > 0 {
+		add("order", p.orderText())
 	}
 	lines = append(lines, p.problemLines(style, wide)...)
 	for _, f := range p.Waived {
@@ -40,19 +66,50 @@ func (p proposal) lines(style terminal.Style, wide bool) []string {
 		}
 	}
 	for _, note := range p.Notes {
-		if !slices.Contains(p.Warnings, note) {
+		if !isShort && !slices.Contains(p.Warnings, note) {
 			remarks = append(remarks, check.Finding{Severity: check.Note, What: note})
 		}
 	}
-	return append(lines, check.ListLines(style, remarks, plugin.Problem{})...)
+	lines = append(lines, check.ListLines(style, remarks, plugin.Problem{})...)
+	if isShort && !p.Blocked && p.basis != noSuccessor {
+		add("not checked", "the cluster, and whether a new pod really starts. -o wide shows the details")
+	}
+	return lines
+}
+
+// changeTexts prefers an image if there is room for only one change.
+func (p proposal) changeTexts(onlyOne bool) (texts []string) {
+	for _, c := range p.Changes {
+		texts = append(texts, c.String())
+	}
+	if !onlyOne || len(texts) <= 1 {
+		return texts
+	}
+	image := slices.IndexFunc(p.Changes, func(c revisions.Change) bool { return strings.HasSuffix(c.Field, "].image") })
+	return []string{fmt.Sprintf("%s (and %d more)", texts[max(0, image)], len(texts)-1)}
+}
+
+func (p proposal) orderText() string {
+	switch pods := strings.Join(p.PodsToReplace, ", "); {
+	case p.predictsLeader():
+		return stepsToCome(p.PodsToReplace, p.LeaderMoves)
+	case p.interrupts:
+		return pods + "; each restart interrupts etcd"
+	default:
+		return pods
+	}
 }
 
 func (p proposal) problemLines(style terminal.Style, wide bool) []string {
 	var problems []check.Finding
 	var keys []string
-	for _, f := range p.Findings {
-		problems = append(problems, check.Finding{Severity: check.Stop, Code: guard.Code(f.Key), What: f.What, Remedy: f.Remedy})
+	for i, f := range p.Findings {
 		keys = append(keys, f.Key)
+		// With a new image, the same hook has one digest in the template, and another in the running pods.
+		repeats := func(earlier finding) bool { return earlier.Code == f.Code && strings.HasSuffix(f.What, earlier.What) }
+		if wide || !slices.ContainsFunc(p.Findings[:i], repeats) {
+			problems = append(problems, check.Finding{Severity: check.Stop, Code: p.shownCode(f), What: f.What, Remedy: f.Remedy})
+		}
 	}
 	refused := plugin.Problem{What: "the change of " + p.Namespace + "/" + p.Name + " is refused", Etcd: p.etcd}
 	if p.onlyMembersFail() {
@@ -64,12 +121,26 @@ func (p proposal) problemLines(style terminal.Style, wide bool) []string {
 		return lines
 	case p.basis == liveMembers:
 		return append(lines, plugin.Problem{LastResorts: findings.Overrides(p.Findings, wide)}.WhatToDo(style)...)
+	case !wide && slices.ContainsFunc(p.Findings, isRefusedByServer):
+		return lines
 	case !wide:
 		return append(lines, "  last resort: A finding can be waived; -o wide shows how.")
 	}
 	const when = "If this does no harm, for example because --against is not what runs, add:"
 	flag := "--waive " + plugin.ShellQuoted(terminal.OneLine(strings.Join(slices.Compact(keys), ",")))
 	return append(lines, style.WrapCommand("  last resort: ", "    ", when, flag)...)
+}
+
+// shownCode leaves out the digest of a script, which only a setting needs. So an old and a new hook make one problem.
+func (p proposal) shownCode(f finding) guard.Code {
+	if p.isStranger && f.Setting.Key != "" {
+		return f.Code
+	}
+	return guard.Code(f.Key)
+}
+
+func isRefusedByServer(f finding) bool {
+	return f.Code == codeImmutableField || f.Code == codeSelectorMismatch
 }
 
 // onlyMembersFail says that no finding is about the change, which may even be the cure.

@@ -7,17 +7,19 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
-// warnOfBrokenServices is for a change of the Service itself. That takes effect at once, so no gate could hold it back.
-func (s sides) warnOfBrokenServices(p *proposal, one pair) {
+// judgeServices is for a change of the Service itself. That takes effect at once, so no gate could hold it back. The
+// error is for a Service of the members that can no longer be applied.
+func (s sides) judgeServices(p *proposal, one pair) error {
 	exposure := func(set *appsv1.StatefulSet) podspec.Exposure {
 		return podspec.MemberOf(set, 0, podspec.NoConfigMaps).Exposure()
 	}
 	oldPod, newPod := exposure(one.older), exposure(one.newer)
-	older, _ := s.older.Services(one.older.Namespace) // describe has named the faulty ones
-	newer, _ := s.newer.Services(one.newer.Namespace)
+	older, _ := s.older.Services(one.older.Namespace)
+	newer, faults := s.newer.Services(one.newer.Namespace)
 	for _, before := range older {
 		after := lookup.Find(newer, func(other *corev1.Service) bool { return other.Name == before.Name })
 		namesThePods := before.Name == one.newer.Spec.ServiceName && before.Spec.ClusterIP == corev1.ClusterIPNone
@@ -25,7 +27,8 @@ func (s sides) warnOfBrokenServices(p *proposal, one pair) {
 		case !namesThePods && !oldPod.IsServedBy(before):
 		case !s.newer.Creates("Service", before.Namespace, before.Name):
 			p.warn(fmt.Sprintf("Service %s leads to the members, and only --against has it. Make sure that your tool does not prune it while it is in use", before.Name))
-		case after == nil: // it is faulty
+		case after == nil:
+			return manifest.Refusal(faults[before.Name])
 		case namesThePods && (*after).Spec.ClusterIP != corev1.ClusterIPNone:
 			p.warn(fmt.Sprintf("Service %s gives the pods their DNS names only with clusterIP: None. Keep that field", before.Name))
 		case oldPod.IsServedBy(before) && !oldPod.IsServedBy(*after) && !newPod.IsServedBy(*after):
@@ -35,4 +38,5 @@ func (s sides) warnOfBrokenServices(p *proposal, one pair) {
 				"Keep publishNotReadyAddresses: true", before.Name))
 		}
 	}
+	return nil
 }

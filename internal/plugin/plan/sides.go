@@ -36,7 +36,7 @@ func readSides(c *plugin.CLI, source, against manifest.Source) (sides, error) {
 	parse := func(namespace string) (s sides, err error) {
 		s.against = against
 		if s.newer, err = newer.Objects(namespace); err == nil {
-			s.older, err = older.Objects(namespace)
+			s.older, err = older.ObjectsBefore(s.newer, namespace)
 		}
 		return s, err
 	}

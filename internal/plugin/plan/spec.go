@@ -18,6 +18,12 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
+// The API server itself refuses these, so no waiver helps.
+const (
+	codeImmutableField   guard.Code = "ImmutableField"
+	codeSelectorMismatch guard.Code = "SelectorMismatch"
+)
+
 func (p *proposal) find(code guard.Code, remedy, format string, args ...any) {
 	p.Findings = append(p.Findings, finding{Code: code, Key: string(code), What: fmt.Sprintf(format, args...), Remedy: remedy, Final: true})
 }
@@ -27,7 +33,7 @@ func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
 		if f.Severity == check.Stop {
 			p.find(f.Code, f.Remedy, "%s", f.What)
 		} else {
-			p.Notes = append(p.Notes, f.What+": "+f.Remedy)
+			p.advise(f.What + ": " + f.Remedy)
 		}
 	}
 	if p.Unguarded { // it has neither a lock nor a label to lose
@@ -36,7 +42,7 @@ func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
 	applied := lastApplied(live)
 	if was, is := applied.Spec.UpdateStrategy, proposed.Spec.UpdateStrategy; is.Type != appsv1.OnDeleteStatefulSetStrategyType &&
 		is.RollingUpdate == nil && (was.RollingUpdate != nil || was.Type != "" && is.Type == "") {
-		p.Notes = append(p.Notes, "the manifest drops a part of updateStrategy, and with it the lock. Apply this alone, while no pod is outdated")
+		p.advise("the manifest drops a part of updateStrategy, and with it the lock. Apply this alone, while no pod is outdated")
 	}
 	const remedy = `give the StatefulSet the label ` + events.LabelManaged + `: "true". To stop using etcdroll, run kubectl etcdroll remove first`
 	switch _, hasLabel := proposed.Labels[events.LabelManaged]; {
@@ -44,7 +50,7 @@ func (p *proposal) judgeMetadata(live, proposed *appsv1.StatefulSet) {
 	case hasLabel || events.IsManaged(applied.Labels):
 		p.find("LabelRemoved", remedy, "the StatefulSet would stay locked, and etcdroll would no longer manage it")
 	default:
-		p.Notes = append(p.Notes, "the manifest lacks the label "+events.LabelManaged+". If your deployment tool has set it, the tool will remove it")
+		p.advise("the manifest lacks the label " + events.LabelManaged + ". If your deployment tool has set it, the tool will remove it")
 	}
 }
 
@@ -57,11 +63,8 @@ func lastApplied(live *appsv1.StatefulSet) (applied appsv1.StatefulSet) {
 // judgeSpec reports what is wrong outside of the pod template. No gate sees this, because Kubernetes acts on it at once.
 func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snapshot) {
 	p.judgeImmutableFields(live, proposed)
-	wanted := cmp.Or(proposed.Spec.Selector, live.Spec.Selector)
-	if wanted == nil { // only in a file
-		p.find("SelectorMismatch", "add spec.selector", "the API server refuses a StatefulSet without a selector")
-	} else if selector, err := metav1.LabelSelectorAsSelector(wanted); err == nil && !selector.Matches(labels.Set(proposed.Spec.Template.Labels)) {
-		p.find("SelectorMismatch", "keep these labels", "the API server refuses a pod template whose labels do not match the selector %s", selector)
+	if why := selectorFault(cmp.Or(proposed.Spec.Selector, live.Spec.Selector), proposed); why != "" {
+		p.find(codeSelectorMismatch, "give the pod template each label of spec.selector", "%s", why)
 	}
 	before, after := plugin.ReadSet(live), plugin.ReadSet(proposed)
 	if proposed.Spec.Replicas != nil && before.Replicas != after.Replicas {
@@ -78,6 +81,18 @@ func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snaps
 	}
 }
 
+// selectorFault says why the API server refuses the StatefulSet with this selector, or returns "".
+func selectorFault(wanted *metav1.LabelSelector, set *appsv1.StatefulSet) string {
+	if wanted == nil {
+		return "the API server refuses a StatefulSet without a selector"
+	}
+	selector, err := metav1.LabelSelectorAsSelector(wanted)
+	if err == nil && !selector.Matches(labels.Set(set.Spec.Template.Labels)) {
+		return "the API server refuses a pod template whose labels do not match the selector " + selector.String()
+	}
+	return ""
+}
+
 // judgeReplicas objects only where the quorum is certain to be lost.
 func (p *proposal) judgeReplicas(before, after, voters int) {
 	p.Changes = append(p.Changes, revisions.Change{Field: "spec.replicas", From: fmt.Sprint(before), To: fmt.Sprint(after)})
@@ -88,7 +103,12 @@ func (p *proposal) judgeReplicas(before, after, voters int) {
 	mayHaveVotersElsewhere := voters > before
 	keepsMajority := after > voters/2
 	if mayHaveVotersElsewhere || keepsMajority {
-		p.Notes = append(p.Notes, "the new number of replicas was not judged. etcdroll adds and removes no members")
+		runbook := "add-members"
+		if after < before {
+			runbook = "remove-a-member"
+		}
+		p.advise("the new number of replicas was not judged. It changes the pods, but not etcd's member list, unless their scripts do that (" +
+			diagnosis.Runbooks + runbook + ")")
 		return
 	}
 	p.find("TooFewReplicas", "keep the replicas until etcd has fewer members ("+diagnosis.Runbooks+"remove-a-member)",

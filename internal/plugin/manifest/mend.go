@@ -1,0 +1,92 @@
+package manifest
+
+import (
+	"cmp"
+	"fmt"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/etcdroll/etcdroll/internal/safetext"
+)
+
+// ObjectsBefore is Objects for the older side of a change. A value that the API server refuses has never run, and must
+// not fail the change that repairs it. So it counts as the value that the newer side has in its place.
+func (in Input) ObjectsBefore(newer Objects, namespace string) (Objects, error) {
+	return in.objects(namespace, newer.byID)
+}
+
+// Mended names the first such value of each object that may matter to the StatefulSet, itself included.
+func (o Objects) Mended(set *appsv1.StatefulSet) (texts []string) {
+	for _, e := range o.entries {
+		if e.mended != "" && e.mayMatterTo(set) {
+			texts = append(texts, e.mended)
+		}
+	}
+	return texts[:min(len(texts), maxListed)]
+}
+
+// mend reports whether it has removed the faults of the object, which it can only if the newer side has it without one.
+// Of a key that is given twice, the parser has already kept the last value, as kubectl does.
+func (o *Objects) mend(e *entry, u *unstructured.Unstructured, twice []safetext.KeyTwice) bool {
+	repaired := o.newer[e.id]
+	// The values of a Secret may be encrypted, which is no fault.
+	if repaired == nil || repaired.fault != nil || e.kind == kindSecret {
+		return false
+	}
+	faultOf := func(value any) error {
+		fields, _ := value.(map[string]any)
+		_, err := convert(fields, kinds[e.kind].empty, kinds[e.kind].empty())
+		return cmp.Or(err, checkCounts(&unstructured.Unstructured{Object: fields}))
+	}
+	fault := faultOf(u.Object)
+	if len(twice) > 0 {
+		fault = twice[0]
+	}
+	if fault == nil {
+		return false
+	}
+	model, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(repaired.object) // objects of Kubernetes always convert
+	u.Object, _ = withoutMisfits(u.Object, model, func(value any) bool { return faultOf(value) == nil }).(map[string]any)
+	e.mended, e.words = noteText("%s: %s: %v", e.place, e.id, fault), fmt.Sprint(u.Object)
+	return true
+}
+
+// withoutMisfits replaces each innermost part that does not fit with the same part of the model. fits is as in misfit.
+func withoutMisfits(value, model any, fits func(any) bool) any {
+	if fits(value) {
+		return value
+	}
+	if fields, isMap := value.(map[string]any); isMap && fits(map[string]any{}) {
+		others, _ := model.(map[string]any)
+		for key := range fields {
+			fields[key] = withoutMisfits(fields[key], others[key], func(v any) bool { return fits(map[string]any{key: v}) })
+		}
+		return fields
+	}
+	if items, isList := value.([]any); isList && fits([]any{}) {
+		others, _ := model.([]any)
+		for i, item := range items {
+			items[i] = withoutMisfits(item, counterpart(others, item, i), func(v any) bool { return fits([]any{v}) })
+		}
+		return items
+	}
+	return model
+}
+
+// counterpart finds an item of a list by its name, or else by its index. It returns nil if there is none.
+func counterpart(list []any, item any, index int) any {
+	nameOf := func(item any) string {
+		fields, _ := item.(map[string]any)
+		name, _ := fields["name"].(string)
+		return name
+	}
+	name := nameOf(item)
+	for i, other := range list {
+		if nameOf(other) == name && (name != "" || i == index) {
+			return other
+		}
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/plugin/offline"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// This file judges a pull request by what it changes. The gates judge a template as a whole, so their answer is compared
+// with the one for the older manifests.
+
+// demoteOldWarnings leaves them among the notes, because a warning that comes with each change is no longer read.
+func (p *proposal) demoteOldWarnings(unchanged proposal) {
+	p.Warnings = slices.DeleteFunc(p.Warnings, func(text string) bool {
+		return slices.Contains(unchanged.Warnings, text) && !slices.Contains(p.ofInput, text)
+	})
+}
+
+// weighFindings keeps those that are proven, and that are a reason against this change.
+func (p *proposal) weighFindings(unchanged proposal, observed offline.Observation) {
+	found := p.Findings
+	p.Findings = nil
+	for _, f := range found {
+		isOld := slices.ContainsFunc(unchanged.Findings, func(old finding) bool { return old.Key == f.Key && old.What == f.What })
+		isIntroduced := !isOld && p.basis == olderFiles
+		switch {
+		case p.isStranger && isAboutAccess(f) && !p.comparedNothing:
+		case observed.RestsOnGap(guard.Finding{Gate: f.Gate, Code: f.Code, Key: f.Key, Measured: f.What, Final: f.Final}):
+			p.reportUnproven(f, isIntroduced, observed)
+		case !isIntroduced && p.onlyHindersEtcdroll(f):
+			if !p.isStranger {
+				p.warn("this would keep etcdroll from rolling it out: " + f.Key + ": " + f.What)
+			}
+		case isOld && !p.countsAlthoughOld(f):
+			p.warn("not new in this change: " + f.What)
+		default:
+			f.Remedy = p.remedyInFiles(f, observed.Snapshot)
+			p.Findings = append(p.Findings, f)
+		}
+	}
+}
+
+// reportUnproven avoids the words of the finding where they speak of permissions or of members that did not answer.
+func (p *proposal) reportUnproven(f finding, isIntroduced bool, observed offline.Observation) {
+	const tooLittle = "the files show too little to rule this out: "
+	// One missing object leaves many things open, and one warning is enough to fetch it.
+	hasWarned := slices.ContainsFunc(p.Warnings, func(text string) bool { return strings.HasPrefix(text, tooLittle) })
+	switch {
+	case f.Code == guard.Code(roll.ReasonCredentialsInvalid):
+		p.Notes = append(p.Notes, "not checked: whether etcdroll's credentials fit")
+	case f.Gate == guard.UpgradeSupported && !guard.ParseVersion(observed.Member(0).Version).Known():
+		// warnOfUnknownVersion tells it, if the image changes.
+	case isIntroduced && f.Code == guard.CodePeerCertificateUnknown:
+		p.warn("the TLS between the members changes, and the files do not show its certificates. " +
+			"Check that old and new pods trust each other's CA, or the members will refuse each other")
+	case isIntroduced && !hasWarned:
+		p.warn(tooLittle + f.What)
+	default:
+		p.Notes = append(p.Notes, tooLittle+f.What)
+	}
+}
+
+// countsAlthoughOld says whether a finding that both sides have is a reason against this change.
+func (p *proposal) countsAlthoughOld(f finding) bool {
+	// The older files are taken to run, so the cluster probably has other certificates, or the namespace is wrong.
+	contradictsPremise := f.Gate == guard.ChangeSafe || f.Code == guard.Code(roll.ReasonCredentialsInvalid)
+	return len(p.PodsToReplace) > 0 && !contradictsPremise
+}
+
+// onlyHindersEtcdroll says that the finding harms no member, and is about a StatefulSet that etcdroll does not roll out.
+func (p *proposal) onlyHindersEtcdroll(f finding) bool {
+	isAboutSteps := f.Gate == guard.StatefulSetSupported || f.Gate == guard.DisruptionAllowed
+	// An invalid config.yaml ends the check early, so a pass would say nothing.
+	return p.Unguarded && (isAboutSteps || isAboutAccess(f) && !p.comparedNothing)
+}
+
+func isAboutAccess(f finding) bool {
+	return f.Code == guard.Code(roll.ReasonConfigInvalid) || f.Code == guard.Code(roll.ReasonCredentialsInvalid)
+}
