@@ -2,6 +2,9 @@ package trigger
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -21,12 +24,17 @@ import (
 // recreatedWithin is how long the trigger remembers the annotations of a StatefulSet that was deleted.
 const recreatedWithin = time.Hour
 
+// toldWithin is how long a loss is remembered once the function writes again. The leader has told it by then, but perhaps
+// with another ID than a standby has, whose cache has skipped a write.
+const toldWithin = time.Hour
+
 // memory is what the trigger knows of the annotations of one StatefulSet. Its pointers are nil while nothing matters, as
 // for every idle StatefulSet.
 type memory struct {
 	seq     int64
 	atStake *roll.Dropped // in the record with this sequence number
-	dropped *roll.Dropped // until the record has its ID
+	dropped *roll.Dropped // until the record has its ID, or until expires
+	expires time.Time     // zero until the function has written after the loss
 
 	hasPhase bool
 	losses   *repeat.Count
@@ -40,12 +48,16 @@ type deletedSet struct {
 
 // update returns what the function has still to be told.
 func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) roll.Dropped {
+	m.expire(o)
 	// The cache may skip the moment without a record. But the function begins a new one with the sequence number 1.
 	isGone := m.atStake != nil && (o.Record.Seq < m.seq || m.atStake.UID != o.Set.UID)
+	if isGone {
+		m.expires = time.Time{}
+	}
 	if isGone && m.dropped == nil {
 		lost := *m.atStake
 		_, manifestDecides := set.Annotations[events.AnnotationPaused]
-		lost.ID, lost.Paused = set.ResourceVersion, lost.Paused && !manifestDecides
+		lost.Paused = lost.Paused && !manifestDecides
 		m.dropped = ifItMatters(lost)
 	}
 	m.countLoss(set, o)
@@ -53,11 +65,32 @@ func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) roll.Dropped {
 	if o.Record.UID == o.Set.UID {
 		m.atStake = ifItMatters(o.AtStake())
 	}
+	if m.atStake != nil {
+		m.atStake.ID = lossID(o.Record)
+	}
 	if m.dropped == nil || m.dropped.ID == o.Record.Dropped.ID {
-		m.dropped = nil
+		m.dropped, m.expires = nil, time.Time{}
 		return roll.Dropped{}
 	}
 	return *m.dropped
+}
+
+// lossID names the loss of this record, so that the leader and a standby agree whenever each of them notices it. It differs
+// from the ID of each earlier loss.
+func lossID(r roll.Record) string {
+	sum := sha256.Sum256(fmt.Append(nil, r.UID, r.Started.Unix(), r.Dropped.ID))
+	return hex.EncodeToString(sum[:8])
+}
+
+// expire keeps a standby from telling an old loss when it takes over. A function that is down uses up none of the time.
+func (m *memory) expire(o roll.Observed) {
+	switch {
+	case m.dropped == nil:
+	case m.expires.IsZero() && o.Record.Seq > m.seq:
+		m.expires = o.Now.Add(toldWithin)
+	case !m.expires.IsZero() && o.Now.After(m.expires):
+		m.dropped, m.expires = nil, time.Time{}
+	}
 }
 
 // countLoss counts for the function, whose own count would be dropped with the annotations.

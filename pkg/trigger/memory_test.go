@@ -124,3 +124,79 @@ func TestAnnotationsThatAToolKeepsDroppingAreWrittenLessOftenAndReported(t *test
 		}
 	})
 }
+
+// kubectl replace drops a pause, and a person resumes. Later, a drain moves the Lease during a healthy rollout.
+func TestAStandbyTellsNoLossThatWasDealtWith(t *testing.T) {
+	for name, c := range map[string]struct {
+		noticesLater bool // for example after the status that Kubernetes writes for the new template
+		missedAWrite bool
+		takesOverIn  time.Duration
+	}{
+		"both notice it at once":             {takesOverIn: 7 * 24 * time.Hour},
+		"one write later":                    {noticesLater: true, takesOverIn: 7 * 24 * time.Hour},
+		"one write later, and no time after": {noticesLater: true},
+		"it has seen an earlier record last": {missedAWrite: true, takesOverIn: 2 * time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newFleet(t, 1)
+				defer func() { f.leader.queue.ShutDown(); f.standby.queue.ShutDown() }()
+				f.sets = f.sets[:1]
+				s := f.sets[0]
+				f.runFor(5 * time.Second)
+				s.StatefulSet.Annotations[events.AnnotationPaused] = "true"
+				s.Touch()
+				f.runFor(5 * time.Second)
+				standby := f.standby
+				if c.missedAWrite {
+					f.standby = f.leader
+				}
+				s.newTemplate()
+				f.runFor(5 * time.Second)
+				f.standby = standby
+				maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != events.AnnotationConfig })
+				s.Touch()
+				if c.noticesLater {
+					s.cached = s.StatefulSet.DeepCopy()
+					f.leader.Changed(s.target.String(), byOthers)
+					s.Touch()
+				}
+				f.runFor(time.Minute)
+				s.StatefulSet.Annotations[events.AnnotationResume] = s.annotation(events.AnnotationHaltID)
+				s.Touch()
+				if f.runFor(5 * time.Minute); !s.finished() || len(s.warnings) != 1 {
+					t.Fatalf("set-up: %s; the Warnings: %q", s.annotation(events.AnnotationMessage), s.warnings)
+				}
+				time.Sleep(c.takesOverIn)
+				s.newTemplate()
+				f.runFor(fleetTick)
+				f.leader, f.standby = f.standby, f.leader
+				if f.runFor(time.Minute); len(s.warnings) > 1 || !s.finished() {
+					t.Errorf("%s; the Warnings: %q", s.annotation(events.AnnotationMessage), s.warnings[1:])
+				}
+			})
+		})
+	}
+}
+
+func TestADroppedPauseOutlastsAFunctionThatIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t, 1)
+		defer func() { f.leader.queue.ShutDown(); f.standby.queue.ShutDown() }()
+		f.sets = f.sets[:1]
+		s := f.sets[0]
+		f.runFor(5 * time.Second)
+		s.StatefulSet.Annotations[events.AnnotationPaused] = "true"
+		s.newTemplate()
+		f.runFor(5 * time.Second)
+		maps.DeleteFunc(s.StatefulSet.Annotations, func(key, _ string) bool { return key != events.AnnotationConfig })
+		for range 3 {
+			s.Touch()
+			f.updateCache(s)
+			time.Sleep(24 * time.Hour)
+		}
+		if f.runFor(time.Minute); s.annotation(events.AnnotationReason) != "RecordLost" {
+			f.fail("the rollout goes on")
+		}
+	})
+}
