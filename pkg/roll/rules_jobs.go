@@ -209,11 +209,8 @@ func (v *view) awaitJob(job Job) Decision {
 	switch {
 	case job.Over:
 		return v.wait(job.reason(), job.Index, soon, "Job "+job.Name+" is being deleted")
-	case job.Failure != "" && !job.Seen:
-		return v.halt(ReasonHookFailed, job.Index, job.Describe(v.o.Set)+" has failed: "+job.Failure)
 	case job.Failure != "":
-		return v.halt(ReasonHookFailed, job.Index, fmt.Sprintf("%s has failed: %s; to see its log, run: kubectl -n %s logs job/%s",
-			job.Describe(v.o.Set), job.Failure, v.o.Set.Namespace, job.Name))
+		return v.hookFailed(job)
 	case status.State == JobAbsent && v.callUnderWay(job):
 		return v.wait(job.reason(), job.Index, soon, "Job "+job.Name+" is being created")
 	case status.State == JobAbsent:
@@ -236,6 +233,28 @@ func (v *view) awaitJob(job Job) Decision {
 	}
 	message := strings.TrimSuffix(v.running(job)+": "+status.Words, ": ")
 	return v.withLatestWords(v.waitVisibly(job.reason(), job.Index, inASecond, message))
+}
+
+// hookFailed halts the rollout. But a hook that needs a stranded member fails at each resume, because only the new template
+// brings that member back. So its next failure is a block, which lets a person choose to move the pod first.
+func (v *view) hookFailed(job Job) Decision {
+	failure, showLog := job.Describe(v.o.Set)+" has failed: "+job.Failure, ""
+	if job.Seen {
+		showLog = fmt.Sprintf("; to see its log, run: kubectl -n %s logs job/%s", v.o.Set.Namespace, job.Name)
+	}
+	if !v.o.isStranded(v.next.pod) {
+		return v.halt(ReasonHookFailed, job.Index, failure+showLog)
+	}
+	failure += "; it cannot use " + v.o.Set.PodName(v.next.pod) + ", which has no node"
+	switch hasFailedBefore := slices.ContainsFunc(v.rec.Stops, func(s Stop) bool { return s.Reason == ReasonHookFailed }); {
+	case !hasFailedBefore:
+		return v.halt(ReasonHookFailed, job.Index, failure+"; if it fails again, etcdroll offers to move that pod first"+showLog)
+	case v.o.ResumeToken != "":
+		d := v.endJob(job, "the hook runs again")
+		d.Write.ClearResume = true
+		return d
+	}
+	return v.blockWithWayOut(ReasonHookFailed, nil, failure+showLog)
 }
 
 func (v *view) blockRehearsal(job Job, words string) Decision {

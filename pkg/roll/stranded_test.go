@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 	"time"
@@ -136,5 +137,32 @@ func TestTheFirstNodeUpgradeAfterAnUpgradeOfEtcdrollRepairs(t *testing.T) {
 		if o, replaced, _ := withJobs(newPool(recorded, strands(1)), 6*time.Minute, allJobs(JobRunning)); !replaced {
 			t.Errorf("recorded %q: %s", recorded, o.Status.Message)
 		}
+	}
+}
+
+// One deployment changes the node pool and the minor version, and the old pool is drained. hooks.before checks that all
+// members are healthy, or saves its snapshot from the evicted one.
+func TestAHookThatNeedsAStrandedMemberIsNoDeadEnd(t *testing.T) {
+	needsAllMembers := func(kind JobKind) JobState {
+		return map[JobKind]JobState{JobRehearsal: JobPassed, JobBefore: JobFailed}[kind]
+	}
+	resumed := func(o Observed) Observed { o.ResumeToken = cmp.Or(o.Status.HaltID, "hook-1"); return o }
+	o, replaced, _ := withJobs(newPool("old pool", strands(1), minorUpgrade, hookBefore), time.Minute, needsAllMembers)
+	if replaced || !o.Halted() || !strings.Contains(o.Status.Message, "etcd-1, which has no node") {
+		t.Fatalf("the first failure: replaced %t; %+v", replaced, o.Status)
+	}
+	o, replaced, jobs := withJobs(resumed(o), 10*time.Minute, needsAllMembers)
+	message := o.Status.Message
+	if replaced || jobs[JobBefore] != 1 || !strings.HasSuffix(message, "delete pod etcd-1") || !strings.Contains(message, "ahead of the rehearsal and the hooks") {
+		t.Fatalf("the second failure: replaced %t after %v; %s", replaced, jobs, message)
+	}
+	if insisted := afterStep(with(o, newRevisionIsCurrent)); insisted.Set.CurrentRevision != newRev {
+		t.Errorf("the first half of the command is undone: %s", insisted.Status.Message)
+	}
+	if moved, _, _ := withJobs(with(o, updated(1), starts(1, "3.7.3")), time.Minute, needsAllMembers); strings.Contains(moved.Status.Message, "delete pod") {
+		t.Errorf("the command outlives its cause: %s", moved.Status.Message)
+	}
+	if o, replaced, _ = withJobs(resumed(o), time.Minute, allJobs(JobPassed)); !replaced || o.ResumeToken != "" {
+		t.Errorf("after the repair of the hook: %s", o.Status.Message)
 	}
 }

@@ -126,9 +126,12 @@ func resumeChanges(s report.Status, o roll.Observed, asked request) (changes map
 	case s.Reason == roll.ReasonRehearsalFailed:
 		changes[events.AnnotationResume] = fmt.Sprint("rehearse-", now.UnixMilli())
 		lines = append(lines, name+" is blocked by its rehearsal. etcdroll runs it again, unless one is running")
+	case s.Reason == roll.ReasonHookFailed:
+		changes[events.AnnotationResume] = fmt.Sprint("hook-", now.UnixMilli())
+		lines = append(lines, name+" is blocked by its hook")
 	case o.Record.BlockedWhile != "":
 		changes[events.AnnotationResume] = fmt.Sprint("judge-", now.UnixMilli())
-		lines = append(lines, name+" is blocked by its template while it waits. etcdroll now judges the template again")
+		lines = append(lines, name+" is blocked while it waits. etcdroll now judges the template again")
 	default:
 		return nil, nil, nothingToResume(s)
 	}
@@ -171,6 +174,8 @@ func predictNext(ctx context.Context, c *plugin.Cluster, name string, changes ma
 		return "etcdroll waits until the annotation " + events.AnnotationApproved + " names revision " + o.Set.UpdateRevision
 	case o.Halted() && o.Status.Reason == roll.ReasonHookFailed:
 		return "etcdroll runs the hook again, and halts again if it fails"
+	case o.Blocked() && o.Status.Reason == roll.ReasonHookFailed:
+		return "etcdroll runs the hook again"
 	case o.AtStake().Refusal == roll.ReasonRehearsalFailed:
 		return "etcdroll rehearses the template again. Its last rehearsal has failed, and no member restarts until one passes"
 	case prediction.Waits != "" && o.Status.Reason == roll.ReasonWaitingForWindow && isClosed:
