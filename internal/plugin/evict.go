@@ -2,6 +2,7 @@ package plugin
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // ReviewsEviction reports whether etcdroll's webhook would review the eviction of this pod. It asks with a dry run, to
@@ -60,4 +62,15 @@ func RefusedDrain(set *appsv1.StatefulSet, now time.Time) *stored.Refusal {
 		return nil
 	}
 	return stored.RefusalWithin(5*time.Minute, set.Annotations, now)
+}
+
+// BlindFunction says that the function has reached no member at its last check; "" if it has. Without a rollout or a drain
+// it makes no check, so the text has the age.
+func BlindFunction(o roll.Observed) string {
+	checked := o.Record.Blind.Checked
+	if checked.IsZero() || o.Record.UID != o.Set.UID {
+		return ""
+	}
+	return fmt.Sprintf("etcdroll's function cannot connect to any member of %s/%s (noted %s ago), so rollouts stop, and drains go on "+
+		"after two minutes without a check of the members", o.Set.Namespace, o.Set.Name, max(0, o.Now.Sub(checked)).Truncate(time.Second))
 }

@@ -2,6 +2,7 @@ package stored
 
 import (
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/safetext"
@@ -12,6 +13,16 @@ import (
 type Refusal struct {
 	At  time.Time `json:"at"`
 	Why string    `json:"why"`
+}
+
+// SaidBy begins a refusal with its installation, unless it does already. Several installations may review the same pod, and
+// only one of them may refuse. home is the namespace of the installation; "" if it is unknown.
+func SaidBy(home, why string) string {
+	if home == "" {
+		return why
+	}
+	speaker := "etcdroll in namespace " + home + ": "
+	return speaker + strings.TrimPrefix(why, speaker)
 }
 
 // FormatRefusal returns the value of the annotation. The time comes last, because the trigger reads the beginning.

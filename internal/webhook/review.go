@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -52,8 +53,7 @@ type Reviewer struct {
 	Log    *slog.Logger
 	Outage *Outage
 
-	// speaker begins each refusal. Several installations may review the same pod, and only one of them may refuse.
-	speaker string
+	home string // the namespace of the installation
 }
 
 // ServeHTTP answers an AdmissionReview.
@@ -84,8 +84,9 @@ func (v *Reviewer) Review(ctx context.Context, r *admissionv1.AdmissionRequest) 
 	if isDryRun(r, eviction) {
 		return allow
 	}
+	onlyReviewed := eviction.Annotations[events.AnnotationOnlyReviewed] == "true"
 	result, why := v.waitForPermission(ctx, observed, &events.Eviction{PodUID: pod.UID, Request: string(r.UID)})
-	if result == Unreviewed && eviction.Annotations[events.AnnotationOnlyReviewed] == "true" {
+	if result == Unreviewed && onlyReviewed {
 		result = refused // kubectl etcdroll restart can wait until roll-fn answers again, but node drains must go on
 	}
 	v.Metrics.Evicted(result)
@@ -93,11 +94,10 @@ func (v *Reviewer) Review(ctx context.Context, r *admissionv1.AdmissionRequest) 
 	if result != refused {
 		return allow
 	}
-	// A refusal that the function has stored names the installation already.
-	why = v.speaker + strings.TrimPrefix(why, v.speaker)
 	// After status 429, kubectl drain and other tools try again.
 	return &admissionv1.AdmissionResponse{Result: &metav1.Status{
-		Status: metav1.StatusFailure, Code: http.StatusTooManyRequests, Reason: metav1.StatusReasonTooManyRequests, Message: why,
+		Status: metav1.StatusFailure, Code: http.StatusTooManyRequests, Reason: metav1.StatusReasonTooManyRequests,
+		Message: stored.SaidBy(v.home, why),
 	}}
 }
 

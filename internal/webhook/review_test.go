@@ -41,7 +41,7 @@ func TestARefusedEvictionNamesItsInstallationOnce(t *testing.T) {
 	for _, stored := range []string{"", events.Eviction{PodUID: "uid-0", Request: "r"}.Refusal(speaker + "etcd-1 is down")} {
 		synctest.Test(t, func(t *testing.T) {
 			f := silentFunction{stored}
-			v := Reviewer{Store: f, Sink: f, Metrics: f, Log: slog.New(slog.DiscardHandler), Outage: &Outage{}, speaker: speaker}
+			v := Reviewer{Store: f, Sink: f, Metrics: f, Log: slog.New(slog.DiscardHandler), Outage: &Outage{}, home: "ops"}
 			ctx, cancel := context.WithTimeout(t.Context(), Wait)
 			defer cancel()
 			got := v.Review(ctx, &admissionv1.AdmissionRequest{UID: "r", Namespace: "db", Name: "etcd-0"})

@@ -35,7 +35,7 @@ func (v *Reviewer) Serve(ctx context.Context, address, home string, namespaces [
 	if err != nil {
 		return nil, fmt.Errorf("make a certificate: %w", err)
 	}
-	v.speaker = "etcdroll in namespace " + home + ": "
+	v.home = home
 	s := server.New(v, Wait, v.Log)
 	s.Protocols = new(http.Protocols)
 	s.Protocols.SetHTTP1(true) // and not HTTP/2, because package server expects one request at a time on each connection

@@ -110,7 +110,15 @@ func (a *Actor) safeToReplace(ctx context.Context, observed *observe.Observation
 	if observed.Set.Replicas == 1 {
 		return true // there is no other pod to check, and no other member that could lead
 	}
-	return a.othersUp(ctx, observed, decision) && !observed.MayNeedLeaderMove(ctx, decision.Pod)
+	if !a.othersUp(ctx, observed, decision) {
+		return false
+	}
+	return evictsBlindly(decision) || !observed.MayNeedLeaderMove(ctx, decision.Pod)
+}
+
+// evictsBlindly says that the decision allows an eviction, although the function can ask no member.
+func evictsBlindly(d roll.Decision) bool {
+	return d.Step == roll.StepEvict && d.Write.Record.Blind != roll.Blindness{}
 }
 
 // othersUp reports whether all pods are up, except the pod to replace.
@@ -194,11 +202,8 @@ func (a *Actor) writeRefusal(ctx context.Context, observed *observe.Observation,
 		!e.NoResponse && stored.RefusalWithin(refusalEvery, annotations, observed.Now) != nil {
 		return nil
 	}
-	if a.Home != "" {
-		why = "etcdroll in namespace " + a.Home + ": " + why
-	}
-	refusal := map[string]any{events.AnnotationEvictionRefused: stored.FormatRefusal(e, stored.Refusal{At: observed.Now, Why: why})}
-	body, err := patch.Merge(observed.Object, refusal, nil)
+	refusal := stored.FormatRefusal(e, stored.Refusal{At: observed.Now, Why: stored.SaidBy(a.Home, why)})
+	body, err := patch.Merge(observed.Object, map[string]any{events.AnnotationEvictionRefused: refusal}, nil)
 	if err != nil {
 		return err
 	}

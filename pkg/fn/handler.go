@@ -93,7 +93,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	withEvent := h.Sink == nil && wantsReply(r.Header)
 	response := result.response(intent, withEvent, withText, h.Clock(), parent)
-	evictionRefused := intent.Kind == roll.Evict && response.Status < http.StatusBadRequest && !result.hasWritten()
+	wasJudged := intent.Kind == roll.Evict && !result.gaveWay
+	evictionRefused := wasJudged && response.Status < http.StatusBadRequest && !result.hasWritten()
 	hasCause := result.Decision.Write == nil && result.Decision.Reason != roll.ReasonGone && result.Decision.Reason != roll.ReasonNotManaged
 	if evictionRefused && (request.Eviction.NoResponse || hasCause) {
 		if err := h.Actor.writeRefusal(detached, result.Observation, request.Eviction, result.Decision.Message); err != nil {

@@ -93,13 +93,15 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	case decision.Step == roll.StepCreateJob:
 		add(string(decision.Reason), "CreateJob", normal)
 	case decision.Step == roll.StepEvict:
-		add("Evicting", "Evict", normal)
+		add("Evicting", "Evict", evictsBlindly(decision))
 	case decision.Step == roll.StepLock:
 		add("Relocked", "Lock", !v.isRoutineLock())
 	}
 	switch decision.Outcome {
 	case roll.Blocked:
-		add("Blocked", "Wait", warning)
+		if !v.onlyTimesBlindness() {
+			add("Blocked", "Wait", warning)
+		}
 	case roll.Halted:
 		add("Halted", "Halt", warning)
 	case roll.Converged:
@@ -110,6 +112,11 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 		}
 	}
 	return texts
+}
+
+// onlyTimesBlindness is true for the writes with which refused evictions begin, measure and end it. They are no news.
+func (v *Reconciliation) onlyTimesBlindness() bool {
+	return v.Observation.Intent.Kind == roll.Evict && v.Decision.Write.Record.Blind != v.Observation.Record.Blind
 }
 
 // isRoutineLock is true after each replaced pod, for a new StatefulSet, and after scaling.

@@ -26,6 +26,9 @@ var errGaveWay = errors.New("a newer event checks the same StatefulSet")
 // Most events only ask for a check of the StatefulSet (roll.Check), or for its next step (roll.Continue). Of each of these
 // kinds, only the newest must wait: it finds everything that the older ones would have found. An event about an
 // older state of the StatefulSet counts as the older one even if it arrives later, because it may begin no rollout.
+//
+// The same holds for the evictions of one pod. Behind a broker, one arrives each second, and a check takes longer if members
+// time out. In a queue, each permission would come after its request has ended.
 type turns struct {
 	mu      sync.Mutex
 	queues  map[events.Target]*queue
@@ -35,10 +38,18 @@ type turns struct {
 
 // queue has the events for one StatefulSet that are not answered yet.
 type queue struct {
-	events   int                       // how many there are; the queue is deleted with the last one
-	handling chan struct{}             // holds one value while an event has its turn
-	newest   map[roll.IntentKind]*turn // the event of each kind that makes the older ones unnecessary
+	events   int             // how many there are; the queue is deleted with the last one
+	handling chan struct{}   // holds one value while an event has its turn
+	newest   map[topic]*turn // the event that makes the older ones unnecessary
 }
+
+// topic is the same for events that ask for the same.
+type topic struct {
+	kind   roll.IntentKind
+	podUID string
+}
+
+func topicOf(intent roll.Intent) topic { return topic{intent.Kind, intent.PodUID} }
 
 // turn is the place of one event in the queue of its StatefulSet.
 type turn struct {
@@ -46,7 +57,7 @@ type turn struct {
 	set        events.Target
 	queue      *queue
 	intent     roll.Intent
-	givesWay   chan struct{} // closed when the event need not wait any more; never for a resume or an eviction
+	givesWay   chan struct{} // closed when the event need not wait any more; never for a resume
 	giveWay    func()        // closes givesWay
 	mustHandle bool          // an older event was dropped for this one, so this one must be handled even if its sender hangs up
 	handling   bool          // this event has its turn now
@@ -59,7 +70,7 @@ func (t *turns) join(set events.Target, intent roll.Intent) *turn {
 	defer t.mu.Unlock()
 	q := t.queues[set]
 	if q == nil {
-		q = &queue{handling: make(chan struct{}, 1), newest: map[roll.IntentKind]*turn{}}
+		q = &queue{handling: make(chan struct{}, 1), newest: map[topic]*turn{}}
 		if t.queues == nil {
 			t.queues = map[events.Target]*queue{}
 		}
@@ -70,17 +81,17 @@ func (t *turns) join(set events.Target, intent roll.Intent) *turn {
 	t.makeRoom()
 	joined := &turn{turns: t, set: set, queue: q, intent: intent, givesWay: make(chan struct{})}
 	joined.giveWay = sync.OnceFunc(func() { close(joined.givesWay) })
-	if intent.Kind != roll.Check && intent.Kind != roll.Continue {
+	if intent.Kind == roll.Resume || intent.Kind == roll.Hint {
 		return joined
 	}
-	switch other := q.newest[intent.Kind]; {
+	switch other := q.newest[topicOf(intent)]; {
 	case other == nil:
-		q.newest[intent.Kind] = joined
+		q.newest[topicOf(intent)] = joined
 	case intent.Seq < other.intent.Seq, seenEarlier(intent.Seen, other.intent.Seen):
 		joined.giveWay()
 	default:
 		other.giveWay()
-		q.newest[intent.Kind], joined.mustHandle = joined, true
+		q.newest[topicOf(intent)], joined.mustHandle = joined, true
 	}
 	return joined
 }
@@ -139,8 +150,8 @@ func (t *turn) leave() {
 	t.end()
 	t.turns.mu.Lock()
 	defer t.turns.mu.Unlock()
-	if t.queue.newest[t.intent.Kind] == t {
-		delete(t.queue.newest, t.intent.Kind)
+	if t.queue.newest[topicOf(t.intent)] == t {
+		delete(t.queue.newest, topicOf(t.intent))
 	}
 	t.turns.polling = slices.DeleteFunc(t.turns.polling, func(other *turn) bool { return other == t })
 	t.turns.events--

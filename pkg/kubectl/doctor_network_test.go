@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -13,6 +14,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
@@ -62,5 +64,24 @@ func TestDoctorNamesTheNetworkPolicyThatCutsEtcdrollOff(t *testing.T) {
 				t.Errorf("exit code %d, want %d and %q:\n%s", exit, c.exit, c.want, cluster.out.String())
 			}
 		})
+	}
+}
+
+// A service mesh resets the function's connections. The plugin takes another way, and finds etcd healthy.
+func TestStatusAndDoctorSayThatTheFunctionIsBlind(t *testing.T) {
+	for age, exit := range map[time.Duration]int{time.Minute: plugin.ExitStop, 24 * time.Hour: plugin.ExitDone} {
+		cluster := doctorCluster(func(installed *installedObjects) {
+			annotations := installed.set.Annotations
+			record, _ := stored.ParseRecord(annotations[events.AnnotationRollout])
+			record.UID, record.Blind.Checked = string(installed.set.UID), noon.Add(-age)
+			annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
+		})
+		for command, want := range map[string]int{"doctor": exit, "status etcd": plugin.ExitDone} {
+			cluster.out.Reset()
+			got, _ := cluster.run(t, strings.Fields(command)...)
+			if got != want || !strings.Contains(words(cluster), "function cannot connect to any member of db/etcd") {
+				t.Errorf("%s after %s: exit code %d: %s", command, age, got, cluster.out.String())
+			}
+		}
 	}
 }

@@ -17,8 +17,8 @@ const (
 	blindLingers = 10 * time.Minute
 )
 
-// Blindness says that a drain has met a blind function, and that no check has reached a member since. The function keeps
-// nothing in memory, so the record has the time.
+// Blindness says that the function was blind, and that no check has reached a member since. The function keeps nothing in
+// memory, so the record has the time.
 type Blindness struct {
 	Seconds int       `json:"seconds,omitempty"` // for which it had lasted at Checked
 	Checked time.Time `json:"checked"`
@@ -35,11 +35,12 @@ func (o *Observed) isBlind() bool {
 }
 
 func (o *Observed) hasShownLife(i int) bool {
-	switch o.Member(i).Problem {
-	case guard.CertificateRefused, guard.Unauthenticated, guard.PermissionDenied:
-		return true
-	}
-	return o.Member(i).Reached || o.Busy(i) != ""
+	return o.Member(i).Reached || o.refusesCredentials(i) || o.Busy(i) != ""
+}
+
+func (o *Observed) refusesCredentials(i int) bool {
+	refusals := []guard.Problem{guard.CertificateRefused, guard.Unauthenticated, guard.PermissionDenied}
+	return slices.Contains(refusals, o.Member(i).Problem)
 }
 
 // lasted counts at most gapInChecks of the time since the last check, so that two failures far apart are no two minutes.
@@ -51,18 +52,22 @@ func (b Blindness) lasted(now time.Time) time.Duration {
 	return time.Duration(b.Seconds)*time.Second + min(unchecked, gapInChecks)
 }
 
-// noteBlindness lets any check end the blindness. Only a drain counts its time, because that costs writes.
+// noteBlindness begins, measures or ends it.
 func (r *Record) noteBlindness(o *Observed) {
 	switch {
 	case o.anyPod(o.hasShownLife):
 		r.Blind = Blindness{}
-	case o.Intent.Kind == Evict && o.isBlind() && o.Now.Sub(r.Blind.Checked) >= noteChecksEvery:
+	case o.isBlind() && o.Now.Sub(r.Blind.Checked) >= noteChecksEvery:
 		now := o.Now.UTC().Truncate(time.Second)
 		r.Blind = Blindness{Seconds: int(r.Blind.lasted(now).Seconds()), Checked: now}
 	}
 }
 
-// blindnessChanged says that the record must be written, even after a refused eviction or beside a wait.
+// blindnessChanged says that the record must be written, even after a refused eviction or beside a wait. Only a drain needs
+// the time. But the end always counts, or a later lost answer would find the two minutes over.
 func (v *view) blindnessChanged() bool {
-	return v.o.Probed && v.o.Set.StatusCurrent() && v.rec.Blind != v.o.Record.Blind
+	if !v.o.Probed || !v.o.Set.StatusCurrent() || v.rec.Blind == v.o.Record.Blind {
+		return false
+	}
+	return v.o.Intent.Kind == Evict || v.rec.Blind == Blindness{}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -40,13 +41,15 @@ func (v *view) answerEviction() Decision {
 		v = newView(o)
 	}
 	index := slices.IndexFunc(v.o.Pods, func(p guard.Pod) bool { return p.UID != "" && p.UID == v.o.Intent.PodUID })
-	switch pod, step := v.o.Pod(index), v.rec.Step; {
+	pod, step, blind := v.o.Pod(index), v.rec.Step, v.o.isBlind()
+	problemBlocks := v.o.ConfigProblem != nil && v.o.Probed && !v.o.hasQuorum() // otherwise it holds only rollouts
+	switch {
 	case pod.Missing():
 		return v.done(ReasonGone, "the pod to evict is gone")
 	case running != nil && running.Index != index && !running.hasBegun(v.o.Snapshot):
 		return v.refuse(ReasonEvicting, index, v.o.Set.PodName(running.Index)+" is being evicted")
-	case v.o.ConfigProblem != nil && v.o.Probed && !v.o.hasQuorum(): // otherwise it holds only rollouts
-		return v.refuse(v.o.ConfigProblem.Reason, index, v.o.ConfigProblem.Message)
+	case problemBlocks && !blind:
+		return v.refuseForConfig(index, v.o.ConfigProblem)
 	case v.o.Limits.EvictWindow <= 0: // the limits could not be read
 		return v.refuse(ReasonConfigInvalid, index, "the limits are unknown")
 	case v.wouldGetUnusedRevision() && len(v.o.Outdated()) > 0: // the template has changed again
@@ -56,14 +59,22 @@ func (v *view) answerEviction() Decision {
 		return v.readFirst(Members)
 	case step.is(StepMove):
 		return v.refuse(ReasonMovingLeader, index, "leadership is moving to "+v.o.Set.PodName(step.ToIndex))
-	case step.replaces() && (step.Index != index || pod.Ready): // a new pod that does not start may leave its node
+	case v.stepHoldsEviction(index):
 		return v.refuse(ReasonReplacing, index, v.o.Set.PodName(step.Index)+" is being replaced")
+	case blind && v.blindRefusal() != "":
+		return v.refuseBlindly(index, v.blindRefusal())
 	}
 	verdict := v.judgeEviction(index)
 	if !verdict.Allows() {
 		why := explain(verdict)
 		if v.o.Set.Replicas <= 2 && verdict.Get(guard.QuorumRemains).Blocks() {
 			why += "; to accept an interruption, set allowDowntime"
+		}
+		if blind {
+			return v.refuseBlindly(index, why)
+		}
+		if v.o.anyPod(v.o.refusesCredentials) {
+			why += correctOrGoOn
 		}
 		return v.refuse(v.gateReason(verdict), index, why)
 	}
@@ -80,6 +91,20 @@ func (v *view) answerEviction() Decision {
 	return d
 }
 
+// stepHoldsEviction says that a rollout is replacing a pod.
+func (v *view) stepHoldsEviction(index int) bool {
+	step := v.rec.Step
+	switch {
+	case !step.replaces():
+		return false
+	case step.Index == index && !v.o.Pod(index).Ready: // a new pod that does not start may leave its node
+		return false
+	case v.o.isBlind(): // only the members could end the step, so its new pod is judged like any other
+		return step.isOldPod(v.o.Pod(step.Index))
+	}
+	return true
+}
+
 // prepareEviction allows an eviction whose gates pass. If the pod would lose its template, or its member leads, etcdroll
 // changes that first, and the tool must ask again.
 func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
@@ -94,6 +119,8 @@ func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
 		return v.readRights(noPod)
 	case canKeep && v.maySetRevision(v.rec.Base):
 		d = v.setCurrentRevision(v.rec.Base, index, v.o.Set.PodName(index)+" keeps its template, so Kubernetes now creates missing pods from it")
+	case v.o.isBlind():
+		return v.allowBlindly(index, verdict)
 	case getsTarget && w != noWait:
 		_, reason, why, _ := v.describe(w, index)
 		return v.refuse(reason, index, "it would get the new template, but "+why)
@@ -116,6 +143,16 @@ func (v *view) refuse(r Reason, index int, why string) Decision {
 	return Decision{Outcome: Blocked, Reason: r, Message: v.o.Set.PodName(index) + " cannot be evicted yet: " + why, Pod: index}
 }
 
+// correctOrGoOn ends a refusal that no waiting ends.
+const correctOrGoOn = "; correct that, or follow " + runbook.Address + "a-drain-does-not-continue"
+
+func (v *view) refuseForConfig(index int, problem *ConfigProblem) Decision {
+	if problem.Command != "" { // the message ends with its way out
+		return v.refuse(problem.Reason, index, problem.Message)
+	}
+	return v.refuse(problem.Reason, index, problem.Message+correctOrGoOn)
+}
+
 // wouldGetUnusedRevision says that Kubernetes would create the evicted pod from a template that no pod
 // runs any more. This is so at the end of a rollout, until all pods are Ready. If the other members run
 // a new version of etcd, a member with the old version could not join them.
@@ -127,6 +164,9 @@ func (v *view) wouldGetUnusedRevision() bool {
 // judgeEviction evaluates the gates for an eviction. The health of the member itself does not matter. If it is no voter,
 // its eviction takes nothing from the others, so they need only be a quorum that has caught up.
 func (v *view) judgeEviction(index int) guard.Verdict {
+	if v.o.isBlind() {
+		return v.judgeBlindly(index)
+	}
 	s, revision := v.afterEviction(index)
 	plan := guard.Plan{Pod: index, PodBroken: true, Evicts: true}
 	takesNothing := v.o.isNoVoter(index) && guard.JudgeGate(guard.QuorumRemains, s, plan).Passed
@@ -148,11 +188,16 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 	if takesNothing {
 		verdict = verdict.Only(guard.StatusCurrent, guard.QuorumRemains, guard.LeaderAgreed, guard.CaughtUp, guard.UpgradeSupported, guard.TemplateSafe, guard.ChangeSafe)
 	}
-	if v.o.Pod(index).Ready { // only the eviction of a Ready pod uses up the PodDisruptionBudget
-		budget := guard.JudgeGate(guard.DisruptionAllowed, v.o.Snapshot, guard.Plan{Pod: index})
-		verdict = append(verdict.Without(guard.DisruptionAllowed), budget)
+	return v.withBudget(verdict, index)
+}
+
+// withBudget asks the PodDisruptionBudget, which only the eviction of a Ready pod uses up.
+func (v *view) withBudget(verdict guard.Verdict, index int) guard.Verdict {
+	if !v.o.Pod(index).Ready {
+		return verdict
 	}
-	return verdict
+	budget := guard.JudgeGate(guard.DisruptionAllowed, v.o.Snapshot, guard.Plan{Pod: index})
+	return append(verdict.Without(guard.DisruptionAllowed), budget)
 }
 
 // afterEviction returns the snapshot with the template that the evicted pod will get, and its revision; "" if it was not read.
@@ -178,7 +223,7 @@ func (v *view) alreadyInterrupted(index int) bool {
 }
 
 // allowEviction writes the permission on the StatefulSet, where the webhook finds it. The caller has checked that all
-// gates pass and that the member does not lead.
+// gates pass and, unless the function is blind, that the member does not lead.
 func (v *view) allowEviction(index int, verdict guard.Verdict) Decision {
 	message := v.o.Set.PodName(index) + " may be evicted now"
 	d := v.step(StepEvict, ReasonEvicting, index, message)

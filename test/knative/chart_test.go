@@ -131,10 +131,13 @@ func (s *testbed) createSet() {
 }
 
 // startSet creates the StatefulSet, and writes to it.
-func (s *testbed) startSet() {
+func (s *testbed) startSet(changes ...func(*etcdset.Options)) {
 	s.Helper()
 	o := etcdset.Options{Namespace: s.namespace, Config: etcdset.ShortTimeouts(), MoreArgs: []string{etcdset.LongElectionTimeout}}
 	o.Config["readyTimeoutSeconds"] = 30 // one test waits for a halt
+	for _, change := range changes {
+		change(&o)
+	}
 	var err error
 	s.set, err = etcdset.Create(s.ctx, shared.Client, o)
 	must(s.T, err)

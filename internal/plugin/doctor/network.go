@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +18,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -72,14 +74,23 @@ func (e *examination) checkWayToMembers(ctx context.Context, function, member ne
 // withReportOf adds what the function itself has seen. A policy alone gives only a warning, because the network plugin
 // may ignore it, or allow the connection by a rule of its own kind.
 func (e *examination) withReportOf(set *appsv1.StatefulSet, closed []check.Finding) []check.Finding {
-	if set.Annotations[events.AnnotationReason] != string(roll.ReasonNoMemberAnswers) {
+	o := observe.Read(set, nil, e.Clock())
+	blind, blocks := plugin.BlindFunction(o), o.Status.Reason == roll.ReasonNoMemberAnswers
+	isCurrent := blocks || blind != "" && o.Now.Sub(o.Record.Blind.Checked) < 5*time.Minute
+	found := check.Finding{Severity: check.Warn, Code: "MembersNotReached", What: blind,
+		Remedy: "let the function reach the client port (NetworkPolicies, firewalls, a service mesh) and read etcd's Secrets. " +
+			"The next rollout or drain checks again. To see the errors: " + e.Flags.PluginCommand("status", set.Namespace, set.Name)}
+	switch {
+	case blind == "" && !blocks:
 		return closed
-	}
-	if len(closed) == 0 {
-		return []check.Finding{{Severity: check.Warn, Code: "MembersNotReached",
-			What: "the function reports that no member of " + set.Namespace + "/" + set.Name + " answers it",
-			Remedy: "check NetworkPolicies, firewalls, the client port and the certificates. To see the errors: " +
-				e.Flags.PluginCommand("status", set.Namespace, set.Name)}}
+	case !isCurrent: // the cause may be gone, and nothing has checked since
+		return append(closed, found)
+	case len(closed) == 0 && blind == "": // a member has refused the credentials, or the function has an older version
+		found.What = "the function reports that no member of " + set.Namespace + "/" + set.Name + " answers it"
+		return []check.Finding{found}
+	case len(closed) == 0:
+		found.Severity = check.Stop
+		return []check.Finding{found}
 	}
 	for i := range closed {
 		closed[i].Severity = check.Stop

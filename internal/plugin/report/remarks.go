@@ -1,6 +1,7 @@
 package report
 
 import (
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -24,6 +25,10 @@ func (s *Status) addRemarks(observed roll.Observed) {
 	s.remarks = guard.Remarks{Warnings: oneLineEach(remarks.Warnings), Notes: oneLineEach(remarks.Notes)}
 	for _, loop := range observed.Loops() {
 		warning := guard.Say(terminal.OneLine(loop.What+". "+loop.Advice.Text)).Run(loop.Advice.Purpose, loop.Advice.Command)
+		s.remarks.Warnings = append(s.remarks.Warnings, s.remember(warning))
+	}
+	if blind := plugin.BlindFunction(observed); blind != "" && observed.Set.Managed {
+		warning := guard.Say(blind+".").Run("To find the cause", s.Flags.DoctorCommand(s.Namespace))
 		s.remarks.Warnings = append(s.remarks.Warnings, s.remember(warning))
 	}
 	s.Warnings, s.Notes = s.remarks.Warnings, append(s.Notes, s.remarks.Notes...)

@@ -113,6 +113,19 @@ func Separate(ctx context.Context, pod, other observer.PodState) error {
 	}`, other.IP))
 }
 
+// ResetCallsOfFunction acts like a service mesh that the members are in, and the function in this pod is not: each
+// connection to the client port is accepted, and then reset.
+func ResetCallsOfFunction(ctx context.Context, podUID string) (end func(context.Context) error, err error) {
+	id, err := process{"roll-fn", podUID}.find()
+	if err != nil {
+		return nil, err
+	}
+	end = func(ctx context.Context) error { return nft(ctx, id, "delete table inet mesh") }
+	return end, nft(ctx, id, `table inet mesh {
+		chain out { type filter hook output priority 0; tcp dport 2379 tcp flags & psh == psh reject with tcp reset; }
+	}`)
+}
+
 // nft runs a command of nftables in the network of a process.
 func nft(ctx context.Context, processID int, command string) error {
 	out, err := exec.CommandContext(ctx, "nsenter", "--net", "--target="+strconv.Itoa(processID), "nft", command).CombinedOutput()

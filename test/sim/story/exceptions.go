@@ -109,6 +109,21 @@ var Exceptions = []Exception{
 		"The new pods are above the partition, and Kubernetes creates them before etcdroll hears of the change.",
 		func(w *world, i int) bool { return w.fates[i].revision == 0 && i >= w.partition && w.now == w.scaledAt },
 	},
+	{
+		"the function is blind", keepsQuorum,
+		"After two minutes without any answer, a drain may take one pod at a time. Nothing shows that the member of another " +
+			"Ready pod has no vote, and the twin lets the pod go too.",
+		func(w *world, i int) bool {
+			for j := range w.replicas {
+				answers := w.runs(j) && w.templateOf(j).flaw != neverJoins && !w.during(w.slots[j].mute)
+				if answers || j != i && !w.slots[j].ready {
+					return false
+				}
+			}
+			e := w.record.Eviction
+			return e != nil && e.Index == i
+		},
+	},
 }
 
 // looksLasting is the exception for passing faults. Its times keep it narrow; no property depends on them.

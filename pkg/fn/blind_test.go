@@ -1,0 +1,214 @@
+package fn
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cloudevents/sdk-go/v2/event"
+	admissionv1 "k8s.io/api/admission/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	eventsv1 "k8s.io/api/events/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/etcdroll/etcdroll/internal/patch"
+	"github.com/etcdroll/etcdroll/internal/webhook"
+	"github.com/etcdroll/etcdroll/pkg/etcd"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// memberJoinsAfter is how long the member of a new pod has no vote. Without a probe, the pod is Ready all that time.
+const memberJoinsAfter = 50 * time.Second
+
+// blindWorld joins the real webhook to the real handler. etcd is healthy and has no budget, but no call reaches a member.
+type blindWorld struct {
+	*fakeCluster
+	t         *testing.T
+	handler   *Handler
+	broker    bool
+	checkTime time.Duration // until the calls to the members have failed
+	outage    webhook.Outage
+	requests  atomic.Int64
+	underWay  sync.WaitGroup
+	cachedSet *appsv1.StatefulSet
+	cached    roll.Observed
+}
+
+func newBlindWorld(t *testing.T, broker bool) *blindWorld {
+	time.Sleep(time.Until(noon))
+	w := &blindWorld{fakeCluster: newFakeCluster(3), t: t, broker: broker}
+	w.handler = newHandler(w.fakeCluster)
+	sendEvent(t, w.handler, divergedEvent()) // the last check that has reached the members
+	w.handler.Observer.API, w.handler.Actor.API, w.handler.Observer.Clock = w, w, time.Now
+	w.handler.Observer.NewEtcdAPI = func(guard.Limits) observe.EtcdAPI { return w }
+	if broker {
+		w.handler.MaxWait = 20 * time.Second
+	}
+	return w
+}
+
+func (w *blindWorld) Probe(_ context.Context, endpoints []etcd.Endpoint, _ etcd.Credentials) etcd.Reading {
+	time.Sleep(w.checkTime)
+	return etcd.Reading{Members: slices.Repeat([]guard.Member{unreachable()}, len(endpoints))}
+}
+
+func (*blindWorld) Leads(context.Context, etcd.Endpoint, etcd.Credentials) guard.Answer {
+	return guard.Unknown
+}
+
+func (*blindWorld) Secret(context.Context, string, string) (*corev1.Secret, error) {
+	return nil, forbidden("secrets")
+}
+
+func (w *blindWorld) GetStatefulSet(ctx context.Context, namespace, name string) (*appsv1.StatefulSet, time.Time, error) {
+	set, _, err := w.fakeCluster.GetStatefulSet(ctx, namespace, name)
+	return set, time.Now().Truncate(time.Second), err
+}
+
+// PatchSet ends an outage, as the trigger does after each write of the function.
+func (w *blindWorld) PatchSet(ctx context.Context, namespace, name string, p patch.Patch) error {
+	err := w.fakeCluster.PatchSet(ctx, namespace, name, p)
+	if err == nil {
+		w.outage.End()
+	}
+	return err
+}
+
+// Observe is the cache of the trigger.
+func (w *blindWorld) Observe(_ string, now time.Time) (*appsv1.StatefulSet, roll.Observed, bool) {
+	w.Mu.Lock()
+	defer w.Mu.Unlock()
+	if w.cachedSet != w.StatefulSet {
+		w.cachedSet, w.cached = w.StatefulSet, observe.Read(w.StatefulSet, func(name string) *corev1.Pod { return w.Pods[name] }, now)
+	}
+	return w.cachedSet, w.cached, true
+}
+
+// Send lets a broker deliver the event a second time, long after its request has ended.
+func (w *blindWorld) Send(ctx context.Context, e event.Event, _ bool) (events.Response, error) {
+	if !w.broker {
+		got := sendRequest(w.t, w.handler, newRequest(w.t, e, preferReply).WithContext(ctx))
+		return events.Response{Status: got.status, Reply: got.event}, ctx.Err()
+	}
+	delays := []time.Duration{20 * time.Millisecond}
+	if w.requests.Add(1)%25 == 0 {
+		delays = append(delays, 40*time.Second)
+	}
+	for _, delay := range delays {
+		w.underWay.Go(func() { time.Sleep(delay); sendEvent(w.t, w.handler, e, preferReply) })
+	}
+	return events.Response{Status: http.StatusAccepted}, nil
+}
+
+func (*blindWorld) Sent(string, string, time.Duration) {}
+
+func (w *blindWorld) Evicted(result string) {
+	if result == webhook.Unreviewed {
+		w.t.Error("the webhook takes the function for silent, and lets all evictions pass")
+	}
+}
+
+// review is one request of a tool to the webhook.
+func (w *blindWorld) review(pod, eviction string) *admissionv1.AdmissionResponse {
+	ctx, cancel := context.WithTimeout(w.t.Context(), webhook.Wait)
+	defer cancel()
+	reviewer := webhook.Reviewer{Store: w, Sink: w, Metrics: w, Log: slog.New(slog.DiscardHandler), Outage: &w.outage}
+	request := &admissionv1.AdmissionRequest{UID: types.UID(fmt.Sprint(pod, time.Now().UnixMilli())), Namespace: "db", Name: pod}
+	request.Object.Raw = []byte(eviction)
+	return reviewer.Review(ctx, request)
+}
+
+// drain asks as kubectl drain does. The new pod is Ready at once.
+func (w *blindWorld) drain(name string, until time.Time) {
+	for !w.review(name, "{}").Allowed && time.Now().Before(until) {
+		time.Sleep(5 * time.Second)
+	}
+	w.Mu.Lock()
+	defer w.Mu.Unlock()
+	pod, now := w.Pods[name].DeepCopy(), metav1.NewTime(time.Now().Truncate(time.Second))
+	pod.UID, pod.CreationTimestamp, pod.Status.Conditions[0].LastTransitionTime = pod.UID+"-again", now, now
+	w.Pods[name], w.cachedSet = pod, nil
+}
+
+// needsUnlistedSecret gives etcd a certificate that the function may not read.
+func (w *blindWorld) needsUnlistedSecret() {
+	w.StatefulSet.Spec.Template = observetest.StatefulSetWithTLS().Spec.Template
+	for _, pod := range w.Pods {
+		pod.Spec = w.StatefulSet.Spec.Template.Spec
+	}
+}
+
+// A pool is deleted, so all three nodes are drained at once.
+// Case SS-52 in test/cases.
+func TestThreeEvictionsAtOnceKeepTheQuorumWhileTheFunctionIsBlind(t *testing.T) {
+	for cause, blind := range map[string]func(*blindWorld){
+		"resets":   func(w *blindWorld) { w.checkTime = 10 * time.Millisecond },
+		"timeouts": func(w *blindWorld) { w.checkTime = 3500 * time.Millisecond },
+		"a Secret": (*blindWorld).needsUnlistedSecret,
+	} {
+		for way, broker := range map[string]bool{"directly": false, "behind a broker": true} {
+			t.Run(cause+" "+way, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					w := newBlindWorld(t, broker)
+					blind(w)
+					w.checkDrainOfAllNodes()
+				})
+			})
+		}
+	}
+}
+
+func (w *blindWorld) checkDrainOfAllNodes() {
+	began, evicted := time.Now(), make([]time.Duration, 3)
+	end := began.Add(8 * time.Minute)
+	var drains sync.WaitGroup
+	for i := range evicted {
+		drains.Go(func() { w.drain(fmt.Sprint("etcd-", i), end); evicted[i] = time.Since(began) })
+	}
+	drains.Wait()
+	w.underWay.Wait()
+	slices.Sort(evicted)
+	w.t.Log("evicted after", evicted)
+	if evicted[0] < 2*time.Minute || began.Add(evicted[2]).After(end) {
+		w.t.Error("want the first eviction after two minutes, and the others soon")
+	}
+	if min(evicted[1]-evicted[0], evicted[2]-evicted[1]) < memberJoinsAfter {
+		w.t.Error("two members were down at once")
+	}
+	warnings := slices.DeleteFunc(w.kubeEvents, func(e *eventsv1.Event) bool { return e.Type != corev1.EventTypeWarning })
+	isOther := func(e *eventsv1.Event) bool {
+		return e.Reason != "Evicting" || !strings.Contains(e.Note, "the function")
+	}
+	if len(warnings) < len(evicted) || slices.ContainsFunc(warnings, isOther) {
+		w.t.Errorf("want a Warning for each eviction, and no other: %v", warnings)
+	}
+}
+
+// Knative ends the process between two requests of a tool that asks seldom.
+func TestEachNewProcessCountsOnWhileTheFunctionIsBlind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, allowed := newBlindWorld(t, false), false
+		for range 3 {
+			time.Sleep(3 * time.Minute)
+			w.handler.Started = time.Now()
+			allowed = w.review("etcd-1", "{}").Allowed
+		}
+		if !allowed {
+			t.Error("the drain is held for ever")
+		}
+	})
+}

@@ -1,0 +1,141 @@
+package knative
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/test/chaos/fault"
+	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
+	"github.com/etcdroll/etcdroll/test/e2e/observer"
+)
+
+// In these tests etcd is healthy, and only the function reaches no member. The pods have no probe and no budget.
+
+func withoutProbe(o *etcdset.Options) {
+	o.Modify = func(set *appsv1.StatefulSet) { set.Spec.Template.Spec.Containers[0].ReadinessProbe = nil }
+}
+
+// etcd is in a service mesh with strict mutual TLS, and etcdroll is not.
+// Case SS-52 in test/cases.
+func TestABlindFunctionHoldsARolloutButNoDrain(t *testing.T) {
+	t.Parallel()
+	if !shared.OnNodes() {
+		t.Skip("a test cannot change the network of a pod in this cluster")
+	}
+	must(t, productImages())
+	s := newNamespace(t)
+	s.installChart("direct", "evictions=true,namespaces={"+s.namespace+"}")
+	s.startSet(withoutProbe)
+	s.waitConverged()
+	function := s.kubectl("get", "pods", "--selector=app.kubernetes.io/name=etcdroll-roll-fn", "--output=jsonpath={.items[0].metadata.uid}")
+	joinMesh, err := fault.ResetCallsOfFunction(s.ctx, function)
+	must(t, err)
+
+	s.evictAllAtOnce()
+	s.startRollout(etcdset.WithEnv("RESTART", "1"))
+	must(t, s.observer.Until(s.ctx, startTimeout, "the rollout is not blocked", func(v observer.View) bool {
+		return v.Set.Annotations[events.AnnotationReason] == "NoMemberAnswers"
+	}))
+	const blind = "function cannot connect to any member"
+	if out, _ := s.plugin("status etcd"); !says(out, "all members up") || !says(out, blind) {
+		t.Error("status must say that etcd is healthy, and that it is the function that cannot connect")
+	}
+	if out, err := s.plugin("doctor"); err == nil || !says(out, blind) {
+		t.Error("doctor must fail, and name the function")
+	}
+	if report, err := s.observer.Report(s.reportFrom); err != nil || len(report.Replaced) > 0 {
+		t.Errorf("the rollout has stopped a member unchecked: %v, %v", report.Replaced, err)
+	}
+
+	must(t, joinMesh(s.ctx))
+	s.waitConverged()
+	if out, _ := s.plugin("doctor"); says(out, blind) {
+		t.Error("doctor must notice the cure")
+	}
+}
+
+// The installation has never listed the Secret, so the function has never seen a member.
+// Case SS-52 in test/cases.
+func TestABlindFunctionBehindABrokerHoldsNoDrain(t *testing.T) {
+	needsEventing(t)
+	authenticate(t, true)
+	s := newNamespace(t)
+	s.installChart("broker", "evictions=true,namespaces={"+s.namespace+"}")
+	s.startSet(withoutProbe, func(o *etcdset.Options) { o.Config["auth"] = map[string]string{"secretName": "unlisted"} })
+	must(t, s.observer.Until(s.ctx, startTimeout, "the function does not miss the Secret", func(v observer.View) bool {
+		return v.Set.Annotations[events.AnnotationReason] == "CredentialsInvalid"
+	}))
+	s.evictAllAtOnce()
+}
+
+// says ignores how the plugin has wrapped its lines.
+func says(out, phrase string) bool {
+	return strings.Contains(strings.Join(strings.Fields(out), " "), phrase)
+}
+
+// evictAllAtOnce asks for each pod as the deletion of a node pool does, until all have been replaced.
+func (s *testbed) evictAllAtOnce() {
+	s.Helper()
+	s.waitAllMembersAnswer()
+	old, from := s.observer.View().Pods, s.observer.Mark()
+	var drains sync.WaitGroup
+	for i := range old {
+		drains.Go(func() { s.evictAfterTheWait(s.set.PodName(i)) })
+	}
+	drains.Wait()
+	must(s.T, s.observer.Until(s.ctx, startTimeout, "the pods are not back", func(v observer.View) bool {
+		for i, pod := range v.Pods {
+			if pod.UID == old[i].UID {
+				return false
+			}
+		}
+		return v.AllUp()
+	}))
+	s.waitAllMembersAnswer()
+	report, err := s.observer.Report(from)
+	if err != nil || report.MaxMembersDown > 1 || report.MaxPodsDown > 1 {
+		s.Errorf("%d members and %d pods were down at once: %v", report.MaxMembersDown, report.MaxPodsDown, err)
+	}
+	warnings := s.kubectl("get", "events", "--field-selector=type=Warning,reason=Evicting", "--output=name")
+	if len(strings.Fields(warnings)) < len(old) {
+		s.Errorf("want a Warning for each eviction: %s", warnings)
+	}
+}
+
+// evictAfterTheWait asks as kubectl drain does. An earlier check of the function can count for one of the two minutes.
+func (s *testbed) evictAfterTheWait(pod string) {
+	eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: pod, Namespace: s.namespace}}
+	for began := time.Now(); time.Since(began) < 8*time.Minute; time.Sleep(5 * time.Second) {
+		err := shared.Client.PolicyV1().Evictions(s.namespace).Evict(s.ctx, eviction)
+		if s.Logf("%s after %s: %v", pod, time.Since(began).Round(time.Second), err); err != nil {
+			continue
+		}
+		if time.Since(began) < 30*time.Second {
+			s.Errorf("%s has gone without the wait", pod)
+		}
+		return
+	}
+	s.Errorf("the drain of %s is held", pod)
+}
+
+// waitAllMembersAnswer is needed because Ready says nothing about these pods.
+func (s *testbed) waitAllMembersAnswer() {
+	s.Helper()
+	must(s.T, wait.PollUntilContextTimeout(s.ctx, time.Second, startTimeout, true, func(context.Context) (bool, error) {
+		for i := range s.set.Replicas {
+			if _, answers := s.observer.Member(i); !answers {
+				return false, nil
+			}
+		}
+		return true, nil
+	}))
+}
