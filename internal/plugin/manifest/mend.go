@@ -35,12 +35,9 @@ func (o *Objects) mend(e *entry, u *unstructured.Unstructured, twice []safetext.
 	if repaired == nil || repaired.fault != nil || e.kind == kindSecret {
 		return false
 	}
-	faultOf := func(value any) error {
-		fields, _ := value.(map[string]any)
-		_, err := convert(fields, kinds[e.kind].empty, kinds[e.kind].empty())
-		return cmp.Or(err, checkCounts(&unstructured.Unstructured{Object: fields}))
-	}
-	fault := faultOf(u.Object)
+	empty := kinds[e.kind].empty
+	_, fault := convert(u.Object, empty, empty())
+	fault = cmp.Or(fault, checkCounts(u))
 	if len(twice) > 0 {
 		fault = twice[0]
 	}
@@ -48,7 +45,12 @@ func (o *Objects) mend(e *entry, u *unstructured.Unstructured, twice []safetext.
 		return false
 	}
 	model, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(repaired.object) // objects of Kubernetes always convert
-	u.Object, _ = withoutMisfits(u.Object, model, func(value any) bool { return faultOf(value) == nil }).(map[string]any)
+	fits := func(value any) bool {
+		fields, _ := value.(map[string]any)
+		err := runtime.DefaultUnstructuredConverter.FromUnstructured(fields, empty())
+		return err == nil && checkCounts(&unstructured.Unstructured{Object: fields}) == nil
+	}
+	u.Object, _ = withoutMisfits(u.Object, model, fits).(map[string]any)
 	e.mended, e.words = noteText("%s: %s: %v", e.place, e.id, fault), fmt.Sprint(u.Object)
 	return true
 }
@@ -67,8 +69,11 @@ func withoutMisfits(value, model any, fits func(any) bool) any {
 	}
 	if items, isList := value.([]any); isList && fits([]any{}) {
 		others, _ := model.([]any)
+		fitsItem := func(v any) bool { return fits([]any{v}) }
 		for i, item := range items {
-			items[i] = withoutMisfits(item, counterpart(others, item, i), func(v any) bool { return fits([]any{v}) })
+			if !fitsItem(item) {
+				items[i] = withoutMisfits(item, counterpart(others, item, i), fitsItem)
+			}
 		}
 		return items
 	}

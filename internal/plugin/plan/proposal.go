@@ -42,8 +42,6 @@ type proposal struct {
 
 	// isStranger says that nothing in the files asks for etcdroll, so its credentials and settings are of no interest.
 	isStranger bool
-	// interrupts says that too few members remain while one restarts.
-	interrupts bool
 
 	// ofInput are the warnings that say what was not read. They come first, because they may explain each finding.
 	ofInput []string
@@ -201,6 +199,9 @@ func problemOf(observed *observe.Observation) *roll.ConfigProblem {
 	return cmp.Or(observed.ConfigProblem, observed.Settings.Misread())
 }
 
+// noteOfInterruption replaces that of the gate, which names a setting of etcdroll.
+const noteOfInterruption = "each restart interrupts etcd"
+
 // addForecast adds the pods to replace, and the findings and notes of the gates that the forecast has.
 func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Observation, forecast roll.Forecast) {
 	p.PodsToReplace, p.LeaderMoves = podsAndMoves(observed.Set, forecast)
@@ -225,7 +226,7 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 	for _, f := range forecast.Verdict.Without(guard.ChangeSafe).Notes() {
 		switch text := string(f.Gate) + ": " + f.Note; {
 		case f.Gate == guard.QuorumRemains && p.Unguarded:
-			p.interrupts = true
+			p.Notes = append(p.Notes, noteOfInterruption)
 		case f.Gate == guard.UpgradeSupported && observed.TargetVersion().Known():
 			p.advise(text)
 		default:

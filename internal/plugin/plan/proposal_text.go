@@ -39,9 +39,11 @@ func (p proposal) gravity() int {
 	return 0
 }
 
-// lines are short for a comparison of files, because a job prints them for each pull request.
+// isShort holds for a comparison of files, because a job prints it for each pull request.
+func (p proposal) isShort(wide bool) bool { return !wide && p.basis != liveMembers }
+
 func (p proposal) lines(style terminal.Style, wide bool) []string {
-	isShort := !wide && p.basis != liveMembers
+	isShort := p.isShort(wide)
 	lines := []string{style.Paint(terminal.Bold, p.Namespace+"/"+p.Name) + ": " + p.verdict(style)}
 	add := func(label, text string) {
 		lines = append(lines, style.Wrap("  "+label+": ", "    ", terminal.OneLine(text))...)
@@ -53,7 +55,7 @@ func (p proposal) lines(style terminal.Style, wide bool) []string {
 		add("change", text)
 	}
 	if len(p.PodsToReplace) > 0 {
-		add("order", p.orderText())
+		add("order", p.orderText(isShort))
 	}
 	lines = append(lines, p.problemLines(style, wide)...)
 	for _, f := range p.Waived {
@@ -89,12 +91,12 @@ func (p proposal) changeTexts(onlyOne bool) (texts []string) {
 	return []string{fmt.Sprintf("%s (and %d more)", texts[max(0, image)], len(texts)-1)}
 }
 
-func (p proposal) orderText() string {
+func (p proposal) orderText(isShort bool) string {
 	switch pods := strings.Join(p.PodsToReplace, ", "); {
 	case p.predictsLeader():
 		return stepsToCome(p.PodsToReplace, p.LeaderMoves)
-	case p.interrupts:
-		return pods + "; each restart interrupts etcd"
+	case isShort && slices.Contains(p.Notes, noteOfInterruption):
+		return pods + "; " + noteOfInterruption
 	default:
 		return pods
 	}
@@ -103,17 +105,16 @@ func (p proposal) orderText() string {
 func (p proposal) problemLines(style terminal.Style, wide bool) []string {
 	var problems []check.Finding
 	var keys []string
-	for i, f := range p.Findings {
+	for _, f := range p.Findings {
+		problems = append(problems, check.Finding{Severity: check.Stop, Code: p.shownCode(f), What: f.What, Remedy: f.Remedy})
 		keys = append(keys, f.Key)
-		// With a new image, the same hook has one digest in the template, and another in the running pods.
-		repeats := func(earlier finding) bool { return earlier.Code == f.Code && strings.HasSuffix(f.What, earlier.What) }
-		if wide || !slices.ContainsFunc(p.Findings[:i], repeats) {
-			problems = append(problems, check.Finding{Severity: check.Stop, Code: p.shownCode(f), What: f.What, Remedy: f.Remedy})
-		}
 	}
 	refused := plugin.Problem{What: "the change of " + p.Namespace + "/" + p.Name + " is refused", Etcd: p.etcd}
 	if p.onlyMembersFail() {
 		refused.What = "the state of its members would block a rollout of " + p.Namespace + "/" + p.Name
+	}
+	if p.isShort(wide) && len(problems) > 0 {
+		return p.firstProblemLines(style, problems, refused)
 	}
 	lines := check.ListLines(style, problems, refused)
 	switch {
@@ -121,17 +122,32 @@ func (p proposal) problemLines(style terminal.Style, wide bool) []string {
 		return lines
 	case p.basis == liveMembers:
 		return append(lines, plugin.Problem{LastResorts: findings.Overrides(p.Findings, wide)}.WhatToDo(style)...)
-	case !wide && slices.ContainsFunc(p.Findings, isRefusedByServer):
-		return lines
-	case !wide:
-		return append(lines, "  last resort: A finding can be waived; -o wide shows how.")
 	}
 	const when = "If this does no harm, for example because --against is not what runs, add:"
 	flag := "--waive " + plugin.ShellQuoted(terminal.OneLine(strings.Join(slices.Compact(keys), ",")))
 	return append(lines, style.WrapCommand("  last resort: ", "    ", when, flag)...)
 }
 
-// shownCode leaves out the digest of a script, which only a setting needs. So an old and a new hook make one problem.
+// firstProblemLines only names the other problems, because one mistake often breaks several rules. The findings begin
+// with the most basic one.
+func (p proposal) firstProblemLines(style terminal.Style, problems []check.Finding, refused plugin.Problem) []string {
+	lines := check.ListLines(style, problems[:1], refused)
+	var others []string
+	for _, problem := range problems[1:] {
+		if code := terminal.OneLine(string(problem.Code)); problem.Code != problems[0].Code && !slices.Contains(others, code) {
+			others = append(others, code)
+		}
+	}
+	if len(others) > 0 {
+		lines = append(lines, "  also found, perhaps for the same reason: "+strings.Join(others, ", ")+". -o wide shows each cause")
+	}
+	if !slices.ContainsFunc(p.Findings, isRefusedByServer) {
+		lines = append(lines, "  last resort: A finding can be waived; -o wide shows how.")
+	}
+	return lines
+}
+
+// shownCode leaves out the digest of a script, which only a setting needs.
 func (p proposal) shownCode(f finding) guard.Code {
 	if p.isStranger && f.Setting.Key != "" {
 		return f.Code
