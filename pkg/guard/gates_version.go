@@ -6,39 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/runbook"
 )
-
-// upgradeRule is a condition for the upgrade to one minor version of etcd.
-type upgradeRule struct {
-	from         Version // every member must run at least this version first; zero: any version
-	recommended  Version // running less than this version adds a note; zero: no note
-	needsAuthOff bool    // authentication must be disabled
-	because      string  // why etcd has this condition
-	source       string  // URL of the document that says so
-	note         string  // what a person has to check, because the members do not report it
-}
-
-// upgradeRules has the conditions of etcd for the upgrades to particular minor versions. upgradeProblem
-// also checks the general rule that an upgrade skips no minor version.
-var upgradeRules = map[string]upgradeRule{
-	"3.5": {
-		needsAuthOff: true,
-		because:      "3.5 changed the log entries of authentication, which 3.4 members cannot read",
-		source:       "https://etcd.io/docs/v3.5/upgrades/upgrade_3_5/",
-	},
-	"3.6": {
-		from: Version{3, 5, 26}, recommended: Version{3, 5, 32},
-		because: "earlier 3.5 patches leave removed members and unpromoted learners in the v3 store, which 3.6 trusts",
-		source:  "https://etcd.io/docs/v3.6/upgrades/upgrade_3_6/",
-	},
-	"3.7": {
-		from:    Version{3, 6, 11},
-		because: "earlier 3.6 patches may not run in one cluster with 3.7",
-		source:  "https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/",
-		note:    "if this cluster ever ran etcd 3.5 or older, first roll out ETCD_SNAPSHOT_COUNT=1 with 3.6, or 3.7 may crash at its start",
-	},
-}
 
 // TargetVersion is the etcd version that the rollout installs, read from the image tag. If the tag is not a version, it
 // is the highest version among the members that already run the new revision, or else what a rehearsal has found.
@@ -53,7 +23,18 @@ func (s Snapshot) TargetVersion() Version {
 			highest = v
 		}
 	}
-	return cmp.Or(highest, s.Template.Rehearsed)
+	return cmp.Or(highest, s.rehearsedVersion())
+}
+
+// rehearsedVersion allows for releases that etcdroll does not know, which look like the newest one that it knows. So that
+// result is only a lower bound, and tells nothing unless a member is below it.
+func (s Snapshot) rehearsedVersion() Version {
+	found := s.Template.Rehearsed
+	isBelow := func(m Member) bool { return ParseVersion(m.Version).Before(found) }
+	if release.MayBeLater(found) && !slices.ContainsFunc(s.Members, isBelow) {
+		return Version{}
+	}
+	return found
 }
 
 // runningVersions is the lowest and the highest version that the members run. problems has
@@ -103,19 +84,45 @@ func upgradeSupported(s Snapshot, p Plan) Finding {
 		f.Final = !mayBecomeSupported(s, lowest, target)
 		if target.minorsAbove(lowest) < 0 {
 			f.Advice = downgradeAdvice(s, lowest, target)
+		} else {
+			f.Advice = stepBefore(lowest, target)
 		}
 	}
 	if target == s.Template.Rehearsed {
-		f.Measured = strings.Replace(f.Measured, "to "+target.String(), "to "+target.MajorMinor(), 1) +
-			"; a rehearsal has found " + target.MajorMinor() + " in the image, and looks again only for a new template"
+		found := target.MajorMinor()
+		f.Measured = strings.Replace(f.Measured, "to "+target.String(), "to "+found, 1)
+		if release.MayBeLater(target) {
+			found += " or later"
+		}
+		f.Measured += "; a rehearsal has found " + found + " in the image, and looks again only for a new template"
 	}
 	return f
+}
+
+// stepBefore names what to roll out instead of an upgrade that etcd does not support yet. It is empty if no version helps.
+func stepBefore(lowest, target Version) Advice {
+	next := Version{lowest.Major, lowest.Minor + 1, 0}
+	switch needed := patchBefore(next, release.Of(next).Upgrade.From); {
+	case target.Major != lowest.Major, target.Minor == lowest.Minor:
+	case lowest.Before(needed):
+		return Say(fmt.Sprintf("First roll out %s, or a later %s. When that has finished, roll out %s.", needed, needed.MajorMinor(), next.MajorMinor()))
+	case target.Minor > next.Minor:
+		return Say("First roll out the latest " + next.MajorMinor() + ", and go on one minor version at a time.")
+	case release.Of(next).Upgrade.NeedsAuthOff:
+		return Say("Authentication must be off during this upgrade (" + release.Guide(next) + ").")
+	}
+	return Advice{}
+}
+
+// patchBefore is a patch release of the minor version before the target.
+func patchBefore(target Version, patch int) Version {
+	return Version{target.Major, target.Minor - 1, patch}
 }
 
 // mayBecomeSupported says that etcd is preparing the downgrade, or has not said whether authentication is on.
 func mayBecomeSupported(s Snapshot, lowest, target Version) bool {
 	if target.minorsAbove(lowest) == 1 {
-		return upgradeRules[target.MajorMinor()].needsAuthOff && s.Auth == Unknown
+		return release.Of(target).Upgrade.NeedsAuthOff && s.Auth == Unknown
 	}
 	return slices.ContainsFunc(s.Members, func(m Member) bool { return m.DowngradeTo == target.MajorMinor() })
 }
@@ -130,25 +137,31 @@ func upgradeProblem(s Snapshot, p Plan, lowest, target Version) string {
 	case minorsUp < 0:
 		return downgradeProblem(s, p, lowest, target)
 	}
-	rule := upgradeRules[target.MajorMinor()]
-	if rule.needsAuthOff && minorsUp == 1 && s.Auth != No {
-		return fmt.Sprintf("%s to %s with authentication enabled or unknown: %s", lowest, target, rule.because)
+	rule := release.Of(target).Upgrade
+	if rule.NeedsAuthOff && minorsUp == 1 && s.Auth != No {
+		return fmt.Sprintf("%s to %s with authentication enabled or unknown: %s", lowest, target, rule.Because)
 	}
-	if old := membersToUpgradeFirst(s, p, target, rule.from); len(old) > 0 {
-		return fmt.Sprintf("%s; %s needs at least %s on every member: %s (%s)", joined(old), target.MajorMinor(), rule.from, rule.because, rule.source)
+	needed := patchBefore(target, rule.From)
+	if old := membersToUpgradeFirst(s, p, target, needed); old != "" {
+		return fmt.Sprintf("%s; %s needs at least %s on every member: %s (%s)", old, target.MajorMinor(), needed, rule.Because, release.Guide(target))
 	}
 	return ""
 }
 
-// membersToUpgradeFirst lists the members that need a newer patch version before the upgrade to the
-// next minor version. For example, members at 3.5 must run at least 3.5.26 before the upgrade to 3.6.
-func membersToUpgradeFirst(s Snapshot, p Plan, target, needed Version) []fault {
-	return memberProblems(s, p, func(_ int, m Member) string {
+// membersToUpgradeFirst names the members that need a newer patch version before the upgrade to the next minor version;
+// "" if there are none. For example, members at 3.5 must run at least 3.5.26 before the upgrade to 3.6.
+func membersToUpgradeFirst(s Snapshot, p Plan, target, needed Version) string {
+	old := memberProblems(s, p, func(_ int, m Member) string {
 		if v := ParseVersion(m.Version); target.minorsAbove(v) == 1 && !v.AtLeast(needed) {
 			return "runs " + v.String()
 		}
 		return ""
 	})
+	lowest, highest, _ := runningVersions(s, p)
+	if len(old) > 1 && lowest == highest {
+		return "the members run " + lowest.String()
+	}
+	return joined(old)
 }
 
 // downgradeProblem says why etcd does not support the downgrade; "" when it does. After a
@@ -180,7 +193,9 @@ func downgradeProblem(s Snapshot, p Plan, lowest, target Version) string {
 }
 
 // reportsDowngradeTo is false where the gate would never pass: members before 3.6 do not report a downgrade.
-func reportsDowngradeTo(target Version) bool { return !target.Before(Version{3, 5, 0}) }
+func reportsDowngradeTo(target Version) bool {
+	return release.Has(Version{target.Major, target.Minor + 1, 0}, release.ReportsDowngrade)
+}
 
 // downgradeAdvice has the steps for these two versions.
 func downgradeAdvice(s Snapshot, lowest, target Version) Advice {
@@ -202,9 +217,15 @@ func upgradeAdvice(s Snapshot, p Plan, lowest, target Version) string {
 	if target.minorsAbove(lowest) != 1 {
 		return ""
 	}
-	rule := upgradeRules[target.MajorMinor()]
-	if old := membersToUpgradeFirst(s, p, target, rule.recommended); len(old) > 0 {
-		return fmt.Sprintf("%s; %s is recommended before %s", joined(old), rule.recommended, target.MajorMinor())
+	rule := release.Of(target).Upgrade
+	recommended := patchBefore(target, rule.Recommended)
+	switch old := membersToUpgradeFirst(s, p, target, recommended); {
+	case old != "":
+		return fmt.Sprintf("%s; %s is recommended before %s", old, recommended, target.MajorMinor())
+	case release.IsBeyondTable(target):
+		return "etcdroll does not know the conditions for " + target.MajorMinor() + ", so read etcd's guide for this upgrade"
+	case release.Has(target, rule.NoteEndsWith):
+		return ""
 	}
-	return rule.note
+	return rule.Note
 }

@@ -22,6 +22,8 @@ func TestUpgradeSupported(t *testing.T) {
 		{"a patch version", "v3.6.17", "3.6.16 3.6.16 3.6.16", nil, true},
 		{"the next minor version", "3.6.16", "3.5.35 3.5.35 3.5.35", nil, true},
 		{"3.7 may need a snapshot first", "3.7.3", "3.6.16 3.6.16 3.6.16", nil, true},
+		{"3.7.4 needs no snapshot first", "3.7.4", "3.6.16 3.6.16 3.6.16", nil, true},
+		{"a release that etcdroll does not know", "3.99.0", "3.98.1 3.98.1 3.98.1", nil, true},
 		{"ET-25 one member needs a patch first", "3.6.16", "3.5.35 3.5.24 3.5.35", nil, false},
 		{"ET-24 all members need a patch first", "3.6.16", "3.5.19 3.5.19 3.5.19", nil, false},
 		{"a patch is recommended first", "3.6.16", "3.5.26 3.5.26 3.5.26", nil, true},
@@ -59,6 +61,44 @@ func TestUpgradeSupported(t *testing.T) {
 				t.Errorf("passes %t, measured %q, note %q", f.Passed, f.Measured, f.Note)
 			}
 		})
+	}
+}
+
+func TestARefusedUpgradeNamesTheStepBeforeIt(t *testing.T) {
+	for _, c := range []struct{ from, to, step string }{
+		{"3.5.21", "3.6.16", "First roll out 3.5.26"},
+		{"3.5.21", "3.7.4", "First roll out 3.5.26"},
+		{"3.6.4", "3.7.4", "First roll out 3.6.11"},
+		{"3.5.35", "3.7.4", "First roll out the latest 3.6"},
+		{"3.4.30", "3.6.8", "First roll out the latest 3.5"},
+		{"3.4.30", "3.5.35", "Authentication must be off"},
+		{"3.7.3", "4.0.0", "one minor version of etcd at a time"},
+	} {
+		s := healthy(3)
+		s.Template.Version, s.Auth = c.to, Yes
+		for i := range s.Members {
+			s.Members[i].Version = c.from
+		}
+		if f := Judge(s, Plan{Pod: 1}).Get(UpgradeSupported); f.Passed || !strings.Contains(f.Advice.Text, c.step) {
+			t.Errorf("%s to %s: passes %t, advice %q", c.from, c.to, f.Passed, f.Advice.Text)
+		}
+	}
+}
+
+func TestTheNewestVersionThatARehearsalCanFindIsOnlyALowerBound(t *testing.T) {
+	for members, want := range map[string]string{
+		"3.6.16": "has found 3.7 or later",
+		"3.7.3":  "target unknown",
+		"3.8.0":  "target unknown",
+	} {
+		s := healthy(3)
+		s.Template.Version, s.Template.Rehearsed = "", Version{3, 7, 0}
+		for i := range s.Members {
+			s.Members[i].Version = members
+		}
+		if f := Judge(s, Plan{Pod: 1}).Get(UpgradeSupported); !f.Passed || !strings.Contains(f.Measured, want) {
+			t.Errorf("members of %s: passes %t, %q", members, f.Passed, f.Measured)
+		}
 	}
 }
 

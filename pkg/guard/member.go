@@ -3,6 +3,8 @@ package guard
 import (
 	"slices"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 )
 
 // Peer is one entry of the member list, in which etcd keeps the members of the cluster.
@@ -88,7 +90,7 @@ type Memory struct {
 // CannotMoveLeadership says that the member runs etcd before 3.3, which has no call to move
 // the leadership. When such a leader stops, it hands over by itself.
 func (m Member) CannotMoveLeadership() bool {
-	return ParseVersion(m.Version).Before(Version{3, 3, 0})
+	return release.Lacks(ParseVersion(m.Version), release.MovesLeader)
 }
 
 // Lacks says that the member is still below a revision that another copy had before this member's linearizable read.

@@ -18,13 +18,14 @@ var allowedImports = []string{
 	"github.com/etcdroll/etcdroll/internal/deletion", "github.com/etcdroll/etcdroll/internal/quorum",
 	"github.com/etcdroll/etcdroll/internal/template/etcdflags", "github.com/etcdroll/etcdroll/internal/runbook",
 	"github.com/etcdroll/etcdroll/internal/repeat", "github.com/etcdroll/etcdroll/internal/safetext",
-	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "regexp", "slices", "sort", "strconv", "strings", "time",
+	"github.com/etcdroll/etcdroll/internal/etcd/release",
+	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "path", "regexp", "slices", "sort", "strconv", "strings", "time",
 }
 
 // The packages guard and roll decide whether a pod is replaced. Their decisions must depend only on their input,
 // so that a test can repeat each of them.
 func TestGuardAndRollImportOnlyPackagesThatCompute(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/deletion", "../../internal/quorum", "../../internal/repeat").CombinedOutput()
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/deletion", "../../internal/quorum", "../../internal/repeat", "../../internal/etcd/release").CombinedOutput()
 	if err != nil {
 		t.Fatalf("go list: %v\n%s", err, out)
 	}

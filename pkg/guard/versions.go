@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"k8s.io/apimachinery/pkg/util/version"
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 )
 
 // Version is an etcd version without its pre-release part.
@@ -40,10 +40,4 @@ func (v Version) Before(w Version) bool { return v.Known() && !v.AtLeast(w) }
 
 // ParseVersion reads "v3.6.16", "3.6.16" or "3.6.16-rc.0+x". Anything else, such as
 // "latest" or a digest, gives the zero Version.
-func ParseVersion(text string) Version {
-	v, err := version.ParseSemantic(text)
-	if err != nil {
-		return Version{}
-	}
-	return Version{int(v.Major()), int(v.Minor()), int(v.Patch())}
-}
+func ParseVersion(text string) Version { return release.Parse(text) }

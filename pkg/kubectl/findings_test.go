@@ -142,11 +142,11 @@ func TestStatusAndPlanListTheSameFindingsWithFinalOnesFirst(t *testing.T) {
 		for _, f := range got.Findings {
 			codes = append(codes, f.Code)
 		}
-		want := []string{"ProbeCannotPass", "ProbeCannotPass", "ProbeCannotPass", "CredentialsInvalid"}
+		want := []string{"ProbeCannotPass", "CredentialsInvalid"}
 		if !slices.Equal(codes, want) || !strings.Contains(got.Findings[0].Override, "annotate") {
 			t.Errorf("%s: %+v", command, got.Findings)
 		}
-		if _, text := said(t, c, command+" etcd -o wide"); strings.Count(text, "annotate statefulset") != 3 {
+		if _, text := said(t, c, command+" etcd -o wide"); strings.Count(text, "annotate statefulset") != 1 {
 			t.Errorf("%s -o wide: %s", command, text)
 		}
 	}

@@ -52,6 +52,7 @@ var refusedWithoutSecrets = []string{
 	"env-shadows-flag", "var-typo-in-advertise-url", "var-with-braces-in-listen-url", "data-subpath-added", "data-mount-read-only",
 	"wal-dir-added", "other-user-without-fsgroup", "liveness-https-after-60s", "clients-on-localhost", "peer-port-typo",
 	"metrics-flag-dropped", "port-renamed-under-service", "label-of-service-dropped",
+	"shell-in-distroless", "readiness-exec-needs-shell", "memory-in-millibytes",
 }
 
 // Case ET-45 in test/cases.

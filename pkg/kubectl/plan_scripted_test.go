@@ -9,7 +9,7 @@ import (
 )
 
 func TestFilesAloneJudgeChangesBesideAStartScript(t *testing.T) {
-	needRehearsal := []string{"script-in-distroless", "image-with-another-user"}
+	needRehearsal := []string{"image-with-another-user"}
 	own := newAuthority(t, "own")
 	secrets := document(peerSecret(t, "etcd-certs", own, "db")) + document(peerSecret(t, "renewed", own, "db"))
 	for _, c := range slices.Concat(mistakes.OfImages, mistakes.ScriptedHarmful, mistakes.ScriptedHarmless) {

@@ -94,6 +94,10 @@ func newManifestReport(facts adoptFacts) adoptReport {
 	case readyAfterCommands, unknownUntilCommands:
 		r.next = []string{"correct the manifests as well, because the commands change only the cluster"}
 	}
+	if len(r.next) > 0 && len(facts.secrets) > 0 { // no file shows the permissions of the installation
+		names := strings.Join(facts.secrets, " and ")
+		r.next = slices.Insert(r.next, 0, "let etcdroll read Secret "+names+", with the chart value secrets")
+	}
 	return r
 }
 

@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -89,7 +90,7 @@ func (f adoptFacts) probeWithoutQuorum(name string) string {
 	}
 	connect := fmt.Sprintf("`%s: {tcpSocket: {port: %d}}`", name, f.observed.Settings.Port)
 	// Older versions may ignore serializable=true.
-	if !f.observed.TargetVersion().AtLeast(guard.Version{Major: 3, Minor: 5, Patch: 3}) {
+	if !release.Has(f.observed.TargetVersion(), release.SerializableHealth) {
 		return connect
 	}
 	for _, u := range podspec.ParseClientURLs(f.member.Value("listen-metrics-urls").Text) {

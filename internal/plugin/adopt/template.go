@@ -105,7 +105,7 @@ func checkImages(facts adoptFacts) []check.Finding {
 			remedy = "solve the other problems first, because a new image restarts all pods. Then use a copy of the image, such as " + newImage
 		}
 		list = append(list, check.Finding{Severity: check.Warn, Code: "ImageRemoved", Remedy: remedy,
-			What: fmt.Sprintf("a new node cannot pull image %s of container %s, because Docker Hub removed bitnami's images in 2025", c.Image, c.Name)})
+			What: fmt.Sprintf("a new node may fail to pull image %s of container %s, because Docker Hub removed bitnami's images in 2025", c.Image, c.Name)})
 	}
 	return list
 }

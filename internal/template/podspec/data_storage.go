@@ -3,7 +3,6 @@ package podspec
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -82,7 +81,7 @@ func storageOf(set *appsv1.StatefulSet, etcd Process, file string) (kind guard.S
 	case volume.EmptyDir != nil, volume.Ephemeral != nil, volume.CSI != nil:
 		return guard.Ephemeral, where + ", which is deleted with the pod"
 	case volume.HostPath != nil:
-		return guard.StorageUnknown, where + ", a directory of the node: use a PersistentVolumeClaim, or set gates.templateSafe.allowEphemeral to true in config.yaml if each pod always starts on the same node"
+		return guard.StorageUnknown, where + ", a directory of the node"
 	}
 	return guard.StorageUnknown, where
 }
@@ -161,24 +160,7 @@ func (p Process) absolutePath(file string) (full string, isComplete bool) {
 
 // workingDir is the directory in which the container starts; "" if it is not known. A relative --data-dir is inside
 // it. In official etcd images, the directory depends on the version.
-func workingDir(c *corev1.Container) string {
-	switch {
-	case c.WorkingDir != "":
-		return c.WorkingDir
-	case worksInVarLibEtcd.MatchString(c.Image):
-		return "/var/lib/etcd"
-	case officialImage.MatchString(c.Image) && imageVersion(c.Image) != "": // an older version, or an image of Kubernetes
-		return "/"
-	}
-	return ""
-}
-
-// A relative --data-dir starts in the working directory of the image. In official etcd images, this is /, and since
-// 3.4.24 and 3.5.7 /var/lib/etcd. In the images that Kubernetes publishes, it is always /.
-var (
-	officialImage     = regexp.MustCompile(`(^|/)(coreos|etcd-development|k8s\.gcr\.io|registry\.k8s\.io|google_containers)/etcd(-amd64)?:`)
-	worksInVarLibEtcd = regexp.MustCompile(`(^|/)(coreos|etcd-development)/etcd:v3\.(4\.(2[4-9]|[3-9]\d)|5\.([7-9]|\d\d)|[6-9]\.|\d\d)`)
-)
+func workingDir(c *corev1.Container) string { return cmp.Or(c.WorkingDir, ImageOf(c).WorkingDir()) }
 
 // volumePath is a path on a volume. Two containers may mount the same volume at different
 // paths, but the path on the volume is the same.

@@ -164,7 +164,7 @@ func flagName(word string) string {
 // RunsOnlyEtcd says that no other program can listen at the address of the pod.
 func (m Member) RunsOnlyEtcd() bool {
 	c := m.Etcd.Container
-	if len(m.Pod.longRunningContainers()) != 1 || m.Spec().HostNetwork || len(c.Command) == 0 && !officialImage.MatchString(c.Image) {
+	if len(m.Pod.longRunningContainers()) != 1 || m.Spec().HostNetwork || len(c.Command) == 0 && !ImageOf(c).IsOfficial() {
 		return false
 	}
 	return (c.Lifecycle == nil || c.Lifecycle.PostStart == nil) && !slices.ContainsFunc(m.Pod.calls(c, commandLine(c)), func(call script.Call) bool {

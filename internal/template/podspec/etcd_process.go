@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -140,7 +141,7 @@ func hasClientPort(c *corev1.Container) bool {
 // startedByCommand reads the settings of a container whose command line starts etcd.
 func (pod Start) startedByCommand(c *corev1.Container) (Process, bool) {
 	line := commandLine(c)
-	if pod.argumentsAreForEtcd(c) || len(line) == 0 && officialImage.MatchString(c.Image) {
+	if pod.argumentsAreForEtcd(c) || len(line) == 0 && ImageOf(c).IsOfficial() {
 		line = slices.Concat([]string{"etcd"}, line) // the entry point of the image
 	}
 	p, starts := pod.etcdAmong(c, pod.calls(c, line))
@@ -294,7 +295,7 @@ func (pod Start) startedByImage(c *corev1.Container) Process {
 	}
 	switch {
 	case whyUnknown != "": // an unknown variable may set another directory
-	case bitnamiImage.MatchString(c.Image):
+	case ImageOf(c).Maker == release.Bitnami:
 		p.add("data-dir", bitnamiDataDir, "default of the image")
 	case cloudOperatorImage.MatchString(c.Image):
 		p.add("data-dir", "/var/lib/etcd", "default of the image")
@@ -334,11 +335,8 @@ var similarNames = []struct {
 	{"trusted-ca-file", regexp.MustCompile(`^(ETCD_|SERVER_|TLS_|TRUSTED_)*CA(_CERT)?(_FILE|_PATH)?$`)},
 }
 
-// These images start etcd with their own scripts, which have a default data directory.
-var (
-	bitnamiImage       = regexp.MustCompile(`(^|/)bitnami[a-z]*/etcd\b`)
-	cloudOperatorImage = regexp.MustCompile(`/etcd-cloud-operator\b`)
-)
+// cloudOperatorImage starts etcd with its own program, which has a default data directory.
+var cloudOperatorImage = regexp.MustCompile(`/etcd-cloud-operator\b`)
 
 // parseFlags reads --name=value, --name value and --name, with one dash or two.
 func parseFlags(arguments []string) map[string]string {
@@ -374,7 +372,7 @@ func (pod Start) ShowsAllSettings(etcd Process) bool {
 		return false
 	}
 	line := commandLine(c)
-	if len(line) == 0 && bitnamiImage.MatchString(c.Image) { // this image reads only variables and one file
+	if len(line) == 0 && ImageOf(c).Maker == release.Bitnami { // this image reads only variables and one file
 		_, _, mayHaveFile := mountOf(c, bitnamiConfigFile)
 		file, _ := etcd.Setting("config-file")
 		return !mayHaveFile && file == "" && pod.whyVariablesUnknown(c) == ""
@@ -411,5 +409,5 @@ func FromVariable(name string) Origin { return Origin("environment " + name) }
 // ImageEnablesAuthentication reports whether the image starts etcd with a script that enables authentication if it
 // finds a password. etcdroll then needs the password too. A command or arguments in the template replace that script.
 func ImageEnablesAuthentication(c *corev1.Container) bool {
-	return c != nil && len(c.Command) == 0 && len(c.Args) == 0 && bitnamiImage.MatchString(c.Image)
+	return c != nil && len(c.Command) == 0 && len(c.Args) == 0 && ImageOf(c).Maker == release.Bitnami
 }

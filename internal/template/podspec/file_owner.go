@@ -25,6 +25,12 @@ func (m Member) userOf(c *corev1.Container) *int64 {
 	return cmp.Or(ptr.Deref(c.SecurityContext, corev1.SecurityContext{}).RunAsUser, m.PodSecurity().RunAsUser)
 }
 
+// UserRules says which user a container names, and whether the kubelet must refuse root for it.
+func (m Member) UserRules(c *corev1.Container) (user *int64, forbidsRoot bool) {
+	own := ptr.Deref(c.SecurityContext, corev1.SecurityContext{})
+	return m.userOf(c), ptr.Deref(cmp.Or(own.RunAsNonRoot, m.PodSecurity().RunAsNonRoot), false)
+}
+
 // HasUserFromTemplate is for a running pod. It is false if admission has chosen the user, which it would do again.
 func (m Member) HasUserFromTemplate() bool {
 	spec := ownedOf(m.Pod.Meta).below("f:spec")

@@ -2,18 +2,17 @@ package podspec
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// This file has what the Dockerfiles and scripts of well-known images say, and no pod spec shows.
+// This file has what the scripts of well-known images do with a container, and no pod spec shows.
 
 const (
 	bitnamiScripts    = "/opt/bitnami/scripts/"
@@ -22,19 +21,15 @@ const (
 	bitnamiDataDir    = "/bitnami/etcd/data"
 )
 
-// bitnamiTag finds a copy of the image in another registry, such as registry.example/etcd:3.6.4-debian-12-r3.
-var bitnamiTag = regexp.MustCompile(`etcd:[\d.]+-debian-\d+-r\d+(@|$)`)
-
-func isOfBitnami(image string) bool {
-	return bitnamiImage.MatchString(image) || bitnamiTag.MatchString(image)
-}
+// ImageOf says what the name of the container's image tells.
+func ImageOf(c *corev1.Container) release.Image { return release.ImageOf(c.Image) }
 
 // runsBitnamiScript says that a script of Bitnami's image comes before etcd. A command replaces the entry point, and
 // arguments alone do not.
 func runsBitnamiScript(c *corev1.Container) bool {
 	line := strings.Join(commandLine(c), " ")
 	namesIt := func(name string) bool { return strings.Contains(line, bitnamiScripts+"etcd/"+name) }
-	return isOfBitnami(c.Image) && len(c.Command) == 0 || namesIt("entrypoint.sh") || namesIt("run.sh")
+	return len(c.Command) == 0 && ImageOf(c).HasScriptsOfBitnami() || namesIt("entrypoint.sh") || namesIt("run.sh")
 }
 
 // addVariablesOfEntryPoint sets what the entry point overwrites before it runs the arguments of the container.
@@ -64,36 +59,9 @@ func (pod Start) useDataDirOfBitnami(p *Process) {
 	p.settings["data-dir"], p.otherDataDirs = dir, nil
 }
 
-// UserOfImage returns the ID under which a well-known image runs if the pod names none; nil for any other image.
-func (m Member) UserOfImage() *int64 {
-	switch image := m.Etcd.Container.Image; {
-	case officialImage.MatchString(image):
-		return new(int64(0))
-	case isOfBitnami(image):
-		return new(int64(1001))
-	}
-	return nil
-}
-
 // StartsWithFlag says that the container names no program, and leaves it to the entry point of its image to take flags.
 func StartsWithFlag(c *corev1.Container) bool {
 	return len(c.Command) == 0 && len(c.Args) > 0 && strings.HasPrefix(c.Args[0], "-")
-}
-
-// RunsFirstArgument says that the image is known to take its first argument for the program. etcd's own has only a CMD
-// since version 3, and the entry point of Bitnami's runs its arguments.
-func RunsFirstArgument(image string) bool {
-	isOfEtcd2 := guard.ParseVersion(imageVersion(image)).Major == 2
-	return officialImage.MatchString(image) && !isOfEtcd2 || isOfBitnami(image)
-}
-
-// Repository is the name of an image without its tag and digest.
-func Repository(image string) string {
-	image, _, _ = strings.Cut(image, "@")
-	if tagAt := strings.LastIndexByte(image, ':'); tagAt > strings.LastIndexByte(image, '/') {
-		return image[:tagAt]
-	}
-	return image
 }
 
 // StatusOf returns what the runtime reports of a container or init container; it is empty if the pod is nil or lacks it.

@@ -8,6 +8,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -138,6 +139,9 @@ func isSeparator(r rune) bool { return strings.ContainsRune("\x00 \t\n=\"';", r)
 
 // Version is that of etcd as the image names it; "" if it names none.
 func (m Member) Version() string { return imageVersion(m.Etcd.Container.Image) }
+
+// Image is that of etcd's container.
+func (m Member) Image() release.Image { return ImageOf(m.Etcd.Container) }
 
 // VariableOf returns the variable that etcd accepts for a flag.
 func VariableOf(flag string) string {

@@ -36,27 +36,62 @@ func (m Member) Container(name string) *corev1.Container {
 	return cmp.Or(lookup.Find(m.Spec().Containers, isIt), lookup.Find(m.Spec().InitContainers, isIt))
 }
 
-// Needs lists the files that the command, the hooks and the probes of a container name, and those of etcd's clients.
-func (m Member) Needs(c *corev1.Container) (needs []Need) {
+// Line is a command line that the kubelet runs in a container.
+type Line struct {
+	Field string // of the container, such as livenessProbe
+	Words []string
+}
+
+// MayFail says that nothing depends on the result: the container stops without its hook too.
+func (l Line) MayFail() bool { return l.Field == "preStop" }
+
+// LinesOf lists the command of a container, and its hooks and probes that run one.
+func LinesOf(c *corev1.Container) (lines []Line) {
 	add := func(field string, exec *corev1.ExecAction) {
-		if exec == nil {
-			return
-		}
-		for _, need := range m.Pod.simulate(c, exec.Command).Needs {
-			need.Optional = need.Optional || field == "preStop" // the container stops without it too
-			needs = append(needs, Need{need, field})
+		if exec != nil && len(exec.Command) > 0 {
+			lines = append(lines, Line{field, exec.Command})
 		}
 	}
 	add("command", &corev1.ExecAction{Command: commandLine(c)})
-	if c == m.Etcd.Container {
-		needs = append(needs, m.Etcd.filesForClients()...)
-	}
 	hooks := ptr.Deref(c.Lifecycle, corev1.Lifecycle{})
 	add("postStart", ptr.Deref(hooks.PostStart, corev1.LifecycleHandler{}).Exec)
 	add("startupProbe", ptr.Deref(c.StartupProbe, corev1.Probe{}).Exec)
 	add("livenessProbe", ptr.Deref(c.LivenessProbe, corev1.Probe{}).Exec)
 	add("readinessProbe", ptr.Deref(c.ReadinessProbe, corev1.Probe{}).Exec)
 	add("preStop", ptr.Deref(hooks.PreStop, corev1.LifecycleHandler{}).Exec)
+	return lines
+}
+
+// systemProgram matches a name for the PATH, or a file in one of its usual directories. At another path, admission may
+// mount a program.
+var systemProgram = regexp.MustCompile(`^((/usr(/local)?)?/s?bin/)?[^-/$][^/$]*$`)
+
+// ToolFor returns the program that the image must have for this line, unless that is one of etcd's; "" if none is known.
+// For a mounted script, it is the interpreter.
+func (m Member) ToolFor(c *corev1.Container, line Line) string {
+	program := line.Words[0]
+	if text, _ := m.Pod.mountedFile(c, program); strings.HasPrefix(text, "#!") {
+		first, _, _ := strings.Cut(text[len("#!"):], "\n")
+		program, _, _ = strings.Cut(strings.TrimSpace(first), " ")
+	}
+	isOfEtcd := strings.HasPrefix(path.Base(program), "etcd")
+	if isOfEtcd || !systemProgram.MatchString(program) || mayLieOnVolume(c, program, m.Pod.Environment(c)["PATH"]) {
+		return ""
+	}
+	return program
+}
+
+// Needs lists the files that etcd opens for its clients, and those that the lines of a container name.
+func (m Member) Needs(c *corev1.Container) (needs []Need) {
+	if c == m.Etcd.Container {
+		needs = m.Etcd.filesForClients()
+	}
+	for _, line := range LinesOf(c) {
+		for _, need := range m.Pod.simulate(c, line.Words).Needs {
+			need.Optional = need.Optional || line.MayFail()
+			needs = append(needs, Need{need, line.Field})
+		}
+	}
 	return slices.DeleteFunc(needs, func(need Need) bool { // the runtime creates the directories above a mount
 		return slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool {
 			return strings.HasPrefix(path.Clean(m.MountPath), need.Path+"/")
@@ -183,5 +218,5 @@ func (m Member) ShowsItsStart(c *corev1.Container) bool {
 
 // ComesWithImage says that a well-known image has this file, so a volume at its path only replaces it.
 func ComesWithImage(c *corev1.Container, file string) bool {
-	return isOfBitnami(c.Image) && strings.HasPrefix(file, bitnamiScripts)
+	return ImageOf(c).IsOfBitnami() && strings.HasPrefix(file, bitnamiScripts)
 }

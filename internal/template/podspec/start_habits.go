@@ -35,7 +35,7 @@ func (m Member) MayWaitForPeers() bool {
 	if m.Value("discovery", "discovery-endpoints").Text != "" {
 		return true
 	}
-	if len(c.Command) == 0 && !officialImage.MatchString(c.Image) {
+	if len(c.Command) == 0 && !ImageOf(c).IsOfficial() {
 		return true
 	}
 	return slices.ContainsFunc(m.Pod.calls(c, commandLine(c)), func(call script.Call) bool {

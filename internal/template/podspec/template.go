@@ -6,13 +6,13 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -61,18 +61,10 @@ func standsWithoutConfigMaps(set *appsv1.StatefulSet, etcd Process) bool {
 	return maps.Equal(MemberOf(set, 0, NoConfigMaps).Etcd.Values(), etcd.Values())
 }
 
-// imageVersion returns the version in the tag of an image, or else in its name, as
-// in etcd-v3.5.9. It returns "" for a digest, "latest" or a partial version.
+// imageVersion is "" if the image names no version of etcd.
 func imageVersion(image string) string {
-	image, _, _ = strings.Cut(image, "@")
-	name, tag, _ := strings.Cut(image[strings.LastIndexByte(image, '/')+1:], ":")
-	for _, text := range []string{tag, name[strings.LastIndexByte(name, '-')+1:]} {
-		v := guard.ParseVersion(text)
-		// An image that contains etcd may have the version of another product, or a build number, such as 2.4.1.
-		isOfEtcd := v.Major == 3 && v.Minor >= 2 && v.Minor <= 9 || v.Major == 2 && v.Minor <= 3 && name == "etcd" || officialImage.MatchString(image)
-		if v.Known() && isOfEtcd {
-			return v.String()
-		}
+	if v := guard.Version(release.ImageOf(image).Version); v.Known() {
+		return v.String()
 	}
 	return ""
 }

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
@@ -83,7 +84,7 @@ func (b *builder) useRunningImages() {
 func withDigest(image, imageID string) string {
 	pulledFrom, digest, _ := strings.Cut(strings.TrimPrefix(imageID, "docker-pullable://"), "@")
 	// The runtime adds docker.io/ to a short name.
-	isSameRepository := strings.HasSuffix("/"+pulledFrom, "/"+podspec.Repository(image))
+	isSameRepository := strings.HasSuffix("/"+pulledFrom, "/"+release.ImageOf(image).Repository)
 	if digest == "" || strings.Contains(image, "@") || !isSameRepository {
 		return ""
 	}

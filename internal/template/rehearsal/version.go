@@ -7,6 +7,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/template/etcdflags"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -14,19 +15,11 @@ import (
 // What etcd --version prints is only in the pod's log, which etcdroll may not read. An error is in the pod's status. So
 // if the tag names no version, the arguments end with flags that etcd has removed, and it rejects the first that it lacks.
 
-// marker is a flag that all versions before a minor version have.
-type marker struct{ flag, goneIn string }
-
-var (
-	markers = []marker{{"discovery-proxy", "3.7"}, {"proxy-dial-timeout", "3.6"}, {"log-package-levels", "3.5"}}
-
-	// beyondMarkers would look like the first marker's version, and so like a downgrade.
-	beyondMarkers = guard.Version{Major: 3, Minor: 8}
-)
+var markers = release.Markers()
 
 func markerArguments() (words []string) {
 	for _, m := range markers {
-		words = append(words, "--"+m.flag+"=0")
+		words = append(words, "--"+m.Flag+"=0")
 	}
 	return words
 }
@@ -36,8 +29,8 @@ func (b *builder) askVersion(c *corev1.Container) {
 	table, _ := etcdflags.For(b.Running.Major, b.Running.Minor, b.Running.Patch)
 	last := c.Args[len(c.Args)-1]
 	lacksValue := strings.HasPrefix(last, "-") && !strings.Contains(last, "=") && !table.IsBool(strings.TrimLeft(last, "-"))
-	isUsed := func(m marker) bool { return strings.Contains(strings.Join(c.Args, " "), m.flag) }
-	if b.member.Version() == "" && !b.Running.AtLeast(beyondMarkers) && !lacksValue && !slices.ContainsFunc(markers, isUsed) {
+	isUsed := func(m release.Marker) bool { return strings.Contains(strings.Join(c.Args, " "), m.Flag) }
+	if b.member.Version() == "" && !lacksValue && !slices.ContainsFunc(markers, isUsed) {
 		c.Args = append(c.Args, markerArguments()...)
 	}
 }
@@ -48,14 +41,15 @@ func versionIn(c *corev1.Container, s corev1.ContainerState) string {
 		return ""
 	}
 	for _, m := range markers {
-		if errorIn(s.Terminated.Message) == "flag provided but not defined: -"+m.flag {
-			return m.goneIn
+		if errorIn(s.Terminated.Message) == "flag provided but not defined: -"+m.Flag {
+			return guard.Version{Major: 3, Minor: m.GoneIn}.MajorMinor()
 		}
 	}
 	return ""
 }
 
-// Version is the minor version of etcd that the rehearsal has found, such as 3.6; "" if it has not asked.
+// Version is the minor version of etcd that the rehearsal has found, such as 3.6; "" if it has not asked. The newest one
+// stands for all later ones too (release.MayBeLater).
 func Version(job *batchv1.Job, pods []corev1.Pod) (version string) {
 	if pod := podOf(job, pods); pod != nil {
 		for _, c := range job.Spec.Template.Spec.Containers {

@@ -16,7 +16,7 @@ func TestARejectedMarkerIsAVersionAndNoFailure(t *testing.T) {
 		"a marker in the template": {"stable", "--proxy-dial-timeout=0", "3.5.35", "proxy-dial-timeout", ""},
 		"a flag without its value": {"stable", "--name", "3.6.16", "discovery-proxy", ""},
 		"a tag with a version":     {"v3.7.3", "--name=a", "3.6.16", "discovery-proxy", ""},
-		"members of a later etcd":  {"stable", "--name=a", "3.8.0", "discovery-proxy", ""},
+		"members of a later etcd":  {"stable", "--name=a", "3.8.0", "discovery-proxy", "3.7"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			facts := factsOf(t, `{containers: [{name: etcd, image: "etcd:`+c.tag+`", command: [etcd, `+c.flag+`]}]}`)

@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -22,12 +23,14 @@ type obstacle struct {
 	safeWay string
 	doubt   string // why the command may work all the same
 	mayEnd  bool
+	root    string // the mistake, if it can take away several files
 }
 
 func (c *comparison) commands() {
 	for _, next := range c.next.Containers() {
 		old := c.old.Container(next.Name)
 		c.program(old, next)
+		c.tools(old, next)
 		reported := map[string]bool{}
 		for _, need := range c.next.Needs(next) {
 			found := c.obstacleTo(need, old, next)
@@ -46,13 +49,44 @@ func (c *comparison) commands() {
 }
 
 func (c *comparison) report(found obstacle, need podspec.Need, in *corev1.Container) {
-	what := fmt.Sprintf("in the new %s, the %s of container %s needs %s, %s", c.pod(), need.By, in.Name, need.Path, found.what)
 	if found.doubt != "" {
-		c.warn("%s, but %s", what, found.doubt)
+		c.warn("the %s of container %s names %s, %s, but %s", need.By, in.Name, need.Path, found.what, found.doubt)
 		return
 	}
-	c.conflict(found.code, need.By, "%s", what)
-	c.latest().SafeWay, c.latest().MayEnd = found.safeWay, found.mayEnd
+	c.conflict(found.code, need.By, "in the new %s, the %s of container %s needs %s, %s", c.pod(), need.By, in.Name, need.Path, found.what)
+	c.latest().SafeWay, c.latest().MayEnd, c.latest().Root = found.safeWay, found.mayEnd, found.root
+}
+
+const missingProgram = "program"
+
+// tools checks that the image has the programs that the container runs, above all its shell. A template without a
+// predecessor only gets a warning: it may run already, with another image behind that name.
+func (c *comparison) tools(old, next *corev1.Container) {
+	image := podspec.ImageOf(next)
+	if !image.MayBeBare() {
+		return
+	}
+	// A pod that runs on such an image has the program after all, or lives without it.
+	isKnown := old != nil && (podspec.ImageOf(old).IsBare() || isSameImage(old.Image, next.Image))
+	for _, line := range podspec.LinesOf(next) {
+		tool := c.next.ToolFor(next, line)
+		hadIt := func(before podspec.Line) bool { return before.Field == line.Field && c.old.ToolFor(old, before) != "" }
+		switch {
+		case tool == "", isKnown && slices.ContainsFunc(podspec.LinesOf(old), hadIt):
+			continue
+		case !image.IsBare(), c.isNewMember:
+			c.warn("the %s of container %s needs %s, which image %s may lack: etcd's own images have no shell or tools from %s on",
+				line.Field, next.Name, tool, next.Image, release.Since(release.BareImage))
+		case line.MayFail():
+			c.warn("the %s of container %s may have no effect, because image %s lacks %s", line.Field, next.Name, next.Image, tool)
+		default:
+			c.conflict(guard.CodeCommandCannotRun, missingProgram, "the %s of container %s in the new %s needs %s, and image %s has no shell or tools",
+				line.Field, next.Name, c.pod(), tool, next.Image)
+			c.latest().SafeWay = "run etcd and etcdctl without a shell, in the command, the probes and the hooks; " +
+				"Kubernetes expands $(NAME) in a command. Or use an image that has " + tool
+		}
+		return // the other lines would repeat it
+	}
 }
 
 // program checks a container that has flags and no command. The rehearsal cannot, because it runs no entry point.
@@ -60,10 +94,11 @@ func (c *comparison) program(old, next *corev1.Container) {
 	if !podspec.StartsWithFlag(next) {
 		return
 	}
-	worksAlready := old != nil && podspec.StartsWithFlag(old) && podspec.RunsFirstArgument(old.Image) == podspec.RunsFirstArgument(next.Image)
+	runsFirst := podspec.ImageOf(next).RunsFirstArgument()
+	worksAlready := old != nil && podspec.StartsWithFlag(old) && podspec.ImageOf(old).RunsFirstArgument() == runsFirst
 	switch {
 	case worksAlready:
-	case podspec.RunsFirstArgument(next.Image):
+	case runsFirst:
 		flag, _, _ := strings.Cut(next.Args[0], "=")
 		c.conflict(guard.CodeCommandCannotRun, "args",
 			"container %s of the new %s has no command, and its image would take %s for the program", next.Name, c.pod(), flag)
@@ -126,6 +161,7 @@ func (c *comparison) lostMount(need podspec.Need, old, next *corev1.Container) o
 	} else if !c.next.ShowsItsStart(next) {
 		found.doubt = "a program of the image may create it"
 	}
+	found.root = "volume " + volume + " no longer fits the paths of its files"
 	found.what = "which would be on no volume: volume " + volume + " is no longer mounted"
 	if i := slices.IndexFunc(next.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == volume }); i >= 0 {
 		found.what = "which would be on no volume: volume " + volume + " is mounted at " + next.VolumeMounts[i].MountPath
@@ -154,9 +190,4 @@ func (c *comparison) volumeOfNamesake(need podspec.Need, old, next *corev1.Conta
 		}
 	}
 	return ""
-}
-
-// isSameImage knows that an admission webhook may have added the digest to the image of a pod.
-func isSameImage(ofPod, ofTemplate string) bool {
-	return ofPod == ofTemplate || strings.HasPrefix(ofPod, ofTemplate+"@")
 }

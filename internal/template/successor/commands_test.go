@@ -71,7 +71,7 @@ func TestWhatACommandNeedsMustStay(t *testing.T) {
 		"also with another image":         {byScript, all(scripts(""), image("x/etcd:v3.6.17")), cannotRun, ""},
 		"only root may run it":            {all(byScript, asUser), scripts("defaultMode: 0744"), cannotRun, "0744"},
 		"a wrapper runs it":               {all(scripts(""), variable("CERTS", "/tls")), shell("exec timeout 5 /scripts/live.sh"), cannotRun, ""},
-		"etcd's own certificate":          {all(tls, flags("--listen-client-urls=http://0.0.0.0:2379,https://127.0.0.1:2479")), toCerts, "FileMissing/cert-file FileMissing/key-file", ""},
+		"etcd's own certificate":          {all(tls, flags("--listen-client-urls=http://0.0.0.0:2379,https://127.0.0.1:2479")), toCerts, "FileMissing/cert-file", ""},
 		"the key for tokens":              {flags("--auth-token=jwt,priv-key=/tls/tls.key"), toCerts, "FileMissing/auth-token", ""},
 		"the start script reads the file": {inScript(". /tls/ca.crt"), toCerts, "FileMissing/command", ""},
 

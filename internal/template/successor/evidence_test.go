@@ -67,6 +67,7 @@ func TestAnUpgradeTo37WaitsForASnapshotOfEachMemberThatHasRun35(t *testing.T) {
 	c.runs("3.5.35", guard.Yes)
 	c.runs("3.6.16", guard.No)
 	c.Members[1].MadeSnapshot, c.Members[2].MadeSnapshot = guard.Yes, guard.Yes
+	c.then(image("x/etcd:v3.7.4")).expect()
 	c.then(to37).expect("SnapshotNeeded")
 	c.Members[0].MadeSnapshot = guard.Yes
 	c.expect()

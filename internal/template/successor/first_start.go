@@ -8,6 +8,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -31,14 +32,18 @@ func (c *Cluster) CheckFirstStart(results []guard.Successor) {
 				result.Conflicts = append(result.Conflicts, conflict)
 			}
 		}
+		doubts := comparison{Cluster: c, index: i, old: plain, next: next, isNewMember: true}
+		doubts.rootUser()
+		doubts.tools(nil, next.Etcd.Container)
+		result.Warnings = append(result.Warnings, doubts.result.Warnings...)
 		for _, f := range newFlaws(probeFlaws(next, false), probeFlaws(next, c.HasInjected)) {
 			result.Warnings = append(result.Warnings, "the "+f.kind+" can pass only if the image or admission adds a listener: "+f.what)
 		}
 		if why := bootstrapFlaw(next); why != "" {
-			result.Warnings = append(result.Warnings, safetext.OneLine(c.Set.PodName(i)+" cannot start without existing data: "+why, 300))
+			result.Warnings = append(result.Warnings, safetext.OneLine(c.Set.PodName(i)+" may not start, unless it has data already: "+why, 300))
 		}
 		if isCutOffFromPeers(next) {
-			result.Warnings = append(result.Warnings, "etcd listens for its peers only on loopback, so the members cannot reach each other without a proxy. "+
+			result.Warnings = append(result.Warnings, "etcd listens for its peers only on loopback, so the members may not reach each other, unless a proxy helps. "+
 				"Give --"+listenFlag+" an address such as 0.0.0.0")
 		}
 		result.NotChecked = append(result.NotChecked, found.NotChecked...)
@@ -61,10 +66,14 @@ func preventsStart(conflict guard.Conflict, m podspec.Member) bool {
 	switch conflict.Code {
 	case guard.CodeFlagsInvalid:
 		// Before 3.4, etcd may only log that a flag shadows a variable.
-		toleratesShadows := guard.ParseVersion(m.Version()).Before(guard.Version{Major: 3, Minor: 4})
+		toleratesShadows := release.Lacks(m.Image().Version, release.RejectsShadowedVariables)
 		return !toleratesShadows || !slices.Contains(m.Etcd.Shadowed, conflict.Kind)
 	case guard.CodeDataNotWritable:
 		return conflict.Kind == "readOnly"
+	case guard.CodeCommandCannotRun:
+		return conflict.Kind == "runAsNonRoot"
 	}
-	return slices.Contains([]guard.Code{guard.CodeQuotaTooSmall, guard.CodeProbeCannotPass, guard.CodeObjectMissing}, conflict.Code)
+	return slices.Contains([]guard.Code{
+		guard.CodeQuotaTooSmall, guard.CodeProbeCannotPass, guard.CodeObjectMissing, guard.CodeMemoryTooLow,
+	}, conflict.Code)
 }

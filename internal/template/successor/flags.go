@@ -2,12 +2,9 @@ package successor
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
-
-	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -102,24 +99,4 @@ func (c *comparison) maySetComparedFlag(source podspec.HiddenSource) bool {
 		}
 	}
 	return secret.Exists == guard.Unknown
-}
-
-// sameMinor reports whether two images are the same, or differ only in their registry or their patch version. An
-// admission webhook may have added the digest to the image of a pod.
-func sameMinor(a, b string) bool {
-	a, digestA, _ := strings.Cut(a, "@")
-	b, digestB, _ := strings.Cut(b, "@")
-	nameA, tagA, _ := strings.Cut(path.Base(a), ":")
-	nameB, tagB, _ := strings.Cut(path.Base(b), ":")
-	versionA, errA := version.ParseGeneric(tagA)
-	versionB, errB := version.ParseGeneric(tagB)
-	switch {
-	case digestA != "" && digestA == digestB:
-		return true
-	case nameA != nameB:
-		return false
-	case errA == nil && errB == nil:
-		return versionA.Major() == versionB.Major() && versionA.Minor() == versionB.Minor()
-	}
-	return cmp.Or(tagA, "latest") == cmp.Or(tagB, "latest") && digestB == ""
 }

@@ -15,32 +15,22 @@ import (
 // These values keep a pod from starting, unless admission, the image or existing data changes the outcome. So they only
 // warn, and leave the proof to the rehearsal.
 
-// leastMemory is far below what any etcd needs, and far above a size whose unit is wrong or missing, such as 512m.
-const leastMemory = 4 << 20
+// goSize matches what Go's runtime accepts in GOMEMLIMIT.
+var goSize = regexp.MustCompile(`^(off|\+?\d+(([KMGT]i)?B)?)?$`)
 
-// goMemoryLimit matches what Go's runtime accepts in GOMEMLIMIT.
-var goMemoryLimit = regexp.MustCompile(`^(off|\+?\d+(([KMGT]i)?B)?)?$`)
-
-func (c *comparison) hopelessMemory() {
+// goMemoryLimit has no proof, because the Go of older builds ignores the variable, and a script may set it again.
+func (c *comparison) goMemoryLimit() {
 	etcd := c.next.Etcd.Container
-	limit, hasLimit := etcd.Resources.Limits[corev1.ResourceMemory]
-	switch request := etcd.Resources.Requests.Memory(); {
-	case !hasLimit:
-	case !limit.IsZero() && limit.Value() < leastMemory:
-		c.warn("etcd cannot start with a memory limit of %s. Check its unit: Mi is mebibytes, and m is a thousandth of a byte", &limit)
-	case request.Cmp(limit) > 0:
-		c.warn("Kubernetes refuses a memory request of %s above the limit of %s", request, &limit)
-	}
 	isLiteral := func(e corev1.EnvVar) bool { return e.Name == "GOMEMLIMIT" && e.ValueFrom == nil }
 	text := c.next.Pod.Environment(etcd)["GOMEMLIMIT"]
-	if slices.ContainsFunc(etcd.Env, isLiteral) && !script.IsUnknown(text) && !goMemoryLimit.MatchString(text) {
-		c.warn("no Go program starts with GOMEMLIMIT=%s. Write a whole number with B, KiB, MiB or GiB", text)
+	if slices.ContainsFunc(etcd.Env, isLiteral) && !script.IsUnknown(text) && !goSize.MatchString(text) {
+		c.warn("etcd may not start with GOMEMLIMIT=%s, which Go rejects. Write a whole number with B, KiB, MiB or GiB", text)
 	}
 }
 
 func (c *comparison) missingVolumes() {
 	for _, name := range podspec.UndefinedVolumes(c.next.Set) {
-		c.warn("a container mounts volume %s, which the template does not define. Kubernetes refuses the pod, unless admission adds the volume", name)
+		c.warn("a container mounts volume %s, which the template does not define. Kubernetes may refuse the pod, unless admission adds the volume", name)
 	}
 }
 

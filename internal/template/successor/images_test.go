@@ -37,6 +37,7 @@ func TestTheDataIsWhereBitnamisScriptPutsIt(t *testing.T) {
 		"a file that names no directory":         {all(claimForImage, file("plain")), false},
 
 		"the claim is where the script points": {claimForImage, true},
+		"an image from before that script":     {image("docker.io/bitnamilegacy/etcd:3.4.13-debian-10-r0"), true},
 		"a command replaces the script":        {line([]string{"etcd"}), true},
 		"a file names the directory":           {file("directory"), true},
 		"the script writes it into a file":     {variable("ETCD_CFG_DATA_DIR", "/var/lib/etcd/data"), true},
@@ -45,6 +46,11 @@ func TestTheDataIsWhereBitnamisScriptPutsIt(t *testing.T) {
 			c := newChange(t, all(base, test.runs), nil)
 			c.ConfigMaps["plain"] = &corev1.ConfigMap{Data: map[string]string{"etcd.yaml": "log-level: warn"}}
 			c.ConfigMaps["directory"] = &corev1.ConfigMap{Data: map[string]string{"etcd.yaml": "data-dir: /var/lib/etcd/data"}}
+			if strings.Contains(c.StatefulSet.Spec.Template.Spec.Containers[0].Image, ":3.4.") {
+				for _, m := range c.Members {
+					m.Version = "3.4.13"
+				}
+			}
 			if test.isPersistent {
 				c.expect()
 				return

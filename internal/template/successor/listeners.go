@@ -59,7 +59,7 @@ func listenerFlaws(m podspec.Member) (flaws []flaw) {
 // probeFlaws judges the probes that the kubelet sends to the address of the pod.
 func probeFlaws(m podspec.Member, hasInjected bool) (flaws []flaw) {
 	c, all := m.Etcd.Container, listenersOf(m)
-	probes := map[string]*corev1.Probe{"livenessProbe": c.LivenessProbe, "readinessProbe": c.ReadinessProbe, "startupProbe": c.StartupProbe}
+	probes := probesOf(c)
 	for _, name := range lookup.SortedKeys(probes) {
 		port, scheme := targetOf(c, probes[name])
 		serving := slices.DeleteFunc(slices.Clone(all), func(l listener) bool { return l.Port != port || l.Loopback })
@@ -107,21 +107,33 @@ const undeclared = -1
 
 // targetOf returns the port of a probe, or 0 if it has a host or no port. Only a probe by HTTP has a scheme.
 func targetOf(c *corev1.Container, p *corev1.Probe) (number int, scheme string) {
+	host, number := addressOf(c, p)
+	if host != "" {
+		return 0, ""
+	}
+	if p != nil && p.HTTPGet != nil {
+		scheme = strings.ToLower(string(cmp.Or(p.HTTPGet.Scheme, corev1.URISchemeHTTP)))
+	}
+	return number, scheme
+}
+
+// addressOf returns where the kubelet sends a probe. The host is "" for the address of the pod.
+func addressOf(c *corev1.Container, p *corev1.Probe) (host string, number int) {
 	var port intstr.IntOrString
 	switch {
 	case p == nil:
-	case p.HTTPGet != nil && p.HTTPGet.Host == "":
-		port, scheme = p.HTTPGet.Port, strings.ToLower(string(cmp.Or(p.HTTPGet.Scheme, corev1.URISchemeHTTP)))
-	case p.TCPSocket != nil && p.TCPSocket.Host == "":
-		port = p.TCPSocket.Port
+	case p.HTTPGet != nil:
+		host, port = p.HTTPGet.Host, p.HTTPGet.Port
+	case p.TCPSocket != nil:
+		host, port = p.TCPSocket.Host, p.TCPSocket.Port
 	case p.GRPC != nil:
 		port = intstr.FromInt32(p.GRPC.Port)
 	}
 	if named := lookup.Find(c.Ports, func(p corev1.ContainerPort) bool { return p.Name != "" && p.Name == port.StrVal }); named != nil {
-		return int(named.ContainerPort), scheme
+		return host, int(named.ContainerPort)
 	}
 	if port.StrVal != "" && port.IntValue() == 0 {
-		return undeclared, scheme
+		return host, undeclared
 	}
-	return port.IntValue(), scheme
+	return host, port.IntValue()
 }

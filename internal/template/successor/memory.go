@@ -2,6 +2,7 @@ package successor
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -15,6 +16,41 @@ import (
 
 // autoscaled is the annotation of a pod whose resources the Vertical Pod Autoscaler has set. It will do so again.
 const autoscaled = "vpaUpdates"
+
+// These are far below what etcd or any other container needs, and far above a size whose unit is wrong or missing.
+const (
+	leastForEtcd   = 4 << 20
+	leastForOthers = 64 << 10
+)
+
+// hopelessMemory needs no metrics, so it also judges files.
+func (c *comparison) hopelessMemory() {
+	for _, f := range newFlaws(memoryFlaws(c.next), memoryFlaws(c.old)) {
+		if c.old.Pod.Meta.Annotations[autoscaled] != "" {
+			c.warn("the pod may not start without the Vertical Pod Autoscaler: %s", f.what)
+			continue
+		}
+		c.conflict(guard.CodeMemoryTooLow, f.kind, "the new %s cannot start: %s", c.pod(), f.what)
+		c.latest().SafeWay = "raise the limit, or correct the unit: Mi is mebibytes, and m is a thousandth of a byte"
+	}
+}
+
+func memoryFlaws(m podspec.Member) (flaws []flaw) {
+	for _, c := range m.Containers() {
+		least, limit, request := int64(leastForOthers), c.Resources.Limits.Memory(), c.Resources.Requests.Memory()
+		if c == m.Etcd.Container {
+			least = leastForEtcd
+		}
+		switch {
+		case limit.IsZero():
+		case limit.Value() < least:
+			flaws = append(flaws, flaw{"", fmt.Sprintf("container %s has a memory limit of %s", c.Name, limit)})
+		case request.Cmp(*limit) > 0:
+			flaws = append(flaws, flaw{"request", fmt.Sprintf("container %s requests %s of memory, above the limit of %s", c.Name, request, limit)})
+		}
+	}
+	return flaws
+}
 
 // memory checks a lowered limit against what the member needs with its real data and clients. Only the live heap is
 // evidence: Go can collect its garbage earlier, and the kernel can drop the pages of the mapped database.

@@ -1,9 +1,12 @@
 package successor
 
 import (
-	"path"
+	"cmp"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -23,18 +26,31 @@ func (c *Cluster) HigherMinor(index int) guard.Answer {
 	switch bothKnown := from.Known() && to.Known(); {
 	case bothKnown && from.Before(to):
 		return guard.Yes
-	case bothKnown, sameImage(old.Etcd.Container.Image, next.Etcd.Container.Image):
+	case bothKnown, sameBuild(old.Image(), next.Image()):
 		return guard.No
 	}
 	return guard.Unknown
 }
 
-// sameImage allows for admission, which may give a pod another registry, or add a digest to its tag.
-func sameImage(ofPod, ofTemplate string) bool {
-	podName, podDigest, _ := strings.Cut(ofPod, "@")
-	name, digest, _ := strings.Cut(ofTemplate, "@")
-	if digest != "" {
-		return digest == podDigest
+// Admission may give a pod another registry than its template has, or add a digest to its tag.
+
+// isSameImage allows only for the digest. An image of the same name from elsewhere may have other files and another user.
+func isSameImage(ofPod, ofTemplate string) bool {
+	return ofPod == ofTemplate || strings.HasPrefix(ofPod, ofTemplate+"@")
+}
+
+// sameBuild also allows for the registry.
+func sameBuild(ofPod, ofTemplate release.Image) bool {
+	if ofTemplate.Digest != "" {
+		return ofTemplate.Digest == ofPod.Digest
 	}
-	return path.Base(name) == path.Base(podName)
+	return ofPod.Name() == ofTemplate.Name() && cmp.Or(ofPod.Tag, "latest") == cmp.Or(ofTemplate.Tag, "latest")
+}
+
+// sameMinor also allows for the patch version, and takes tags such as v3.5.
+func sameMinor(ofPod, ofTemplate release.Image) bool {
+	a, errA := version.ParseGeneric(ofPod.Tag)
+	b, errB := version.ParseGeneric(ofTemplate.Tag)
+	areComparable := errA == nil && errB == nil && ofPod.Name() == ofTemplate.Name()
+	return sameBuild(ofPod, ofTemplate) || areComparable && a.Major() == b.Major() && a.Minor() == b.Minor()
 }

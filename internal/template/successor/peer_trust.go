@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -29,6 +30,9 @@ func (c *comparison) peerCertificates() {
 	if c.next.Etcd.Container == nil || !listens && len(others) == 0 {
 		return
 	}
+	if listens && c.losesPeerFiles() {
+		return
+	}
 	next := c.readPeerTLS(c.index, c.next, c.Future)
 	h := handshake{comparison: c, changed: c.changesPeerTLS(next)}
 	// A flag that the running pod lacks too is set in a way that etcdroll does not see.
@@ -47,6 +51,22 @@ func (c *comparison) peerCertificates() {
 		h.dial(other, next)
 		h.dial(next, other)
 	}
+}
+
+// losesPeerFiles reports a mount that has left these files behind. They would otherwise seem to be merely unreadable.
+func (c *comparison) losesPeerFiles() (isSo bool) {
+	old, next := c.old.Etcd.Container, c.next.Etcd.Container
+	for _, flag := range []string{"peer-cert-file", "peer-key-file", "peer-trusted-ca-file"} {
+		need := podspec.Need{Need: script.Need{Path: c.next.Value(flag).Text}, By: flag}
+		if !path.IsAbs(need.Path) || c.next.SupplyOf(next, need.Path).Volume != "" {
+			continue
+		}
+		if found := c.lostMount(need, old, next); found.what != "" && found.doubt == "" {
+			c.report(found, need, next)
+			isSo = true
+		}
+	}
+	return isSo
 }
 
 // handshake judges connections between members as etcd's package transport does.

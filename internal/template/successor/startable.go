@@ -18,14 +18,9 @@ type flaw struct{ kind, what string }
 
 // startable reports the flaws that the new pod has and the running one has not. One that both have is evidently none.
 func (c *comparison) startable() {
-	running, target := guard.ParseVersion(c.Member(c.index).Version), guard.ParseVersion(c.next.Version())
-	if !target.Known() && c.old.Etcd.Container.Image == c.next.Etcd.Container.Image {
-		target = running
-	}
-	if !running.Known() {
-		running = guard.ParseVersion(c.old.Version())
-	}
+	running, target := c.versions()
 	table, covers := etcdflags.For(target.Major, target.Minor, target.Patch)
+	covers = covers && c.knowsPatchOf(target)
 	oldTable, _ := etcdflags.For(running.Major, running.Minor, running.Patch)
 	old := c.asStarted()
 	for _, f := range newFlaws(settingFlaws(c.next, table), settingFlaws(old, oldTable)) {
@@ -46,9 +41,7 @@ func (c *comparison) startable() {
 	if dropsAdvertisedURLs(old, c.next) {
 		c.conflict(guard.CodeFlagsInvalid, "advertise-client-urls", "etcd would not start in the new %s: --listen-client-urls needs --advertise-client-urls", c.pod())
 	}
-	for _, f := range newFlaws(probeFlaws(c.next, c.HasInjected), probeFlaws(old, c.HasInjected)) {
-		c.conflict(guard.CodeProbeCannotPass, f.kind, "the %s of the new %s could not pass: %s", f.kind, c.pod(), f.what)
-	}
+	c.probes(old)
 	c.result.Probation = probation(old, c.next, c.PodObjects)
 }
 
@@ -76,8 +69,8 @@ func dropsAdvertisedURLs(old, next podspec.Member) bool {
 	return strings.Contains(line, "-listen-client-urls") && !strings.Contains(line, "-config-file")
 }
 
-func newFlaws(next, old []flaw) []flaw {
-	return slices.DeleteFunc(next, func(f flaw) bool { return slices.Contains(old, f) })
+func newFlaws[F comparable](next, old []F) []F {
+	return slices.DeleteFunc(next, func(f F) bool { return slices.Contains(old, f) })
 }
 
 // settingFlaws reads the arguments as Go's package flag does, and then the variables. It leaves a quota to the check of

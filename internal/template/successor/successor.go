@@ -81,7 +81,9 @@ func (c *Cluster) Compare(index int, next *appsv1.StatefulSet, revision string) 
 	if goesBack := revision == c.Base || revision == c.Set.CurrentRevision; goesBack && revision != c.Pod(index).Revision {
 		// The clients have lived with what that revision advertises, and its commands with the files of its image.
 		best.Conflicts = slices.DeleteFunc(best.Conflicts, func(f guard.Conflict) bool {
-			return f.Code == guard.CodeClientURLInvalid || f.Code == guard.CodeFileMissing && !f.MayEnd
+			lacksFile := f.Code == guard.CodeFileMissing && !f.MayEnd
+			lacksProgram := f.Code == guard.CodeCommandCannotRun && f.Kind == missingProgram
+			return f.Code == guard.CodeClientURLInvalid || lacksFile || lacksProgram
 		})
 	}
 	if edited := c.EditedConfigMap(index); edited != "" {
@@ -138,7 +140,7 @@ type comparison struct {
 	start     roll.Start // what the old pod has read, as far as it is recorded
 	result    guard.Successor
 
-	isNewMember    bool // there is no running one, and old is only a copy of next
+	isNewMember    bool // there is no running one, and old only stands in for it
 	assumesDefault bool // for a setting that has left the template, and may have moved to where etcdroll cannot see it
 }
 
@@ -178,10 +180,13 @@ func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Star
 	one.heartbeat()
 	one.startable()
 	one.commands()
+	one.rootUser()
 	one.services()
 	one.advertisedURLs()
+	one.hopelessMemory()
 	one.memory()
 	one.hiddenSources()
+	one.dropLoneRoots()
 	one.blameLostFlags()
 	one.remarks()
 	for i, found := range one.result.Conflicts {
@@ -191,11 +196,24 @@ func (c *Cluster) runChecks(index int, old, next podspec.Member, start roll.Star
 	return one.result
 }
 
+// dropLoneRoots keeps a root only where it sums up several conflicts. A single one says enough by itself.
+func (c *comparison) dropLoneRoots() {
+	count := map[string]int{}
+	for _, found := range c.result.Conflicts {
+		count[found.Root]++
+	}
+	for i, found := range c.result.Conflicts {
+		if count[found.Root] == 1 {
+			c.result.Conflicts[i].Root = ""
+		}
+	}
+}
+
 // remarks runs the checks that refuse nothing.
 func (c *comparison) remarks() {
 	if c.next.Etcd.Container != nil {
 		c.knownCorruption()
-		c.hopelessMemory()
+		c.goMemoryLimit()
 		c.missingVolumes()
 		c.ignoredSettings()
 		c.overruledSettings()

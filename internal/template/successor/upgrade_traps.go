@@ -3,6 +3,7 @@ package successor
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -14,13 +15,17 @@ type trap struct {
 	writes  func(c *Cluster, index int) bool // says that this running member may append such entries
 	code    guard.Code
 	entries string
+	endsAt  release.Feature // with which etcd no longer crashes; zero if there is none
 }
 
 var (
 	etcd36 = guard.Version{Major: 3, Minor: 6}
 
-	v2Trap = trap{"v2", etcd36, (*Cluster).servesV2, guard.CodeV2Entries, "requests of the v2 API (--enable-v2)"}
-	traps  = []trap{v2Trap, {"3.5", guard.Version{Major: 3, Minor: 7}, (*Cluster).runsBefore36, guard.CodeSnapshotNeeded, "entries of etcd 3.5"}}
+	v2Trap = trap{name: "v2", crashes: etcd36, writes: (*Cluster).servesV2, code: guard.CodeV2Entries, entries: "requests of the v2 API (--enable-v2)"}
+	traps  = []trap{v2Trap, {
+		name: "3.5", crashes: guard.Version{Major: 3, Minor: 7}, writes: (*Cluster).runsBefore36, code: guard.CodeSnapshotNeeded,
+		entries: "entries of etcd 3.5", endsAt: release.SkipsEntriesOf35,
+	}}
 )
 
 func (c *Cluster) runsBefore36(index int) bool {
@@ -93,10 +98,11 @@ func (c *comparison) upgradeTraps() {
 			continue
 		}
 		switch image := c.next.Etcd.Container.Image; {
+		case release.Has(target, t.endsAt):
 		case target.Known() && target.MajorMinor() == t.crashes.MajorMinor():
 			c.conflict(t.code, "", "the log of %s may hold %s, on which etcd %s crashes", c.pod(), t.entries, target.MajorMinor())
 			c.latest().MayEnd = !c.hasSource(t)
-		case !target.Known() && t.name == v2Trap.name && !sameMinor(c.old.Etcd.Container.Image, image):
+		case !target.Known() && t.name == v2Trap.name && !sameMinor(c.old.Image(), c.next.Image()):
 			c.conflict(guard.CodeVersionUnknown, "", "the new %s would run image %s, whose tag names no version of etcd, and its log may hold %s, on which etcd 3.6 crashes",
 				c.pod(), image, t.entries)
 			c.latest().MayEnd = !c.hasSource(t)

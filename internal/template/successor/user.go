@@ -30,10 +30,39 @@ func (c *comparison) user() {
 	}
 }
 
+// rootUser checks runAsNonRoot, for which the kubelet refuses to start a container as root.
+func (c *comparison) rootUser() {
+	// A running pod shows by its managedFields whether admission has chosen its user.
+	getsUser := len(c.old.Pod.Meta.ManagedFields) > 0 && c.old.User() != nil && !c.old.HasUserFromTemplate()
+	for _, next := range c.next.Containers() {
+		isRoot, isNamed := hasForbiddenRoot(c.next, next)
+		wasRoot, wasNamed := hasForbiddenRoot(c.old, c.old.Container(next.Name))
+		switch {
+		case !isRoot, wasRoot && wasNamed == isNamed:
+		case isNamed:
+			c.conflict(guard.CodeCommandCannotRun, "runAsNonRoot",
+				"the kubelet cannot start container %s of the new %s, which has both runAsNonRoot and runAsUser: 0", next.Name, c.pod())
+			c.latest().SafeWay = "give that container another user, or runAsNonRoot: false"
+		case !getsUser:
+			c.warn("container %s may not start: it has runAsNonRoot, and its image runs as root. "+
+				"Set runAsUser and fsGroup, unless admission does that, as on OpenShift", next.Name)
+		}
+	}
+}
+
+// hasForbiddenRoot also says whether the template names that user. The container may be nil.
+func hasForbiddenRoot(m podspec.Member, c *corev1.Container) (isRoot, isNamed bool) {
+	if c == nil {
+		return false, false
+	}
+	named, forbidsRoot := m.UserRules(c)
+	return forbidsRoot && ptr.Deref(cmp.Or(named, podspec.ImageOf(c).User()), 1) == 0, named != nil
+}
+
 // userUnknown notes that the image decides, unless the volume serves any user. Another tag of the same repository seldom
 // has another user, so that is left to the rehearsal and its own note.
 func (c *comparison) userUnknown() {
-	if c.old.User() == nil && podspec.Repository(c.old.Etcd.Container.Image) == podspec.Repository(c.next.Etcd.Container.Image) {
+	if c.old.User() == nil && c.old.Image().Repository == c.next.Image().Repository {
 		return
 	}
 	if c.next.PodSecurity().FSGroup != nil && !c.skipsFiles() {
@@ -61,6 +90,8 @@ func (c *comparison) otherUser(owner *int64, user int64) {
 	switch applies, kind := c.appliesFSGroup(); {
 	case !hasGroup && applies == guard.Yes:
 		refuse("", "set securityContext.fsGroup, "+byChown)
+	case !hasGroup && applies == guard.Unknown:
+		refuse("", "set securityContext.fsGroup, which works on most disks but not on hostPath or NFS, "+byChown)
 	case !hasGroup:
 		refuse("", byChown)
 	case applies == guard.No:
@@ -89,7 +120,7 @@ func (c *comparison) userOfNewImage() *int64 {
 	if c.old.User() == nil && isSameImage(c.old.Etcd.Container.Image, c.next.Etcd.Container.Image) {
 		return c.owner()
 	}
-	return c.next.UserOfImage()
+	return c.next.Image().User()
 }
 
 // owner returns the user of the running member; nil if only its image knows it.
@@ -105,7 +136,7 @@ func (c *comparison) owner() *int64 {
 			return &user.UID
 		}
 	}
-	return c.old.UserOfImage()
+	return c.old.Image().User()
 }
 
 // appliesFSGroup says whether the kubelet gives all files of the member to the fsGroup. If not, it names the kind of volume.

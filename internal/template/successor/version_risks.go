@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -21,47 +23,43 @@ func (c *comparison) versions() (running, target guard.Version) {
 	return running, target
 }
 
-// corruption is a bug that can damage the data, in the patch releases of a minor version before its fix.
-type corruption struct {
-	minor, fixedInPatch int
-	what                string
-
-	// isRare says that etcd still recommends such a version for production. Only a change to it gets the warning, and not
-	// each rollout of a cluster that runs it.
-	isRare bool
+// knowsPatchOf is false for a version that a rehearsal has found.
+func (c *comparison) knowsPatchOf(target guard.Version) bool {
+	return c.next.Version() != "" || target != c.Snapshot.Template.Rehearsed
 }
 
-const defragmentedDuringSnapshot = "a member that is defragmented while it receives a snapshot can corrupt its data"
-
-// corruptions are from the folder CHANGELOG of etcd, and its README. Within a minor version, the earliest fix comes first.
-var corruptions = []corruption{
-	{minor: 4, fixedInPatch: 22, what: "with authentication, members can get different data after one has received a snapshot"},
-	{minor: 4, fixedInPatch: 38, what: defragmentedDuringSnapshot, isRare: true},
-	{minor: 5, fixedInPatch: 3, what: "a member that is killed under load can lose committed writes"},
-	{minor: 5, fixedInPatch: 6, what: "a member that crashes during a defragmentation can get another revision than the others"},
-	{minor: 5, fixedInPatch: 23, what: defragmentedDuringSnapshot, isRare: true},
-	{minor: 6, fixedInPatch: 5, what: defragmentedDuringSnapshot, isRare: true},
-}
-
-// knownCorruption names the worst bug of the new version, and a release that has none of them.
+// knownCorruption names the worst bug of the new version, and a release that has none of them. A rare bug counts only
+// for a change to such a version, and not for each rollout of a cluster that runs it.
 func (c *comparison) knownCorruption() {
 	running, target := c.versions()
-	if target.Major != 3 || target == c.Snapshot.Template.Rehearsed && c.next.Version() == "" { // a rehearsal finds no patch version
-		return
-	}
 	worst, safe := "", target
-	for _, bug := range corruptions {
-		if bug.minor != target.Minor || target.Patch >= bug.fixedInPatch {
+	for _, bug := range release.Of(target).Corruptions {
+		if target.Patch >= bug.FixedIn {
 			continue
 		}
-		safe.Patch = bug.fixedInPatch
-		if !bug.isRare || target != running || c.isNewMember {
-			worst = cmp.Or(worst, bug.what)
+		safe.Patch = bug.FixedIn
+		if !bug.IsRare || target != running || c.isNewMember {
+			worst = cmp.Or(worst, bug.What)
 		}
 	}
-	if worst != "" {
-		c.warn("etcd %s lacks a fix for data corruption: %s. Use %s or later", target, worst, safe)
+	if worst != "" && c.knowsPatchOf(target) {
+		c.warn("etcd %s lacks a fix for data corruption: %s. Use %s or later%s", target, worst, safe, c.catchOf(safe))
 	}
+}
+
+// catchOf continues the advice to use this version, if the pod would not run on that tag of its image.
+func (c *comparison) catchOf(advised guard.Version) string {
+	now, then := c.next.Image(), c.next.Image()
+	then.Version = advised
+	if now.MayBeBare() || !then.MayBeBare() {
+		return ""
+	}
+	for _, line := range podspec.LinesOf(c.next.Etcd.Container) {
+		if tool := c.next.ToolFor(c.next.Etcd.Container, line); tool != "" {
+			return ", but first do without " + tool + ", because etcd's own images of those versions have no shell"
+		}
+	}
+	return ""
 }
 
 // snapshotBeforeUpgrade repeats what each of etcd's upgrade guides asks for.
@@ -70,7 +68,7 @@ func (c *comparison) snapshotBeforeUpgrade() {
 	raisesMinor := running.Known() && target.Major == running.Major && target.Minor > running.Minor
 	if raisesMinor && c.Limits.BeforeHook == "" {
 		c.result.Notes = append(c.result.Notes, fmt.Sprintf(
-			"etcd's guide asks for a snapshot before the upgrade from %s to %s. etcdroll saves none, because the setting hooks.before is not set",
+			"etcd's guide asks for a snapshot before the upgrade from %s to %s, so save one first",
 			running.MajorMinor(), target.MajorMinor()))
 	}
 }

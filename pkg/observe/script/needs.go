@@ -13,7 +13,7 @@ import (
 type Need struct {
 	Path     string // absolute
 	Runs     bool   // it is started as a program, so it must be executable
-	Optional bool   // the script may not get there, or has a way to go on without the file
+	Optional bool   // the script may not get there, may go on without the file, or may mean no file at all
 }
 
 // maxNeeds bounds the memory that a long script takes.
@@ -62,21 +62,33 @@ func (sim *simulation) needProgram(s *shell, words []string) {
 	if len(words) == 0 || words[0] == "command" { // command -v only asks
 		return
 	}
+	if program := programOf(words); strings.Contains(program, "/") {
+		sim.need(s, program, true)
+	}
+}
+
+// programOf looks behind the wrappers. It returns "" if there is nothing else.
+func programOf(words []string) string {
 	for _, word := range words {
 		if !slices.Contains(wrappers, path.Base(word)) && !optionOfWrapper.MatchString(word) {
-			if strings.Contains(word, "/") {
-				sim.need(s, word, true)
-			}
-			return
+			return word
 		}
 	}
+	return ""
 }
 
 // inputFlag matches the flags that name a file to read, such as --cacert, --key-file and --config.file.
 var inputFlag = regexp.MustCompile(`^--?([\w.-]*[._-])?(ca|cacert|cert|key|conf|config)([._-]?file)?$`)
 
+// hasKnownFlags matches the programs for which inputFlag is right. Another one may mean a key in etcd by --lock-key.
+var hasKnownFlags = regexp.MustCompile(`(^|/)(etcd|etcdctl|etcdutl|curl)$`)
+
 // needInputs notes the certificates and configuration files of a program. Other arguments may name its output.
 func (sim *simulation) needInputs(s *shell, call Call) {
+	if !hasKnownFlags.MatchString(programOf(call.Words)) {
+		defer func(before bool) { sim.forgives = before }(sim.forgives)
+		sim.forgives = true
+	}
 	for i, word := range call.Words {
 		flag, value, hasValue := strings.Cut(word, "=")
 		if !hasValue && i+1 < len(call.Words) {

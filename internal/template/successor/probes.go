@@ -1,0 +1,120 @@
+package successor
+
+import (
+	"fmt"
+	"net"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// probeFlaw has a safe way if the general one, to correct the probe, says too little.
+type probeFlaw struct{ probe, what, safeWay string }
+
+// probes reports those that could not pass. Charts often give all three the same check, and so the same mistake.
+func (c *comparison) probes(old podspec.Member) {
+	flawsOf := func(m podspec.Member) []probeFlaw {
+		flaws := requestFlaws(m)
+		for _, f := range probeFlaws(m, c.HasInjected) {
+			flaws = append(flaws, probeFlaw{probe: f.kind, what: f.what})
+		}
+		return flaws
+	}
+	found := newFlaws(flawsOf(c.next), flawsOf(old))
+	for _, f := range found {
+		var alike []string
+		for _, other := range found {
+			if other.what == f.what {
+				alike = append(alike, "the "+other.probe)
+			}
+		}
+		c.conflict(guard.CodeProbeCannotPass, f.probe, "the %s of the new %s could not pass: %s", f.probe, c.pod(), f.what)
+		list := strings.Replace(strings.Join(alike, " and "), " and ", ", ", len(alike)-2)
+		c.latest().SafeWay, c.latest().Root = f.safeWay, list+" have the same mistake"
+	}
+}
+
+func probesOf(c *corev1.Container) map[string]*corev1.Probe {
+	return map[string]*corev1.Probe{"livenessProbe": c.LivenessProbe, "readinessProbe": c.ReadinessProbe, "startupProbe": c.StartupProbe}
+}
+
+// requestFlaws judges what the probes ask, which needs no complete list of listeners.
+func requestFlaws(m podspec.Member) (flaws []probeFlaw) {
+	for _, c := range m.Containers() {
+		probes := probesOf(c)
+		for _, name := range lookup.SortedKeys(probes) {
+			p := probes[name]
+			if p == nil {
+				continue
+			}
+			add := func(what, safeWay string) {
+				if what != "" {
+					flaws = append(flaws, probeFlaw{name, what, safeWay})
+				}
+			}
+			add(missesPod(m, c, p), "remove the field host, so that the kubelet asks the address of the pod")
+			add(asksMissingPath(m, c, p), "ask the path /health, or use a later version of etcd")
+			add(joinsArguments(p), "give each word its own item in the list")
+		}
+	}
+	return flaws
+}
+
+// missesPod knows that the kubelet sends a probe from the network of its node.
+func missesPod(m podspec.Member, c *corev1.Container, p *corev1.Probe) string {
+	host, port := addressOf(c, p)
+	isLoopback := host == "localhost" || net.ParseIP(host).IsLoopback()
+	isForwarded := slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return int(p.HostPort) == port })
+	if !isLoopback || m.Spec().HostNetwork || isForwarded {
+		return ""
+	}
+	return fmt.Sprintf("without hostNetwork, the host %s is the node, and not container %s", host, c.Name)
+}
+
+func asksMissingPath(m podspec.Member, c *corev1.Container, p *corev1.Probe) string {
+	if p.HTTPGet == nil || !release.Lacks(m.Image().Version, release.HealthPaths) {
+		return ""
+	}
+	port, _ := targetOf(c, p)
+	isAsked := func(l listener) bool { return port > 0 && l.Port == port && !l.Loopback }
+	urls := m.Value(clientFlag).Text + "," + m.Value(clientHTTPFlag).Text + "," + m.Value("listen-metrics-urls").Text
+	asked := healthPath.FindStringSubmatch(p.HTTPGet.Path)
+	if asked == nil || !slices.ContainsFunc(podspec.ParseClientURLs(urls), isAsked) {
+		return ""
+	}
+	return fmt.Sprintf("etcd has /%s only from %s on", asked[1], release.Since(release.HealthPaths))
+}
+
+var (
+	healthPath = regexp.MustCompile(`^/?(livez|readyz)([/?]|$)`)
+
+	// severalWords matches an argument that only a shell would split: a flag and the next word, or a command of two words.
+	severalWords = regexp.MustCompile(`^--[\w-]+(\s+\S|=.*\s--[a-z])|^(\S*/)?(etcdctl|endpoint|member|alarm)\s+\S`)
+	hasPassword  = regexp.MustCompile(`--(user|password)\b`)
+)
+
+// joinsArguments is for a probe that is etcdctl itself, so that the error of etcdctl is the result of the probe.
+func joinsArguments(p *corev1.Probe) string {
+	if p.Exec == nil || len(p.Exec.Command) == 0 {
+		return ""
+	}
+	if program, _, _ := strings.Cut(p.Exec.Command[0], " "); path.Base(program) != "etcdctl" {
+		return ""
+	}
+	for _, word := range p.Exec.Command {
+		// A password may have any text. No value is shown, for the same reason.
+		if severalWords.MatchString(word) && !hasPassword.MatchString(strings.Fields(word)[0]) {
+			start, _, _ := strings.Cut(strings.Fields(word)[0], "=")
+			return "the argument that begins with " + start + " has several words, and no shell splits them"
+		}
+	}
+	return ""
+}
