@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -189,9 +190,5 @@ func (c Cluster) settleLearner(r Row) Remedy {
 
 // needsAllVoters says that this etcd adds a member, even a learner, only while it is connected to every voter.
 func needsAllVoters(version string) bool {
-	v := guard.ParseVersion(version)
-	if v.MajorMinor() == "3.5" {
-		return v.Patch < 30
-	}
-	return !v.AtLeast(guard.Version{Major: 3, Minor: 6, Patch: 11})
+	return !release.Has(release.Parse(version), release.AddsWithoutAllVoters)
 }

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/patch"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/stored"
@@ -45,7 +46,7 @@ func (f *facts) steps() (list []step) {
 	}
 	isAdded := f.hasNewMember()
 	learns := !slices.ContainsFunc(f.Members, func(m guard.Member) bool {
-		return guard.ParseVersion(m.Version).Before(guard.Version{Major: 3, Minor: 4})
+		return release.Lacks(release.Parse(m.Version), release.Learners)
 	})
 	doomed := "pod " + f.old.Pod
 	if len(f.oldClaims) > 0 {

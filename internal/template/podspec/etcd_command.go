@@ -19,8 +19,8 @@ type Command struct {
 	Program string            // "" if it is not known, or if it lies on a volume
 	Direct  bool              // the container runs Program from its image, with no script or entry point before it
 	Env     map[string]string // the variables whose values are known
-	Flags   [][]string        // each is one word, or a flag and its value
-	LeftOut []string          // names of flags that are not certain; "" stands for words that may be any flags
+	Flags   []Argument
+	LeftOut []string // names of flags that are not certain; "" stands for words that may be any flags
 }
 
 // usualPath is the PATH of most images.
@@ -53,12 +53,12 @@ func (m Member) Command(running *corev1.Pod) Command {
 
 // addFlags takes the flags that all commands have, because it is not known which of them runs.
 func (c *Command) addFlags(starts []script.Call, addresses *strings.Replacer) {
-	lists := make([][][]string, len(starts))
+	lists := make([][]Argument, len(starts))
 	commandsWith := map[string]int{}
 	key := func(flag []string) string { return strings.Join(flag, "\x00") }
 	for i, call := range starts {
 		arguments, _ := call.EtcdArguments()
-		lists[i] = groupFlags(arguments)
+		lists[i] = argumentsIn(arguments)
 		for _, flag := range lists[i] {
 			if commandsWith[key(flag)] == i {
 				commandsWith[key(flag)]++
@@ -72,7 +72,7 @@ func (c *Command) addFlags(starts []script.Call, addresses *strings.Replacer) {
 				flag[j] = addresses.Replace(flag[j])
 			}
 			if !inAll || slices.ContainsFunc(flag, script.IsUnknown) {
-				c.LeftOut = append(c.LeftOut, flagName(flag[0]))
+				c.LeftOut = append(c.LeftOut, flag.Flag())
 			} else if i == 0 {
 				c.Flags = append(c.Flags, flag)
 			}
@@ -135,30 +135,6 @@ func addressesOf(c *corev1.Container, running *corev1.Pod, direct bool) *strings
 		}
 	}
 	return strings.NewReplacer(pairs...)
-}
-
-// groupFlags keeps each word together with the next one if that may be its value. Leaving out a group then does not
-// change the meaning of the others.
-func groupFlags(words []string) (groups [][]string) {
-	takesValue := false
-	for _, word := range words {
-		if takesValue && isValue(word) {
-			groups[len(groups)-1] = append(groups[len(groups)-1], word)
-		} else {
-			groups = append(groups, []string{word})
-		}
-		takesValue = !isValue(word) && !strings.Contains(word, "=") || script.IsUnknown(word) && flagName(word) == ""
-	}
-	return groups
-}
-
-// flagName returns "" if the word is no flag, or if its name is not known.
-func flagName(word string) string {
-	name, _, _ := strings.Cut(word, "=")
-	if isValue(word) || script.IsUnknown(name) {
-		return ""
-	}
-	return strings.TrimLeft(name, "-")
 }
 
 // RunsOnlyEtcd says that no other program can listen at the address of the pod.

@@ -338,33 +338,6 @@ var similarNames = []struct {
 // cloudOperatorImage starts etcd with its own program, which has a default data directory.
 var cloudOperatorImage = regexp.MustCompile(`/etcd-cloud-operator\b`)
 
-// parseFlags reads --name=value, --name value and --name, with one dash or two.
-func parseFlags(arguments []string) map[string]string {
-	flags := map[string]string{}
-	for i := 0; i < len(arguments); i++ {
-		word := strings.TrimSpace(arguments[i])
-		name := strings.TrimPrefix(strings.TrimPrefix(word, "-"), "-")
-		if name == word || name == "" {
-			continue
-		}
-		name, value, given := strings.Cut(name, "=")
-		if !given {
-			value = "true"
-			if i+1 < len(arguments) && isValue(arguments[i+1]) {
-				i++
-				value = arguments[i]
-			}
-		}
-		flags[name] = value
-	}
-	return flags
-}
-
-// isValue reports whether the word is a value and not the next flag. -1 is a value.
-func isValue(word string) bool {
-	return !strings.HasPrefix(word, "-") || (len(word) > 1 && word[1] >= '0' && word[1] <= '9')
-}
-
 // ShowsAllSettings reports whether the pod spec shows every setting of its etcd.
 func (pod Start) ShowsAllSettings(etcd Process) bool {
 	c := etcd.Container

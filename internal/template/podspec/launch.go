@@ -78,6 +78,3 @@ func FlagOf(variable string) string {
 	}
 	return ""
 }
-
-// FlagIn returns the name of the flag in one of Command.Flags; "" if it is no flag.
-func FlagIn(words []string) string { return flagName(words[0]) }

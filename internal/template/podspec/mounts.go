@@ -150,23 +150,3 @@ func mountOf(c *corev1.Container, file string) (mount corev1.VolumeMount, rest s
 func volumeNamed(spec *corev1.PodSpec, name string) *corev1.Volume {
 	return lookup.Find(spec.Volumes, func(v corev1.Volume) bool { return v.Name == name })
 }
-
-// UsedObjects returns the names of the Secrets or ConfigMaps that the containers use in volumes or
-// environment variables. etcdroll reads these ConfigMaps, and may use these Secrets. kind says which
-// of the two to return.
-func UsedObjects(kind string, spec *corev1.PodSpec) []string {
-	var used []usedObject
-	for i := range spec.Volumes {
-		used = append(used, projections(&spec.Volumes[i])...)
-	}
-	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
-		used = append(used, variableSources(c)...)
-	}
-	var names []string
-	for _, p := range used {
-		if p.kind == kind && p.name != "" && !slices.Contains(names, p.name) {
-			names = append(names, p.name)
-		}
-	}
-	return names
-}

@@ -119,12 +119,15 @@ func (b *builder) hasItsObjects(c *corev1.Container) bool {
 	if slices.ContainsFunc(resourceFields(alone), namesNoContainer) || slices.ContainsFunc(alone.Volumes, isImage) {
 		return false
 	}
-	for _, needed := range podspec.NeededObjects(*c, alone.Volumes) {
+	for _, needed := range podspec.RequiredObjects(alone) {
+		if needed.Kind == "PersistentVolumeClaim" { // the scheduler checks that one
+			continue
+		}
 		if b.Keys == nil {
 			return false
 		}
 		keys, exists := b.Keys(needed.Kind, needed.Name)
-		if !exists || slices.ContainsFunc(needed.Keys, func(key string) bool { return !slices.Contains(keys, key) }) {
+		if !exists || needed.Key != "" && !slices.Contains(keys, needed.Key) {
 			return false
 		}
 	}

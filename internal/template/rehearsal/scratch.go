@@ -155,7 +155,7 @@ func (s *scratch) untriedFlags() []string {
 
 func (s *scratch) arguments() (words []string) {
 	for _, flag := range s.Flags {
-		if name := podspec.FlagIn(flag); name != "" && s.keeps(name) {
+		if name := flag.Flag(); name != "" && s.keeps(name) {
 			for _, word := range flag {
 				words = append(words, literal(word))
 			}

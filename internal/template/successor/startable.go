@@ -84,25 +84,26 @@ func settingFlaws(m podspec.Member, table etcdflags.Table) (flaws []flaw) {
 	command := m.Command(&corev1.Pod{})
 	line := strings.Join(slices.Concat(m.Etcd.Container.Command, m.Etcd.Container.Args), " ")
 arguments:
-	for i, words := range command.Flags {
-		flag, value, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(words[0], "-"), "-"), "=")
+	for i, a := range command.Flags {
+		flag, isWord := a.Flag(), !strings.HasPrefix(a[0], "-")
+		value, hasValue := a.Value()
 		switch {
-		case !strings.HasPrefix(words[0], "-") && i > 0 && command.Direct:
-			flaws = append(flaws, flaw{flag, "the argument " + strconv.Quote(flag) + " is no flag"})
-		case !strings.HasPrefix(words[0], "-") || flag == "":
+		case isWord && i > 0 && command.Direct:
+			word, _, _ := strings.Cut(a[0], "=")
+			flaws = append(flaws, flaw{word, "the argument " + strconv.Quote(word) + " is no flag"})
+		case flag == "":
 			break arguments // such as a subcommand
 		case guard.Version{Major: table.Major, Minor: table.Minor}.HasRemoved(flag):
 		case !table.Has(flag):
 			flaws = append(flaws, flaw{flag, "it has no flag --" + flag})
+		case table.IsBool(flag) && len(a) > 1:
+			flaws = append(flaws, flaw{flag, "--" + flag + " takes a value only after an equals sign"})
 		case hasValue:
 			add(flag, "--"+flag, table.Wants(flag, value))
-		case table.IsBool(flag) && len(words) > 1:
-			flaws = append(flaws, flaw{flag, "--" + flag + " takes a value only after an equals sign"})
-		case len(words) > 1:
-			add(flag, "--"+flag, table.Wants(flag, words[1]))
-		case !table.IsBool(flag) && i == len(command.Flags)-1 && strings.HasSuffix(strings.TrimSpace(line), words[0]):
+		case table.IsBool(flag):
+		case i == len(command.Flags)-1 && strings.HasSuffix(strings.TrimSpace(line), a[0]):
 			flaws = append(flaws, flaw{flag, "--" + flag + " needs a value"})
-		case !table.IsBool(flag):
+		default:
 			break arguments // the next word is its value, whatever it looks like
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -166,7 +167,7 @@ func (c *memberClient) status(ctx context.Context) (*pb.StatusResponse, *Failure
 	answer, failure := call(ctx, c, "Status", func(api etcdAPI, ctx context.Context) (*clientv3.StatusResponse, error) {
 		return api.Status(ctx, thisMember)
 	})
-	if failure == nil && guard.ParseVersion(answer.Version).Before(guard.Version{Major: 3, Minor: 4}) {
+	if failure == nil && release.Lacks(release.Parse(answer.Version), release.AppliedIndex) {
 		answer.RaftAppliedIndex = answer.RaftIndex // these versions report only the applied index, under this name
 	}
 	return (*pb.StatusResponse)(answer), failure
