@@ -162,6 +162,9 @@ func (d causeFinder) rolloutFault() (string, guard.Advice) {
 	if d.HaltID != "" && d.Reason == roll.ReasonHookFailed {
 		return d.wordsOfFunction(), guard.Say("Repair the hook.").Run(d.offer.advice.Purpose, d.offer.advice.Command)
 	}
+	if d.Reason == roll.ReasonHookFailed { // it has failed again beside a stranded pod, which is a block
+		return d.wordsOfFunction(), guard.Say("Repair the hook.").Run("To run it again", "kubectl etcdroll resume NAME")
+	}
 	if !d.objects {
 		return "", guard.Advice{}
 	}
