@@ -176,11 +176,11 @@ func (p proposal) verdict(style terminal.Style) string {
 	case p.basis == noSuccessor:
 		return style.Paint(terminal.Warning, "only --against has this StatefulSet")
 	case p.doubt != "":
-		return style.Paint(terminal.Warning, "nothing is refused, but "+p.doubt)
+		return style.Paint(terminal.Warning, "not refused, but "+p.doubt)
 	case len(p.Warnings) == 1:
-		return style.Paint(terminal.Warning, "nothing is refused, but read the warning")
+		return style.Paint(terminal.Warning, "not refused, but read the warning")
 	case len(p.Warnings) > 1:
-		return style.Paint(terminal.Warning, "nothing is refused, but read the warnings")
+		return style.Paint(terminal.Warning, "not refused, but read the warnings")
 	case len(p.Waived) > 0:
 		return style.Paint(terminal.Warning, "the files show no mistake but what you have waived")
 	case len(p.PodsToReplace) == 0:
