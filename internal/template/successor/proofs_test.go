@@ -164,6 +164,15 @@ func TestRunAsNonRootNeedsAnotherUser(t *testing.T) {
 	})
 }
 
+func TestAnotherUserOnAnUnknownVolumeGetsAdviceThatThenPasses(t *testing.T) {
+	user := fields(t, "securityContext: {runAsUser: 1000}")
+	group := func(s *corev1.PodSpec) { s.SecurityContext = &corev1.PodSecurityContext{FSGroup: new(int64(1000))} }
+	expectOutcomes(t, "3.6.16", map[string]outcome{
+		"the user alone": {image(official), user, "DataNotWritable/runAsUser", "set securityContext.fsGroup"},
+		"as advised":     {image(official), all(user, group), "", ""},
+	})
+}
+
 func TestAFlagOfAnotherProgramNeedNotNameAFile(t *testing.T) {
 	scripts := configMapAt("/scripts", "scripts")
 	expectOutcomes(t, "3.6.16", map[string]outcome{

@@ -91,7 +91,7 @@ func (c *comparison) otherUser(owner *int64, user int64) {
 	case !hasGroup && applies == guard.Yes:
 		refuse("", "set securityContext.fsGroup, "+byChown)
 	case !hasGroup && applies == guard.Unknown:
-		refuse("", "set securityContext.fsGroup, which works on most disks but not on hostPath or NFS, "+byChown)
+		refuse("", "set securityContext.fsGroup (which hostPath and NFS volumes ignore), "+byChown)
 	case !hasGroup:
 		refuse("", byChown)
 	case applies == guard.No:
