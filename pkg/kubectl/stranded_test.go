@@ -81,3 +81,22 @@ func TestAPodWithoutANodeHidesNothingThatKeepsTheNewTemplateFromIt(t *testing.T)
 	}
 	wantOutput(t, "status-stranded-obstacles", shown)
 }
+
+func TestAHookThatFailsAgainBesideAPodWithoutANodeShowsBothWaysOut(t *testing.T) {
+	c := poolIsGone(t)
+	set := c.getStatefulSet(t)
+	_, offer, _ := strings.Cut(set.Annotations[events.AnnotationMessage], "; etcd-1 finds no node")
+	set.Annotations[events.AnnotationReason] = "HookFailed"
+	set.Annotations[events.AnnotationMessage] = "hooks.before (CronJob snap) has failed: exit code 2; it cannot use etcd-1, which has no node; " +
+		"to see its log, run: kubectl -n db logs job/etcd-before-1; etcd-1 finds no node" + offer
+	c.updateStatefulSet(t, set)
+	out := outputOf(t, c, "status", "etcd")
+	for _, want := range []string{"exit code 2", "kubectl etcdroll resume etcd", "delete pod etcd-1"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("%q is missing:\n%s", want, out)
+		}
+	}
+	if code, why := c.run(t, "resume", "etcd"); code != 0 || c.getStatefulSet(t).Annotations[events.AnnotationResume] == "" {
+		t.Errorf("resume: exit code %d: %s", code, why)
+	}
+}
