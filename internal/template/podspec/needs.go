@@ -62,9 +62,11 @@ func LinesOf(c *corev1.Container) (lines []Line) {
 	return lines
 }
 
-// systemProgram matches a name for the PATH, or a file in one of its usual directories. At another path, admission may
-// mount a program.
+// systemProgram matches a name for the PATH, or a file in one of its usual directories.
 var systemProgram = regexp.MustCompile(`^((/usr(/local)?)?/s?bin/)?[^-/$][^/$]*$`)
+
+// IsOfSystem is false for a program in a directory at which admission may mount a volume.
+func IsOfSystem(program string) bool { return systemProgram.MatchString(program) }
 
 // ToolFor returns the program that the image must have for this line, unless that is one of etcd's; "" if none is known.
 // For a mounted script, it is the interpreter.
@@ -75,7 +77,8 @@ func (m Member) ToolFor(c *corev1.Container, line Line) string {
 		program, _, _ = strings.Cut(strings.TrimSpace(first), " ")
 	}
 	isOfEtcd := strings.HasPrefix(path.Base(program), "etcd")
-	if isOfEtcd || !systemProgram.MatchString(program) || mayLieOnVolume(c, program, m.Pod.Environment(c)["PATH"]) {
+	isKnown := IsOfSystem(program) || path.IsAbs(program) && !strings.Contains(program, "$")
+	if isOfEtcd || !isKnown || mayLieOnVolume(c, program, m.Pod.Environment(c)["PATH"]) {
 		return ""
 	}
 	return program

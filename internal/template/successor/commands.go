@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -68,13 +69,13 @@ func (c *comparison) tools(old, next *corev1.Container) {
 	}
 	// A pod that runs on such an image has the program after all, or lives without it.
 	isKnown := old != nil && (podspec.ImageOf(old).IsBare() || isSameImage(old.Image, next.Image))
-	for _, line := range podspec.LinesOf(next) {
+	for _, line := range c.provenFirst(next) {
 		tool := c.next.ToolFor(next, line)
 		hadIt := func(before podspec.Line) bool { return before.Field == line.Field && c.old.ToolFor(old, before) != "" }
 		switch {
 		case tool == "", isKnown && slices.ContainsFunc(podspec.LinesOf(old), hadIt):
 			continue
-		case !image.IsBare(), c.isNewMember:
+		case !image.IsBare(), c.isNewMember, !podspec.IsOfSystem(tool):
 			c.warn("the %s of container %s needs %s, which image %s may lack: etcd's own images have no shell or tools from %s on",
 				line.Field, next.Name, tool, next.Image, release.Since(release.BareImage))
 		case line.MayFail():
@@ -87,6 +88,13 @@ func (c *comparison) tools(old, next *corev1.Container) {
 		}
 		return // the other lines would repeat it
 	}
+}
+
+// provenFirst orders the lines of a container so that one with only a doubt hides none that cannot run.
+func (c *comparison) provenFirst(next *corev1.Container) []podspec.Line {
+	lines := podspec.LinesOf(next)
+	isProven := func(line podspec.Line) bool { return podspec.IsOfSystem(c.next.ToolFor(next, line)) }
+	return append(lookup.Where(lines, isProven), slices.DeleteFunc(lines, isProven)...)
 }
 
 // program checks a container that has flags and no command. The rehearsal cannot, because it runs no entry point.

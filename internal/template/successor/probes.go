@@ -86,11 +86,10 @@ func asksMissingPath(m podspec.Member, c *corev1.Container, p *corev1.Probe) str
 	port, _ := targetOf(c, p)
 	isAsked := func(l listener) bool { return port > 0 && l.Port == port && !l.Loopback }
 	urls := m.Value(clientFlag).Text + "," + m.Value(clientHTTPFlag).Text + "," + m.Value("listen-metrics-urls").Text
-	asked := healthPath.FindStringSubmatch(p.HTTPGet.Path)
-	if asked == nil || !slices.ContainsFunc(podspec.ParseClientURLs(urls), isAsked) {
+	if !healthPath.MatchString(p.HTTPGet.Path) || !slices.ContainsFunc(podspec.ParseClientURLs(urls), isAsked) {
 		return ""
 	}
-	return fmt.Sprintf("etcd has /%s only from %s on", asked[1], release.Since(release.HealthPaths))
+	return "etcd has /livez and /readyz only from " + release.Since(release.HealthPaths) + " on"
 }
 
 var (

@@ -67,10 +67,14 @@ func TestAChangeMustNotTakeTheShellAway(t *testing.T) {
 		"the command and a probe":    {all(scripted, livenessCommand("/bin/sh", "-c", "true")), bare, lacks, "the command"},
 		"the first line of a script": {all(withShell, scripts, livenessCommand("/scripts/run.sh")), bare, lacks, "/usr/bin/env"},
 		"a new probe with a tool":    {bare, livenessCommand("curl", "localhost:2379/health"), lacks, "needs curl"},
-		"a new sidecar":              {nil, sidecar(t, "image: 'quay.io/coreos/etcd:v3.4.24', command: [/bin/bash]"), lacks, "container side"},
-		"from Kubernetes' image":     {all(image("registry.k8s.io/etcd:3.5.9-0"), inScript("")), bare, lacks, ""},
+		"behind one with a doubt": {
+			bare, all(livenessCommand("/agent/check"), fields(t, "readinessProbe: {exec: {command: [curl]}}")), lacks, "needs curl",
+		},
+		"a new sidecar":          {nil, sidecar(t, "image: 'quay.io/coreos/etcd:v3.4.24', command: [/bin/bash]"), lacks, "container side"},
+		"from Kubernetes' image": {all(image("registry.k8s.io/etcd:3.5.9-0"), inScript("")), bare, lacks, ""},
 
 		"to Kubernetes' image":   {scripted, image("registry.k8s.io/etcd:3.5.24-0"), "", "may lack"},
+		"admission may mount it": {bare, livenessCommand("/agent/check"), "", "may lack"},
 		"a tag of somebody else": {scripted, image("mirror.example/coreos/etcd:v3.5.7-tools"), "", "may lack"},
 		"a hook at the stop":     {all(withShell, fields(t, "lifecycle: {preStop: {exec: {command: [sleep, '5']}}}")), bare, "", "no effect"},
 
@@ -80,7 +84,6 @@ func TestAChangeMustNotTakeTheShellAway(t *testing.T) {
 		"only etcd's programs":       {all(withShell, livenessCommand("/usr/local/bin/etcdctl", "version")), bare, "", ""},
 		"a shell on a volume":        {bare, all(tools, livenessCommand("/tools/sh", "-c", "true")), "", ""},
 		"and in the PATH":            {bare, all(tools, variable("PATH", "/tools:/usr/local/bin"), livenessCommand("sh", "-c", "true")), "", ""},
-		"admission may mount it":     {bare, livenessCommand("/agent/check"), "", ""},
 	})
 }
 

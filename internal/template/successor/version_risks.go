@@ -65,8 +65,8 @@ func (c *comparison) catchOf(advised guard.Version) string {
 // snapshotBeforeUpgrade repeats what each of etcd's upgrade guides asks for.
 func (c *comparison) snapshotBeforeUpgrade() {
 	running, target := c.versions()
-	raisesMinor := running.Known() && target.Major == running.Major && target.Minor > running.Minor
-	if raisesMinor && c.Limits.BeforeHook == "" {
+	isNextMinor := running.Known() && target.Major == running.Major && target.Minor == running.Minor+1
+	if isNextMinor && c.Limits.BeforeHook == "" {
 		c.result.Notes = append(c.result.Notes, fmt.Sprintf(
 			"etcd's guide asks for a snapshot before the upgrade from %s to %s, so save one first",
 			running.MajorMinor(), target.MajorMinor()))
