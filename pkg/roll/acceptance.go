@@ -30,7 +30,7 @@ type Acceptance struct {
 // Acceptance reads only the StatefulSet's status and annotations. What these say about another template does not count.
 // It is about a rollout that has not ended, so ask Converged first.
 func (o Observed) Acceptance() Acceptance {
-	if !o.Set.StatusCurrent() || !o.recordIsAboutTarget() || o.Record.VerdictIsDue {
+	if !o.Set.StatusCurrent() || o.Record.Done || o.storedVerdict() == verdictDue {
 		return Acceptance{Trial: TrialPending}
 	}
 	a := Acceptance{GatesPassed: o.Record.GatesPassed}
@@ -43,12 +43,13 @@ func (o Observed) Acceptance() Acceptance {
 	return a
 }
 
+// trialResult sums up the early trial and the rehearsals. whyNone is set for TrialNotRun.
 func (j Jobs) trialResult() (_ TrialResult, whyNone string) {
 	whyNone = cmp.Or(j.Untried, j.Trial.LeftOut)
 	switch {
 	case j.Untried == "" && j.objects():
 		return TrialFailed, ""
-	case j.triesEarly():
+	case j.earlyTrial() == earlyRuns:
 		return TrialPending, ""
 	case whyNone != "":
 		return TrialNotRun, whyNone

@@ -2,9 +2,7 @@ package roll
 
 import (
 	"fmt"
-	"maps"
 	"slices"
-	"time"
 
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -47,7 +45,7 @@ var rules = []rule{
 	{"a hook runs or is due", hookAfterMember},
 	{"no pod is outdated", nothingOutdated},
 	// Give the next pod the new template.
-	{"the next pod must wait", waitsForItsTurn},
+	{"the next pod must wait", nextPodWaits},
 	{"the template keeps changing", changingTemplate},
 	{"a gate fails", failedGates},
 	{"the next pod must not be deleted", forbiddenDeletion},
@@ -81,86 +79,60 @@ func Next(o Observed) Decision {
 	return v.finish(v.block(ReasonGatesFailed, noPod, nil, "no rule matched")) // unreachable: the last rule always matches
 }
 
-// finish completes the write of a decision, for example with the next sequence number. If a
-// decision has no write, but the annotations show something outdated, finish adds a write for
-// them.
+// finish does for every decision what no rule should have to think of. It adds a write if one is missing, and completes
+// the write: it removes the requests of people that are outdated, counts repetitions, and raises the sequence number.
 func (v *view) finish(d Decision) Decision {
-	d.WatchesPods = v.o.Status.Phase == PhasePending || v.o.verdictMayChange() || v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason) || v.templateHalted() ||
-		v.o.Record.Promotion != nil || v.wouldGetUnusedRevision() || v.o.Set.CurrentRevision == v.target() && len(v.o.Outdated()) > 0
-	switch stopIsOver := v.o.Status.Phase == PhasePaused || v.o.Status.Reason == ReasonStatefulSetUnsupported && !v.rec.Done; {
-	case d.Write != nil || d.Needs != "":
-	case d.Outcome == Waiting && stopIsOver && !v.o.NeedsPerson() && v.o.Set.StatusCurrent(), v.withdrawsCommand(d):
-		d.Write, d.Step = v.step(StepNote, d.Reason, d.Pod, d.Message).Write, StepNote
-	case v.hidesCooldown(d):
-		d.Write, d.Step = v.step(StepNote, d.Reason, d.Pod, v.cooldownText()).Write, StepNote
-	case v.annotationOutdated(), v.mismatchChanged(d), v.remarksChanged(), v.blindnessChanged():
-		d.Write, d.Step = &Write{Record: v.rec.clone(), Status: v.o.Status}, StepNote
-	}
-	if d.Write == nil {
+	d.WatchesPods = v.watchesPods()
+	if d = v.addNote(d); d.Write == nil {
 		return d
 	}
-	if status := &d.Write.Status; v.orphansCommand(d) {
-		status.Phase, status.Reason, status.Message = PhaseRolling, d.Reason, d.Message
+	w, r := d.Write, &d.Write.Record
+	if v.orphansCommand(d) {
+		w.Status.Phase, w.Status.Reason, w.Status.Message = PhaseRolling, d.Reason, d.Message
 	}
-	d.Write.Status.Unauthenticated = v.o.Unauthenticated
-	d.Write.ClearLastMemberApproval = v.o.LastMemberApproved != "" && v.o.LastMemberApproved != v.target() && v.o.Set.StatusCurrent()
-	d.Write.ClearWindowWaiver = v.o.WindowWaived != "" && !v.o.SkipsWindows() && v.o.Set.StatusCurrent()
-	d.Write.ClearResume = d.Write.ClearResume || v.forgetsMismatch()
+	w.Status.Unauthenticated = v.o.Unauthenticated
+	if v.o.Set.StatusCurrent() {
+		w.ClearLastMemberApproval = v.o.LastMemberApproved != "" && v.o.LastMemberApproved != v.target()
+		w.ClearWindowWaiver = v.o.WindowWaived != "" && !v.o.SkipsWindows()
+	}
+	w.ClearResume = w.ClearResume || v.forgetsMismatch()
 	v.countWrite(&d)
-	r := &d.Write.Record
-	r.GatesPassed = v.gatesPassed()
-	r.VerdictIsDue = r.VerdictIsDue && d.Write.Status.Phase == v.o.Status.Phase
-	if phase := d.Write.Status.Phase; phase != PhaseBlocked && phase != PhasePaused { // a pause can show a refusal
-		r.reset(blockChange)
-	}
+	v.encodeWait(w)
 	if r.Command == "" {
 		r.Purpose, r.Losses = "", 0
 	}
-	if !d.Write.Status.WaitsForSchedule() && r.BlockedWhile == "" {
-		r.WaitsUntil = time.Time{}
-	}
 	r.UID, r.Seq = v.o.Set.UID, v.o.Record.Seq+1
-	r.NeedsTurn = v.skipsTheTurn(d.Write)
+	r.NeedsTurn = v.skipsTheTurn(w)
 	r.Generation = v.o.Set.Generation
-	if d.Write.SetPartition && d.Write.Partition != v.o.Set.Partition {
+	if w.SetPartition && w.Partition != v.o.Set.Partition {
 		r.Generation++ // this write raises the generation by one
 	}
-	if d.Write.Status.Phase == PhaseHalted && d.Outcome == Halted { // a new halt; an earlier one keeps its id
+	if w.Status.Phase == PhaseHalted && d.Outcome == Halted { // a new halt; an earlier one keeps its id
 		// With the sequence number in it, a late request to resume cannot end a newer halt.
-		d.Write.Status.HaltID = fmt.Sprintf("%s-%d%s", d.Write.Status.HaltedRevision, r.Seq, r.Dropped.haltSuffix())
+		w.Status.HaltID = fmt.Sprintf("%s-%d%s", w.Status.HaltedRevision, r.Seq, r.Dropped.haltSuffix())
 	}
 	if !r.Done { // a pause or halt after the end is no part of the rollout
-		r.noteStop(v.o.Now, d.Write.Status)
+		r.noteStop(v.o.Now, w.Status)
 		after := v.o
-		after.Status, after.Record = d.Write.Status, *r
+		after.Status, after.Record = w.Status, *r
 		r.noteUnwatched(after)
 	}
 	return d
 }
 
-// annotationOutdated says that etcdroll must write the annotations although it takes no step.
-// People who read them must see a new unplanned election, and whether the function now accepts
-// events without a token. The record must show that etcdroll watches the members again, or the next election
-// would seem old. It must have the hold, because only the events of the trigger bring it. And what the
-// pods show now, such as an unguarded restart or the proof of a promotion, they may not show later.
-func (v *view) annotationOutdated() bool {
-	stored := v.o.Record
-	if !v.o.Set.Managed || v.o.Set.Deleting {
-		return false
-	}
-	if v.rec.Dropped.ID != stored.Dropped.ID { // or the trigger would tell it for ever
+// watchesPods says that a pod which fails or recovers could change the decision, even one that has nothing to do now.
+func (v *view) watchesPods() bool {
+	switch {
+	case v.o.Status.Phase == PhasePending, v.o.verdictMayChange():
+		// A repair does not wait, and a member that is back may complete the verdict.
+		return true
+	case v.templateHalted(), v.o.Halted() && slices.Contains(haltsAboutAPod, v.o.Status.Reason):
+		return true
+	case v.o.Record.Promotion != nil, v.wouldGetUnusedRevision():
+		// Here and below, the current revision may have to change (revision_table.go).
 		return true
 	}
-	inProgress := v.o.ownsRecord() && stored.Seq > 0 && !v.rec.Done && !v.o.StandsStill()
-	newElection := v.rec.UnplannedElections > stored.UnplannedElections || v.rec.UnplannedElections > 0 && v.rec.Target != stored.Target
-	watchesAgain := !stored.UnwatchedSince.IsZero() && v.rec.UnwatchedSince.IsZero()
-	recordChanged := v.rec.Hold != stored.Hold || !v.rec.MissingSince.Equal(stored.MissingSince) || stored.Promotion != nil && v.rec.Promotion == nil
-	evidenceChanged := !v.rec.Jobs.hasSameObjection(stored.Jobs) || !maps.EqualFunc(v.rec.SilentSince, stored.SilentSince, time.Time.Equal)
-	evidenceChanged = evidenceChanged || !v.rec.SilenceChecked.Equal(stored.SilenceChecked)
-	evidenceChanged = evidenceChanged || !maps.EqualFunc(v.rec.Busy, stored.Busy, busySpell.equal)
-	recordChanged = recordChanged || evidenceChanged || !v.rec.InsistedAt.Equal(stored.InsistedAt)
-	return inProgress && (newElection || watchesAgain) || recordChanged && v.o.RecordUnfinished() && v.o.Set.StatusCurrent() ||
-		v.o.Status.Unauthenticated != v.o.Unauthenticated || len(v.rec.UnguardedSince(stored)) > 0
+	return v.targetIsCurrent() && len(v.o.Outdated()) > 0
 }
 
 // staleEvent ignores a request for a step that was already taken, and a resume that does not name the present halt.

@@ -246,8 +246,7 @@ type Record struct {
 	GatesPassed  bool   `json:"gatesPassed,omitempty"`  // those about the template, when etcdroll last asked the members
 	BlockedWhile Reason `json:"blockedWhile,omitempty"` // the window or the hold that lasts behind a block of the template
 
-	// VerdictIsDue says that the status shows a wait, but that Target has not been judged. A write that keeps the status
-	// has brought the record to Target, or a Job that gives no verdict has stood in the way of a trial.
+	// VerdictIsDue says that the wait in the status is not about Target yet. wait_state.go reads it, with the two above.
 	VerdictIsDue bool `json:"verdictIsDue,omitempty"`
 
 	Spread   bool     `json:"spread,omitempty"` // see beginsSpread
@@ -274,9 +273,6 @@ type Record struct {
 	// annotation of its own, because the trigger does not need it.
 	History []Summary `json:"-"`
 }
-
-// showsObjection says that gates or a rehearsal stand behind the message of the status, which may be that of a pause.
-func (r Record) showsObjection() bool { return len(r.BlockedBy) > 0 || r.Refused != "" }
 
 // blockedByTemplate says that a gate about the template is among those that fail.
 func (r Record) blockedByTemplate() bool {

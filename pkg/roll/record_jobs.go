@@ -110,17 +110,6 @@ func (j Jobs) objects() bool {
 	return j.Refused || j.NoNode || j.Rehearsal != nil && j.Rehearsal.Failure != ""
 }
 
-// triesEarly says that an early trial is under way.
-func (j Jobs) triesEarly() bool { return j.Early && j.underWay() }
-
-// awaitsEarlyTrial says that no early trial has passed, and that no rehearsal in a window has had a result.
-func (j Jobs) awaitsEarlyTrial() bool {
-	if j.Early {
-		return j.Tried.IsZero()
-	}
-	return j.Tried.IsZero() && j.Rehearsal == nil && !j.objects()
-}
-
 // underWay is also true between two Jobs of one rehearsal.
 func (j Jobs) underWay() bool { return j.Undecided > 0 || j.Current != nil && !j.Current.Over }
 

@@ -49,36 +49,30 @@ func (v *view) gatesPassed() bool {
 	return onlyTemplate(v.judge(v.o.planFor(v.next.pod))).Allows()
 }
 
-// recordHasTheVerdict says that what was last written about the template is still true.
-func (v *view) recordHasTheVerdict() bool {
-	return v.recordIsForTheseInputs() && v.gatesPassed() == v.o.Record.GatesPassed
-}
-
-// recordIsForTheseInputs is false after a new template, and after a new override for one that is refused.
-func (v *view) recordIsForTheseInputs() bool {
-	return v.statusIsAboutTarget() && (v.o.Record.Refused == "" || v.o.refused())
-}
-
-// statusIsAboutTarget is false from the arrival of a template until a wait or a block has been written for it.
-func (v *view) statusIsAboutTarget() bool {
-	return v.rec.Target == v.o.Record.Target && !v.o.Record.VerdictIsDue
+// verdictIsCurrent says that what was last written about the template is still true.
+func (v *view) verdictIsCurrent() bool {
+	return v.o.storedVerdict() != verdictDue && v.gatesPassed() == v.o.Record.GatesPassed
 }
 
 // trialRefuses says that a rehearsal has proved the template wrong.
 func (v *view) trialRefuses() bool { return v.rehearses() && v.rec.Jobs.failedForGood() }
 
-// asksBeforeAPerson says that the members must be asked although the rollout waits for a person. For the trigger, this means
-// an event: for a new template, and for a while if the verdict may still change, for example with a Secret that comes late.
-func (v *view) asksBeforeAPerson() bool {
+// needsMembersForVerdict says that the members must be asked about the template, although the rollout waits for a person.
+// For the trigger, this means an event.
+func (v *view) needsMembersForVerdict() bool {
 	switch {
 	case v.o.Probed, !v.canJudgeTemplate():
 		return false
-	case !v.recordHasTheVerdict():
+	case !v.verdictIsCurrent():
 		return true
 	case v.rec.GatesPassed:
 		return false
+	case !v.o.OnlyMetadata:
+		// The function is awake anyway.
+		return true
 	}
-	return !v.o.OnlyMetadata || !v.o.refused() && v.since(v.rec.Started) < deploymentLasts
+	// An objection may end with a Secret that comes late. But a person may take weeks, so the trigger gives up.
+	return v.o.storedVerdict() != verdictRefused && v.since(v.rec.Started) < deploymentLasts
 }
 
 // judgeAndWait reports what is wrong with the template, or else the wait.
@@ -146,9 +140,9 @@ func (v *view) earlyTrialIsDue() bool {
 	case jobs.Current != nil && !jobs.Current.Early:
 		return false
 	case jobs.failedForGood():
-		return jobs.triesEarly() || v.o.ResumeToken != ""
+		return jobs.earlyTrial() == earlyRuns || v.o.ResumeToken != ""
 	}
-	return jobs.awaitsEarlyTrial()
+	return jobs.earlyTrial() != earlyOver
 }
 
 // tryEarly runs the trial. The status shows the wait, unless the trial does not pass.
@@ -172,12 +166,14 @@ func (v *view) tryEarly() Decision {
 	return d
 }
 
-// whyUntried is the value of Jobs.Untried for a rollout that comes to rest.
+// whyUntried says why the template has had no trial, for a rollout that comes to rest in the wait w. It is empty if a trial
+// has run, whatever its result.
 func (v *view) whyUntried(w wait) string {
 	jobs := v.rec.Jobs
-	hasPassed := jobs.Rehearsals > 0 || !jobs.Tried.IsZero()
+	hasEnded := jobs.Rehearsals > 0 || !jobs.Tried.IsZero()
 	switch {
-	case hasPassed && !jobs.objects():
+	case hasEnded && !jobs.objects():
+		// An early trial that has ended without a start of etcd has left its reason here.
 		return jobs.Untried
 	case v.o.Draft != nil && v.o.Draft.Skipped != "":
 		return v.o.Draft.Skipped
@@ -185,9 +181,10 @@ func (v *view) whyUntried(w wait) string {
 		return "rehearsals are off"
 	case !v.rehearses():
 		return "the gate Rehearsal is overridden"
-	case !jobs.awaitsEarlyTrial() && jobs.Skipped == "", jobs.objects():
+	case jobs.objects():
 		return ""
-	case w == forPause || w == forApproval || !v.applies(forWindow, v.next.pod):
+	case w == forPause, w == forApproval, !v.applies(forWindow, v.next.pod):
+		// An early trial runs only before a window, and not while a person is awaited.
 		return "it waits for " + holdNames[w]
 	}
 	return jobs.Skipped

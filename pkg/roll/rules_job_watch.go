@@ -133,7 +133,8 @@ func (v *view) leavesVerdictDue(isGone bool) bool {
 	if jobs.Current.Target != v.target() {
 		return v.o.StandsStill()
 	}
-	return isGone && jobs.Current.Early && jobs.awaitsEarlyTrial() && v.o.Status.Phase == PhasePending
+	lacksAPass := jobs.Current.Early && jobs.earlyTrial() != earlyOver
+	return isGone && lacksAPass && v.o.Status.Phase == PhasePending
 }
 
 func (v *view) jobPassed(job Job) Decision {

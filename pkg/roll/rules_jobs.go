@@ -272,20 +272,3 @@ func (v *view) reportRehearsal(job Job, words string) Decision {
 	}
 	return v.report(ReasonRehearsalFailed, job.Index, nil, job.Describe(v.o.Set)+" does not pass, so "+result+": "+words)
 }
-
-// withLatestWords also writes if only the message is new, but not at once, because Kubernetes changes its words with
-// every retry.
-func (v *view) withLatestWords(d Decision) Decision {
-	every := 10 * time.Second
-	if d.Outcome == Blocked { // each write is also a Warning
-		every = 30 * time.Second
-	}
-	isNew := d.Write.Status.Message != v.o.Status.Message
-	if !isNew || v.since(v.rec.Jobs.Reported) < every {
-		d = v.unlessReported(d)
-	}
-	if d.Write != nil && isNew {
-		d.Write.Record.Jobs.Reported = v.o.Now
-	}
-	return d
-}

@@ -16,7 +16,7 @@ func waitsForAPerson(v *view) (Decision, bool) {
 		return v.halted(), true
 	case w == noWait, v.rec.Promotion != nil && v.rec.Step.replaces(): // only the end of this step can prove the template
 		return Decision{}, false
-	case v.asksBeforeAPerson():
+	case v.needsMembersForVerdict():
 		return v.readFirst(Members), true
 	default:
 		return v.judgeAndWait(w, noPod), true
@@ -26,55 +26,91 @@ func waitsForAPerson(v *view) (Decision, bool) {
 // recordedWait lets the trigger, which knows no settings and no members, stay silent until the wait is over. A change of a
 // pod still causes an event, because a repair does not wait.
 func recordedWait(v *view) (Decision, bool) {
-	sameHold := v.o.Held() && v.rec.Hold == v.o.Record.Hold && len(v.o.Outdated()) > 0
-	held := sameHold && v.o.restsFor() != "" && !v.o.restsFor().isSchedule()
-	scheduled := v.o.Scheduled() && v.rec.Hold.WaitsFor == ""
-	return v.done(v.o.Status.Reason, v.o.Status.Message), v.o.OnlyMetadata && (held || scheduled)
+	lasts := false
+	switch reason := v.o.restsFor(); {
+	case !v.o.OnlyMetadata, reason == "":
+	case reason.isSchedule():
+		// A new hold must be written first.
+		lasts = v.o.Scheduled() && v.rec.Hold.WaitsFor == ""
+	default:
+		lasts = v.o.Held() && v.rec.Hold == v.o.Record.Hold && len(v.o.Outdated()) > 0
+	}
+	return v.done(v.o.Status.Reason, v.o.Status.Message), lasts
 }
 
-// waitsForItsTurn reports what the table makes the next pod wait for, and when this is over. Jobs come after the gates.
-func waitsForItsTurn(v *view) (Decision, bool) {
-	w := v.waitOf(v.next)
-	switch waits := w != noWait && (w != forJobs || v.jobsWaitForThePod()); {
-	case !waits && v.o.Status.Phase == PhasePending: // or the trigger would stay silent
-		return v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time"), true
-	case !waits && v.rec.BlockedWhile != "": // the trigger must first say whose turn it is
-		d := v.withSameStatus(v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time"))
-		d.Write.Record.BlockedWhile = ""
-		return d, true
-	case !waits:
-		return Decision{}, false
-	case v.o.lowestUnusable() != noPod, len(v.rec.SilentSince) > 0: // Pending would raise no alert, and end the checks
+// nextPodWaits reports what the table makes the next pod wait for, and when this is over. Jobs come after the gates, so
+// a later rule waits for them.
+func nextPodWaits(v *view) (Decision, bool) {
+	switch w := v.waitOf(v.next); {
+	case w == noWait, w == forJobs && !v.jobsWaitForThePod():
+		return v.endWait()
+	case v.o.lowestUnusable() != noPod, len(v.rec.SilentSince) > 0:
+		// Pending would raise no alert, and end the checks.
 		if d, retries := v.retryRehearsal(w); retries {
 			return d, true
 		}
-		strict := v.o.Snapshot
-		strict.Serving = nil
-		verdict := guard.Judge(strict, guard.HealthOnly).For(guard.ForHealth)
-		verdict = append(verdict, v.templateObjections()...)
-		_, reason, why, _ := v.describe(w, v.next.pod)
-		if v.next.cause == upgradingRepair && w != forFlaw && v.mayRaiseVersion(v.next.pod) {
-			why = "its repair waits, because it may raise the minor version of etcd: " + why
-		}
-		d := v.report(v.gateReason(verdict), v.next.pod, verdict, explain(verdict)+"; "+why)
-		d.Write.Record.AlsoWaits = reason
-		if w == forFlaw || w == forJobs {
-			d.Write.Record.RehearsalSays = safetext.EachCause(strings.TrimPrefix(v.rehearsalWords(), ": "), rehearsalRoom)
-		}
-		return v.withWayOut(d), true
-	case w == forLimit && v.blockedInItsTurn() && (len(v.rec.BlockedBy) == 0 || !v.judge(v.o.planFor(v.next.pod)).Allows()):
+		return v.blockBesideWait(w), true
+	case w == forLimit && v.keepsItsBlock():
 		// Blocked rollouts take turns to try again. If each showed that another one is trying, their phases would flap.
 		d := v.wait(v.o.Status.Reason, noPod, 2*time.Second, v.o.Status.Message)
 		d.Outcome = Blocked
 		return d, true
+	default:
+		return v.judgeAndWait(w, v.next.pod), true
 	}
-	return v.judgeAndWait(w, v.next.pod), true
 }
 
-// blockedInItsTurn says that the status shows a block from a time when nothing held the rollout, for the same template.
-func (v *view) blockedInItsTurn() bool {
-	sameVerdict := v.o.OnlyMetadata || v.o.Record.blockedByTemplate() == (len(v.templateObjections()) > 0)
-	return v.o.Blocked() && !v.o.blockedWhileWaiting() && v.recordIsForTheseInputs() && sameVerdict
+// endWait removes a window or a hold that is over from the annotations, if they show one. It takes no step yet, because
+// the trigger must first see the change and say whose turn it is.
+func (v *view) endWait() (Decision, bool) {
+	isPending := v.o.Status.Phase == PhasePending
+	if !isPending && v.rec.BlockedWhile == "" {
+		return Decision{}, false
+	}
+	d := v.step(StepNote, ReasonResumed, noPod, "the rollout no longer waits for another StatefulSet or for its time")
+	if isPending {
+		return d, true
+	}
+	// The objection to the template stays.
+	d.Write.Record.BlockedWhile = ""
+	return v.withSameStatus(d), true
+}
+
+// blockBesideWait reports a cluster that is not healthy while the next pod waits for w. The message has the faults, any
+// objection to the template, and then the wait.
+func (v *view) blockBesideWait(w wait) Decision {
+	// An unready pod is reported even if its member serves.
+	strict := v.o.Snapshot
+	strict.Serving = nil
+	verdict := guard.Judge(strict, guard.HealthOnly).For(guard.ForHealth)
+	verdict = append(verdict, v.templateObjections()...)
+	_, reason, why, _ := v.describe(w, v.next.pod)
+	if v.next.cause == upgradingRepair && w != forFlaw && v.mayRaiseVersion(v.next.pod) {
+		why = "its repair waits, because it may raise the minor version of etcd: " + why
+	}
+	d := v.report(v.gateReason(verdict), v.next.pod, verdict, explain(verdict)+"; "+why)
+	d.Write.Record.AlsoWaits = reason
+	if w == forFlaw || w == forJobs {
+		d.Write.Record.RehearsalSays = safetext.EachCause(strings.TrimPrefix(v.rehearsalWords(), ": "), rehearsalRoom)
+	}
+	return v.withWayOut(d)
+}
+
+// keepsItsBlock says that the rollout was blocked when it last had its turn, and that nothing shows this block to be over
+// or outdated.
+func (v *view) keepsItsBlock() bool {
+	stored := &v.o.Record
+	switch {
+	case !v.o.Blocked(), v.o.blockedWhileWaiting(), v.o.storedVerdict() == verdictDue:
+		return false
+	case !v.o.OnlyMetadata && stored.blockedByTemplate() != (len(v.templateObjections()) > 0):
+		// An objection to the template has come or gone.
+		return false
+	case len(stored.BlockedBy) == 0:
+		// The cause is no gate but, for example, a Job. Only its next turn can show whether that lasts.
+		return true
+	}
+	return !v.judge(v.o.planFor(v.next.pod)).Allows()
 }
 
 // jobsWaitForThePod says that the next pod is down, and that the status must show this instead of a Job: none could help
@@ -142,7 +178,7 @@ func (v *view) standStill(w wait, index int) Decision {
 	return d
 }
 
-// noteWait always writes.
+// noteWait is the decision that shows the wait in the status. It always writes, so its callers ask showsWait.
 func (v *view) noteWait(w wait, index int) Decision {
 	phase, reason, message, until := v.describe(w, index)
 	if words := v.rehearsalWords(); w == forWindow && words != "" && v.rehearses() {
@@ -154,24 +190,8 @@ func (v *view) noteWait(w wait, index int) Decision {
 	d := v.step(StepNote, reason, index, message)
 	d.Outcome, d.After, d.Write.Status.Phase = Done, 0, phase
 	r := &d.Write.Record
-	r.reset(blockChange)
-	r.VerdictIsDue = false
+	r.beginReport()
 	r.WaitsUntil, r.About = until.UTC(), nil
 	r.RecentRevisions = latest(1, r.RecentRevisions) // templates that come and go now restart no member
 	return d
-}
-
-// showsWait says that the StatefulSet shows already what noteWait would write. The trigger cannot judge the template, so
-// for it the verdict stands.
-func (v *view) showsWait(w *Write) bool {
-	r, stored := &w.Record, v.o.Record
-	sameWait := r.WaitsUntil.Equal(stored.WaitsUntil) && r.Hold == stored.Hold && v.statusIsAboutTarget()
-	if !sameWait && w.Status.Phase != PhasePaused || !w.Status.equalExceptMessage(v.o.Status) {
-		return false
-	}
-	if v.o.OnlyMetadata {
-		return true
-	}
-	sameTrial := r.Jobs.Untried == stored.Jobs.Untried && r.Jobs.Undecided == stored.Jobs.Undecided
-	return !stored.showsObjection() && (v.next.pod == noPod || sameTrial && v.recordHasTheVerdict())
 }

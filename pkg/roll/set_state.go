@@ -41,29 +41,6 @@ func (o Observed) StandsStill() bool {
 	return o.NeedsPerson() || o.Status.Phase == PhasePaused || o.Status.Phase == PhasePending || o.blockedWhileWaiting()
 }
 
-// blockedWhileWaiting says that the template does not pass, and that a window or a hold would stop the rollout anyway.
-func (o Observed) blockedWhileWaiting() bool { return o.Blocked() && o.Record.BlockedWhile != "" }
-
-// verdictMayChange says that the rollout waits in another phase than Pending, and that a change of a pod or an override
-// could complete or end what the status says about the template.
-func (o Observed) verdictMayChange() bool {
-	if o.Status.Phase != PhasePaused {
-		return o.blockedWhileWaiting()
-	}
-	trial, _ := o.Record.Jobs.trialResult()
-	return o.Record.showsObjection() || o.Record.GatesPassed && trial == TrialPending
-}
-
-// recordIsAboutTarget says that the record is that of an unfinished rollout of the present template.
-func (o Observed) recordIsAboutTarget() bool {
-	return o.RecordUnfinished() && o.Record.Target == o.Set.UpdateRevision
-}
-
-// refused says that etcdroll has refused the present template, with the present overrides.
-func (o Observed) refused() bool {
-	return o.recordIsAboutTarget() && o.Record.Refused != "" && o.Record.Refused == o.OverrideDigest
-}
-
 // base is the revision that the pods ran before this rollout and those that it has superseded; "" if it is unknown.
 func (o Observed) base() string {
 	switch r := o.Record; {

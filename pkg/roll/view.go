@@ -128,14 +128,13 @@ func (v *view) block(r Reason, index int, verdict guard.Verdict, message string)
 	return v.unlessReported(v.report(r, index, verdict, message))
 }
 
-// report is a block that always writes.
+// report is a block that always writes. Its record names the gates that object, and says whether the refusal is final.
 func (v *view) report(r Reason, index int, verdict guard.Verdict, message string) Decision {
 	d := v.step(StepNote, r, index, message)
 	d.Outcome, d.After, d.Verdict = Blocked, 2*time.Second, verdict
 	rec := &d.Write.Record
 	d.Write.Status.Phase, rec.About = PhaseBlocked, v.about(r, index, verdict)
-	rec.reset(blockChange)
-	rec.VerdictIsDue = false
+	rec.beginReport()
 	for _, f := range verdict.Objections() {
 		rec.BlockedBy = append(rec.BlockedBy, string(f.Gate))
 	}
@@ -167,23 +166,6 @@ func isFinal(verdict guard.Verdict) bool {
 // withSameStatus keeps the status in a decision that is no news for people or for tools that wait.
 func (v *view) withSameStatus(d Decision) Decision {
 	d.Write.Status = v.o.Status
-	return d
-}
-
-// unlessReported drops the write of a decision that only reports what the StatefulSet shows already.
-func (v *view) unlessReported(d Decision) Decision {
-	sameReport := d.Write.Status.equalExceptMessage(v.o.Status) && slices.Equal(d.Write.Record.BlockedBy, v.o.Record.BlockedBy)
-	if d.Outcome == Blocked { // the message names the cause, and with a new template also new values
-		sameReport = sameReport && slices.Equal(d.Write.Record.Findings, v.o.Record.Findings) && v.statusIsAboutTarget() &&
-			d.Write.Record.Command == v.o.Record.Command && d.Write.Record.Refused == v.o.Record.Refused
-		sameReport = sameReport && d.Write.Record.AlsoWaits == v.o.Record.AlsoWaits && d.Write.Record.Losses == v.o.Record.Losses
-		sameReport = sameReport && (d.Write.Record.RehearsalSays == "") == (v.o.Record.RehearsalSays == "")
-		sameReport = sameReport && d.Write.Record.BlockedWhile == v.o.Record.BlockedWhile
-		sameReport = sameReport && (d.Write.Record.BlockedWhile == "" || d.Write.Record.WaitsUntil.Equal(v.o.Record.WaitsUntil))
-	}
-	if sameReport && !aboutOtherPods(v.o.Record.About, d.Write.Record.About) {
-		d.Write, d.Step = nil, NoStep
-	}
 	return d
 }
 

@@ -81,24 +81,6 @@ func (o Observed) SkipsWindows() bool {
 
 func (r Reason) isSchedule() bool { return r == ReasonWaitingForWindow || r == ReasonLastMemberHeld }
 
-// restsFor names the window or the hold that the annotations show for the present template. It is empty while there is
-// something to look at meanwhile: a trial, or an objection that may end by itself.
-func (o Observed) restsFor() Reason {
-	jobs := o.Record.Jobs
-	trialHasNotPassed := jobs.Early && jobs.Tried.IsZero() && jobs.Untried == ""
-	switch {
-	case !o.recordIsAboutTarget(), o.Record.VerdictIsDue, jobs.triesEarly():
-		return ""
-	case o.Status.Phase == PhasePending && trialHasNotPassed && (o.Status.Reason == ReasonWaitingForWindow || jobs.failedForGood()):
-		return "" // its Job is gone, and the status does not show the failure yet
-	case o.Status.Phase == PhasePending:
-		return o.Status.Reason
-	case o.Blocked() && o.refused():
-		return o.Record.BlockedWhile
-	}
-	return ""
-}
-
 // lastMemberHeld says whether this pod must wait, and until when; for an approval, the time is zero. The time counts from
 // the latest start of another member, so a member that crashes on the new template begins it again.
 func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
