@@ -21,7 +21,7 @@ type Diverged struct {
 	Dropped Dropped `json:"dropped,omitzero"`
 }
 
-// Dropped is what the trigger remembers of annotations that are gone. It can halt a rollout or repeat a hook, and never
+// Dropped is what the trigger remembers of annotations that are gone. It can stop a rollout or repeat a hook, and never
 // allows a step.
 type Dropped struct {
 	ID string `json:"id"`
@@ -41,6 +41,8 @@ type Dropped struct {
 	// Finding is the first one behind Refusal, and FailedJob the Job of the hook behind Halt.
 	Finding   string `json:"finding,omitempty"`
 	FailedJob string `json:"failedJob,omitempty"`
+	// Mismatch is a confirmed difference between the data of two members, as the JSON text of the record's key mismatch.
+	Mismatch string `json:"mismatch,omitempty"`
 	// Times is how often the annotations were dropped, if that happens again and again.
 	Times int `json:"times,omitempty"`
 }
@@ -64,6 +66,8 @@ type Eviction struct {
 	// NoResponse says that the trigger receives no response, because a broker is in between. The function then writes
 	// each refusal on the StatefulSet.
 	NoResponse bool `json:"noResponse,omitempty"`
+	// OnlyReviewed says that the request has AnnotationOnlyReviewed, so the function allows it only after a check of the members.
+	OnlyReviewed bool `json:"onlyReviewed,omitempty"`
 }
 
 // Refusal is the value of AnnotationEvictionRefused if the function refuses this request.

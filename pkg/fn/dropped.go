@@ -30,10 +30,14 @@ func droppedIn(e *event.Event) roll.Dropped {
 	if len(validation.IsDNS1123Subdomain(told.FailedJob)) > 0 { // it becomes part of a printed command
 		told.FailedJob = ""
 	}
+	var mismatch roll.Mismatch
+	if json.Unmarshal([]byte(told.Mismatch), &mismatch) != nil {
+		mismatch = roll.Mismatch{}
+	}
 	return roll.Dropped{
 		ID: short(told.ID), UID: short(told.UID), Target: short(told.Target), Base: short(told.Base),
 		Finding: short(told.Finding), FailedJob: short(told.FailedJob),
-		Unknown: told.Unknown, Paused: told.Paused, OwesHook: told.OwesHook, Times: told.Times,
+		Unknown: told.Unknown, Paused: told.Paused, OwesHook: told.OwesHook, Times: told.Times, Mismatch: mismatch,
 		Halt: known(told.Halt, roll.ReasonRecordLost), Refusal: known(told.Refusal, roll.ReasonGatesFailed),
 	}
 }

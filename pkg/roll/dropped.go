@@ -31,6 +31,9 @@ type Dropped struct {
 	Finding   string `json:"finding,omitempty"`   // the first one behind Refusal
 	FailedJob string `json:"failedJob,omitempty"` // of the hook behind Halt
 
+	// Mismatch is a confirmed difference between two members. It is about their data, so it outlasts any template.
+	Mismatch Mismatch `json:"mismatch,omitzero"`
+
 	// Times is how often they were dropped, once that is a loop.
 	Times int `json:"times,omitempty"`
 }
@@ -38,14 +41,19 @@ type Dropped struct {
 // Matters says that there is something to deal with.
 func (d Dropped) Matters() bool {
 	stoodStill := d.Paused || d.Halt != "" || d.Refusal != ""
+	mustBeRemembered := d.OwesHook || d.Mismatch.Confirmed
 	isWorthAWarning := d.Unknown || d.Times > 0
-	return stoodStill || d.OwesHook || isWorthAWarning
+	return stoodStill || mustBeRemembered || isWorthAWarning
 }
 
-// AtStake is what would be lost with the annotations. It has no ID.
+// AtStake is what must not be lost with the annotations: a pause, a halt, a refusal, an owed hook or a confirmed
+// mismatch. It has no ID.
 func (o Observed) AtStake() Dropped {
 	record, status := o.Record.onlyAtStake(), o.Status
 	d := Dropped{UID: record.UID, Paused: o.Paused}
+	if record.Mismatch.Confirmed {
+		d.Mismatch = record.Mismatch
+	}
 	if record.Done {
 		return d
 	}
@@ -85,6 +93,11 @@ func (r *Record) noteDropped(o Observed) {
 		r.Dropped = o.AtStake()
 		r.Dropped.ID = o.Record.UID
 	}
+	// A difference returns to its own field, where it blocks and ends as if it had never been lost.
+	if r.Dropped.Mismatch.Confirmed && !r.Mismatch.Confirmed {
+		r.Mismatch = r.Dropped.Mismatch
+	}
+	r.Dropped.Mismatch = Mismatch{}
 	if o.Set.StatusCurrent() {
 		r.Dropped = r.Dropped.stillAtStake(o)
 	}

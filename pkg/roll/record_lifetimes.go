@@ -53,9 +53,9 @@ func (r *Record) lifetimes() []lifetime {
 	j := &r.Jobs
 	return []lifetime{
 		// What is true of the StatefulSet, its pods and its data, whatever is rolled out.
-		{never, atStake, []any{&r.UID}},
+		{never, atStake, []any{&r.UID, &r.Mismatch}},
 		{never, plain, []any{&r.Seq, &r.EverConverged, &r.BeforeBase, &r.History, &r.Dropped, &r.Repeats}},
-		{never, plain, []any{&r.SilentSince, &r.SilenceChecked, &r.Busy, &r.Blind, &r.Placements, &r.OldEntries, &r.Mismatch}},
+		{never, plain, []any{&r.SilentSince, &r.SilenceChecked, &r.Busy, &r.Blind, &r.Placements, &r.OldEntries}},
 		{sleep, plain, []any{&r.Eviction, &r.Starts}},
 		{sleep | manualResume, plain, []any{&r.BrokenLink}},
 

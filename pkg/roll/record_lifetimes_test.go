@@ -37,7 +37,7 @@ func TestEachStoredFieldDeclaresItsLifetimeOnce(t *testing.T) {
 func TestEachFieldThatIsDangerousToLoseIsAtStake(t *testing.T) {
 	examples := []Record{
 		{UID: "set", Target: newRev, Base: oldRev, BlockedBy: []string{"ChangeSafe"}, Findings: []string{"DataMoves"}},
-		{Target: newRev, Done: true},
+		{Target: newRev, Done: true, Mismatch: Mismatch{Confirmed: true}},
 		{Target: newRev, Jobs: Jobs{Current: &Job{Name: "backup"}, Owed: []int{2}}},
 		{Jobs: Jobs{Refused: true}},
 		{Jobs: Jobs{Rehearsal: &Rehearsal{Failure: "it crashes"}}},

@@ -131,3 +131,38 @@ func TestTheMemoryOfADifferenceHoldsNoDrain(t *testing.T) {
 		t.Errorf("after two refusals: %+v, %+v", o.Record.Mismatch, o.Status)
 	}
 }
+
+// With a cool-down above the health timeout, the step is still running when a suspicion outlasts the time to halt.
+func TestOnlyAConfirmedDifferenceHaltsAStep(t *testing.T) {
+	o := with(onePodReplaced(), func(o *Observed) { o.Limits.Cooldown = 2 * time.Minute }, later(70*time.Second))
+	o = afterStep(with(o, underLoad(200)))
+	once, _ := watched(with(o, underLoad(0)), 25*time.Second)
+	if once.Halted() || once.Record.Step == nil {
+		t.Errorf("after one reading: %+v", once.Status)
+	}
+	if twice, _ := watched(afterStep(o, underLoad(0)), 25*time.Second); !twice.Halted() || twice.Record.PassingHalt {
+		t.Errorf("after two readings: %+v", twice.Status)
+	}
+}
+
+func TestAConfirmedDifferenceOutlastsTheAnnotations(t *testing.T) {
+	blocked := afterStep(remembersAMismatch())
+	idle := afterStep(afterStep(with(converged(3), underLoad(200), evictionOf(2))), underLoad(20))
+	for name, o := range map[string]Observed{
+		"replaced":                   with(blocked, replacedByATool),
+		"with a new template":        with(blocked, replacedByATool, newTemplate("etcd-3")),
+		"without the lock":           with(blocked, replacedByATool, partitionSet(0)),
+		"twice":                      afterStep(with(blocked, replacedByATool), replacedByATool),
+		"restored":                   with(blocked, restoredFromABackup),
+		"idle, and with a new image": with(idle, replacedByATool, newTemplate("etcd-3")),
+	} {
+		o = afterStep(o, func(o *Observed) { o.Intent = Intent{} })
+		if o = afterStep(o); o.Status.Reason != ReasonDataMismatch || !o.Set.StatusCurrent() || o.Set.Unlocked() {
+			t.Errorf("%s: %+v", name, o.Status)
+		}
+		o.ResumeToken = o.MismatchToken()
+		if d := Next(o); d.Step != StepReplace {
+			t.Errorf("%s, after a resume: %s", name, d)
+		}
+	}
+}

@@ -183,12 +183,17 @@ func (v *view) notReady(step Step, pod guard.Pod) Decision {
 //     for another HealthTimeout. Loading a snapshot of a large database takes minutes.
 //   - Any other problem halts it when it lasts for ten more seconds, because one lost
 //     answer proves nothing.
+//   - A difference between the revisions of two members halts it only once it is confirmed.
 //
 // The step records when a problem was first seen, and how far the slowest member was.
 func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 	problem := explain(health)
 	wait := v.wait(ReasonNotHealthy, step.Index, inASecond, problem)
-	if v.since(v.o.Pod(step.Index).UpSince()) < v.o.Limits.HealthTimeout {
+	mayDiffer := !health.Get(guard.RevisionsConsistent).Passed
+	if !v.rec.Mismatch.Confirmed {
+		health = health.Without(guard.RevisionsConsistent)
+	}
+	if health.Allows() || v.since(v.o.Pod(step.Index).UpSince()) < v.o.Limits.HealthTimeout {
 		return wait
 	}
 	if len(v.o.Alarms) > 0 && len(health.Objections().Only(guard.NoAlarms)) > 0 {
@@ -201,14 +206,18 @@ func (v *view) unhealthy(step Step, health guard.Verdict) Decision {
 		mayLast, lowestApplied = v.o.Limits.HealthTimeout, slowest.Last.Applied
 	}
 	sameKind := (lowestApplied > 0) == (step.LowestApplied > 0)
-	sameProblem := !step.ProblemAt.IsZero() && sameKind
+	problemAt := step.ProblemAt
+	if mayDiffer && v.rec.Mismatch.Confirmed { // it has lasted since its first reading
+		problemAt = cmp.Or(problemAt, v.rec.Mismatch.Since)
+	}
+	sameProblem := !problemAt.IsZero() && sameKind
 	catchingUp := lowestApplied > step.LowestApplied
 	switch {
-	case sameProblem && v.since(step.ProblemAt) < mayLast:
+	case sameProblem && v.since(problemAt) < mayLast:
 		return wait
 	case sameProblem && !catchingUp:
 		d := v.halt(ReasonNotHealthy, step.Index, fmt.Sprintf("still not healthy after %s: %s", mayLast, problem))
-		d.Write.Record.PassingHalt = health.Get(guard.RevisionsConsistent).Passed // under load, different data is seldom seen
+		d.Write.Record.PassingHalt = !mayDiffer // under load, different data is seldom seen
 		return d
 	}
 	d := v.waitVisibly(ReasonNotHealthy, step.Index, inASecond, problem)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -158,9 +159,14 @@ func (t *Trigger) beginsToWatch(key string) bool {
 }
 
 func payloadOf(d roll.Dropped) events.Dropped {
+	var mismatch []byte
+	if d.Mismatch.Confirmed {
+		// Only a time beyond the year 9999 could fail, and this one was read from JSON.
+		mismatch, _ = json.Marshal(d.Mismatch)
+	}
 	return events.Dropped{
 		ID: d.ID, UID: d.UID, Unknown: d.Unknown, Paused: d.Paused, OwesHook: d.OwesHook,
 		Halt: string(d.Halt), Refusal: string(d.Refusal), Target: d.Target, Base: d.Base,
-		Finding: d.Finding, FailedJob: d.FailedJob, Times: d.Times,
+		Finding: d.Finding, FailedJob: d.FailedJob, Times: d.Times, Mismatch: string(mismatch),
 	}
 }

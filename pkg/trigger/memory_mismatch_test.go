@@ -1,0 +1,39 @@
+package trigger
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/etcdroll/etcdroll/internal/stored"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// With the real trigger and the real handler. The members are never read at one index, so nothing ends
+// the difference.
+func TestADifferenceThatAToolDropsReturnsToTheRecord(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t, 0)
+		defer func() { f.leader.queue.ShutDown(); f.standby.queue.ShutDown() }()
+		f.sets = f.sets[:1]
+		s := f.sets[0]
+		f.runFor(5 * time.Second)
+		s.Members[2].First.Applied, s.Members[2].Last.Applied = 99, 99
+		record, _ := stored.ParseRecord(s.annotation(events.AnnotationRollout))
+		record.Mismatch = roll.Mismatch{
+			Pods: [2]int{0, 2}, Members: [2]guard.ID{s.Members[0].ID, s.Members[2].ID}, Applied: 90, Seq: 3, Confirmed: true,
+		}
+		s.StatefulSet.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
+		s.Touch()
+		f.runFor(5 * time.Second)
+
+		s.StatefulSet.Annotations = map[string]string{events.AnnotationConfig: s.annotation(events.AnnotationConfig)}
+		s.Touch()
+		f.runFor(time.Minute)
+		if after, err := stored.ParseRecord(s.annotation(events.AnnotationRollout)); after.Mismatch != record.Mismatch {
+			t.Errorf("%+v, %v", after.Mismatch, err)
+		}
+	})
+}
