@@ -1,19 +1,72 @@
-// Package roll decides the next step of a rolling restart of an etcd cluster that runs as a StatefulSet. Next turns one
-// observation into one decision. It only computes; other packages read the cluster and carry the decision out. It updates
-// the record of the rollout (record_update.go), and then takes the first rule of next.go that applies. A rule that needs
-// more data says so, and the caller reads it and calls Next again.
+// Package roll decides the next step of a rolling restart of an etcd cluster that runs as a StatefulSet.
 //
-// The StatefulSet is locked while its partition is not below its replicas. Kubernetes then replaces no pod, and creates
-// a missing one from status.currentRevision. Before anything else, etcdroll locks it, unless a missing pod would then
-// get the old template. At 0 replicas it sets the partition to 0 and forgets the members. Next, it finishes what is
-// under way: an eviction, a leader move, or a step, which lasts until the new pod is Ready, all members are healthy and
-// the cool-down is over. A step that misses its deadline halts the rollout. Otherwise it classifies, permits and acts.
+// # A normal rollout
 //
-// If another tool has dropped the annotations, a rollout that was halted or paused is halted again (dropped.go).
+// Between rollouts the StatefulSet is locked: its partition is not below its replicas. So when somebody changes the
+// template, Kubernetes replaces no pod. etcdroll then does this for each outdated pod, from the highest down:
+//
+//  1. It checks that the cluster is healthy and can spare the member, and that the template fits the member's data.
+//  2. It runs the Jobs that the settings ask for, such as a rehearsal of the template or a backup.
+//  3. If the member leads, it moves the leadership to another one.
+//  4. It lowers the partition by one, so that Kubernetes replaces this pod, and locks as soon as the new pod exists.
+//  5. It waits until the new pod is Ready, all members are healthy and the cool-down is over.
+//
+// After the last pod, it writes that the rollout has converged. A check that fails blocks the rollout, which goes on by
+// itself when the check passes. A new pod that misses its deadline halts it, until a resume or a new template.
+//
+// Each write takes one call of Next, which turns one observation into one decision. Next only computes; other packages
+// read the cluster and carry the decision out. It updates the record (record_update.go), and then takes the first rule of
+// next.go that applies. A rule that needs more data says so, and the caller reads it and calls Next again.
+//
+// # Words
+//
+// Who decides, and from what:
+//
+//   - The function reads pods and members, calls Next, and writes. The trigger watches, and sends it events. The trigger
+//     calls Next too, with only the metadata of the pods. If that has nothing to do, it rests: it sends no event.
+//   - The status is the annotations that people and tools read. The record is the annotation with what etcdroll must
+//     remember. record_lifetimes.go says what a new template, a resume and the end of a rollout each reset in it.
+//   - A gate is one check before a step (package guard). An objection is a gate or a rehearsal that does not pass. It is
+//     final, or a refusal, if waiting cannot end it. An override is a person's permission to ignore one.
+//   - A step is what etcdroll has begun and must follow to its end, such as the replacement of a pod. A note is a write
+//     that changes only annotations. The aim of a write is what it is to achieve, by which repetitions are counted.
+//   - The function is blind if Kubernetes calls a pod Ready, and no member says anything to the function.
+//   - A mismatch is a sign that two members have different data. It is a suspicion until a second reading confirms it.
+//
+// Templates and pods:
+//
+//   - The target is the revision of the new template, and the base that of the last finished rollout. A revert is a new
+//     template whose revision is the base. Kubernetes creates the missing pods of a locked StatefulSet from the current
+//     revision. To promote the target is to make it current.
+//   - The target is proven once a member has served on it for a whole step, its hook included. It has a flaw if a
+//     rehearsal, a hook or a pod has failed because of it. It is withheld while a pod that others delete must not get it.
+//   - A member serves if it answers linearizable reads. A repair is the replacement of a broken pod. A pod is stranded if
+//     it has no node, and the new template may give it one. A restart is unguarded if Kubernetes has made it without
+//     the gates, because another tool had dropped the lock.
+//   - The StatefulSet sleeps while it has neither replicas nor pods.
+//
+// Jobs and waits:
+//
+//   - A rehearsal runs the new template in a Job before a member stops. Its trial starts etcd there, on scratch data. If
+//     that fails, the control does the same with the old template, to show whether the new one is the cause. An early
+//     trial is a rehearsal while the window is still closed. A hook is a Job of the user.
+//   - A window is a time in which members may restart. A hold is a wait before the last member, or for other
+//     StatefulSets: those of a lower wave, or those that fill the limit --max-rolling. A rollout has its turn when the
+//     trigger, which alone sees all StatefulSets, lets it begin.
+//   - A rollout stands still while it waits for a person, a window or a hold. Its verdict is what the gates and the early
+//     trial have found about the template meanwhile.
+//
+// # The order of the rules (next.go)
+//
+// Before anything else, etcdroll locks the StatefulSet, unless a missing pod would then get the old template. When it
+// sleeps, etcdroll sets the partition to 0 and forgets the members. If another tool has dropped the annotations, a halt or
+// a pause returns as a halt, and a confirmed mismatch blocks again (dropped.go). Next, etcdroll finishes what is under
+// way: an eviction, a leader move or a step. Only then does it classify, permit and act. writes.go says whether a
+// decision that takes no step is worth a write.
 //
 // # Classify (pod_state.go)
 //
-// A member serves if it answers linearizable reads. From named facts (pod_facts.go), each pod gets a state and a reason:
+// From named facts (pod_facts.go), each pod gets a state and a reason:
 //
 //   - ready: Ready, and its member serves.
 //   - serving: its member serves, and it is unready for a lasting cause, such as a sidecar. It counts as up.
@@ -22,8 +75,6 @@
 //     start, and while etcd may run, one missing answer is no evidence (record_pods.go).
 //   - stalled: down, but not broken: it may still start, or only waits for a node.
 //   - waiting: anything else, such as starting, terminating, busy (busy.go), or on a silent node. The gates block meanwhile.
-//
-// A pod without a node is also stranded if the new template may give it one.
 //
 // # Permit (table.go)
 //
@@ -36,8 +87,9 @@
 // before.
 //
 // A wait holds only the restart (rules_arrival.go). The gates about the template run during each one, and before a window
-// also an early trial, which counts for no member and begins no rollout. What they object to shows as Blocked, except that
-// Paused stays Paused. The trigger then rests as it does for the wait alone, unless the objection may end by itself.
+// also an early trial, which counts for no member and begins no rollout. An objection shows as Blocked, and so do members
+// whose silence prevents a verdict; only Paused stays Paused. The trigger rests once the template has passed or is
+// refused, and never before it has a verdict (wait_state.go).
 //
 // # Act (way.go)
 //
@@ -49,9 +101,9 @@
 // If the new pod does not appear, etcdroll locks early, so that a revert is possible (rules_not_created.go).
 //
 // A second table (revision_table.go) takes the current revision back to one that works as soon as the new pod exists. The
-// new one returns when it is proven: a step has finished, its hook included. It is withheld again while it has a flaw,
-// after a halt about it and while the last member waits, unless no member is left on an older revision. If only a
-// stranded pod has needed it, every pause and hold withholds it too.
+// new one returns when it is proven. It is withheld again while it has a flaw, after a halt about it and while the last
+// member waits, unless no member is left on an older revision. If only a stranded pod has needed it, every pause and hold
+// withholds it too.
 //
 // # Writes that something undoes (repeats.go)
 //
