@@ -250,3 +250,84 @@ func TestNoRetryHidesAProvenMistake(t *testing.T) {
 		}
 	}
 }
+
+// A new pod of the function reaches no member yet, as with a NetworkPolicy that has to learn its address.
+func TestNoWaitRestsOnATemplateThatNobodyHasJudged(t *testing.T) {
+	for reason, c := range everyWait {
+		for name, fault := range map[string][]func(*Observed){
+			"no member answers":  {timesOut(0), timesOut(1), timesOut(2)},
+			"one does not":       {timesOut(1)},
+			"a nameless version": {func(o *Observed) { o.Members[1].Version = "custom" }},
+		} {
+			healthy := arrived(c.begins)
+			o := afterStep(afterStep(with(healthy, fault...)), later(24*time.Hour))
+			isShown := o.Blocked() || strings.Contains(o.Status.Message, "not judged yet")
+			if triggerRests(o) || !isShown || strings.Contains(o.Status.Message, "all gates pass") {
+				t.Errorf("%s, %s: the trigger rests: %t; %+v", reason, name, triggerRests(o), o.Status)
+			}
+			if name == "no member answers" && (o.Record.Command != "" || o.Running()) {
+				t.Errorf("%s, %s: it offers a command, or takes a place of the limit: %+v", reason, name, o.Status)
+			}
+			if d := Next(afterStep(o)); d.Write != nil || d.Outcome == Waiting {
+				t.Errorf("%s, %s: it does not back off: %s", reason, name, d)
+			}
+			o.Members = healthy.Members
+			o = untilTheTriggerRests(t, o)
+			if o.Status.Reason != reason || !o.Acceptance().GatesPassed || strings.Contains(o.Status.Message, "not judged") {
+				t.Errorf("%s, %s, after the answer: %+v", reason, name, o.Status)
+			}
+		}
+	}
+}
+
+func TestAWaitThatAnEarlierVersionHasNotJudgedWakesTheFunction(t *testing.T) {
+	for reason, c := range everyWait {
+		o := afterStep(arrived(c.begins), later(time.Hour))
+		if o.Record.GatesPassed = false; triggerRests(o) || !triggerRests(afterStep(o)) {
+			t.Errorf("%s: %+v", reason, o.Status)
+		}
+	}
+}
+
+// The last member of the old version misses one answer, just when the owner reverts a held upgrade.
+func TestOneLostAnswerDoesNotRefuseARevertForGood(t *testing.T) {
+	runs := func(version string) func(*Observed) { return func(o *Observed) { o.Template.Version = version } }
+	held := afterStep(arrived(minorUpgrade, updated(1, 2), starts(1, "3.7.3"), starts(2, "3.7.3"), ledBy(1),
+		later(time.Hour), func(o *Observed) { o.Schedule.LastMember.Approval = true }))
+	reverted := with(held, newTemplate(oldRev), windowClosed, runs("3.6.16"))
+	evicted := func(o *Observed) { o.Record.Eviction = &Eviction{PodUID: "pod-0", At: o.Now} }
+	crashes := func(o *Observed) { down(0)(o); o.Pods[0].Trouble, o.Now = guard.CrashLoop, o.Now.Add(time.Hour) }
+	hasUpgraded := func(o *Observed) { o.Members[1].StorageFormat = "3.7" }
+	for name, c := range map[string]struct {
+		o       Observed
+		refused bool
+	}{
+		"all answer":                        {reverted, false},
+		"one lost answer":                   {with(reverted, timesOut(0)), false},
+		"under a pause":                     {with(reverted, timesOut(0), everyWait[ReasonPaused].begins), false},
+		"its eviction":                      {with(reverted, missing(0), evicted), false},
+		"its repair with another template":  {with(reverted, newTemplate("etcd-3"), windowOpen, crashes), false},
+		"all run the new version":           {with(reverted, starts(0, "3.7.3"), ledBy(1)), true},
+		"the cluster version has gone up":   {with(reverted, timesOut(0), hasUpgraded), true},
+		"a skipped version, whatever 0 has": {with(reverted, timesOut(0), runs("3.9.0")), true},
+	} {
+		if o := afterStep(c.o); (o.Record.Refused != "") != c.refused {
+			t.Errorf("%s: refused: %q; %s", name, o.Record.Refused, o.Status.Message)
+		}
+	}
+}
+
+// The trial fails on the member's present node, which the template leaves, and the control passes there.
+func TestAnEarlyTrialThatIsSkippedAfterItsControlIsNoRefusal(t *testing.T) {
+	undecided := jobEnded(arrived(rehearse, windowClosed), JobUndecided)
+	o := afterStep(with(announced(undecided), jobIs(JobSkipped, "the node may be the cause")), jobIs(JobAbsent, ""))
+	if o = untilTheTriggerRests(t, o); o.Blocked() || o.Acceptance().Trial != TrialNotRun {
+		t.Errorf("skipped: %+v; %s", o.Acceptance(), o.Status.Message)
+	}
+	if o = afterStep(jobEnded(undecided, JobFailed)); !o.Blocked() || !o.Record.Jobs.Refused {
+		t.Errorf("failed: %+v", o.Status)
+	}
+	if o = afterStep(jobEnded(jobEnded(with(o, later(time.Hour)), JobUndecided), JobSkipped)); !o.Blocked() {
+		t.Errorf("failed, and its retry is skipped: %+v", o.Status)
+	}
+}

@@ -113,10 +113,21 @@ func (j Jobs) objects() bool {
 // underWay is also true between two Jobs of one rehearsal.
 func (j Jobs) underWay() bool { return j.Undecided > 0 || j.Current != nil && !j.Current.Over }
 
-// rehearsalRefused also counts a failure that an earlier version has recorded without its cause.
-func (j Jobs) rehearsalRefused() bool {
-	failed := j.Rehearsal != nil && j.Rehearsal.Failure != ""
-	return j.Refused || failed && !j.Rehearsal.OtherCause
+// rehearsalRefused says that a Job has failed because of the template, even if its rehearsal has no result yet.
+func (j Jobs) rehearsalRefused() bool { return j.Refused || j.resultBlamesTemplate() }
+
+// resultBlamesTemplate also counts a failure that an earlier version has recorded without its cause.
+func (j Jobs) resultBlamesTemplate() bool {
+	return j.Rehearsal != nil && j.Rehearsal.Failure != "" && !j.Rehearsal.OtherCause
+}
+
+// maySkipEarlyTrial is false if a skip would hide a refusal. The failure of a trial that has waited for its control is none:
+// it ran on the member's present node, which may be the cause, and the rehearsal in the window tries again.
+func (j Jobs) maySkipEarlyTrial() bool {
+	if j.Undecided > 0 {
+		return !j.resultBlamesTemplate()
+	}
+	return !j.rehearsalRefused()
 }
 
 func (j Jobs) afterEachFailed(target string) bool {

@@ -29,16 +29,40 @@ func (v *view) canJudgeTemplate() bool {
 	return v.hasNewTemplate() && knowsLimits
 }
 
-// templateObjections is what the gates have against the template. A member that does not tell its version is no objection.
+// templateObjections is what the gates have against the template, whatever the silent members would answer.
 func (v *view) templateObjections() guard.Verdict {
 	if !v.o.Probed || !v.canJudgeTemplate() {
 		return nil
 	}
-	silent := v.o.podsWhere(func(i int) bool { return !guard.ParseVersion(v.o.Member(i).Version).Known() })
-	return onlyTemplate(v.judge(v.o.planFor(v.next.pod).Despite(silent...))).Objections()
+	verdict := onlyTemplate(v.judge(v.o.planFor(v.next.pod).Despite(v.o.withoutVersion()...)))
+	if v.o.downgradeIsInDoubt() {
+		verdict = verdict.Without(guard.UpgradeSupported)
+	}
+	return verdict.Objections()
 }
 
-// gatesPassed is the value for the record. It keeps the last answer until the members are asked again.
+// lacksVerdict says that the members were asked, and that the template has neither passed nor met an objection. The gates
+// cannot pass it while a member does not tell its version.
+func (v *view) lacksVerdict() bool {
+	hasTried := v.o.Probed && v.canJudgeTemplate()
+	return hasTried && !v.gatesPassed() && len(v.templateObjections()) == 0
+}
+
+// whyNoVerdict is the message for lacksVerdict.
+func (v *view) whyNoVerdict() string {
+	why := explain(v.obstacles())
+	if problem := v.o.ConfigProblem; problem != nil {
+		why = string(problem.Reason)
+	}
+	return "the new template is not judged yet: " + why
+}
+
+// obstacles are the causes for which the gates would block the next pod now, apart from the cool-down.
+func (v *view) obstacles() guard.Verdict {
+	return v.judge(v.o.planFor(v.next.pod)).Without(guard.ReadyLongEnough).Causes()
+}
+
+// gatesPassed says that the gates about the template pass. Until the members are asked again, the last answer stands.
 func (v *view) gatesPassed() bool {
 	switch {
 	case v.o.ConfigProblem != nil && !v.o.OnlyMetadata:
@@ -63,7 +87,7 @@ func (v *view) needsMembersForVerdict() bool {
 	switch {
 	case v.o.Probed, !v.canJudgeTemplate():
 		return false
-	case !v.verdictIsCurrent():
+	case !v.verdictIsCurrent(), v.o.storedVerdict() == verdictOpen:
 		return true
 	case v.rec.GatesPassed:
 		return false
@@ -72,10 +96,10 @@ func (v *view) needsMembersForVerdict() bool {
 		return true
 	}
 	// An objection may end with a Secret that comes late. But a person may take weeks, so the trigger gives up.
-	return v.o.storedVerdict() != verdictRefused && v.since(v.rec.Started) < deploymentLasts
+	return v.o.storedVerdict() == verdictObjects && v.since(v.rec.Started) < deploymentLasts
 }
 
-// judgeAndWait reports what is wrong with the template, or else the wait.
+// judgeAndWait reports what is wrong with the template, or why it has no verdict, or else the wait w of the pod at index.
 func (v *view) judgeAndWait(w wait, index int) Decision {
 	held := *v
 	held.heldBy = w
@@ -86,6 +110,10 @@ func (v *view) judgeAndWait(w wait, index int) Decision {
 		return held.tryEarly()
 	case v.trialRefuses() && !v.o.OnlyMetadata && v.canJudgeTemplate():
 		return held.blockRehearsal(v.rehearsalFor(v.next.pod), v.rec.Jobs.Rehearsal.Failure)
+	case !v.o.NeedsPerson() && v.lacksVerdict():
+		// Pending would raise no alert. A pause keeps its phase, and has this in its message.
+		obstacles := v.obstacles()
+		return held.block(v.gateReason(obstacles), v.next.pod, obstacles, v.whyNoVerdict())
 	}
 	return v.standStill(w, index)
 }
@@ -140,12 +168,13 @@ func (v *view) earlyTrialIsDue() bool {
 	case jobs.Current != nil && !jobs.Current.Early:
 		return false
 	case jobs.failedForGood():
+		// Only a person can ask for a retry.
 		return jobs.earlyTrial() == earlyRuns || v.o.ResumeToken != ""
 	}
 	return jobs.earlyTrial() != earlyOver
 }
 
-// tryEarly runs the trial. The status shows the wait, unless the trial does not pass.
+// tryEarly starts or follows the early trial. The status shows the wait and not the Job, unless the trial does not pass.
 func (v *view) tryEarly() Decision {
 	job := v.rehearsalFor(v.next.pod)
 	job.Early = true
@@ -156,6 +185,7 @@ func (v *view) tryEarly() Decision {
 	shown := v.noteWait(v.heldBy, v.next.pod)
 	switch {
 	case d.Effect.Kind != NoEffect:
+		// The call for the Job needs its announcement in the record.
 		shown.Write.Record.Jobs = d.Write.Record.Jobs
 		d.Write = shown.Write
 	case v.showsWait(shown.Write):
@@ -203,7 +233,7 @@ func (v *view) earlyTrialEnded(job Job) Decision {
 	d := v.endJob(job, message)
 	jobs := &d.Write.Record.Jobs
 	jobs.Rehearsal, jobs.Trial, jobs.Undecided = nil, Trial{User: status.Trial.User}, 0
-	jobs.Tried, jobs.Untried = v.o.Now, whyNone
+	jobs.Tried, jobs.Untried, jobs.Refused = v.o.Now, whyNone, false
 	if status.State == JobPassed {
 		jobs.Version = status.Version
 		jobs.addNotChecked(status.Words)

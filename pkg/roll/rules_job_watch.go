@@ -35,7 +35,7 @@ func watchJob(v *view) (Decision, bool) {
 	switch {
 	case over:
 		return v.removeJob(job)
-	case job.Early && (status.State == JobPassed || status.State == JobSkipped && !v.rec.Jobs.rehearsalRefused()):
+	case job.Early && (status.State == JobPassed || status.State == JobSkipped && v.rec.Jobs.maySkipEarlyTrial()):
 		return v.earlyTrialEnded(job), true
 	case status.State == JobPassed:
 		return v.jobPassed(job), true

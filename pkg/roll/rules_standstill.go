@@ -184,6 +184,9 @@ func (v *view) noteWait(w wait, index int) Decision {
 	if words := v.rehearsalWords(); w == forWindow && words != "" && v.rehearses() {
 		message += "; its last rehearsal has not passed, and is repeated then" + words
 	}
+	if v.lacksVerdict() {
+		message = safetext.EachCause(v.whyNoVerdict(), objectionsRoom) + "; " + message
+	}
 	if v.wokeOnOldTemplate() {
 		message += "; " + wokeOnOldTemplate
 	}

@@ -74,6 +74,28 @@ func (o *Observed) clusterVersion() (highest guard.Version) {
 	return highest
 }
 
+// downgradeIsInDoubt says that the new template is a downgrade for all members that have told their version, but that
+// another one may still run the lower version. etcd has then not raised its cluster version, and allows the way back.
+func (o *Observed) downgradeIsInDoubt() bool {
+	target := o.TargetVersion()
+	isNoDowngrade := func(i int) bool {
+		version := guard.ParseVersion(o.Member(i).Version)
+		return version.Known() && !hasHigherMinor(version, target)
+	}
+	switch {
+	case len(o.withoutVersion()) == 0, !target.Known():
+		return false
+	case hasHigherMinor(o.clusterVersion(), target):
+		return false
+	}
+	return !o.anyPod(isNoDowngrade)
+}
+
+// withoutVersion lists the pods whose members have not told their version.
+func (o *Observed) withoutVersion() []int {
+	return o.podsWhere(func(i int) bool { return !guard.ParseVersion(o.Member(i).Version).Known() })
+}
+
 func parseMinor(majorMinor string) guard.Version { return guard.ParseVersion(majorMinor + ".0") }
 
 func hasHigherMinor(a, b guard.Version) bool {

@@ -42,9 +42,16 @@ func newView(o Observed) *view {
 // target is the revision that is rolled out.
 func (v *view) target() string { return v.o.Set.UpdateRevision }
 
-// judge evaluates the gates that must pass before a pod gets the new template.
+// judge evaluates the gates that must pass before a pod gets the new template. A plan can leave silent members out, but
+// no refusal is final that their answer could end.
 func (v *view) judge(p guard.Plan) guard.Verdict {
-	return guard.Judge(v.o.Snapshot, p).For(guard.ForReplace)
+	verdict := guard.Judge(v.o.Snapshot, p).For(guard.ForReplace)
+	for i := range verdict {
+		if f := &verdict[i]; f.Final && f.Gate == guard.UpgradeSupported {
+			f.Final = !v.o.downgradeIsInDoubt()
+		}
+	}
+	return verdict
 }
 
 // explain describes the gates that block the step.

@@ -92,7 +92,7 @@ func (o Observed) restsFor() Reason {
 		return ""
 	case state.verdict == verdictRefused:
 		return state.reason
-	case state.verdict == verdictDue, state.verdict == verdictObjects:
+	case state.verdict != verdictPassed:
 		return ""
 	case state.trial == earlyNotPassed && (state.reason == ReasonWaitingForWindow || o.Record.Jobs.failedForGood()):
 		// The status does not show that failure yet.
@@ -102,7 +102,7 @@ func (o Observed) restsFor() Reason {
 	}
 }
 
-// blockedWhileWaiting says that the template does not pass, and that a window or a hold would stop the rollout anyway.
+// blockedWhileWaiting says that the template has not passed, and that a window or a hold would stop the rollout anyway.
 func (o Observed) blockedWhileWaiting() bool { return o.Blocked() && o.waitState().reason != "" }
 
 // verdictMayChange says that the rollout waits in another phase than Pending, and that a change of a pod or an override
@@ -111,11 +111,11 @@ func (o Observed) verdictMayChange() bool {
 	if o.Status.Phase != PhasePaused {
 		return o.blockedWhileWaiting()
 	}
-	if stored := o.storedVerdict(); stored != verdictPassed {
-		return stored != verdictOpen
-	}
-	trial, _ := o.Record.Jobs.trialResult()
-	return trial == TrialPending
+	// This is about what the status shows, even if that verdict is outdated.
+	r := &o.Record
+	trial, _ := r.Jobs.trialResult()
+	showsObjection := len(r.BlockedBy) > 0 || r.Refused != ""
+	return showsObjection || r.GatesPassed && trial == TrialPending
 }
 
 // beginReport prepares the record for a status that reports a wait or a block, and is thus about the present template.

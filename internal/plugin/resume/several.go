@@ -50,7 +50,7 @@ func endPause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name 
 	case s.Reason == roll.ReasonRehearsalFailed:
 		return stays("is blocked by its rehearsal", "To repeat that", resume)
 	case o.Record.BlockedWhile != "":
-		return stays("is blocked by its template", "To have that judged again", resume)
+		return stays("is blocked while it waits", "To have its template judged again", resume)
 	}
 	return nothingToResume(s)
 }
