@@ -87,7 +87,10 @@ func (v *view) needsMembersForVerdict() bool {
 	switch {
 	case v.o.Probed, !v.canJudgeTemplate():
 		return false
-	case !v.verdictIsCurrent(), v.o.storedVerdict() == verdictOpen:
+	case !v.verdictIsCurrent():
+		return true
+	case v.o.Status.Phase == PhasePaused && v.o.storedVerdict() == verdictOpen:
+		// Nothing rests without a verdict, however long that takes.
 		return true
 	case v.rec.GatesPassed:
 		return false
@@ -96,7 +99,7 @@ func (v *view) needsMembersForVerdict() bool {
 		return true
 	}
 	// An objection may end with a Secret that comes late. But a person may take weeks, so the trigger gives up.
-	return v.o.storedVerdict() == verdictObjects && v.since(v.rec.Started) < deploymentLasts
+	return v.o.storedVerdict() != verdictRefused && v.since(v.rec.Started) < deploymentLasts
 }
 
 // judgeAndWait reports what is wrong with the template, or why it has no verdict, or else the wait w of the pod at index.

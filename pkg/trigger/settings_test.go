@@ -71,7 +71,7 @@ var standstills = map[string]func(*simulation){
 	"a pause": func(sim *simulation) {
 		sim.changeByUser("prod/a", changeTemplate)
 		sim.changeByRollFn("prod/a", func(set *appsv1.StatefulSet) {
-			setPhaseAndRecord(set, roll.PhasePaused, `{"uid":"prod/a","seq":2,"target":"template2"}`)
+			setPhaseAndRecord(set, roll.PhasePaused, `{"uid":"prod/a","seq":2,"target":"template2","gatesPassed":true,"jobs":{"untried":"rehearsals are off"}}`)
 			set.Annotations[events.AnnotationPaused], set.Annotations[events.AnnotationReason] = "true", string(roll.ReasonPaused)
 			delete(set.Annotations, events.AnnotationConvergedRevision)
 		})

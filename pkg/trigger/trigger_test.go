@@ -26,7 +26,7 @@ func TestNoEventIsSentWhileThereIsNothingToDo(t *testing.T) {
 		},
 		"paused": func(set *appsv1.StatefulSet) {
 			changeTemplate(set)
-			setPhaseAndRecord(set, roll.PhasePaused, `{"uid":"prod/etcd","seq":4,"target":"template2"}`)
+			setPhaseAndRecord(set, roll.PhasePaused, `{"uid":"prod/etcd","seq":4,"target":"template2","gatesPassed":true,"jobs":{"untried":"rehearsals are off"}}`)
 			delete(set.Annotations, events.AnnotationConvergedRevision)
 			set.Annotations[events.AnnotationPaused], set.Annotations[events.AnnotationReason] = "true", "Paused"
 		},
