@@ -145,6 +145,7 @@ func TestOnlyAConfirmedDifferenceHaltsAStep(t *testing.T) {
 	}
 }
 
+// Case ET-16 in test/cases.
 func TestAConfirmedDifferenceOutlastsTheAnnotations(t *testing.T) {
 	blocked := afterStep(remembersAMismatch())
 	idle := afterStep(afterStep(with(converged(3), underLoad(200), evictionOf(2))), underLoad(20))
