@@ -85,7 +85,7 @@ func (v *Reviewer) Review(ctx context.Context, r *admissionv1.AdmissionRequest) 
 		return allow
 	}
 	onlyReviewed := eviction.Annotations[events.AnnotationOnlyReviewed] == "true"
-	result, why := v.waitForPermission(ctx, observed, &events.Eviction{PodUID: pod.UID, Request: string(r.UID)})
+	result, why := v.waitForPermission(ctx, observed, &events.Eviction{PodUID: pod.UID, Request: string(r.UID), OnlyReviewed: onlyReviewed})
 	if result == Unreviewed && onlyReviewed {
 		result = refused // kubectl etcdroll restart can wait until roll-fn answers again, but node drains must go on
 	}

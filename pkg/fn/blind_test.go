@@ -198,6 +198,22 @@ func (w *blindWorld) checkDrainOfAllNodes() {
 	}
 }
 
+// Case SS-52 in test/cases.
+func TestTheCommandRestartWaitsForAFunctionThatSees(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newBlindWorld(t, false)
+		for range 10 {
+			if w.review("etcd-1", `{"metadata":{"annotations":{"etcdroll.dev/only-reviewed":"true"}}}`).Allowed {
+				t.Fatal("a member restarts unchecked")
+			}
+			time.Sleep(20 * time.Second)
+		}
+		if got := w.review("etcd-1", "{}"); !got.Allowed {
+			t.Errorf("a drain: %s", got.Result.Message)
+		}
+	})
+}
+
 // Knative ends the process between two requests of a tool that asks seldom.
 func TestEachNewProcessCountsOnWhileTheFunctionIsBlind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

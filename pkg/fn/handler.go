@@ -165,7 +165,7 @@ func toIntent(e *event.Event, r events.Request) roll.Intent {
 		return roll.Intent{Kind: roll.Hint}
 	}
 	if r.Eviction.PodUID != "" {
-		return roll.Intent{Kind: roll.Evict, PodUID: r.Eviction.PodUID, Request: r.Eviction.Request}
+		return roll.Intent{Kind: roll.Evict, PodUID: r.Eviction.PodUID, Request: r.Eviction.Request, CanWait: r.Eviction.OnlyReviewed}
 	}
 	return roll.Intent{Kind: roll.Check, Hold: new(roll.Hold(r.Hold)), Seen: seenBy(e, r), Dropped: droppedIn(e)}
 }
