@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -141,7 +142,7 @@ var Causes = []Entry{
 
 // Advice is the hint with the address of the runbook.
 func (e Entry) Advice() guard.Advice {
-	return guard.Say(strings.TrimSuffix(e.Hint, ".") + " (see " + Runbooks + e.Runbook + ").")
+	return guard.Say(strings.TrimSuffix(e.Hint, ".") + " (see " + runbook.Address + e.Runbook + ").")
 }
 
 func (c Cause) entry() Entry { return *lookup.Find(Causes, func(e Entry) bool { return e.Cause == c }) }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -158,7 +159,7 @@ func (c Cluster) claimRank(f Finding) int {
 	return rank
 }
 
-const claimRunbook = Runbooks + "a-claim-is-being-deleted"
+const claimRunbook = runbook.Address + "a-claim-is-being-deleted"
 
 func retain(volumes []string) Remedy {
 	command := "kubectl patch pv " + strings.Join(volumes, " ") + ` -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`

@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -91,7 +92,7 @@ func (c Cluster) newCANote() (note guard.Advice) {
 		return guard.Say(text + "It does not verify the peer certificate (" + ca.Refusal + "), so a member that restarts " +
 			"cannot join. First put the old CA beside it, or renew an expired certificate.")
 	case !c.Set.Managed, !slices.ContainsFunc(behind, isUpdated): // a rollout that is under way restarts them anyway
-		return guard.Say(text + restart + " See " + Runbooks + OutdatedCA.entry().Runbook)
+		return guard.Say(text + restart + " See " + runbook.Address + OutdatedCA.entry().Runbook)
 	}
 	return guardedRestart(text + restart)
 }

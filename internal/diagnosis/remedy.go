@@ -103,8 +103,5 @@ func seeRunbook(text, section string) Remedy {
 	return Investigate.With(Entry{Hint: text, Runbook: section}.Advice())
 }
 
-// Runbooks is the address of the runbooks, up to the name of a section.
-const Runbooks = runbook.Address
-
 // SaveBoth is the advice for copies between which only a person can choose.
-const SaveBoth = saveEach + " See " + Runbooks + differentData
+const SaveBoth = saveEach + " See " + runbook.Address + differentData

@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -114,11 +115,11 @@ func (c Cluster) tooFewStay(others, keepers []Row) *Obstacle {
 	case hasTooFewMembers && len(c.rowsWith(Diverged)) > 0:
 		return obstacle(Diverged.hint(), "the pods have different data, and no quorum of them is one cluster")
 	case hasTooFewMembers:
-		advice := guard.Say("Add no voter now: one that does not start can cost the quorum. See " + Runbooks + "add-members")
+		advice := guard.Say("Add no voter now: one that does not start can cost the quorum. See " + runbook.Address + "add-members")
 		return obstacle(ReplaceByHand.With(advice), "etcd lists members for only %d of the %d pods, and more replicas add none",
 			listed, c.Set.Replicas)
 	case c.Set.Replicas < 3:
-		advice := guard.Say("Keep a member whose data is sound. Otherwise see " + Runbooks + "restore-a-snapshot")
+		advice := guard.Say("Keep a member whose data is sound. Otherwise see " + runbook.Address + "restore-a-snapshot")
 		return obstacle(RestoreSnapshot.With(advice), "with fewer than three members, the others are no quorum")
 	case c.Leader < 0:
 		advice := guard.Say("").Run("To see why", "kubectl etcdroll status NAME")

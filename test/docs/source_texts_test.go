@@ -121,7 +121,7 @@ func (known constants) join(node ast.Node) string {
 			return known.join(value)
 		}
 	case *ast.SelectorExpr:
-		if name := lastName(n.X) + "." + n.Sel.Name; name == "runbook.Address" || name == "diagnosis.Runbooks" {
+		if lastName(n.X)+"."+n.Sel.Name == "runbook.Address" {
 			return runbook.Address
 		}
 	case *ast.CallExpr:

@@ -11,6 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/oldnames"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -135,7 +136,7 @@ func parseEntry(line string) explanation {
 	parts := strings.SplitN(strings.TrimSpace(line), " ", 3)
 	kind, name, advice := parts[0], strings.ReplaceAll(parts[1], "_", " "), guard.Advice{}
 	if kind == "alert" {
-		advice.Text = "Follow " + diagnosis.Runbooks + strings.ToLower(name)
+		advice.Text = "Follow " + runbook.Address + strings.ToLower(name)
 	}
 	return newExplanation(kind, name, parts[2], advice)
 }

@@ -10,12 +10,12 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -221,7 +221,7 @@ func judgeRemoval(set *appsv1.StatefulSet, all []pair) proposal {
 		return p
 	}
 	added := all[i].newer
-	p.find("StatefulSetRenamed", "keep the name and the namespace, or move the data ("+diagnosis.Runbooks+"restore-a-snapshot)",
+	p.find("StatefulSetRenamed", "keep the name and the namespace, or move the data ("+runbook.Address+"restore-a-snapshot)",
 		"only --against has it, and only -f has %s/%s, which would start without its data. A tool that prunes would also stop all old members",
 		added.Namespace, added.Name)
 	return p

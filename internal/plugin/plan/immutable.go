@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 )
 
 // judgeImmutableFields follows ValidateStatefulSetUpdate of Kubernetes. The differences only put the answer into words.
@@ -85,14 +85,14 @@ func fieldsIn(changes []revisions.Change) string {
 
 // wayToRecreate offers the recipe only if a new StatefulSet can take over the running pods.
 func wayToRecreate(live, proposed *appsv1.StatefulSet) string {
-	const restore = ", so see " + diagnosis.Runbooks + "restore-a-snapshot"
+	const restore = ", so see " + runbook.Address + "restore-a-snapshot"
 	switch {
 	case live.Spec.ServiceName != proposed.Spec.ServiceName:
 		return "The members would get other DNS names" + restore
 	case !slices.Equal(claimNames(live), claimNames(proposed)):
 		return "The running pods have other claims" + restore
 	}
-	return "To change it while the pods keep running, follow " + diagnosis.Runbooks + "recreate-the-statefulset"
+	return "To change it while the pods keep running, follow " + runbook.Address + "recreate-the-statefulset"
 }
 
 func claimNames(set *appsv1.StatefulSet) (names []string) {

@@ -10,10 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -103,15 +103,15 @@ func (p *proposal) judgeReplicas(before, after, voters int) {
 	mayHaveVotersElsewhere := voters > before
 	keepsMajority := after > voters/2
 	if mayHaveVotersElsewhere || keepsMajority {
-		runbook := "add-members"
+		section := "add-members"
 		if after < before {
-			runbook = "remove-a-member"
+			section = "remove-a-member"
 		}
 		p.advise("the new number of replicas was not judged. It changes the pods, but not etcd's member list, unless their scripts do that (" +
-			diagnosis.Runbooks + runbook + ")")
+			runbook.Address + section + ")")
 		return
 	}
-	p.find("TooFewReplicas", "keep the replicas until etcd has fewer members ("+diagnosis.Runbooks+"remove-a-member)",
+	p.find("TooFewReplicas", "keep the replicas until etcd has fewer members ("+runbook.Address+"remove-a-member)",
 		"etcd has %d voting members, and loses its quorum if only %d of the pods remain", voters, after)
 }
 

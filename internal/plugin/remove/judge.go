@@ -7,12 +7,12 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
-	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/ownership"
 	"github.com/etcdroll/etcdroll/internal/patch"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -143,7 +143,7 @@ var managedLabel = fieldpath.MakePathOrDie("metadata", "labels", events.LabelMan
 func (f removeFacts) next() []guard.Advice {
 	list := []guard.Advice{guard.Say("Kubernetes now updates the pods by itself when you change the template")}
 	if f.observed.Set.Strategy == guard.OnDelete {
-		list[0] = guard.Say("under OnDelete, a pod gets a new template only when you restart it (" + diagnosis.Runbooks + "restart-a-member-by-hand)")
+		list[0] = guard.Say("under OnDelete, a pod gets a new template only when you restart it (" + runbook.Address + "restart-a-member-by-hand)")
 	} else if len(f.outdated) > 0 {
 		list = append(list, guard.Say("Kubernetes now replaces "+strings.Join(f.outdated, ", ")+".").
 			Run("To wait for this", f.flags.Kubectl(f.set.Namespace, "rollout status statefulset/%s", f.set.Name)))

@@ -8,6 +8,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/deletion"
 	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -75,7 +76,7 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 	case MissingLock(c.Set) != nil: // before any advice to change the template
 		n.Obstacle = MissingLock(c.Set)
 	case err != nil:
-		advice := guard.Say("It must be replaced by hand: " + diagnosis.Runbooks + "a-member-has-lost-its-data")
+		advice := guard.Say("It must be replaced by hand: " + runbook.Address + "a-member-has-lost-its-data")
 		if c.Template.Data == guard.Ephemeral {
 			advice.Text = "Let no other pod restart, also afterwards: it would lose its data too. " + advice.Text
 		}
@@ -162,7 +163,7 @@ func lackedFlags(c diagnosis.Cluster, r diagnosis.Row, next podspec.Member) (lac
 	return lacked
 }
 
-const flagsRunbook = diagnosis.Runbooks + "set-the-flags-for-a-new-member"
+const flagsRunbook = runbook.Address + "set-the-flags-for-a-new-member"
 
 // withoutFlags begins an order in which the other members never get the changed template.
 func withoutFlags(c diagnosis.Cluster, index int, next podspec.Member, lacked []flag) *diagnosis.Obstacle {

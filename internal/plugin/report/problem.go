@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/etcdroll/etcdroll/internal/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
+	"github.com/etcdroll/etcdroll/internal/runbook"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -47,10 +47,10 @@ func (s Status) ProblemFor(wide bool) plugin.Problem {
 	switch {
 	case s.Health.State == noQuorum && s.Replicas > 0:
 		if s.operator == "" {
-			p.Runbook = diagnosis.Runbooks + "etcd-has-lost-its-quorum"
+			p.Runbook = runbook.Address + "etcd-has-lost-its-quorum"
 		}
 	case s.HaltID != "" && !s.CauseGone:
-		p.Advice, p.Runbook = append(p.Advice, s.resumeAdvice()), diagnosis.Runbooks+"etcdrollrollhalted"
+		p.Advice, p.Runbook = append(p.Advice, s.resumeAdvice()), runbook.Address+"etcdrollrollhalted"
 	}
 	return p
 }
