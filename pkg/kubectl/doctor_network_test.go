@@ -16,6 +16,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 func TestDoctorNamesTheNetworkPolicyThatCutsEtcdrollOff(t *testing.T) {
@@ -82,6 +84,25 @@ func TestStatusAndDoctorSayThatTheFunctionIsBlind(t *testing.T) {
 			if got != want || !strings.Contains(words(cluster), "function cannot connect to any member of db/etcd") {
 				t.Errorf("%s after %s: exit code %d: %s", command, age, got, cluster.out.String())
 			}
+		}
+	}
+}
+
+// The pod that was evicted last has left the mesh, so the function reaches only that member.
+func TestStatusAndDoctorBlameNoMemberThatOnlyTheFunctionMisses(t *testing.T) {
+	blocked := reportedAs(roll.PhaseBlocked, roll.ReasonMemberUnreachable, "etcd-0 did not answer: connection reset by peer")
+	cluster := doctorCluster(func(installed *installedObjects) { blocked(installed.set) })
+	if _, err := cluster.run(t, "doctor"); !strings.Contains(words(cluster), "warning the function reports that a member of db/etcd") {
+		t.Errorf("%v: %s", err, cluster.out.String())
+	}
+	for _, isDown := range []bool{false, true} {
+		c := newTestCluster(newStatefulSet(markConverged, blocked), newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, oldRevision))
+		if isDown {
+			c.members[0] = guard.Member{Problem: guard.Unreachable}
+		}
+		_, err := c.run(t, "status", "etcd")
+		if blamesFunction := strings.Contains(words(c), "but not etcdroll's function"); blamesFunction == isDown {
+			t.Errorf("etcd-0 is down for this command too: %t: %v: %s", isDown, err, c.out.String())
 		}
 	}
 }

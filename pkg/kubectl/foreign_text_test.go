@@ -10,6 +10,7 @@ import (
 )
 
 // With FallbackToLogsOnError, the message of a container's end is its log.
+// Case ET-42 in test/cases.
 func TestTheLogOfAMemberReachesNoAnnotation(t *testing.T) {
 	const log = "+ etcdctl --user root:hunter2 member list\nError: no key /customers/acme\n"
 	hasJustEnded := func(p *corev1.Pod) {

@@ -123,6 +123,18 @@ func TestNoAnswerFromReadyPodsIsNotReportedAsNoQuorum(t *testing.T) {
 	}
 }
 
+// A service mesh lets the function reach only one member.
+func TestAMemberThatServesShowsThatTheQuorumIsNotLost(t *testing.T) {
+	o := with(outdated(3), silent(1), silent(2))
+	if d := Next(o); d.Reason != ReasonMemberUnreachable || d.Outcome != Blocked {
+		t.Errorf("etcd-0 has given a linearizable read: %s", d)
+	}
+	o.Members[0].Read = guard.No
+	if d := Next(o); d.Reason != ReasonNoQuorum {
+		t.Errorf("no member has: %s", d)
+	}
+}
+
 // The clock of the node is two minutes behind the API server. So a pod that was created
 // five seconds ago seems to have been Ready for two minutes.
 // Case CG-09 in test/cases.

@@ -118,6 +118,8 @@ func (v *view) gateReason(verdict guard.Verdict) Reason {
 	neverStarted := func(p guard.Peer) bool { return p.Name == "" } // a member gets its name when it starts
 	// After a scale-up that has added no member, etcd has its quorum with a minority of the pods.
 	allListedAnswer := len(answering) > 0 && len(answering) == len(v.o.Member(v.o.LeaderIndex()).Peers)
+	// One linearizable read proves the quorum, even if the function misses the members of the other Ready pods.
+	onlyMissesThem := v.o.hasQuorum() && v.o.anyPod(v.o.readyButUnreachable)
 	switch {
 	case v.onlyBusyMembersFail():
 		return ReasonMemberBusy
@@ -125,7 +127,7 @@ func (v *view) gateReason(verdict guard.Verdict) Reason {
 		return ReasonNoMemberAnswers
 	case len(answering) == 0 && !v.o.HasFormed():
 		return ReasonNeverBootstrapped
-	case len(answering) < quorum.OfPods(v.o.Set.Replicas) && !allListedAnswer:
+	case len(answering) < quorum.OfPods(v.o.Set.Replicas) && !allListedAnswer && !onlyMissesThem:
 		return ReasonNoQuorum
 	case slices.ContainsFunc(answering, namesAnotherLeader):
 		return ReasonMembersDisagree

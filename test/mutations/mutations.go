@@ -323,6 +323,9 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/roll.view.needsLeaderMove", First: "return false"},
 		TestPackage: rollPackage, Test: "TestAPodThatBecomesTheLeaderLocksDespiteAnOverride"},
 
+	{Case: "ET-42", Rule: "The log of a member reaches no annotation.",
+		Edit:        Edit{Func: "pkg/observe.wordsOfRuntime", First: "return end.Message"},
+		TestPackage: "./pkg/kubectl", Test: "TestTheLogOfAMemberReachesNoAnnotation"},
 	{Case: "ET-40", Rule: "A Secret is used only for the StatefulSet that it belongs to.",
 		Edit:        Edit{Func: "internal/credentials.belongsTo", First: "return true"},
 		TestPackage: observePackage, Test: "TestASecretIsUsedOnlyForTheStatefulSetItBelongsTo"},

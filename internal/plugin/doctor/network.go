@@ -81,6 +81,10 @@ func (e *examination) withReportOf(set *appsv1.StatefulSet, closed []check.Findi
 		Remedy: "let the function reach the client port (NetworkPolicies, firewalls, a service mesh) and read etcd's Secrets. " +
 			"The next rollout or drain checks again. To see the errors: " + e.Flags.PluginCommand("status", set.Namespace, set.Name)}
 	switch {
+	case o.Blocked() && o.Status.Reason == roll.ReasonMemberUnreachable:
+		found.What = "the function reports that a member of " + set.Namespace + "/" + set.Name + " does not answer it, although its pod is Ready"
+		found.Remedy = "find out whether that member or the function's network is at fault: " + e.Flags.PluginCommand("status", set.Namespace, set.Name)
+		return append(closed, found)
 	case blind == "" && !blocks:
 		return closed
 	case !isCurrent: // the cause may be gone, and nothing has checked since

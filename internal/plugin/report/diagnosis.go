@@ -70,7 +70,7 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 
 func (d causeFinder) firstCause() cause {
 	for _, find := range []func() cause{
-		d.savesClaims, d.dataFault, d.alarm, d.membersDown, d.leftOvers, d.blockedTemplate, d.invalidSettings,
+		d.savesClaims, d.dataFault, d.alarm, d.membersDown, d.functionCutOff, d.leftOvers, d.blockedTemplate, d.invalidSettings,
 	} {
 		if found := find(); found.exists() {
 			return found
@@ -147,6 +147,15 @@ func (d causeFinder) membersDown() cause {
 		c.lastResort = wait
 	}
 	return c
+}
+
+// functionCutOff blames no member for a silence that only the function meets.
+func (d causeFinder) functionCutOff() cause {
+	if d.Phase != roll.PhaseBlocked || d.Reason != roll.ReasonMemberUnreachable || d.Health.State != allUp {
+		return cause{}
+	}
+	fact := "all members answer this command, but not etcdroll's function at its last check: " + d.wordsOfFunction()
+	return cause{evidence: []string{fact}, advice: d.o.Advice(roll.ReasonNoMemberAnswers)}
 }
 
 // wordsOfFunction is its message without the command.
