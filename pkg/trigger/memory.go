@@ -61,6 +61,9 @@ func (m *memory) update(set *appsv1.StatefulSet, o roll.Observed) roll.Dropped {
 		lost.Paused = lost.Paused && !manifestDecides
 		m.dropped = ifItMatters(lost)
 	}
+	if isGone && m.dropped != nil && m.atStake.Mismatch.Confirmed { // it may have been found after an earlier loss
+		m.dropped.Mismatch = m.atStake.Mismatch
+	}
 	m.countLoss(set, o)
 	m.seq, m.atStake = o.Record.Seq, nil
 	if o.Record.UID == o.Set.UID {

@@ -5,6 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
+
 	"github.com/etcdroll/etcdroll/internal/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -36,4 +38,21 @@ func TestADifferenceThatAToolDropsReturnsToTheRecord(t *testing.T) {
 			t.Errorf("%+v, %v", after.Mismatch, err)
 		}
 	})
+}
+
+// The standby has missed a write, so it still holds the first loss, under another ID than the leader has told.
+func TestAStandbyWithAnOldLossKeepsALaterDifference(t *testing.T) {
+	var m memory
+	see := func(paused bool, r roll.Record) roll.Dropped {
+		o := roll.Observed{Record: r, Paused: paused}
+		o.Set.UID, o.Now = "u", noon
+		return m.update(&appsv1.StatefulSet{}, o)
+	}
+	told := roll.Dropped{ID: "of the leader"}
+	see(true, roll.Record{UID: "u", Seq: 5, Target: "a"})
+	see(false, roll.Record{})
+	see(false, roll.Record{UID: "u", Seq: 7, Target: "a", Dropped: told, Mismatch: roll.Mismatch{Confirmed: true}})
+	if got := see(false, roll.Record{}); !got.Mismatch.Confirmed {
+		t.Errorf("after the second loss, it would tell %+v", got)
+	}
 }
