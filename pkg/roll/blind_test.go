@@ -83,7 +83,7 @@ func TestABlindFunctionStillRefusesWhatItHasEvidenceAgainst(t *testing.T) {
 		"the data is ephemeral":      {with(converged(3), blind, func(o *Observed) { o.Template.Data = guard.Ephemeral }), "TemplateSafe"},
 		"it would get a template":    {with(outdated(3), onDelete, blind), "another template"},
 		"all have left its template": {with(outdated(3), updated(0, 1, 2), down(0), blind), "another template"},
-		"a new pod is untried":       {with(onePodReplaced(), blind, later(time.Hour)), "etcd-2 runs a template on which no member was seen healthy"},
+		"a new pod is untried":       {with(onePodReplaced(), blind, later(time.Hour)), "etcd-2 runs a template on which etcdroll knows of no healthy member"},
 	} {
 		if _, d, waited := drained(c.o, 0, 30*time.Second); waited < time.Hour || !strings.Contains(d.Message, c.says) {
 			t.Errorf("%s: after %s: %s", name, waited, d)
@@ -146,6 +146,34 @@ func TestABlindDrainBringsInNoNewTemplate(t *testing.T) {
 		if o, d, _ := drained(c.o, c.pod, 5*time.Second); d.Step != StepEvict || o.Set.CurrentRevision != oldRev {
 			t.Errorf("%s: the pod gets %s: %s", name, o.Set.CurrentRevision, d)
 		}
+	}
+}
+
+// A new template has reset what the record knew about the steps before.
+func TestUntriedPodsDoNotHoldEachOthersDrain(t *testing.T) {
+	superseded := func(changes ...func(*Observed)) Observed {
+		return with(outdated(3), append(changes, newTemplate("etcd-next"), blind, later(time.Hour))...)
+	}
+	onAThird := func(o *Observed) { o.Pods[1].Revision = "etcd-third" }
+	for name, c := range map[string]struct {
+		o    Observed
+		goes []bool
+	}{
+		"two pods have one template": {superseded(updated(1, 2)), []bool{true, true, true}},
+		"each has its own":           {superseded(updated(2), onAThird), []bool{false, true, true}},
+	} {
+		for pod, goes := range c.goes {
+			if _, d, waited := drained(c.o, pod, 30*time.Second); (d.Step == StepEvict) != goes {
+				t.Errorf("%s: pod %d after %s: %s", name, pod, waited, d)
+			}
+		}
+	}
+}
+
+func TestADrainThatStaysRefusedCostsFewWrites(t *testing.T) {
+	o := with(converged(3), down(2), blind)
+	if after, d, _ := drained(o, 0, 5*time.Second); after.Record.Seq-o.Record.Seq > 40 {
+		t.Errorf("%d writes in an hour: %s", after.Record.Seq-o.Record.Seq, d)
 	}
 }
 

@@ -54,10 +54,15 @@ func (b Blindness) lasted(now time.Time) time.Duration {
 
 // noteBlindness begins, measures or ends it.
 func (r *Record) noteBlindness(o *Observed) {
+	every := noteChecksEvery
+	if time.Duration(r.Blind.Seconds)*time.Second >= blindLimit {
+		// Nothing is left to count. The record only has to show that it lasts.
+		every = blindLimit
+	}
 	switch {
 	case o.anyPod(o.hasShownLife):
 		r.Blind = Blindness{}
-	case o.isBlind() && o.Now.Sub(r.Blind.Checked) >= noteChecksEvery:
+	case o.isBlind() && o.Now.Sub(r.Blind.Checked) >= every:
 		now := o.Now.UTC().Truncate(time.Second)
 		r.Blind = Blindness{Seconds: int(r.Blind.lasted(now).Seconds()), Checked: now}
 	}

@@ -14,27 +14,28 @@ import (
 // blindRefusal says why a blind function does not judge the eviction yet; "" if it does.
 func (v *view) blindRefusal() string {
 	left := blindLimit - v.rec.Blind.lasted(v.o.Now)
-	untried := slices.IndexFunc(v.o.Pods, func(p guard.Pod) bool {
-		return p.Exists && p.UID != v.o.Intent.PodUID && !v.hasWorked(p.Revision)
-	})
+	untried := v.o.podsWhere(func(i int) bool { return v.o.Pod(i).Exists && !v.hasWorked(v.o.Pod(i).Revision) })
+	isAskedFor := func(i int) bool { return v.o.Pod(i).UID == v.o.Intent.PodUID }
 	switch {
 	case v.o.Intent.CanWait:
 		return "only a drain goes on without a check of the members"
 	case left > 0:
 		return fmt.Sprintf("in %s, one pod at a time may go without a check of the members", left.Round(time.Second))
-	case untried >= 0:
-		return v.o.Set.PodName(untried) + " runs a template on which no member was seen healthy, so only that pod may go"
+	case len(untried) > 0 && !slices.ContainsFunc(untried, isAskedFor):
+		return v.o.Set.PodName(untried[0]) + " runs a template on which etcdroll knows of no healthy member, so that pod must go first" + correctOrGoOn
 	}
 	return ""
 }
 
 // hasWorked says that the revision is no new suspect: a member has been healthy on it, or the pods have had no other.
 func (v *view) hasWorked(revision string) bool {
-	if revision != v.target() {
-		return revision == v.rec.Base
+	// A second pod gets a revision only after the first was healthy on it. That still shows when the record has begun anew.
+	runIt := v.o.podsWhere(func(i int) bool { return v.o.Pod(i).Revision == revision })
+	if revision == v.rec.Base || len(runIt) > 1 {
+		return true
 	}
 	stepFinished := v.o.anyPod(func(i int) bool { return !v.rec.Pods[i].Finished.IsZero() })
-	return stepFinished || revision == v.rec.Base || len(v.o.Outdated()) == 0
+	return revision == v.target() && (stepFinished || len(v.o.Outdated()) == 0)
 }
 
 // judgeBlindly evaluates each gate of an eviction that needs no answer from etcd.
@@ -68,7 +69,7 @@ func (v *view) allowBlindly(index int, verdict guard.Verdict) Decision {
 	isInUse := slices.ContainsFunc(v.o.Pods, func(p guard.Pod) bool { return p.Revision == revision })
 	goesBack := revision == v.rec.Base && isInUse
 	if revision != v.o.Pod(index).Revision && !goesBack {
-		return v.refuseBlindly(index, "the pod would get another template, and nobody could see its member fail")
+		return v.refuseBlindly(index, "the pod would get another template, and nobody could see its member fail"+correctOrGoOn)
 	}
 	d := v.allowEviction(index, verdict)
 	d.Message += ", although " + v.whyBlind("nobody has checked the members or moved the leader")
