@@ -27,41 +27,49 @@
 //   - The status is the annotations that people and tools read. The record is the annotation with what etcdroll must
 //     remember. record_lifetimes.go says what a new template, a resume and the end of a rollout each reset in it.
 //   - A gate is one check before a step (package guard). An objection is a gate or a rehearsal that does not pass. It is
-//     final, or a refusal, if waiting cannot end it. An override is a person's permission to ignore one.
+//     final, and the template is refused, if waiting cannot end it. (An eviction is refused only for the moment.) An
+//     override is a person's permission to ignore an objection. A remark is a warning or a note that stops nothing.
 //   - A step is what etcdroll has begun and must follow to its end, such as the replacement of a pod. A note is a write
-//     that changes only annotations. The aim of a write is what it is to achieve, by which repetitions are counted.
+//     that changes only annotations. view.step builds both. The aim of a write is what it is to achieve, by which
+//     repetitions are counted.
+//   - The cool-down is how long a new pod must have been Ready before the next step. Probation lengthens it for a changed
+//     liveness probe, which kills a container only after a while.
+//   - What is at stake is the part of the annotations whose loss would let a rollout go on that must not.
 //   - The function is blind if Kubernetes calls a pod Ready, and no member says anything to the function.
 //   - A mismatch is a sign that two members have different data. It is a suspicion until a second reading confirms it.
 //
 // Templates and pods:
 //
 //   - The target is the revision of the new template, and the base that of the last finished rollout. A revert is a new
-//     template whose revision is the base. Kubernetes creates the missing pods of a locked StatefulSet from the current
-//     revision. To promote the target is to make it current.
+//     template whose revision is the base. The successor of a pod is the one that would replace it. Kubernetes creates the
+//     missing pods of a locked StatefulSet from the current revision. To promote the target is to make it current.
 //   - The target is proven once a member has served on it for a whole step, its hook included. It has a flaw if a
 //     rehearsal, a hook or a pod has failed because of it. It is withheld while a pod that others delete must not get it.
 //   - A member serves if it answers linearizable reads. A repair is the replacement of a broken pod. A pod is stranded if
 //     it has no node, and the new template may give it one. A restart is unguarded if Kubernetes has made it without
 //     the gates, because another tool had dropped the lock.
+//   - A member is busy while it defragments or receives a snapshot. The quorum is spread if no single node holds it.
 //   - The StatefulSet sleeps while it has neither replicas nor pods.
 //
 // Jobs and waits:
 //
 //   - A rehearsal runs the new template in a Job before a member stops. Its trial starts etcd there, on scratch data. If
 //     that fails, the control does the same with the old template, to show whether the new one is the cause. An early
-//     trial is a rehearsal while the window is still closed. A hook is a Job of the user.
+//     trial is a rehearsal while the window is still closed. A draft is the Job that a rehearsal would create. A hook is
+//     a Job of the user.
 //   - A window is a time in which members may restart. A hold is a wait before the last member, or for other
-//     StatefulSets: those of a lower wave, or those that fill the limit --max-rolling. A rollout has its turn when the
-//     trigger, which alone sees all StatefulSets, lets it begin.
+//     StatefulSets: those of a lower wave, or those that fill the limit --max-rolling. A wave is a number by which the user
+//     orders StatefulSets. A rollout has its turn when the trigger, which alone sees all StatefulSets, lets it begin. An
+//     approval is an annotation that names the one revision that may roll out, or that may reach the last member.
 //   - A rollout stands still while it waits for a person, a window or a hold. Its verdict is what the gates and the early
-//     trial have found about the template meanwhile.
+//     trial have found about the template meanwhile. (A guard.Verdict is any list of results of gates.)
 //
 // # The order of the rules (next.go)
 //
-// Before anything else, etcdroll locks the StatefulSet, unless a missing pod would then get the old template. When it
-// sleeps, etcdroll sets the partition to 0 and forgets the members. If another tool has dropped the annotations, a halt or
-// a pause returns as a halt, and a confirmed mismatch blocks again (dropped.go). Next, etcdroll finishes what is under
-// way: an eviction, a leader move or a step. Only then does it classify, permit and act. writes.go says whether a
+// Unless the event is stale, etcdroll first locks the StatefulSet, except if a missing pod would then get the old template.
+// When it sleeps, etcdroll sets the partition to 0 and forgets the members. If another tool has dropped the annotations, a
+// halt or a pause returns as a halt, and a confirmed mismatch blocks again (dropped.go). Next, etcdroll finishes what is
+// under way: an eviction, a leader move or a step. Only then does it classify, permit and act. writes.go says whether a
 // decision that takes no step is worth a write.
 //
 // # Classify (pod_state.go)
@@ -80,15 +88,15 @@
 //
 // The replacement of a broken pod is a repair, which skips most waits. But it uses no template with a flaw, and keeps to
 // windows and holds if it may raise the minor version (template_risks.go). A rehearsal that holds it back is tried again
-// (rules_retry.go). All other pods have the cause routine, or space under NOSPACE. Pods that are down go first, if the table
-// lets them, and a stranded one needs no hook unless it may be upgraded. A wait for a person shows as Halted or Paused; other
-// waits as Pending, or as Blocked while a pod is not ready. Then the gates must pass (else Blocked), then the check of
-// package deletion, then the Jobs, and a leader hands over. The rehearsal may already run during the cool-down of the step
-// before.
+// (rules_retry.go). All other pods have the cause routine, or space under NOSPACE. Pods that are down go first, if the
+// table lets them, and a stranded one needs no hook unless it may be upgraded. A halt shows as Halted, a pause or a missing
+// approval of the template as Paused, and other waits as Pending, or as Blocked while a pod is not ready. Then the gates
+// must pass (else Blocked), then the check of package deletion, then the Jobs, and a leader hands over. The rehearsal may
+// already run during the cool-down of the step before.
 //
-// A wait holds only the restart (rules_arrival.go). The gates about the template run during each one, and before a window
-// also an early trial, which counts for no member and begins no rollout. An objection shows as Blocked, and so do members
-// whose silence prevents a verdict; only Paused stays Paused. The trigger rests once the template has passed or is
+// A wait holds only the restart (rules_arrival.go). The gates about the template run during each one but a halt, and before
+// a window also an early trial, which counts for no member and begins no rollout. An objection shows as Blocked, and so do
+// members whose silence prevents a verdict; only Paused stays Paused. The trigger rests once the template has passed or is
 // refused, and never before it has a verdict (wait_state.go).
 //
 // # Act (way.go)
@@ -101,9 +109,9 @@
 // If the new pod does not appear, etcdroll locks early, so that a revert is possible (rules_not_created.go).
 //
 // A second table (revision_table.go) takes the current revision back to one that works as soon as the new pod exists. The
-// new one returns when it is proven. It is withheld again while it has a flaw, after a halt about it and while the last
-// member waits, unless no member is left on an older revision. If only a stranded pod has needed it, every pause and hold
-// withholds it too.
+// new one returns when it is proven. It is withheld again after a halt about it. While a member is left on an older
+// revision, it is also withheld if it has a flaw or the last member waits. If only a stranded pod has needed it, every
+// pause and hold withholds it too.
 //
 // # Writes that something undoes (repeats.go)
 //
@@ -115,9 +123,10 @@
 //
 //   - I1, at most one voter is down because of etcdroll. Only takeDown and allowEviction let a pod stop, while the
 //     StatefulSet is locked, and after the gates have passed: every other pod is up, every other member has caught up, and
-//     a quorum remains. A pod that is down, or whose member is no voter, costs none, so others may be down too. The resourceVersion
-//     lets only one of two functions write, and the caller reads the other pods again right before. No other step follows
-//     until the new pod is up. The blind eviction of I6 takes the members of Ready pods on trust, and may stop the leader.
+//     a quorum remains. A pod that is down, or whose member is no voter, costs none, so others may be down too. The
+//     resourceVersion lets only one of two functions write, and the caller reads the other pods again right before. No
+//     other step follows until the new pod is up. The blind eviction of I6 takes the members of Ready pods on trust, and
+//     may stop the leader.
 //   - I2, etcdroll never takes down a leader that has another member to hand over to (needsLeaderMove). Who leads is the
 //     last thing read before the write. If the member wins an election before Kubernetes replaces its pod, etcdroll locks
 //     again. A leader before etcd 3.3 hands over by itself. With allowDowntime, one of two members may be evicted while it
@@ -132,10 +141,10 @@
 //   - I5, once all faults are gone, the rollout converges or stops with a reason. Each step replaces an outdated pod, uses
 //     up an attempt, waits with a deadline, or reports what it waits for.
 //   - I6, missing or worse data can block a step, but never allow one. Package guard names the exceptions. A rehearsal
-//     passes with a note for what it cannot try, and is skipped with a Warning if only its own pod is refused.
-//     A member that stays silent can be repaired, and one whose probe fails
-//     too can be evicted, if the others are a quorum without it. A function that has been blind for two minutes
-//     (record_blind.go) allows one eviction at a time on what Kubernetes shows, but never a step of a rollout.
+//     passes with a note for what it cannot try, and is skipped with a Warning if only its own pod is refused. A member
+//     that stays silent can be repaired, and one whose probe fails too can be evicted, if the others are a quorum without
+//     it. A function that has been blind for two minutes (record_blind.go) allows one eviction at a time on what Kubernetes
+//     shows, but never a step of a rollout.
 //   - I7, the same state always gives the same decision. The order of lists and maps does not matter.
 //   - I8, only markConverged writes that the rollout has converged: locked, healthy, and after the last hook.
 //   - I9, etcdroll moves the leader only away from the next pod, and to one on the new revision if there is one.

@@ -116,15 +116,18 @@ func (j Jobs) underWay() bool { return j.Undecided > 0 || j.Current != nil && !j
 // rehearsalRefused says that a Job has failed because of the template, even if its rehearsal has no result yet.
 func (j Jobs) rehearsalRefused() bool { return j.Refused || j.resultBlamesTemplate() }
 
-// resultBlamesTemplate also counts a failure that an earlier version has recorded without its cause.
+// resultBlamesTemplate says that the last finished rehearsal has failed, and that nothing points to another cause than the
+// template. Older releases of etcdroll did not record OtherCause, so all their failures count.
 func (j Jobs) resultBlamesTemplate() bool {
 	return j.Rehearsal != nil && j.Rehearsal.Failure != "" && !j.Rehearsal.OtherCause
 }
 
-// maySkipEarlyTrial is false if a skip would hide a refusal. The failure of a trial that has waited for its control is none:
-// it ran on the member's present node, which may be the cause, and the rehearsal in the window tries again.
+// maySkipEarlyTrial is asked when a Job of the early trial could not run. It says that the trial may then end as skipped,
+// because that erases no refusal of the template.
 func (j Jobs) maySkipEarlyTrial() bool {
-	if j.Undecided > 0 {
+	if isBetweenJobs := j.Undecided > 0; isBetweenJobs {
+		// A first Job has failed, and the next was to show why. That failure proves nothing: it ran on the member's present
+		// node, which may be the cause, and the rehearsal in the window tries again. So only a finished result counts.
 		return !j.resultBlamesTemplate()
 	}
 	return !j.rehearsalRefused()

@@ -3,7 +3,8 @@ package roll
 import "reflect"
 
 // This file declares once, for each field of the record, what resets it. Apart from that, a field changes only when
-// etcdroll learns something new about it. The record of another StatefulSet is dropped as a whole, except its History.
+// etcdroll learns something new about it, or when a rule shortens a count. Of the record of another StatefulSet, only the
+// History, the sequence number and what is at stake are kept.
 
 // occasion is something that resets fields of the record. Occasions combine with |.
 type occasion uint16

@@ -75,13 +75,15 @@ func (r Record) forRolloutOf(o Observed) Record {
 	return r.newRollout(o)
 }
 
-// newRollout returns the record of the rollout that follows the one in r. An unfinished one goes into the history.
+// newRollout returns the record of the rollout that follows the one in r. An unfinished one goes into the history,
+// if anything has happened in it.
 func (r Record) newRollout(o Observed) Record {
 	target := o.Set.UpdateRevision
 	next := r
 	next.reset(newRollout)
 	if r.Target != target {
 		next.reset(templateChange)
+		// The status may still show a wait, and with it the verdict on the template before.
 		next.VerdictIsDue = o.StandsStill() || r.VerdictIsDue
 	}
 	if r.Done {
@@ -97,6 +99,7 @@ func (r Record) newRollout(o Observed) Record {
 	if next.Base == "" && o.Set.CurrentRevision != target {
 		next.Base = o.Set.CurrentRevision
 	}
+	// The new rollout compares with these: whether the quorum was on several nodes, and which revision each pod had.
 	next.Spread, next.Revisions = r.beginsSpread(o), r.lastRevisions()
 	next.noteTemplate(o)
 	return next.clone()

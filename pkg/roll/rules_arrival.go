@@ -29,7 +29,9 @@ func (v *view) canJudgeTemplate() bool {
 	return v.hasNewTemplate() && knowsLimits
 }
 
-// templateObjections is what the gates have against the template, whatever the silent members would answer.
+// templateObjections is what the gates have against the template, whatever the silent members would answer. So a lower
+// version is no objection while a silent member may still run it. The list is also empty if the template could not be
+// judged; gatesPassed tells that from a pass.
 func (v *view) templateObjections() guard.Verdict {
 	if !v.o.Probed || !v.canJudgeTemplate() {
 		return nil

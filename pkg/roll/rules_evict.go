@@ -161,8 +161,14 @@ func (v *view) wouldGetUnusedRevision() bool {
 	return !v.o.RecreatesWithNewTemplate() && !slices.ContainsFunc(v.o.Pods, runsCurrent)
 }
 
-// judgeEviction evaluates the gates for an eviction. The health of the member itself does not matter. If it is no voter,
-// its eviction takes nothing from the others, so they need only be a quorum that has caught up.
+// judgeEviction evaluates the gates for an eviction, against the template with which the pod will come back. The plan calls
+// the pod broken, so that only the other members must be healthy. Each branch leaves out the gates that would protect
+// nothing, or adds one:
+//
+//   - A member that is no voter takes nothing from the others, so they need only be a quorum that has caught up.
+//   - A pod that is down, and comes back with the same template, cannot be worse off.
+//   - A pod that comes back with another template may change its version of etcd, which is judged too.
+//   - One or two members that have lost their quorum through this pod have none left to lose.
 func (v *view) judgeEviction(index int) guard.Verdict {
 	if v.o.isBlind() {
 		return v.judgeBlindly(index)

@@ -9,12 +9,16 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// waitsForAPerson reports what even a repair waits for. Every cause does, so the members are asked only about the template.
+// waitsForAPerson reports a halt, a pause or a missing approval. These hold even a repair, so the state of the pods does not
+// matter, and the members are asked only for a verdict on the template.
 func waitsForAPerson(v *view) (Decision, bool) {
 	switch w := v.firstWait(noPod, forHalt, forPause, forApproval); {
 	case w == forHalt:
 		return v.halted(), true
-	case w == noWait, v.rec.Promotion != nil && v.rec.Step.replaces(): // only the end of this step can prove the template
+	case w == noWait:
+		return Decision{}, false
+	case v.rec.Promotion != nil && v.rec.Step.replaces():
+		// The current revision was changed for this step. Only its end decides which one missing pods get, so it finishes first.
 		return Decision{}, false
 	case v.needsMembersForVerdict():
 		return v.readFirst(Members), true
@@ -30,9 +34,11 @@ func recordedWait(v *view) (Decision, bool) {
 	switch reason := v.o.restsFor(); {
 	case !v.o.OnlyMetadata, reason == "":
 	case reason.isSchedule():
-		// A new hold must be written first.
+		// A window or the last member. If the trigger has meanwhile found a StatefulSet that comes first, the function must
+		// hear of that.
 		lasts = v.o.Scheduled() && v.rec.Hold.WaitsFor == ""
 	default:
+		// Another StatefulSet. The wait lasts while the trigger names the same one as the stored record.
 		lasts = v.o.Held() && v.rec.Hold == v.o.Record.Hold && len(v.o.Outdated()) > 0
 	}
 	return v.done(v.o.Status.Reason, v.o.Status.Message), lasts

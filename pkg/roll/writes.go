@@ -76,7 +76,8 @@ func (v *view) electionsChanged() bool {
 }
 
 // evidenceChanged says that the updated record differs from the stored one in something that later decisions rest on,
-// and cannot find out again: the hold of an event, the result of a Job, or since when something lasts.
+// and cannot find out again: the hold of an event, the end of a promotion, the objection of a Job, or since when something
+// lasts.
 func (v *view) evidenceChanged() bool {
 	now, stored := &v.rec, &v.o.Record
 	isSame := []bool{
