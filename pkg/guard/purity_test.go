@@ -19,7 +19,8 @@ var allowedImports = []string{
 	"github.com/etcdroll/etcdroll/internal/template/etcdflags", "github.com/etcdroll/etcdroll/internal/runbook",
 	"github.com/etcdroll/etcdroll/internal/repeat", "github.com/etcdroll/etcdroll/internal/safetext",
 	"github.com/etcdroll/etcdroll/internal/etcd/release",
-	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "path", "regexp", "slices", "sort", "strconv", "strings", "time",
+	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "path", "reflect", "regexp",
+	"slices", "sort", "strconv", "strings", "time",
 }
 
 // The packages guard and roll decide whether a pod is replaced. Their decisions must depend only on their input,

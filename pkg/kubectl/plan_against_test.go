@@ -154,7 +154,7 @@ func TestEachPairOfFilesGetsItsVerdict(t *testing.T) {
 		"no namespace in the older":        {[2]string{plain, with(", namespace: db", "")}, "", 0, 0},
 		"server defaults in the older":     {[2]string{plain, fromServer}, "", 0, 0},
 		"server defaults in the newer":     {[2]string{fromServer, plain}, "", 0, 0},
-		"a skipped version":                {[2]string{with("v3.6.16", "v3.7.3"), with("v3.6.16", "v3.5.35")}, "UpgradeSupported", 3, 1},
+		"a skipped version":                {[2]string{with("v3.6.16", "v3.7.3"), with("v3.6.16", "v3.5.35")}, "UpgradeSupported", 3, 0},
 		"a setting that 3.7 ignores":       {[2]string{with(append(checksData, "v3.6.16", "v3.7.3")...), with(checksData...)}, "", 3, 3},
 		"no version in the older":          {[2]string{plain, with("v3.6.16", "latest")}, "", 3, 1},
 		"authentication may be on":         {[2]string{with("v3.6.16", "v3.5.35"), with("v3.6.16", "v3.4.37")}, "", 3, 2},

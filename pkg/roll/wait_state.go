@@ -128,6 +128,7 @@ func (r *Record) beginReport() {
 func (v *view) encodeWait(w *Write) {
 	r, phase := &w.Record, w.Status.Phase
 	r.GatesPassed = v.gatesPassed()
+	// A new phase no longer shows the wait with the outdated verdict.
 	if phase != v.o.Status.Phase {
 		r.VerdictIsDue = false
 	}
