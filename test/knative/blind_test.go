@@ -28,6 +28,9 @@ func withoutProbe(o *etcdset.Options) {
 // Case SS-52 in test/cases.
 func TestABlindFunctionHoldsARolloutButNoDrain(t *testing.T) {
 	t.Parallel()
+	if *servingOnly {
+		t.Skip("-serving is set, and this test takes six minutes")
+	}
 	if !shared.OnNodes() {
 		t.Skip("a test cannot change the network of a pod in this cluster")
 	}
