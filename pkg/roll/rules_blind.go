@@ -21,7 +21,7 @@ func (v *view) blindRefusal() string {
 	case v.o.Intent.CanWait:
 		return "only a drain goes on without a check of the members"
 	case mayLackAMember && !slices.ContainsFunc(v.o.podsWhere(v.o.surelyHasNoVote), isAskedFor):
-		return "the rollout has halted because a member was not healthy in a Ready pod, which may still be so" + correctOrGoOn
+		return "the rollout has halted because a member was not healthy, and etcdroll cannot see whether it has recovered" + correctOrGoOn
 	case left > 0:
 		return fmt.Sprintf("in %s, one pod at a time may go without a check of the members", left.Round(time.Second))
 	case len(untried) > 0 && !slices.ContainsFunc(untried, isAskedFor):
