@@ -38,6 +38,7 @@ type Finding struct {
 	FollowsFrom Gate
 
 	// Temporary says that the gate fails for a reason that is normal after a restart, and that ends by itself.
+	// If all failures are temporary, the status reports the cool-down or OthersReachable, and not this finding.
 	Temporary bool
 
 	// Final says that only another template or a person can make the gate pass, so that nobody should wait for it.

@@ -1,9 +1,11 @@
 package guard
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -86,18 +88,20 @@ func TestARefusedUpgradeNamesTheStepBeforeIt(t *testing.T) {
 }
 
 func TestTheNewestVersionThatARehearsalCanFindIsOnlyALowerBound(t *testing.T) {
-	for members, want := range map[string]string{
-		"3.6.16": "has found 3.7 or later",
-		"3.7.3":  "target unknown",
-		"3.8.0":  "target unknown",
+	newest := release.Markers()[0].GoneIn
+	for minor, want := range map[int]string{
+		newest - 1: fmt.Sprintf("has found 3.%d or later", newest),
+		newest:     "target unknown",
+		newest + 1: "target unknown",
 	} {
+		members := fmt.Sprintf("3.%d.99", minor)
 		s := healthy(3)
-		s.Template.Version, s.Template.Rehearsed = "", Version{3, 7, 0}
+		s.Template.Version, s.Template.Rehearsed = "", Version{3, newest, 0}
 		for i := range s.Members {
 			s.Members[i].Version = members
 		}
 		if f := Judge(s, Plan{Pod: 1}).Get(UpgradeSupported); !f.Passed || !strings.Contains(f.Measured, want) {
-			t.Errorf("members of %s: passes %t, %q", members, f.Passed, f.Measured)
+			t.Errorf("members of %s: passes %t, %q; want a pass with %q", members, f.Passed, f.Measured, want)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
+// waitingFor is a StatefulSet whose rollout waits. It has the rollout's record too, without which status shows no gate.
 func waitingFor(phase roll.Phase, reason roll.Reason, changes ...func(*appsv1.StatefulSet)) *appsv1.StatefulSet {
 	return newStatefulSet(func(s *appsv1.StatefulSet) {
 		changeTemplate(s)

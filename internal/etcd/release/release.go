@@ -30,7 +30,8 @@ type Release struct {
 	Brings map[Feature]int
 
 	// Removes has the flags that etcd rejects from this version on; a star at the end stands for any rest. The first is one
-	// that all earlier versions have, because a rehearsal tells the versions apart by it.
+	// that all earlier versions have, because a rehearsal tells the versions apart by it. Put a rare flag first: the rehearsal
+	// does not ask for the version of a template that sets it.
 	Removes []string
 
 	Upgrade     Upgrade

@@ -118,9 +118,10 @@ func TestEachImageAndObjectOfTheTemplateIsTried(t *testing.T) {
 				volumeMounts: [{name: tls, mountPath: /etcdroll/tls, readOnly: true}], terminationMessagePolicy: FallbackToLogsOnError},
 			{name: etcd-flags, image: side, command: [/proc/etcdroll-pull-only], envFrom: [{secretRef: {name: env}}],
 				terminationMessagePolicy: FallbackToLogsOnError},
-			{name: etcd-flags-2, image: main, command: [etcd], args: [--version, --discovery-proxy=0, --proxy-dial-timeout=0, --log-package-levels=0], env: [{name: PATH, value: /opt}],
+			{name: etcd-flags-2, image: main, command: [etcd], args: [--version], env: [{name: PATH, value: /opt}],
 				securityContext: {privileged: false, runAsUser: 7, capabilities: {drop: [ALL]}}, terminationMessagePolicy: FallbackToLogsOnError}],
 		volumes: [{name: tls, projected: {sources: [{secret: {name: tls, optional: true}}]}}]}`)
+	want.Containers[2].Args = append(want.Containers[2].Args, markerArguments()...)
 	spec.Template.Spec.Affinity = nil
 	if diff := cmp.Diff(want, spec.Template.Spec, cmpopts.EquateEmpty()); diff != "" {
 		t.Errorf("the pod differs (-want +got):\n%s", diff)

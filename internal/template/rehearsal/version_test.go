@@ -1,12 +1,21 @@
 package rehearsal
 
 import (
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
+
+// etcd rejects only the first flag that it lacks, so a later release's marker must come before these.
+func TestTheMarkersBeginWithTheNewest(t *testing.T) {
+	const upTo37 = "--discovery-proxy=0 --proxy-dial-timeout=0 --log-package-levels=0"
+	if got := strings.Join(markerArguments(), " "); !strings.HasSuffix(got, upTo37) {
+		t.Errorf("the markers are %q; want %q at their end", got, upTo37)
+	}
+}
 
 func TestARejectedMarkerIsAVersionAndNoFailure(t *testing.T) {
 	for name, c := range map[string]struct{ tag, flag, running, rejected, want string }{
