@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -84,6 +85,33 @@ func TestStatusAndDoctorSayThatTheFunctionIsBlind(t *testing.T) {
 			if got != want || !strings.Contains(words(cluster), "function cannot connect to any member of db/etcd") {
 				t.Errorf("%s after %s: exit code %d: %s", command, age, got, cluster.out.String())
 			}
+		}
+	}
+}
+
+// A member that starts without a quorum answers nobody, although its pod can be Ready.
+func TestStatusDoesNotBlameTheFunctionForAnEtcdWithoutAQuorum(t *testing.T) {
+	noteBlindness := func(set *appsv1.StatefulSet) {
+		record, _ := stored.ParseRecord(set.Annotations[events.AnnotationRollout])
+		record.UID, record.Blind.Checked = string(set.UID), noon.Add(-time.Minute)
+		set.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
+	}
+	stopped := func(pod *corev1.Pod) {
+		notReady(pod)
+		pod.Status.ContainerStatuses = nil
+	}
+	for name, c := range map[string]struct {
+		change    func(*corev1.Pod)
+		wantBlame bool
+	}{"all pods run": {func(*corev1.Pod) {}, true}, "two pods have stopped": {stopped, false}} {
+		pods := []*corev1.Pod{newPod(0, oldRevision), newPod(1, oldRevision, c.change), newPod(2, oldRevision, c.change)}
+		cluster := newTestCluster(newStatefulSet(markConverged, noteBlindness), pods[0], pods[1], pods[2])
+		for i := range pods {
+			cluster.members[i] = guard.Member{Problem: guard.Unreachable}
+		}
+		_, err := cluster.run(t, "status", "etcd")
+		if blames := strings.Contains(words(cluster), "function cannot connect"); blames != c.wantBlame {
+			t.Errorf("%s: status blames the function: %t: %v: %s", name, blames, err, cluster.out.String())
 		}
 	}
 }

@@ -27,7 +27,9 @@ func (s *Status) addRemarks(observed roll.Observed) {
 		warning := guard.Say(terminal.OneLine(loop.What+". "+loop.Advice.Text)).Run(loop.Advice.Purpose, loop.Advice.Command)
 		s.remarks.Warnings = append(s.remarks.Warnings, s.remember(warning))
 	}
-	if blind := plugin.BlindFunction(observed); blind != "" && observed.Set.Managed {
+	// If etcd has no quorum, its silence says nothing about the function's connection.
+	mayBeWell := healthOf(observed, s.Ready).State != noQuorum
+	if blind := plugin.BlindFunction(observed); blind != "" && observed.Set.Managed && mayBeWell {
 		warning := guard.Say(blind+".").Run("To find the cause", s.Flags.DoctorCommand(s.Namespace))
 		s.remarks.Warnings = append(s.remarks.Warnings, s.remember(warning))
 	}
