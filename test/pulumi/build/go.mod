@@ -6,4 +6,4 @@ replace github.com/etcdroll/etcdroll/test/nodes => ../../nodes
 
 require github.com/etcdroll/etcdroll/test/nodes v0.0.0
 
-require golang.org/x/sys v0.50.0 // indirect
+require golang.org/x/sys v0.51.0 // indirect

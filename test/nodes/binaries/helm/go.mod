@@ -5,10 +5,7 @@ go 1.26.0
 tool helm.sh/helm/v4/cmd/helm
 
 // The versions that etcdroll has, so that client-go is compiled only once.
-replace (
-	github.com/google/gnostic-models => github.com/google/gnostic-models v0.7.0
-	golang.org/x/net => golang.org/x/net v0.61.0
-)
+replace github.com/google/gnostic-models => github.com/google/gnostic-models v0.7.0
 
 require (
 	dario.cat/mergo v1.0.1 // indirect
@@ -103,13 +100,13 @@ require (
 	go.opentelemetry.io/proto/otlp v1.11.0 // indirect
 	go.yaml.in/yaml/v2 v2.4.4 // indirect
 	go.yaml.in/yaml/v3 v3.0.5 // indirect
-	golang.org/x/crypto v0.58.0 // indirect
-	golang.org/x/net v0.62.0 // indirect
+	golang.org/x/crypto v0.61.0 // indirect
+	golang.org/x/net v0.65.0 // indirect
 	golang.org/x/oauth2 v0.37.0 // indirect
-	golang.org/x/sync v0.24.0 // indirect
-	golang.org/x/sys v0.50.0 // indirect
-	golang.org/x/term v0.48.0 // indirect
-	golang.org/x/text v0.43.0 // indirect
+	golang.org/x/sync v0.25.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
+	golang.org/x/term v0.49.0 // indirect
+	golang.org/x/text v0.45.0 // indirect
 	golang.org/x/time v0.16.0 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 	gopkg.in/evanphx/json-patch.v4 v4.13.0 // indirect
