@@ -7,6 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -52,6 +53,7 @@ func createFakeSet(t *testing.T, ns string) {
 	createFakeConfig(t, ns)
 	set := plainSet("etcd", 1, 1) // with this partition, Kubernetes does not replace the pod
 	set.Annotations = map[string]string{events.AnnotationConfig: "etcd-roll"}
+	addDataClaim(set)
 	sets := shared.Client.AppsV1().StatefulSets(ns)
 	_, err := sets.Create(t.Context(), set, metav1.CreateOptions{})
 	must(t, err)
@@ -60,6 +62,19 @@ func createFakeSet(t *testing.T, ns string) {
 		[]byte(`{"spec":{"template":{"metadata":{"annotations":{"changed":"true"}}}}}`), metav1.PatchOptions{})
 	must(t, err)
 	waitForPod(t, ns, "the pod is not outdated", func(s appsv1.StatefulSetStatus) bool { return s.CurrentRevision != s.UpdateRevision })
+}
+
+// addDataClaim puts the data on a persistent volume. Without one, the template is refused for good, and that refusal
+// becomes the reason, whichever right is missing.
+func addDataClaim(set *appsv1.StatefulSet) {
+	set.Spec.VolumeClaimTemplates = []corev1.PersistentVolumeClaim{{
+		ObjectMeta: metav1.ObjectMeta{Name: "data"},
+		Spec: corev1.PersistentVolumeClaimSpec{
+			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+			Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}},
+		},
+	}}
+	set.Spec.Template.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "data", MountPath: "/var/lib/etcd"}}
 }
 
 // createFakeConfig creates the ConfigMap with etcdroll's configuration, and the Secret with
