@@ -123,6 +123,29 @@ func TestAReplacementLeavesAnUnmanagedSetAsItWas(t *testing.T) {
 	}
 }
 
+// An interrupted command restores the current revision. A killed one cannot, and only its note names the earlier template.
+func TestAKilledReplacementRemembersTheEarlierTemplate(t *testing.T) {
+	for steps := 1; steps < 8; steps++ {
+		inWorld(t, 3, []int{1}, func(w *dataWorld) {
+			w.edit(neverAdopted)
+			w.hasTwoTemplates(foundsCluster, asItIs)
+			w.places[1].disk = disk{}
+			atKill, left := "", steps
+			w.afterChange = func() {
+				if left--; left == 0 {
+					atKill = w.storedSet().Status.CurrentRevision
+					w.interrupt()
+				}
+			}
+			w.expects(replaceSecond, 1, "not finished")
+			w.edit(func(set *appsv1.StatefulSet) { set.Status.CurrentRevision = atKill })
+
+			w.expects("status etcd", 0, "new -> existing")
+			w.expects(replaceSecond, 0, "--initial-cluster-state=new", `"partition":0`)
+		})
+	}
+}
+
 // Case ET-16 in test/cases.
 func TestReplaceMemberLeavesAnOperatorsSetAlone(t *testing.T) {
 	inWorld(t, 3, nil, func(w *dataWorld) {

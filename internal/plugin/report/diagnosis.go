@@ -55,7 +55,7 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 	s.claims, s.restarting = claimsWarning(d.faults.claims, s.Command("status")), podInRestart(cluster)
 	// Under OnDelete, Kubernetes leaves the current revision behind for good.
 	if o.Set.Managed || s.Updated < s.Replicas {
-		s.Changes = e.templates.Between(d.base(), s.UpdateRevision)
+		s.Changes = e.templates.Between(d.cluster.Rollout.Base, s.UpdateRevision)
 	}
 	found := d.firstCause()
 	// Whatever the cause is, nobody may decide on a pod without knowing that its data would go.
@@ -78,11 +78,6 @@ func (d causeFinder) firstCause() cause {
 	}
 	return cause{}
 }
-
-func (d causeFinder) base() string { return baseOf(d.o) }
-
-// baseOf is the revision from which the rollout has begun.
-func baseOf(o roll.Observed) string { return cmp.Or(o.Record.Base, o.Set.CurrentRevision) }
 
 // alarm is for a converged or unmanaged StatefulSet, at which the function does not look.
 func (d causeFinder) alarm() cause {
@@ -212,7 +207,7 @@ func (d causeFinder) waitBeforeRepair() guard.Advice {
 
 // blockedTemplate offers the revert beside the way forward.
 func (d causeFinder) blockedTemplate() cause {
-	if !d.objects || d.base() == d.UpdateRevision {
+	if !d.objects || d.cluster.Rollout.Base == d.UpdateRevision {
 		return cause{}
 	}
 	c := cause{predicate: "has a new template that does not pass", evidence: []string{d.offer.fact}, advice: d.cluster.Rollout.Revert}

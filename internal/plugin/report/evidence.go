@@ -215,9 +215,11 @@ func fatalProbe(history []corev1.Event, s corev1.ContainerStatus) string {
 func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Cluster {
 	o.Claims = e.deleted
 	note, _ := stored.ReplacementIn(set.Annotations) // replace-member reports a note that cannot be read
+	// replace-member changes the current revision for a while, and its note then has the earlier one.
+	base := cmp.Or(o.Record.Base, note.CurrentRevision, o.Set.CurrentRevision)
 	rollout := diagnosis.Rollout{
-		Base: baseOf(o), Replaces: restartingPod(o), Halted: IsHalted(o), Paused: o.Paused, ByKubectl: install.ByKubectl(set),
-		Revert: install.Revert(set, cmp.Or(e.templates[baseOf(o)], &revisions.Revision{}).Number),
+		Base: base, Replaces: restartingPod(o), Halted: IsHalted(o), Paused: o.Paused, ByKubectl: install.ByKubectl(set),
+		Revert: install.Revert(set, cmp.Or(e.templates[base], &revisions.Revision{}).Number),
 	}
 	if policy := set.Spec.PersistentVolumeClaimRetentionPolicy; policy != nil {
 		rollout.ScalingDeletesClaims = policy.WhenScaled == appsv1.DeletePersistentVolumeClaimRetentionPolicyType
@@ -232,7 +234,7 @@ func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Clus
 		Snapshot: o.Snapshot, Failures: e.failures, Claims: e.claims, Hashes: e.hashes, Signs: e.signs, Runs: e.runsOf(o),
 		Deletion: deletionFacts(o),
 		Rollout:  rollout, QuorumLost: healthOf(o, 0).State == noQuorum,
-		Changed: e.templates.ChangedFields(baseOf(o), o.Set.UpdateRevision),
+		Changed: e.templates.ChangedFields(base, o.Set.UpdateRevision),
 		Note:    diagnosis.Note{Pod: note.Pod, Member: note.Member, PeerURLs: note.PeerURLs},
 	})
 	if read := e.missed[o.Set.PodName(c.Leader)]; read != nil && len(c.Runs) > 0 {
