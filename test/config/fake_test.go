@@ -65,7 +65,7 @@ func createFakeSet(t *testing.T, ns string) {
 }
 
 // addDataClaim puts the data on a persistent volume. Without one, the template is refused for good, and that refusal
-// becomes the reason, whichever right is missing.
+// becomes the reason even if the Secret cannot be read.
 func addDataClaim(set *appsv1.StatefulSet) {
 	set.Spec.VolumeClaimTemplates = []corev1.PersistentVolumeClaim{{
 		ObjectMeta: metav1.ObjectMeta{Name: "data"},
