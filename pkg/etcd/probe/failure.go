@@ -140,7 +140,8 @@ func (c *memberClient) explainNoConnection(code codes.Code, took time.Duration) 
 
 // explainBroken explains why a connection broke. text is gRPC's explanation.
 func (c *memberClient) explainBroken(text string) string {
-	if c.endpoint.TLS == nil && strings.Contains(text, "server preface") { // gRPC waited for the first bytes of HTTP/2
+	// gRPC sends no call before the member has begun HTTP/2. Its text depends on whether a read or a write failed first.
+	if c.endpoint.TLS == nil && !c.hasSentCall.Load() {
 		return c.endpoint.Address + " closed the connection at once; it may expect TLS"
 	}
 	return text
