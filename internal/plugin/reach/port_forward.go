@@ -25,9 +25,9 @@ type PortForwarder struct {
 }
 
 // Dial starts a port-forward for this one connection. Closing the connection ends it. client-go only logs why a
-// port-forward fails, so the connection keeps the logger, and returns the last logged error.
+// port-forward fails, so the connection keeps the logger, and returns the logged reason.
 func (f PortForwarder) Dial(ctx context.Context, pod string, port int) (net.Conn, error) {
-	log := &lastErrorLogger{}
+	log := &reasonLogger{}
 	lifetime, stop := context.WithCancel(logr.NewContext(context.Background(), logr.New(log)))
 	conn, err := f.startAndConnect(ctx, lifetime, pod, port)
 	if err != nil {
@@ -87,23 +87,30 @@ func (f PortForwarder) dialer(pod string) (httpstream.Dialer, error) {
 type forwardedConn struct {
 	net.Conn
 	pod  string
-	stop func()           // ends the port-forward
-	log  *lastErrorLogger // knows why the port-forward has failed
+	stop func()        // ends the port-forward
+	log  *reasonLogger // knows why the port-forward has failed
 }
 
 // A port-forward ends at localhost in the pod, so it misses a healthy member that listens only on the pod's address.
 var errNotOnLocalhost = errors.New("the pod refuses the port-forward; if etcd runs, add 127.0.0.1 to its --listen-client-urls")
 
-// Read replaces an error with the reason why the port-forward failed, if that is known.
+// Read replaces an error with the reason why the port-forward failed, if that is known. That counts as a failure to
+// connect. Otherwise the probe would take it for a member that hangs up, and suspect the settings for TLS.
 func (c *forwardedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if reason := c.log.lastError.Load(); err != nil && reason != nil {
-		err = fmt.Errorf("port-forward to %s: %w", c.pod, *reason)
-		if strings.Contains(err.Error(), "connection refused") { // the container runtime sends only a text
-			err = &net.OpError{Op: "dial", Err: errNotOnLocalhost}
-		}
+	reason := c.log.reason.Load()
+	switch {
+	case err == nil, reason == nil, memberHungUp(*reason):
+		return n, err
+	case strings.Contains(*reason, "connection refused"):
+		return n, &net.OpError{Op: "dial", Err: errNotOnLocalhost}
 	}
-	return n, err
+	return n, &net.OpError{Op: "dial", Err: fmt.Errorf("port-forward to %s: %s", c.pod, *reason)}
+}
+
+// memberHungUp says that the port-forward had reached the member. The container runtime sends only a text.
+func memberHungUp(reason string) bool {
+	return strings.Contains(reason, "connection reset by peer") || strings.Contains(reason, "broken pipe")
 }
 
 // Close also ends the port-forward.
@@ -112,22 +119,25 @@ func (c *forwardedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// lastErrorLogger is a logger that only keeps the last error.
-type lastErrorLogger struct{ lastError atomic.Pointer[error] }
+// reasonLogger is a logger that only keeps why a port-forward has failed.
+type reasonLogger struct{ reason atomic.Pointer[string] }
 
-// Error implements logr.LogSink. client-go only logs why a port-forward has failed, and does not return this
-// error. So the logger keeps it for our own message.
-func (l *lastErrorLogger) Error(err error, message string, _ ...any) {
-	if err == nil {
-		err = errors.New(message)
+// Error implements logr.LogSink. client-go logs one reason before it closes the connection. The goroutines that copy
+// the data may log too, before or after that, but they only notice that the port-forward has ended.
+func (l *reasonLogger) Error(err error, message string, _ ...any) {
+	if strings.HasPrefix(message, "Error copying") {
+		return
 	}
-	l.lastError.Store(&err)
+	if err != nil {
+		message = err.Error()
+	}
+	l.reason.Store(&message)
 }
 
 // The other methods of a logger do nothing.
 
-func (*lastErrorLogger) Init(logr.RuntimeInfo)            {}
-func (*lastErrorLogger) Enabled(int) bool                 { return false }
-func (*lastErrorLogger) Info(int, string, ...any)         {}
-func (l *lastErrorLogger) WithValues(...any) logr.LogSink { return l }
-func (l *lastErrorLogger) WithName(string) logr.LogSink   { return l }
+func (*reasonLogger) Init(logr.RuntimeInfo)            {}
+func (*reasonLogger) Enabled(int) bool                 { return false }
+func (*reasonLogger) Info(int, string, ...any)         {}
+func (l *reasonLogger) WithValues(...any) logr.LogSink { return l }
+func (l *reasonLogger) WithName(string) logr.LogSink   { return l }

@@ -102,6 +102,7 @@ func (f *forwardingServer) serve(pod string, streams <-chan httpstream.Stream, e
 	if err != nil {
 		_, _ = io.WriteString(errorStream, cmp.Or(f.refusal, "error forwarding port: nobody listens in pod "+pod))
 		_, _ = errorStream.Close(), data.Close()
+		_, _ = io.Copy(io.Discard, data)
 		<-ended
 		return
 	}
