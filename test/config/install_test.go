@@ -181,8 +181,7 @@ func (s *session) repair() {
 	}
 }
 
-// waitNoProblem waits until `kubectl etcdroll doctor` finds no problem. After a restart, etcdroll's new
-// trigger needs a few seconds to get the Lease.
+// waitNoProblem waits until `kubectl etcdroll doctor` finds no problem. New pods and permissions need a few seconds.
 func (s *session) waitNoProblem() {
 	s.Helper()
 	for deadline := time.Now().Add(timeout); ; time.Sleep(500 * time.Millisecond) {

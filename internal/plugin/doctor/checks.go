@@ -207,20 +207,6 @@ func (e *examination) checkVersions() []check.Finding {
 	return nil
 }
 
-// checkLease reports if no trigger works. Of several triggers, only the one that holds the Lease sends
-// events, and it renews the Lease as long as it runs.
-func (e *examination) checkLease(ctx context.Context) []check.Finding {
-	lease, err := e.Client.CoordinationV1().Leases(e.installation.Namespace).Get(ctx, install.TriggerName, metav1.GetOptions{})
-	switch exists := e.exists(err); {
-	case exists == guard.Unknown:
-		return []check.Finding{e.noRight("see Lease " + install.TriggerName)}
-	case exists == guard.Yes && install.IsRenewed(lease.Spec, e.Clock()):
-		return nil
-	}
-	return []check.Finding{{Severity: check.Stop, Code: "NoLeaseHolder", What: "no trigger watches the StatefulSets, so no rollout begins. The Lease " + install.TriggerName + " has no holder",
-		Remedy: "look for the reason in the log of the trigger, and run: " + e.triggerLog()}}
-}
-
 // wasManaged reports whether etcdroll has ever written to the StatefulSet. If not, the lock is its owner's, and
 // remove would let the next template restart the members unguarded.
 func wasManaged(set *appsv1.StatefulSet) bool {

@@ -9,7 +9,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
@@ -102,9 +101,10 @@ func (in *Installation) hasLostLease(ctx context.Context) bool {
 	return err == nil && in.Settings.ElectsLeader() && !IsRenewed(lease.Spec, in.cluster.Clock())
 }
 
-// IsRenewed reports whether a program holds the Lease and has renewed it in time.
+// IsRenewed reports whether a trigger has renewed the Lease in time. It may have given the Lease back since, as it does
+// in each upgrade.
 func IsRenewed(lease coordinationv1.LeaseSpec, now time.Time) bool {
-	if ptr.Deref(lease.HolderIdentity, "") == "" || lease.RenewTime == nil || lease.LeaseDurationSeconds == nil {
+	if lease.RenewTime == nil || lease.LeaseDurationSeconds == nil {
 		return false
 	}
 	// The clock of this machine may be ahead of the trigger's clock.
