@@ -122,7 +122,7 @@ func (s *exampleStack) checkVerdictsOfThePreview() {
 	s.start("preview --stack=dev").mustFail(startTimeout, "DataMoves")
 	s.edit("etcd.ts", harmful, running)
 	s.edit("etcd.ts", "1Gi", "2Gi")
-	s.start("preview --stack=dev").mustFail(startTimeout, "ImmutableField")
+	s.mustRefuseImmutableField()
 	s.edit("etcd.ts", "2Gi", "1Gi")
 }
 
