@@ -52,6 +52,9 @@ func useReleasedPlugin(u *user, program string) {
 	u.reads(u.types(plugin("status etcd")), "Converged", "3 of 3")
 	u.reads(u.types(plugin("history etcd")), report.Final.Set.UpdateRevision)
 	for _, arguments := range []string{"doctor", "plan etcd", "remove etcd", "adopt etcd", "wait etcd --timeout=2m"} {
+		// Kubernetes writes the status after each change of the partition, and a released adopt fails if that
+		// comes between its read and its write.
+		u.types("kubectl rollout status statefulset/etcd --timeout=1m --namespace " + ns)
 		if out, code := u.tries(plugin(arguments)); code != 0 {
 			u.Errorf("%s exits with %d:\n%s", arguments, code, out)
 		}
