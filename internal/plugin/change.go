@@ -3,8 +3,10 @@ package plugin
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
@@ -30,12 +32,29 @@ func CheckDryRun(value string) error {
 	return nil
 }
 
+var errChangedMeanwhile = errors.New("changed by another client at the same time")
+
+// RepeatIfChanged makes the attempt again, a few times, if its PatchStatefulSet finds that another client has written
+// first. Usually that is Kubernetes, which writes the status after each change of the spec or of a pod. But it can also
+// be a new template, so each attempt must read the StatefulSet again and repeat all its checks.
+//
+// The retry package of client-go would report an attempt that has timed out as the conflict before it.
+func RepeatIfChanged(attempt func() error) error {
+	const maxAttempts, pause = 5, 200 * time.Millisecond
+	for attempts := 1; ; attempts++ {
+		if err := attempt(); !errors.Is(err, errChangedMeanwhile) || attempts == maxAttempts {
+			return err
+		}
+		time.Sleep(pause)
+	}
+}
+
 // PatchStatefulSet sends the change, and then gives up the ownership of the partition field. The body
 // must contain the resourceVersion, so that the request fails if another client has changed the StatefulSet.
 func PatchStatefulSet(ctx context.Context, cluster *Cluster, set *appsv1.StatefulSet, body map[string]any, dryRun []string) error {
 	written, err := cluster.mergePatch(ctx, set, body, dryRun...)
 	if apierrors.IsConflict(err) {
-		return fmt.Errorf("statefulset %s/%s was changed by another client at the same time: run the command again", set.Namespace, set.Name)
+		return fmt.Errorf("statefulset %s/%s was %w: run the command again", set.Namespace, set.Name, errChangedMeanwhile)
 	}
 	if err != nil || len(dryRun) > 0 {
 		return err

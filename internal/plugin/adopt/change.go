@@ -52,7 +52,7 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 	}
 	configName := o.configMap
 	if o.configFile != "" {
-		text, err := readConfigFile(o.configFile)
+		text, err := o.configFileText()
 		if err != nil {
 			return nil, fmt.Errorf("--config-file: %w", err)
 		}

@@ -4,20 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
-	appsv1 "k8s.io/api/apps/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
-	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // adoptOptions are the flags of kubectl etcdroll adopt.
@@ -28,10 +21,14 @@ type adoptOptions struct {
 	adoptPaused bool            // no rollout starts after adopting
 	dryRun      string          // one of dryRunChoices
 	source      manifest.Source // manifests to check instead of a cluster
+
+	// configFileText reads configFile only once, because it may be a pipe.
+	configFileText func() (string, error)
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
 	o := adoptOptions{CLI: c}
+	o.configFileText = sync.OnceValues(func() (string, error) { return readConfigFile(o.configFile) })
 	command := &cobra.Command{
 		Use: "adopt NAME | -f FILE", Short: "Start here: let etcdroll manage a StatefulSet",
 		Long: `Checks the StatefulSet and its members. If they are ready for etcdroll, the command sets the
@@ -91,96 +88,12 @@ func (o *adoptOptions) adopt(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	set, err := cluster.StatefulSet(ctx, name)
-	if err != nil {
-		return err
+	a := adoption{adoptOptions: o, cluster: cluster, name: name}
+	notAdopted := plugin.RepeatIfChanged(func() error { return a.attempt(ctx) })
+	if a.answer == nil {
+		return notAdopted
 	}
-	set, claimed, err := o.claimFields(ctx, cluster, set)
-	if err != nil {
-		return err
-	}
-	facts, err := o.gatherFacts(ctx, cluster, set)
-	if err != nil {
-		return err
-	}
-	facts.installation, err = install.Find(ctx, cluster, facts.neededRights())
-	if err != nil {
-		return err
-	}
-	nodes := report.CheckNodes(ctx, cluster, facts.observed.Observed)
-	rehearsal := facts.installation.RehearsalNotes(ctx, cluster, set, facts.observed.Settings)
-	facts.notes = slices.Concat(claimed, facts.notes, nodes, rehearsal, optionalParts(ctx, facts))
-	answer := newReport(facts)
-	answer.etcd = report.New(cluster.Flags, set, facts.observed.Observed).Health.String()
-	notAdopted := notReadyError(answer)
-	if notAdopted == nil {
-		answer.Result, notAdopted = o.apply(ctx, cluster, set, facts.change)
-	}
-	if answer.Result == adopted {
-		answer.next = facts.nextSteps()
-	}
-	lines := answer.lines(o.Style())
-	if answer.Result == adopted && !o.Wide() {
-		lines = answer.onOneScreen(o.Style(), facts.commandForTheRest())
-	}
-	return errors.Join(notAdopted, o.Print(answer, lines))
-}
-
-// claimFields protects a StatefulSet that is adopted already from Flux. This changes no value, so it does not
-// depend on the checks: Flux would also remove the label of a StatefulSet that is not healthy.
-func (o *adoptOptions) claimFields(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (*appsv1.StatefulSet, []check.Finding, error) {
-	keys := strings.Join(plugin.KeysThatFluxRemoves(set), ", ")
-	if keys == "" || !events.IsManaged(set.Labels) {
-		return set, nil, nil
-	}
-	moves := fmt.Sprintf("%s to the field manager %s, so that Flux does not remove them. No value changes", keys, plugin.FieldManager)
-	if o.dryRun != "none" {
-		return set, []check.Finding{{Severity: check.Note, Code: "OldFieldManager", What: "without --dry-run, this command moves " + moves}}, nil
-	}
-	set, err := c.ClaimFields(ctx, set)
-	return set, []check.Finding{{Severity: check.Note, Code: "FieldManagerChanged", What: "this command has moved " + moves}}, err
-}
-
-// optionalParts says what the installation lacks for the settings, and for a bad day.
-func optionalParts(ctx context.Context, facts adoptFacts) []check.Finding {
-	in := facts.installation
-	if in.Found == guard.No {
-		return nil
-	}
-	notes := append(in.JobNotes(ctx, facts.set.Name, facts.observed.Limits), in.OffNotes(ctx)...)
-	if facts.observed.Set.Strategy == guard.OnDelete { // has no lock, and checkRights demands the right to delete pods
-		return append(notes, in.OnDeleteNotes(ctx)...)
-	}
-	return append(append(notes, in.RepairNotes(ctx)...), in.LockNotes(ctx)...)
-}
-
-// adopted is the result if the StatefulSet was changed.
-const adopted = "adopted"
-
-// apply makes the change, unless --dry-run is given, and returns the result for the report.
-func (o *adoptOptions) apply(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, change *adoptChange) (result string, err error) {
-	if len(change.descriptions) == 0 {
-		return "Nothing was changed, because etcdroll manages it already.", nil
-	}
-	var dryRun []string
-	result = adopted
-	switch o.dryRun {
-	case "client":
-		return "This was a dry run, so nothing was changed.", nil
-	case "server":
-		dryRun = []string{metav1.DryRunAll}
-		result = "This was a dry run, so nothing was changed. The API server accepts the change."
-	}
-	if change.configMap != nil {
-		err = change.createConfigMap(ctx, c, dryRun)
-	}
-	if err == nil {
-		err = plugin.PatchStatefulSet(ctx, c, set, change.patch, dryRun)
-	}
-	if err != nil {
-		return "It was not adopted, because of an error.", err
-	}
-	return result, nil
+	return errors.Join(notAdopted, a.print())
 }
 
 // commandToAdopt returns the command that adopts the StatefulSet with the settings that the user

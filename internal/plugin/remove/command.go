@@ -79,7 +79,7 @@ func (o *removeOptions) run(ctx context.Context, names []string) error {
 	code := plugin.ExitStop
 	var problems []error
 	for _, target := range targets {
-		err := o.giveBack(ctx, cluster.In(target.Namespace), target.Name)
+		err := plugin.RepeatIfChanged(func() error { return o.giveBack(ctx, cluster.In(target.Namespace), target.Name) })
 		if err == nil {
 			continue
 		}

@@ -1,0 +1,142 @@
+package adopt
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/plugin/report"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// adoption is the work on one StatefulSet in a cluster. It can take several attempts, and prints one report.
+type adoption struct {
+	*adoptOptions
+	cluster *plugin.Cluster
+	name    string
+
+	// claimed tells what claimFields has moved, which a later attempt can no longer see.
+	claimed []check.Finding
+	// facts and answer belong to the last attempt that has finished its checks. Until then, answer is nil.
+	facts  adoptFacts
+	answer *adoptReport
+}
+
+// attempt checks the StatefulSet as it is now, and adopts it if it is ready.
+func (a *adoption) attempt(ctx context.Context) error {
+	facts, err := a.look(ctx)
+	if err != nil {
+		return err
+	}
+	answer := newReport(facts)
+	answer.etcd = report.New(a.cluster.Flags, facts.set, facts.observed.Observed).Health.String()
+	if isRepeated := a.answer != nil; isRepeated {
+		// A refusal cannot say that nothing was changed, because the earlier attempt may have created the ConfigMap.
+		answer.Result = "It was not adopted."
+	}
+	notAdopted := notReadyError(answer)
+	if notAdopted == nil {
+		answer.Result, notAdopted = a.apply(ctx, a.cluster, facts.set, facts.change)
+	}
+	if answer.Result == adopted {
+		answer.next = facts.nextSteps()
+	}
+	a.facts, a.answer = facts, &answer
+	return notAdopted
+}
+
+func (a *adoption) look(ctx context.Context) (adoptFacts, error) {
+	set, err := a.cluster.StatefulSet(ctx, a.name)
+	if err != nil {
+		return adoptFacts{}, err
+	}
+	if a.claimed == nil {
+		if set, a.claimed, err = a.claimFields(ctx, a.cluster, set); err != nil {
+			return adoptFacts{}, err
+		}
+	}
+	facts, err := a.gatherFacts(ctx, a.cluster, set)
+	if err != nil {
+		return adoptFacts{}, err
+	}
+	facts.installation, err = install.Find(ctx, a.cluster, facts.neededRights())
+	if err != nil {
+		return adoptFacts{}, err
+	}
+	nodes := report.CheckNodes(ctx, a.cluster, facts.observed.Observed)
+	rehearsal := facts.installation.RehearsalNotes(ctx, a.cluster, set, facts.observed.Settings)
+	facts.notes = slices.Concat(a.claimed, facts.notes, nodes, rehearsal, optionalParts(ctx, facts))
+	return facts, nil
+}
+
+func (a *adoption) print() error {
+	if a.answer.Result == adopted && !a.Wide() {
+		return a.Print(a.answer, a.answer.onOneScreen(a.Style(), a.facts.commandForTheRest()))
+	}
+	return a.Print(a.answer, a.answer.lines(a.Style()))
+}
+
+// claimFields protects a StatefulSet that is adopted already from Flux. This changes no value, so it does not
+// depend on the checks: Flux would also remove the label of a StatefulSet that is not healthy.
+func (o *adoptOptions) claimFields(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (*appsv1.StatefulSet, []check.Finding, error) {
+	keys := strings.Join(plugin.KeysThatFluxRemoves(set), ", ")
+	if keys == "" || !events.IsManaged(set.Labels) {
+		return set, nil, nil
+	}
+	moves := fmt.Sprintf("%s to the field manager %s, so that Flux does not remove them. No value changes", keys, plugin.FieldManager)
+	if o.dryRun != "none" {
+		return set, []check.Finding{{Severity: check.Note, Code: "OldFieldManager", What: "without --dry-run, this command moves " + moves}}, nil
+	}
+	set, err := c.ClaimFields(ctx, set)
+	return set, []check.Finding{{Severity: check.Note, Code: "FieldManagerChanged", What: "this command has moved " + moves}}, err
+}
+
+// optionalParts says what the installation lacks for the settings, and for a bad day.
+func optionalParts(ctx context.Context, facts adoptFacts) []check.Finding {
+	in := facts.installation
+	if in.Found == guard.No {
+		return nil
+	}
+	notes := append(in.JobNotes(ctx, facts.set.Name, facts.observed.Limits), in.OffNotes(ctx)...)
+	if facts.observed.Set.Strategy == guard.OnDelete { // has no lock, and checkRights demands the right to delete pods
+		return append(notes, in.OnDeleteNotes(ctx)...)
+	}
+	return append(append(notes, in.RepairNotes(ctx)...), in.LockNotes(ctx)...)
+}
+
+// adopted is the result if the StatefulSet was changed.
+const adopted = "adopted"
+
+// apply makes the change, unless --dry-run is given, and returns the result for the report.
+func (o *adoptOptions) apply(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, change *adoptChange) (result string, err error) {
+	if len(change.descriptions) == 0 {
+		return "Nothing was changed, because etcdroll manages it already.", nil
+	}
+	var dryRun []string
+	result = adopted
+	switch o.dryRun {
+	case "client":
+		return "This was a dry run, so nothing was changed.", nil
+	case "server":
+		dryRun = []string{metav1.DryRunAll}
+		result = "This was a dry run, so nothing was changed. The API server accepts the change."
+	}
+	if change.configMap != nil {
+		err = change.createConfigMap(ctx, c, dryRun)
+	}
+	if err == nil {
+		err = plugin.PatchStatefulSet(ctx, c, set, change.patch, dryRun)
+	}
+	if err != nil {
+		return "It was not adopted, because of an error.", err
+	}
+	return result, nil
+}

@@ -1,0 +1,131 @@
+package kubectl
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	clienttesting "k8s.io/client-go/testing"
+
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/test/golden"
+)
+
+// anotherClientWritesFirst changes the StatefulSet right before each of the first patches of a command. The fake client
+// ignores resourceVersions, so this also refuses a patch with an old one, as the API server does.
+func (c *testCluster) anotherClientWritesFirst(times int, change func(*appsv1.StatefulSet)) {
+	c.client.PrependReactor("patch", "statefulsets", func(action clienttesting.Action) (bool, runtime.Object, error) {
+		object, err := c.client.Tracker().Get(action.GetResource(), "db", "etcd")
+		if err != nil {
+			return true, nil, err
+		}
+		set := object.(*appsv1.StatefulSet)
+		if times > 0 {
+			times--
+			change(set)
+			set.ResourceVersion += "1"
+			if err := c.client.Tracker().Update(action.GetResource(), set, "db"); err != nil {
+				return true, nil, err
+			}
+		}
+		var sent metav1.PartialObjectMetadata
+		if err := json.Unmarshal(action.(clienttesting.PatchAction).GetPatch(), &sent); err != nil {
+			return true, nil, err
+		}
+		if sent.ResourceVersion != "" && sent.ResourceVersion != set.ResourceVersion {
+			return true, nil, apierrors.NewConflict(action.GetResource().GroupResource(), set.Name, nil)
+		}
+		return false, nil, nil
+	})
+}
+
+func countAvailablePod(set *appsv1.StatefulSet) { set.Status.AvailableReplicas++ }
+
+// pipeWith returns a file that can be read only once, like the <(...) of a shell.
+func pipeWith(t *testing.T, text string) string {
+	t.Helper()
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { r.Close() })
+	defer w.Close()
+	if _, err := w.WriteString(text); err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf("/dev/fd/%d", r.Fd())
+}
+
+func TestAWriteOfTheStatusChangesNothingForAdoptAndRemove(t *testing.T) {
+	for _, c := range []struct {
+		command   string
+		set       *appsv1.StatefulSet
+		managed   bool
+		partition int32
+	}{
+		{"adopt etcd", unmanagedStatefulSet(), true, 3},
+		{"adopt etcd -o json", unmanagedStatefulSet(), true, 3},
+		{"adopt etcd -o wide --config-file=PIPE", unmanagedStatefulSet(), true, 3},
+		{"remove etcd", newStatefulSet(markConverged), false, 0},
+		{"remove --all", newStatefulSet(markConverged), false, 0},
+	} {
+		t.Run(c.command, func(t *testing.T) {
+			outputAfter := func(otherWrites int) string {
+				cluster := clusterWithEtcdroll(c.set.DeepCopy())
+				cluster.anotherClientWritesFirst(otherWrites, countAvailablePod)
+				command := strings.Replace(c.command, "PIPE", pipeWith(t, "cooldownSeconds: 45\n"), 1)
+				if code, text := cluster.run(t, strings.Fields(command)...); code != plugin.ExitDone {
+					t.Fatalf("exit code %d: %s", code, text)
+				}
+				set := cluster.getStatefulSet(t)
+				if partition := *set.Spec.UpdateStrategy.RollingUpdate.Partition; partition != c.partition || events.IsManaged(set.Labels) != c.managed {
+					t.Errorf("partition %d, labels %v", partition, set.Labels)
+				}
+				return cluster.out.String()
+			}
+			if alone, disturbed := outputAfter(0), outputAfter(2); alone != disturbed {
+				t.Errorf("without other writes:\n%s\nwith them:\n%s", alone, disturbed)
+			}
+		})
+	}
+}
+
+func TestRemoveKeepsTheLockIfANewTemplateArrivesMeanwhile(t *testing.T) {
+	cluster := clusterWithEtcdroll(newStatefulSet(markConverged))
+	cluster.anotherClientWritesFirst(1, func(set *appsv1.StatefulSet) { set.Status.UpdateRevision = newRevision })
+	code, text := cluster.run(t, "remove", "etcd")
+	if partition := *cluster.getStatefulSet(t).Spec.UpdateStrategy.RollingUpdate.Partition; code != plugin.ExitStop || partition != 3 {
+		t.Errorf("exit code %d, partition %d: %s", code, partition, text)
+	}
+}
+
+func TestAdoptChangesNoStatefulSetThatBecomesUnfitOrKeepsChanging(t *testing.T) {
+	for name, c := range map[string]struct {
+		times  int
+		change func(*appsv1.StatefulSet)
+		code   int
+	}{
+		"becomes unfit":  {1, func(set *appsv1.StatefulSet) { *set.Spec.Replicas = 12 }, plugin.ExitStop},
+		"keeps changing": {100, countAvailablePod, plugin.ExitError},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cluster := clusterWithEtcdroll(unmanagedStatefulSet())
+			cluster.anotherClientWritesFirst(c.times, c.change)
+			code, text := cluster.run(t, "adopt", "etcd", "-o", "json", "--config-file="+pipeWith(t, "cooldownSeconds: 45\n"))
+			var report struct{ Result string }
+			if err := json.Unmarshal(cluster.out.Bytes(), &report); err != nil {
+				t.Fatal(err)
+			}
+			if labels := cluster.getStatefulSet(t).Labels; code != c.code || events.IsManaged(labels) || !golden.Matches(t, "", report.Result+"\n"+text) {
+				t.Errorf("exit code %d, labels %v", code, labels)
+			}
+		})
+	}
+}
