@@ -59,7 +59,7 @@ func TestTwoFunctionsRunAtOnce(t *testing.T) {
 // rolloutThroughRelay makes a rollout while a relay between etcdroll's trigger and function loses,
 // repeats or delays events. It checks that nothing went wrong in the rollout, and returns the
 // events.
-func rolloutThroughRelay(t *testing.T, policy relay.Policy) (observer.Report, []relay.Event) {
+func rolloutThroughRelay(t *testing.T, policy relay.Policy) []relay.Event {
 	t.Helper()
 	s := newTestbed(t, quickOptions())
 	installation := s.installRights()
@@ -72,31 +72,14 @@ func rolloutThroughRelay(t *testing.T, policy relay.Policy) (observer.Report, []
 	s.moveLeaderTo(2)
 	before := len(relayed.Events())
 	s.startRollout(etcdset.ToVersion("3.7.3"))
-	r := s.waitCleanRollout()
-	s.checkFewestMoves(r)
-	return r, relayed.Events()[before:]
-}
-
-// A message broker can deliver an event several times.
-// Case KN-04 in test/cases.
-func TestEveryEventArrivesThreeTimes(t *testing.T) {
-	t.Parallel()
-	r, events := rolloutThroughRelay(t, relay.TripleEach)
-	for _, e := range events {
-		if e.Delivery.Copies != 3 {
-			t.Fatalf("the event was not sent three times: %+v", e)
-		}
-	}
-	// Of the three copies of an event, at most one may cause a step.
-	if len(events) < r.Steps {
-		t.Errorf("%d steps from %d events", r.Steps, len(events))
-	}
+	s.checkFewestMoves(s.waitCleanRollout())
+	return relayed.Events()[before:]
 }
 
 // Case KN-05 in test/cases.
 func TestARolloutSucceedsWhenEverySecondEventIsLost(t *testing.T) {
 	t.Parallel()
-	_, events := rolloutThroughRelay(t, relay.LoseEverySecond)
+	events := rolloutThroughRelay(t, relay.LoseEverySecond)
 	lost := 0
 	for _, e := range events {
 		if e.Delivery.Lost {
@@ -108,7 +91,7 @@ func TestARolloutSucceedsWhenEverySecondEventIsLost(t *testing.T) {
 	}
 }
 
-// Case KN-08 in test/cases.
+// Cases KN-04 and KN-08 in test/cases.
 func TestEventsComeLateOutOfOrderAndThreeTimes(t *testing.T) {
 	t.Parallel()
 	rolloutThroughRelay(t, relay.DelayAndTriple)

@@ -41,7 +41,7 @@ func (s *testbed) maxUnavailable() int {
 // The manifest allows two unavailable pods. If Kubernetes would apply this, etcdroll
 // refuses the rollout until the owner corrects the manifest. If the feature gate is off,
 // etcdroll makes a normal rollout. There are never two members down.
-// Case SS-10 in test/cases.
+// Cases SS-02 and SS-10 in test/cases.
 func TestMaxUnavailableTwoIsRefusedIfKubernetesAppliesIt(t *testing.T) {
 	t.Parallel()
 	o := quickOptions()

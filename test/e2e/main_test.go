@@ -17,8 +17,7 @@ import (
 )
 
 var (
-	keepLogs     = flag.Bool("keep", false, "keep the scratch directory with all logs, also after success")
-	rolloutCount = flag.Int("rollouts", 0, "how many rollouts TestManyRollouts makes; 0 skips it")
+	keepLogs = flag.Bool("keep", false, "keep the scratch directory with all logs, also after success")
 
 	fleetSize = flag.Int("fleet", 4, "how many StatefulSets TestFleetRollsInWaves creates; etcdroll may roll out one in five at the same time, but at least two")
 )

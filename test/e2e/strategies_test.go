@@ -44,22 +44,6 @@ func TestOnDeleteTakesTheLeaderLast(t *testing.T) {
 	s.logRollout(r)
 }
 
-// With the policy Parallel, Kubernetes would replace all pods at once. Only the partition
-// prevents this.
-// Case SS-02 in test/cases.
-func TestWithThePolicyParallelPodsAreReplacedOneByOne(t *testing.T) {
-	t.Parallel()
-	o := quickOptions()
-	o.Modify = func(set *appsv1.StatefulSet) { set.Spec.PodManagementPolicy = appsv1.ParallelPodManagement }
-	s := newTestbed(t, o)
-	s.startEtcdroll()
-	s.waitConverged()
-	s.moveLeaderTo(2)
-	s.startRollout(etcdset.ToVersion("3.7.3"))
-	s.checkFewestMoves(s.waitCleanRollout())
-	s.waitVersion("3.7.3")
-}
-
 // A newer template fixes the broken one. etcdroll replaces the broken pod first, and then
 // the others. No person has to do anything else.
 // Case SS-01 in test/cases.

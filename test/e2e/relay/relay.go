@@ -26,7 +26,6 @@ type Policy func(n int) Delivery
 var (
 	DeliverAll      Policy = func(int) Delivery { return Delivery{} }
 	LoseEverySecond Policy = func(n int) Delivery { return Delivery{Lost: n%2 == 0} }
-	TripleEach      Policy = func(int) Delivery { return Delivery{Copies: 3} }
 	// DelayAndTriple delays some events more than others, so that later events arrive first.
 	DelayAndTriple Policy = func(n int) Delivery { return Delivery{Copies: 3, Delay: time.Duration(n%4) * 400 * time.Millisecond} }
 )

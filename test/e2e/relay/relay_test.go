@@ -50,7 +50,7 @@ func TestEachPolicyDeliversEventsAsItsNameSays(t *testing.T) {
 	}{
 		{"deliver all", DeliverAll, 4, 0},
 		{"lose every second", LoseEverySecond, 2, 2},
-		{"triple each", TripleEach, 12, 0},
+		{"delay and triple", DelayAndTriple, 12, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			sink, received := startSink(t)
