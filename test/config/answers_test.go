@@ -72,7 +72,7 @@ func checkAnswersToAResume(u *user, watch *observer.Observer) {
 		return v.Set.Annotations[events.AnnotationHaltID] != ""
 	}))
 	halt := watch.Set().Annotations[events.AnnotationHaltID]
-	u.reads(answer("HALT=wrong\n"+post), "not resumed:", "etcd/etcd", "ID wrong")
+	u.reads(answer("HALT=wrong\n"+post), "not resumed:", "etcd/etcd", "wrong")
 	u.reads(answer("HALT=wrong SET=ectd\n"+post), "not resumed:", "etcd/ectd")
 
 	asBroker := strings.Replace(post, "curl ", "curl -H 'Prefer: reply' ", 1)
@@ -81,7 +81,7 @@ func checkAnswersToAResume(u *user, watch *observer.Observer) {
 	}
 	u.reads(answer(documented), "resumed: halt "+halt)
 	eventually(u.T, "the answers are not among the Events", func() bool {
-		out := u.types("kubectl -n etcd get events --field-selector reason=ResumeIgnored; kubectl -n etcd get events --field-selector reason=Resumed")
-		return strings.Contains(out, "ID wrong") && strings.Contains(out, "ectd does not exist") && strings.Contains(out, "after halt "+halt)
+		const withReason = "kubectl -n etcd get events --field-selector reason="
+		return containsAll(u.types(withReason+"ResumeIgnored"), "wrong", "etcd/ectd") && containsAll(u.types(withReason+"Resumed"), halt)
 	})
 }

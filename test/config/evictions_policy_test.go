@@ -96,7 +96,7 @@ func TestTheTriggersTokenCannotWidenItsWebhook(t *testing.T) {
 	installChart(newUser(t), ofChart, "evictions=true,nodeSelector.none=none") // with evictions, there are always two triggers
 	applyEvictionsComponent(t, ofKustomize)
 	isRefused := func(err error) bool {
-		return apierrors.IsForbidden(err) && strings.Contains(err.Error(), "only the caBundle and the namespaceSelector")
+		return apierrors.IsForbidden(err) && strings.Contains(err.Error(), "ValidatingAdmissionPolicy 'etcdroll-evictions-")
 	}
 	for ns, other := range map[string]string{ofChart: ofKustomize, ofKustomize: ofChart} {
 		trigger := triggerClient(t, ns)

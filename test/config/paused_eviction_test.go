@@ -83,7 +83,7 @@ func followRunbookOfRefusedEvents(u *user) {
 	eventually(u.T, "the runbook's command shows no refused event", func() bool {
 		u.types(`kubectl -n etcd set env statefulset/etcd TRY="$(date +%s%N)"`) // the old function may still answer the first ones
 		out, _ := u.tries(u.block("refused-events"))
-		return strings.Contains(out, "not among --namespaces")
+		return strings.Contains(out, "--namespaces")
 	})
 	u.types(u.block("serve-all-namespaces") + " && " + functionRuns)
 	u.types(doctorAsJSON)

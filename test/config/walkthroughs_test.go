@@ -83,9 +83,9 @@ func (r reader) checkPullRequests() {
 	}
 	plan := r.block("ci-plan")
 	const upgrade, misspell = "s/v3.6.16/v3.7.3/", "s/--peer-client-cert-auth/--peer-client-certs-auth/"
-	r.reads(r.types(edited(plan, upgrade)), "would roll this out")
+	r.reads(r.types(edited(plan, upgrade)), "v3.7.3", "etcd-2")
 	r.reads(r.typesAndGets(exitStop, edited(plan, misspell)), "peer-client-certs-auth")
-	r.reads(r.typesAndGets(1, edited(plan, "s/^  name: etcd$/  name: other/")), "is not in the cluster")
+	r.reads(r.typesAndGets(1, edited(plan, "s/^  name: etcd$/  name: other/")), "/other", "kubectl etcdroll adopt -f")
 
 	var verdicts []struct{ Blocked bool }
 	out := r.typesAndGets(exitStop, edited(r.block("ci-plan-json"), misspell)+" 2>/dev/null")

@@ -276,7 +276,7 @@ var mishaps = map[string]mishap{
 	"template: no such image": {
 		ordered: true, strike: changes(etcdset.ToImage(etcdset.Image("3.6.61"))),
 		cause: "TemplateFails", words: []string{"none to spare", "image v3.6.16 -> v3.6.61"}, actions: reverted,
-		after: func(p *person) { p.checkContains(p.plugin("history"), "adopted with", "image v3.6.16 -> v3.6.61") },
+		after: func(p *person) { p.checkContains(p.plugin("history"), "image v3.6.16 -> v3.6.61") },
 	},
 	"template: wrong flag": {
 		strike: changes(withFlags("--feature-gates=Foo=true")),

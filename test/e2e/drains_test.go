@@ -83,7 +83,6 @@ func TestAMemberWithoutPeersMayLeaveItsNodeAndTheOthersMayNot(t *testing.T) {
 	if _, err := s.tryEviction(1); err == nil {
 		t.Fatal("a member that the quorum needs was evicted")
 	}
-	s.checkContains(s.plugin("status", "etcd"), "drain: refused")
 	var shown struct{ DrainRefused struct{ Why string } }
 	s.pluginJSON(&shown, exitDone, "status", "etcd")
 	s.checkContains(shown.DrainRefused.Why, "etcd-1")

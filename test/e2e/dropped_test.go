@@ -29,9 +29,12 @@ func TestAReplaceEndsNeitherAPauseNorAHalt(t *testing.T) {
 		})
 		p.types("for try in 1 2 3; do kubectl replace -f statefulset.yaml && break; done") // the status may change meanwhile
 	}
-	haltedBy := func(words string) {
-		p.waitFor("no halt because of "+words, func(v observer.View) bool {
-			return v.Set.Annotations[events.AnnotationHaltID] != "" && strings.Contains(v.Set.Annotations[events.AnnotationMessage], words)
+	// This reads from the API server, because the observer may still show the halt from before the replace.
+	haltedBy := func(reason roll.Reason) {
+		p.waitUntil(rolloutTimeout, "no halt because of "+string(reason), func() bool {
+			set, err := shared.Client.AppsV1().StatefulSets(p.namespace).Get(p.ctx, p.set.Name, getOptions)
+			p.must(err)
+			return set.Annotations[events.AnnotationHaltID] != "" && set.Annotations[events.AnnotationReason] == string(reason)
 		})
 	}
 	hasBrokenPods := func(want int) {
@@ -45,19 +48,18 @@ func TestAReplaceEndsNeitherAPauseNorAHalt(t *testing.T) {
 	p.plugin("pause", "etcd")
 	p.waitFor("no pause", func(v observer.View) bool { return v.Set.Annotations[events.AnnotationPaused] != "" })
 	replace(broken)
-	p.waitFor("the lost pause is no halt", func(v observer.View) bool {
-		reason := roll.Reason(v.Set.Annotations[events.AnnotationReason])
-		return v.Set.Annotations[events.AnnotationHaltID] != "" && reason == roll.ReasonRecordLost
-	})
+	haltedBy(roll.ReasonRecordLost)
 	hasBrokenPods(0)
 
 	p.plugin("resume", "etcd")
-	haltedBy("etcd-2 is not Ready")
+	haltedBy(roll.ReasonPodBroken)
 	replace(broken)
-	haltedBy("stays halted")
+	haltedBy(roll.ReasonPodBroken)
 	if out, err := p.tries("kubectl etcdroll wait etcd --timeout=30s"); err == nil || !strings.Contains(out, "etcd-2") {
 		t.Errorf("wait: %v: %s", err, out)
 	}
-	s.checkContains(p.types("kubectl get events --field-selector involvedObject.kind=StatefulSet,type=Warning"), "the pause", "stays halted")
+	p.waitUntil(startTimeout, "the three halts have not caused three Warnings", func() bool {
+		return len(strings.Fields(p.types("kubectl get events --field-selector type=Warning,reason=Halted -o name"))) >= 3
+	})
 	hasBrokenPods(1)
 }

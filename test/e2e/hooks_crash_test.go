@@ -51,7 +51,7 @@ func TestAFailedHookHaltsAndAKilledFunctionRepeatsNoJob(t *testing.T) {
 		status = set.Annotations
 		return status[events.AnnotationHaltID] != ""
 	})
-	s.checkContains(status[events.AnnotationMessage], "hooks.afterEach for etcd-2", "BackoffLimitExceeded", "exit code")
+	s.checkContains(status[events.AnnotationMessage], "hooks.afterEach", "etcd-2", "BackoffLimitExceeded", "exit code")
 	if n := s.countJobsAndTheirPods(); n < 2 {
 		t.Errorf("%d objects; the failed Job and its pod must stay", n)
 	}

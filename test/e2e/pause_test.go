@@ -19,7 +19,9 @@ func TestAResumeShowsInTheCoolDown(t *testing.T) {
 	s.moveLeaderTo(0)
 	p := s.newPerson()
 	p.startRollout(etcdset.WithEnv("CHART", "v2"))
-	p.sees("all members up", "cool-down of etcd-2")
+	p.waitFor("the cool-down of etcd-2 does not begin", func(v observer.View) bool {
+		return isUpdated(v, 2) && v.Set.Annotations[events.AnnotationReason] == string(roll.ReasonCoolingDown)
+	})
 	for _, step := range [][2]string{{"pause", "Paused"}, {"resume", "Rolling"}} {
 		p.plugin(step[0], "etcd")
 		p.waitFor("the phase is not "+step[1], func(v observer.View) bool { return v.Set.Annotations[events.AnnotationPhase] == step[1] })

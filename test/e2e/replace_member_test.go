@@ -34,6 +34,23 @@ func (p *person) replacesOneStep(pod string, flags ...string) string {
 	return ""
 }
 
+// replacesStepByStep kills the command after each of its first steps. It must still take those that a dry run has
+// announced, each once and in their order.
+func (p *person) replacesStepByStep(pod string, count int, flags ...string) {
+	p.Helper()
+	dryRun := p.plugin(append([]string{"replace-member", p.set.Name, pod, "--dry-run"}, flags...)...)
+	announced := regexp.MustCompile(`(?m)^ +\d+\. (.*)`).FindAllStringSubmatch(dryRun, count)
+	if len(announced) < count {
+		p.Fatalf("want %d steps:\n%s", count, dryRun)
+	}
+	for _, want := range announced {
+		if step := p.replacesOneStep(pod, flags...); step != want[1] {
+			p.Fatalf("step %q, want %q", step, want[1])
+		}
+		p.waitWrites()
+	}
+}
+
 // The function tries the changed template on the old claim first, so the rollout halts.
 func TestReplaceMemberCanBeKilledAfterEachStep(t *testing.T) {
 	t.Parallel()
@@ -46,20 +63,16 @@ func TestReplaceMemberCanBeKilledAfterEachStep(t *testing.T) {
 	s.waitConverged()
 	s.moveLeaderTo(0)
 	p := s.newPerson()
-	p.checkContains(p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1", "--yes"), "is healthy")
+	p.checkContains(p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1", "--yes"), "--healthy")
 	p.losesData(1)
 	before := p.claimUIDs()
 	p.checkContains(p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1", "--yes"), canJoin)
 	p.startRollout(withFlags(canJoin))
 	p.sees("none to spare", "Halted", "replace-member etcd -n "+p.namespace+" etcd-1")
-	p.checkContains(p.plugin("replace-member", "etcd", "etcd-1", "--dry-run"), "PersistentVolumeClaim data-etcd-1 and")
+	p.checkContains(p.plugin("replace-member", "etcd", "etcd-1", "--dry-run"), "data-etcd-1")
 	p.checkContains(p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1"), "--yes")
-	for _, want := range []string{"note", "remove member", "delete", "add", "promote", "let etcdroll accept"} {
-		if step := p.replacesOneStep("etcd-1"); !strings.HasPrefix(step, want) {
-			t.Fatalf("step %q, want %q", step, want)
-		}
-		p.waitWrites()
-	}
+	const allSteps = 6
+	p.replacesStepByStep("etcd-1", allSteps)
 	p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1", "--yes")
 	if after := p.claimUIDs(); after[0] != before[0] || after[1] == before[1] || after[2] != before[2] {
 		t.Errorf("claims %v, before %v", after, before)
@@ -133,12 +146,11 @@ func TestAHealthyLeaderMovesWithoutAnInstallation(t *testing.T) {
 		p.types("kubectl wait statefulset etcd --for=jsonpath='{.status.observedGeneration}'=" +
 			p.types("kubectl get statefulset etcd -o jsonpath='{.metadata.generation}'"))
 	}
-	p.checkContains(p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1", "--yes"), "is healthy")
-	for _, want := range []string{"note", "move the leadership", "remove member", "set currentRevision"} {
-		if step := p.replacesOneStep("etcd-1", "--healthy"); !strings.HasPrefix(step, want) {
-			t.Fatalf("step %q, want %q", step, want)
-		}
-		p.waitWrites()
+	p.checkContains(p.pluginExits(exitStop, "replace-member", "etcd", "etcd-1", "--yes"), "--healthy")
+	const untilTheRevisionIsSet = 4
+	p.replacesStepByStep("etcd-1", untilTheRevisionIsSet, "--healthy")
+	if p.types(current) == revision {
+		t.Fatal("the killed command has left no current revision to restore")
 	}
 	ending := p.plugin(move...)
 	if now := p.types(current); now != revision {

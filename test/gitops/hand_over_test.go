@@ -1,6 +1,7 @@
 package gitops
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -93,11 +94,23 @@ func TestOnlyALabelThatRemoveHasNotTakenCountsAsLost(t *testing.T) {
 	if got := s.run("for i in $(seq 60); do " + warned + " | grep . && break; sleep 1; done"); strings.TrimSpace(got) != "replaced" {
 		t.Errorf("Events about %q", got)
 	}
-	const doctor = "kubectl etcdroll doctor -o json | grep 'has lost the label' || true"
-	if got := s.run(doctor); !strings.Contains(got, "/replaced ") || strings.Contains(got, "/removed ") {
+	lostLabels := func() (found string) {
+		var doctor struct{ Checks []struct{ Code, What string } }
+		if err := json.Unmarshal([]byte(s.run("kubectl etcdroll doctor -o json 2>/dev/null || true")), &doctor); err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range doctor.Checks {
+			if c.Code == "LabelLost" {
+				found += c.What + "\n"
+			}
+		}
+		return found
+	}
+	if got := lostLabels(); !strings.Contains(got, "/replaced") || strings.Contains(got, "/removed") {
 		t.Errorf("doctor says: %s", got)
 	}
-	if got := s.run("kubectl etcdroll remove --force replaced > /dev/null; " + doctor); strings.Contains(got, "has lost") {
+	s.run("kubectl etcdroll remove --force replaced")
+	if got := lostLabels(); got != "" {
 		t.Errorf("after remove, doctor says: %s", got)
 	}
 }

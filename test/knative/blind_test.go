@@ -2,6 +2,7 @@ package knative
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 	"sync"
 	"testing"
@@ -48,11 +49,17 @@ func TestABlindFunctionHoldsARolloutButNoDrain(t *testing.T) {
 	must(t, s.observer.Until(s.ctx, startTimeout, "the rollout is not blocked", func(v observer.View) bool {
 		return v.Set.Annotations[events.AnnotationReason] == "NoMemberAnswers"
 	}))
-	const blind = "function cannot connect to any member"
-	if out, _ := s.plugin("status etcd"); !says(out, "all members up") || !says(out, blind) {
-		t.Error("status must say that etcd is healthy, and that it is the function that cannot connect")
+	var status struct {
+		Healthy  bool
+		Warnings []string
 	}
-	if out, err := s.plugin("doctor"); err == nil || !says(out, blind) {
+	shown, _ := s.plugin("status etcd -o json")
+	must(t, json.Unmarshal([]byte(shown), &status))
+	if !status.Healthy || !strings.Contains(strings.Join(status.Warnings, "\n"), "kubectl etcdroll doctor") {
+		t.Error("status must say that etcd is healthy, and point to the installation")
+	}
+	const blind = "MembersNotReached"
+	if out, err := s.plugin("doctor -o json"); err == nil || !strings.Contains(out, blind) {
 		t.Error("doctor must fail, and name the function")
 	}
 	if report, err := s.observer.Report(s.reportFrom); err != nil || len(report.Replaced) > 0 {
@@ -61,7 +68,7 @@ func TestABlindFunctionHoldsARolloutButNoDrain(t *testing.T) {
 
 	must(t, joinMesh(s.ctx))
 	s.waitConverged()
-	if out, _ := s.plugin("doctor"); says(out, blind) {
+	if out, _ := s.plugin("doctor -o json"); strings.Contains(out, blind) {
 		t.Error("doctor must notice the cure")
 	}
 }
@@ -78,11 +85,6 @@ func TestABlindFunctionBehindABrokerHoldsNoDrain(t *testing.T) {
 		return v.Set.Annotations[events.AnnotationReason] == "CredentialsInvalid"
 	}))
 	s.evictAllAtOnce()
-}
-
-// says ignores how the plugin has wrapped its lines.
-func says(out, phrase string) bool {
-	return strings.Contains(strings.Join(strings.Fields(out), " "), phrase)
 }
 
 // evictAllAtOnce asks for each pod as the deletion of a node pool does, until all have been replaced.
