@@ -26,7 +26,9 @@ type Table struct {
 	types map[string]string
 }
 
-var tables = sync.OnceValue(func() (list []Table) {
+var tables = sync.OnceValue(func() []Table { return parseTables(text) })
+
+func parseTables(text string) (list []Table) {
 	header, rows, _ := strings.Cut(text, "\n")
 	for _, version := range strings.Fields(header)[1:] {
 		t := Table{types: map[string]string{}}
@@ -42,7 +44,7 @@ var tables = sync.OnceValue(func() (list []Table) {
 		}
 	}
 	return list
-})
+}
 
 // For returns the table of this minor version, or else the newest one. It is only a guess unless covers is true.
 func For(major, minor, patch int) (t Table, covers bool) {

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	utilversion "k8s.io/apimachinery/pkg/util/version"
 )
 
 // programs returns the real programs by their version, from ETCDROLL_ETCD=v3.5.35=/path/to/etcd,...
@@ -93,10 +95,7 @@ func TestTheTableIsWrittenFromTheRealPrograms(t *testing.T) {
 	if os.Getenv("UPDATE_GOLDEN") == "" {
 		t.Skip("set UPDATE_GOLDEN=1 to write flags.txt")
 	}
-	var versions []string // the last patch release of each minor version
-	for _, version := range slices.Sorted(maps.Keys(all)) {
-		versions = append(slices.DeleteFunc(versions, func(v string) bool { return v[:4] == version[:4] }), version)
-	}
+	versions := lastPatches(slices.Collect(maps.Keys(all)))
 	rows := map[string][]string{}
 	for i, version := range versions {
 		for _, flag := range slices.Compact(slices.Sorted(slices.Values(candidates(t, version)))) {
@@ -114,6 +113,24 @@ func TestTheTableIsWrittenFromTheRealPrograms(t *testing.T) {
 	}
 	if err := os.WriteFile("flags.txt", []byte(table), 0o600); err != nil {
 		t.Fatal(err)
+	}
+	// This program has the old file built in, and the following tests must check the new one.
+	tables = func() []Table { return parseTables(table) }
+}
+
+// lastPatches returns the last release of each minor version, the oldest first.
+func lastPatches(versions []string) []string {
+	numbers := func(version string) []uint { return utilversion.MustParseSemantic(version).Components() }
+	slices.SortFunc(versions, func(a, b string) int { return slices.Compare(numbers(b), numbers(a)) })
+	versions = slices.CompactFunc(versions, func(a, b string) bool { return slices.Equal(numbers(a)[:2], numbers(b)[:2]) })
+	slices.Reverse(versions)
+	return versions
+}
+
+func TestTheTableTakesTheLastPatchOfEachMinorVersion(t *testing.T) {
+	got := lastPatches([]string{"v3.10.0", "v3.7.10", "v3.11.1", "v3.7.3"})
+	if want := []string{"v3.7.10", "v3.10.0", "v3.11.1"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
