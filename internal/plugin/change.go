@@ -32,7 +32,7 @@ func CheckDryRun(value string) error {
 	return nil
 }
 
-var errChangedMeanwhile = errors.New("changed by another client at the same time")
+var errChangedMeanwhile = errors.New("another client keeps changing it")
 
 // RepeatIfChanged makes the attempt again, a few times, if its PatchStatefulSet finds that another client has written
 // first. Usually that is Kubernetes, which writes the status after each change of the spec or of a pod. But it can also
@@ -51,15 +51,21 @@ func RepeatIfChanged(attempt func() error) error {
 
 // PatchStatefulSet sends the change, and then gives up the ownership of the partition field. The body
 // must contain the resourceVersion, so that the request fails if another client has changed the StatefulSet.
-func PatchStatefulSet(ctx context.Context, cluster *Cluster, set *appsv1.StatefulSet, body map[string]any, dryRun []string) error {
+// If only the second step fails, the change is accepted despite the error, and the caller must report both.
+func PatchStatefulSet(ctx context.Context, cluster *Cluster, set *appsv1.StatefulSet, body map[string]any, dryRun []string) (accepted bool, err error) {
 	written, err := cluster.mergePatch(ctx, set, body, dryRun...)
-	if apierrors.IsConflict(err) {
-		return fmt.Errorf("statefulset %s/%s was %w: run the command again", set.Namespace, set.Name, errChangedMeanwhile)
+	switch {
+	case apierrors.IsConflict(err):
+		return false, fmt.Errorf("statefulset %s/%s cannot be patched, because %w: run the command again", set.Namespace, set.Name, errChangedMeanwhile)
+	case err != nil:
+		return false, err
+	case len(dryRun) > 0:
+		return true, nil
 	}
-	if err != nil || len(dryRun) > 0 {
-		return err
+	if err := GiveUpPartitionField(ctx, cluster, written); err != nil {
+		return true, fmt.Errorf("the change is made, but %s may still be a field manager of the partition: %w", FieldManager, err)
 	}
-	return GiveUpPartitionField(ctx, cluster, written)
+	return true, nil
 }
 
 func (c *Cluster) mergePatch(ctx context.Context, set *appsv1.StatefulSet, body map[string]any, dryRun ...string) (*appsv1.StatefulSet, error) {

@@ -129,3 +129,26 @@ func TestAdoptChangesNoStatefulSetThatBecomesUnfitOrKeepsChanging(t *testing.T) 
 		})
 	}
 }
+
+// The first patch makes the change, and the second gives up the partition.
+func TestAdoptAndRemoveReportTheirChangeIfOnlyTheSecondWriteFails(t *testing.T) {
+	for command, set := range map[string]*appsv1.StatefulSet{"adopt": unmanagedStatefulSet(), "remove": newStatefulSet(markConverged)} {
+		t.Run(command, func(t *testing.T) {
+			set.ManagedFields = []metav1.ManagedFieldsEntry{{
+				Manager: "helm", Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: "apps/v1",
+				FieldsType: "FieldsV1", FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:replicas":{}}}`),
+			}}
+			cluster, sent := clusterWithEtcdroll(set), 0
+			cluster.client.PrependReactor("patch", "statefulsets", func(clienttesting.Action) (bool, runtime.Object, error) {
+				sent++
+				return sent > 1, nil, apierrors.NewServiceUnavailable("the server is shutting down")
+			})
+			code, text := cluster.run(t, command, "etcd")
+			headline, _, _ := strings.Cut(cluster.out.String(), "\n")
+			isManaged := events.IsManaged(cluster.getStatefulSet(t).Labels)
+			if code != plugin.ExitError || isManaged != (command == "adopt") || !golden.Matches(t, "", headline+"\n"+text) {
+				t.Errorf("exit code %d, managed: %t", code, isManaged)
+			}
+		})
+	}
+}

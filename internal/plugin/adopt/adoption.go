@@ -129,14 +129,18 @@ func (o *adoptOptions) apply(ctx context.Context, c *plugin.Cluster, set *appsv1
 		dryRun = []string{metav1.DryRunAll}
 		result = "This was a dry run, so nothing was changed. The API server accepts the change."
 	}
+	failed := "It was not adopted, because of an error."
 	if change.configMap != nil {
-		err = change.createConfigMap(ctx, c, dryRun)
+		if err := change.createConfigMap(ctx, c, dryRun); err != nil {
+			return failed, err
+		}
+		if len(dryRun) == 0 {
+			failed += " ConfigMap " + change.configMap.Name + " stays."
+		}
 	}
-	if err == nil {
-		err = plugin.PatchStatefulSet(ctx, c, set, change.patch, dryRun)
+	accepted, err := plugin.PatchStatefulSet(ctx, c, set, change.patch, dryRun)
+	if !accepted {
+		return failed, err
 	}
-	if err != nil {
-		return "It was not adopted, because of an error.", err
-	}
-	return result, nil
+	return result, err
 }

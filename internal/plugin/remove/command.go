@@ -147,22 +147,22 @@ func (o *removeOptions) giveBack(ctx context.Context, c *plugin.Cluster, name st
 			return err
 		}
 	}
-	result := "etcdroll no longer manages this StatefulSet"
+	result, accepted := "etcdroll no longer manages this StatefulSet", true
 	switch o.dryRun {
 	case "client":
 		result = "this is a dry run, so nothing was changed"
 	case "server":
 		result = "this is a dry run, so nothing was changed. The API server accepts the change"
-		err = plugin.PatchStatefulSet(ctx, c, live.Set, body, []string{metav1.DryRunAll})
+		accepted, err = plugin.PatchStatefulSet(ctx, c, live.Set, body, []string{metav1.DryRunAll})
 	default:
-		err = plugin.PatchStatefulSet(ctx, c, live.Set, body, nil)
+		accepted, err = plugin.PatchStatefulSet(ctx, c, live.Set, body, nil)
 	}
-	if err != nil {
+	if !accepted {
 		return err
 	}
 	o.Printf("%s/%s: %s\n  %s", c.Namespace, name, result, strings.Join(changes, "\n  "))
 	o.next = append(o.next, facts.next()...)
-	return nil
+	return err
 }
 
 // checkUnlocking returns an error if the StatefulSet must stay locked, because Kubernetes would
