@@ -46,7 +46,7 @@ func quickOptions() etcdset.Options {
 	return etcdset.Options{Config: etcdset.ShortTimeouts(), Release: "v1"}
 }
 
-// newTestbed creates a StatefulSet and waits until all pods are Ready. It does not start
+// newTestbed creates a StatefulSet and waits until its members have joined. It does not start
 // etcdroll.
 func newTestbed(t *testing.T, o etcdset.Options) *testbed {
 	t.Helper()
@@ -61,6 +61,7 @@ func newTestbed(t *testing.T, o etcdset.Options) *testbed {
 	must(t, err)
 	t.Cleanup(s.observer.Stop)
 	s.waitUntil(startTimeout, "not all pods are Ready", observer.View.AllUp)
+	must(t, s.observer.UntilMembersHaveJoined(s.ctx, startTimeout))
 	s.reportFrom = s.observer.Mark()
 	return s
 }

@@ -1,7 +1,6 @@
 package knative
 
 import (
-	"context"
 	"encoding/json"
 	"strings"
 	"sync"
@@ -11,7 +10,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/test/chaos/fault"
@@ -90,7 +88,7 @@ func TestABlindFunctionBehindABrokerHoldsNoDrain(t *testing.T) {
 // evictAllAtOnce asks for each pod as the deletion of a node pool does, until all have been replaced.
 func (s *testbed) evictAllAtOnce() {
 	s.Helper()
-	s.waitAllMembersAnswer()
+	must(s.T, s.observer.UntilMembersHaveJoined(s.ctx, startTimeout))
 	old, from := s.observer.View().Pods, s.observer.Mark()
 	var drains sync.WaitGroup
 	for i := range old {
@@ -105,7 +103,7 @@ func (s *testbed) evictAllAtOnce() {
 		}
 		return v.AllUp()
 	}))
-	s.waitAllMembersAnswer()
+	must(s.T, s.observer.UntilMembersHaveJoined(s.ctx, startTimeout))
 	report, err := s.observer.Report(from)
 	if err != nil || report.MaxMembersDown > 1 || report.MaxPodsDown > 1 {
 		s.Errorf("%d members and %d pods were down at once: %v", report.MaxMembersDown, report.MaxPodsDown, err)
@@ -130,17 +128,4 @@ func (s *testbed) evictAfterTheWait(pod string) {
 		return
 	}
 	s.Errorf("the drain of %s is held", pod)
-}
-
-// waitAllMembersAnswer is needed because Ready says nothing about these pods.
-func (s *testbed) waitAllMembersAnswer() {
-	s.Helper()
-	must(s.T, wait.PollUntilContextTimeout(s.ctx, time.Second, startTimeout, true, func(context.Context) (bool, error) {
-		for i := range s.set.Replicas {
-			if _, answers := s.observer.Member(i); !answers {
-				return false, nil
-			}
-		}
-		return true, nil
-	}))
 }

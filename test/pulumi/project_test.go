@@ -196,23 +196,10 @@ func (p *project) create() {
 	p.reportFrom = p.observer.Mark() // while the members start for the first time, some of them are down
 }
 
-// waitForMembers waits until all members answer. Ready pods are not enough: the probe asks the metrics port, which etcd serves
-// before the member has joined the cluster and accepts clients.
 func (p *project) waitForMembers(o *observer.Observer) {
 	p.Helper()
 	must(p.T, o.Until(p.ctx, rolloutTimeout, "the pods are not Ready", observer.View.AllUp))
-	ready := time.Now()
-	for index := range o.Set().Replicas {
-		for ; ; time.Sleep(50 * time.Millisecond) {
-			if last, answers := o.Member(index); answers && last.Leader != 0 {
-				break
-			}
-			if time.Since(ready) > startTimeout {
-				p.Fatalf("member %d does not answer", index)
-			}
-		}
-		p.Logf("member %d answers %s after all pods were Ready", index, time.Since(ready).Round(time.Millisecond))
-	}
+	must(p.T, o.UntilMembersHaveJoined(p.ctx, startTimeout))
 }
 
 // kubectl returns the output of a command such as "get pods".
