@@ -92,6 +92,11 @@ func RunInNew(progress io.Writer, dnsCache time.Duration, moreArgs []string, pro
 		return fail(progress, err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+	// The tests build etcdroll inside the cluster's network, and it imports modules that they do not.
+	if err := child.Run(ctx, child.Command{Name: "downloading the modules of etcdroll", Path: "go", Log: filepath.Join(dir, "log"),
+		Args: []string{"list", "-C", root, "-deps", "./..."}, Out: io.Discard}); err != nil {
+		return fail(progress, err)
+	}
 	program := filepath.Join(dir, "nodes")
 	if err := child.Run(ctx, child.Command{Name: "building test/nodes", Path: "go", Log: filepath.Join(dir, "log"),
 		Args: []string{"build", "-C", filepath.Join(root, "test", "nodes"), "-o", program, "."}}); err != nil {
