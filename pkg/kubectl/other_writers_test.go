@@ -116,15 +116,26 @@ func TestAdoptChangesNoStatefulSetThatBecomesUnfitOrKeepsChanging(t *testing.T) 
 		"keeps changing": {100, countAvailablePod, plugin.ExitError},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cluster := clusterWithEtcdroll(unmanagedStatefulSet())
-			cluster.anotherClientWritesFirst(c.times, c.change)
-			code, text := cluster.run(t, "adopt", "etcd", "-o", "json", "--config-file="+pipeWith(t, "cooldownSeconds: 45\n"))
-			var report struct{ Result string }
-			if err := json.Unmarshal(cluster.out.Bytes(), &report); err != nil {
-				t.Fatal(err)
+			adopt := func(flags ...string) (out, problem string) {
+				cluster := clusterWithEtcdroll(unmanagedStatefulSet())
+				cluster.anotherClientWritesFirst(c.times, c.change)
+				code, problem := cluster.run(t, append([]string{"adopt", "etcd", "--config-file=" + pipeWith(t, "cooldownSeconds: 45\n")}, flags...)...)
+				if labels := cluster.getStatefulSet(t).Labels; code != c.code || events.IsManaged(labels) {
+					t.Errorf("exit code %d, labels %v", code, labels)
+				}
+				return cluster.out.String(), problem
 			}
-			if labels := cluster.getStatefulSet(t).Labels; code != c.code || events.IsManaged(labels) || !golden.Matches(t, "", report.Result+"\n"+text) {
-				t.Errorf("exit code %d, labels %v", code, labels)
+			const leftBehind = "etcd-etcdroll"
+			out, problem := adopt()
+			lines := strings.Split(strings.TrimSpace(out), "\n")
+			first, last := lines[0], lines[len(lines)-1]
+			if !golden.Matches(t, "", first+"\n"+last+"\n"+problem) || !strings.Contains(last, leftBehind) || strings.Contains(out, "(locked)") {
+				t.Error("the text must show no success, and name the ConfigMap")
+			}
+			var report struct{ Result string }
+			out, _ = adopt("-o", "json")
+			if err := json.Unmarshal([]byte(out), &report); err != nil || !strings.Contains(report.Result, leftBehind) {
+				t.Errorf("result %q: %v", report.Result, err)
 			}
 		})
 	}

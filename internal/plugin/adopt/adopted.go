@@ -8,6 +8,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // nextSteps says what to do after the adoption.
@@ -16,10 +17,11 @@ func (f adoptFacts) nextSteps() []string {
 	if name := f.change.configName; name != "" {
 		metadata += fmt.Sprintf(" and the annotation %s: %s", events.AnnotationConfig, name)
 	}
-	return []string{
-		"add " + metadata + " to your manifest. Set its partition to the replicas, and let Argo CD or Flux ignore that field",
-		"to see a rollout, run: " + f.pluginCommand("status"),
+	manifest := "add " + metadata + " to your manifest"
+	if f.observed.Set.Strategy != guard.OnDelete { // the API server refuses a partition there
+		manifest += ". Set its partition to the replicas, and let Argo CD or Flux ignore that field"
 	}
+	return []string{manifest, "to see a rollout, run: " + f.pluginCommand("status")}
 }
 
 // commandForTheRest repeats the checks. Without --paused, they would report the pause as a problem.

@@ -25,6 +25,8 @@ type adoption struct {
 
 	// claimed tells what claimFields has moved, which a later attempt can no longer see.
 	claimed []check.Finding
+	// createdConfigMap is the name of the ConfigMap for --config-file, once it exists. It stays even if the adoption fails.
+	createdConfigMap string
 	// facts and answer belong to the last attempt that has finished its checks. Until then, answer is nil.
 	facts  adoptFacts
 	answer *adoptReport
@@ -38,13 +40,9 @@ func (a *adoption) attempt(ctx context.Context) error {
 	}
 	answer := newReport(facts)
 	answer.etcd = report.New(a.cluster.Flags, facts.set, facts.observed.Observed).Health.String()
-	if isRepeated := a.answer != nil; isRepeated {
-		// A refusal cannot say that nothing was changed, because the earlier attempt may have created the ConfigMap.
-		answer.Result = "It was not adopted."
-	}
 	notAdopted := notReadyError(answer)
 	if notAdopted == nil {
-		answer.Result, notAdopted = a.apply(ctx, a.cluster, facts.set, facts.change)
+		answer.Result, notAdopted = a.apply(ctx, facts.set, facts.change)
 	}
 	if answer.Result == adopted {
 		answer.next = facts.nextSteps()
@@ -78,10 +76,19 @@ func (a *adoption) look(ctx context.Context) (adoptFacts, error) {
 }
 
 func (a *adoption) print() error {
-	if a.answer.Result == adopted && !a.Wide() {
-		return a.Print(a.answer, a.answer.onOneScreen(a.Style(), a.facts.commandForTheRest()))
+	answer := *a.answer
+	lines := answer.lines(a.Style())
+	switch {
+	case answer.Result == adopted && !a.Wide():
+		lines = answer.onOneScreen(a.Style(), a.facts.commandForTheRest())
+	case answer.Result == failed: // "ready" and a list of changes would read like a success
+		lines = []string{answer.Namespace + "/" + answer.Name + ": " + failed}
 	}
-	return a.Print(a.answer, a.answer.lines(a.Style()))
+	if answer.Result != adopted && a.createdConfigMap != "" {
+		leftBehind := "ConfigMap " + a.createdConfigMap + " stays in the cluster"
+		answer.Result, lines = failed+". "+leftBehind, append(lines, leftBehind)
+	}
+	return a.Print(answer, lines)
 }
 
 // claimFields protects a StatefulSet that is adopted already from Flux. This changes no value, so it does not
@@ -112,33 +119,35 @@ func optionalParts(ctx context.Context, facts adoptFacts) []check.Finding {
 	return append(append(notes, in.RepairNotes(ctx)...), in.LockNotes(ctx)...)
 }
 
-// adopted is the result if the StatefulSet was changed.
-const adopted = "adopted"
+// The results if the change of the StatefulSet was accepted, and if it was not.
+const (
+	adopted = "adopted"
+	failed  = "the change has failed"
+)
 
 // apply makes the change, unless --dry-run is given, and returns the result for the report.
-func (o *adoptOptions) apply(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, change *adoptChange) (result string, err error) {
+func (a *adoption) apply(ctx context.Context, set *appsv1.StatefulSet, change *adoptChange) (result string, err error) {
 	if len(change.descriptions) == 0 {
 		return "Nothing was changed, because etcdroll manages it already.", nil
 	}
 	var dryRun []string
 	result = adopted
-	switch o.dryRun {
+	switch a.dryRun {
 	case "client":
 		return "This was a dry run, so nothing was changed.", nil
 	case "server":
 		dryRun = []string{metav1.DryRunAll}
 		result = "This was a dry run, so nothing was changed. The API server accepts the change."
 	}
-	failed := "It was not adopted, because of an error."
 	if change.configMap != nil {
-		if err := change.createConfigMap(ctx, c, dryRun); err != nil {
+		if err := change.createConfigMap(ctx, a.cluster, dryRun); err != nil {
 			return failed, err
 		}
 		if len(dryRun) == 0 {
-			failed += " ConfigMap " + change.configMap.Name + " stays."
+			a.createdConfigMap = change.configMap.Name
 		}
 	}
-	accepted, err := plugin.PatchStatefulSet(ctx, c, set, change.patch, dryRun)
+	accepted, err := plugin.PatchStatefulSet(ctx, a.cluster, set, change.patch, dryRun)
 	if !accepted {
 		return failed, err
 	}

@@ -295,6 +295,10 @@ func (f adoptFacts) podBeingReplaced() string {
 func checkRunningUpdate(facts adoptFacts) []check.Finding {
 	outdated := len(facts.observed.Outdated())
 	pod := facts.podBeingReplaced()
+	when, remedy := "as soon as it manages the StatefulSet", "to prevent this, add --paused"
+	if facts.options.adoptPaused {
+		when, remedy = "when you resume", ""
+	}
 	switch {
 	case outdated == 0:
 		return nil
@@ -302,9 +306,9 @@ func checkRunningUpdate(facts adoptFacts) []check.Finding {
 		return []check.Finding{{Severity: check.Stop, Code: "PodBeingReplaced", Unproven: true, What: "Kubernetes is replacing " + pod + ". If etcdroll took over now, the pod would start from the old template",
 			Remedy: "wait until the update has finished", Commands: []string{facts.kubectl("rollout status statefulset/%s --timeout=30m", facts.set.Name)}}}
 	case facts.beforeAdopt.Unlocked():
-		return []check.Finding{{Severity: check.Warn, Code: "UpdateRunning", What: fmt.Sprintf("a rolling update has begun. etcdroll continues it. Pods to replace: %d", outdated)}}
+		return []check.Finding{{Severity: check.Warn, Code: "UpdateRunning", What: fmt.Sprintf("a rolling update has begun. etcdroll continues it %s. Pods to replace: %d", when, outdated)}}
 	}
-	return []check.Finding{{Severity: check.Warn, Code: "PodsOutdated", What: fmt.Sprintf("pods with an old template: %d. etcdroll replaces them as soon as it manages the StatefulSet", outdated), Remedy: "to prevent this, add --paused"}}
+	return []check.Finding{{Severity: check.Warn, Code: "PodsOutdated", What: fmt.Sprintf("pods with an old template: %d. etcdroll replaces them %s", outdated, when), Remedy: remedy}}
 }
 
 func checkMetadata(facts adoptFacts) []check.Finding { return check.Metadata(facts.set) }
