@@ -126,7 +126,9 @@ func newNamespace(t *testing.T) *testbed {
 // createSet creates the StatefulSet, writes to it, and waits until etcdroll has seen it.
 func (s *testbed) createSet() {
 	s.Helper()
-	s.startSet()
+	// Some tests wait for a halt. Those with faults of the network must not get this timeout: there, a member can need
+	// its whole grace period to stop.
+	s.startSet(func(o *etcdset.Options) { o.Config["readyTimeoutSeconds"] = 30 })
 	s.waitConverged()
 }
 
@@ -134,7 +136,6 @@ func (s *testbed) createSet() {
 func (s *testbed) startSet(changes ...func(*etcdset.Options)) {
 	s.Helper()
 	o := etcdset.Options{Namespace: s.namespace, Config: etcdset.ShortTimeouts(), MoreArgs: []string{etcdset.LongElectionTimeout}}
-	o.Config["readyTimeoutSeconds"] = 30 // one test waits for a halt
 	for _, change := range changes {
 		change(&o)
 	}
