@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -129,13 +130,30 @@ func TestAdoptChangesNoStatefulSetThatBecomesUnfitOrKeepsChanging(t *testing.T) 
 			out, problem := adopt()
 			lines := strings.Split(strings.TrimSpace(out), "\n")
 			first, last := lines[0], lines[len(lines)-1]
-			if !golden.Matches(t, "", first+"\n"+last+"\n"+problem) || !strings.Contains(last, leftBehind) || strings.Contains(out, "(locked)") {
+			ends := strings.Join(slices.Compact([]string{first, last}), "\n")
+			if !golden.Matches(t, "", ends+"\n"+problem) || !strings.Contains(last, leftBehind) || strings.Contains(out, "(locked)") {
 				t.Error("the text must show no success, and name the ConfigMap")
 			}
 			var report struct{ Result string }
 			out, _ = adopt("-o", "json")
 			if err := json.Unmarshal([]byte(out), &report); err != nil || !strings.Contains(report.Result, leftBehind) {
 				t.Errorf("result %q: %v", report.Result, err)
+			}
+		})
+	}
+}
+
+// A patch that times out may have arrived, so the report must claim neither a success nor that nothing was changed.
+func TestAdoptClaimsNoOutcomeOfAPatchThatTimesOut(t *testing.T) {
+	for name, command := range map[string]string{"change": "adopt etcd", "dry run": "adopt etcd --dry-run=server"} {
+		t.Run(name, func(t *testing.T) {
+			cluster := clusterWithEtcdroll(unmanagedStatefulSet())
+			cluster.client.PrependReactor("patch", "statefulsets", func(clienttesting.Action) (bool, runtime.Object, error) {
+				return true, nil, apierrors.NewTimeoutError("request did not complete within the allowed duration", 0)
+			})
+			code, text := cluster.run(t, strings.Fields(command)...)
+			if code != plugin.ExitError || !golden.Matches(t, "", cluster.out.String()+text) {
+				t.Errorf("exit code %d", code)
 			}
 		})
 	}

@@ -25,8 +25,8 @@ type adoption struct {
 
 	// claimed tells what claimFields has moved, which a later attempt can no longer see.
 	claimed []check.Finding
-	// createdConfigMap is the name of the ConfigMap for --config-file, once it exists. It stays even if the adoption fails.
-	createdConfigMap string
+	// configMapInCluster is the name of the ConfigMap for --config-file, once it exists. It stays even if the adoption fails.
+	configMapInCluster string
 	// facts and answer belong to the last attempt that has finished its checks. Until then, answer is nil.
 	facts  adoptFacts
 	answer *adoptReport
@@ -43,9 +43,14 @@ func (a *adoption) attempt(ctx context.Context) error {
 	notAdopted := notReadyError(answer)
 	if notAdopted == nil {
 		answer.Result, notAdopted = a.apply(ctx, facts.set, facts.change)
+		answer.writeFailed = answer.Result == stopped
 	}
-	if answer.Result == adopted {
+	switch {
+	case answer.Result == adopted:
 		answer.next = facts.nextSteps()
+	case a.configMapInCluster != "":
+		answer.leftBehind = "ConfigMap " + a.configMapInCluster + " stays in the cluster."
+		answer.Result = stopped + " " + answer.leftBehind
 	}
 	a.facts, a.answer = facts, &answer
 	return notAdopted
@@ -77,18 +82,10 @@ func (a *adoption) look(ctx context.Context) (adoptFacts, error) {
 
 func (a *adoption) print() error {
 	answer := *a.answer
-	lines := answer.lines(a.Style())
-	switch {
-	case answer.Result == adopted && !a.Wide():
-		lines = answer.onOneScreen(a.Style(), a.facts.commandForTheRest())
-	case answer.Result == failed: // "ready" and a list of changes would read like a success
-		lines = []string{answer.Namespace + "/" + answer.Name + ": " + failed}
+	if answer.Result == adopted && !a.Wide() {
+		return a.Print(answer, answer.onOneScreen(a.Style(), a.facts.commandForTheRest()))
 	}
-	if answer.Result != adopted && a.createdConfigMap != "" {
-		leftBehind := "ConfigMap " + a.createdConfigMap + " stays in the cluster"
-		answer.Result, lines = failed+". "+leftBehind, append(lines, leftBehind)
-	}
-	return a.Print(answer, lines)
+	return a.Print(answer, answer.lines(a.Style()))
 }
 
 // claimFields protects a StatefulSet that is adopted already from Flux. This changes no value, so it does not
@@ -119,10 +116,11 @@ func optionalParts(ctx context.Context, facts adoptFacts) []check.Finding {
 	return append(append(notes, in.RepairNotes(ctx)...), in.LockNotes(ctx)...)
 }
 
-// The results if the change of the StatefulSet was accepted, and if it was not.
 const (
+	// adopted is the result if the API server has accepted the change of the StatefulSet.
 	adopted = "adopted"
-	failed  = "the change has failed"
+	// stopped does not say that nothing was changed, because a request that timed out may have arrived.
+	stopped = "An error has stopped the command."
 )
 
 // apply makes the change, unless --dry-run is given, and returns the result for the report.
@@ -141,15 +139,15 @@ func (a *adoption) apply(ctx context.Context, set *appsv1.StatefulSet, change *a
 	}
 	if change.configMap != nil {
 		if err := change.createConfigMap(ctx, a.cluster, dryRun); err != nil {
-			return failed, err
+			return stopped, err
 		}
 		if len(dryRun) == 0 {
-			a.createdConfigMap = change.configMap.Name
+			a.configMapInCluster = change.configMap.Name
 		}
 	}
 	accepted, err := plugin.PatchStatefulSet(ctx, a.cluster, set, change.patch, dryRun)
 	if !accepted {
-		return failed, err
+		return stopped, err
 	}
 	return result, err
 }

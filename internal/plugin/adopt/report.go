@@ -39,6 +39,10 @@ type adoptReport struct {
 
 	// etcd is its state, if the members were asked.
 	etcd string
+	// writeFailed is true if the StatefulSet was ready, but the change or its dry run has ended with an error.
+	writeFailed bool
+	// leftBehind says what stays in the cluster although the adoption has not finished.
+	leftBehind string
 }
 
 // newReport checks the StatefulSet, and decides whether etcdroll can manage it.
@@ -168,6 +172,10 @@ func (r adoptReport) headline() string {
 
 // lines returns the report as text for a terminal.
 func (r adoptReport) lines(style terminal.Style) []string {
+	if r.writeFailed {
+		// "ready" and a list of changes would read like a success.
+		return style.Wrap(style.Paint(terminal.Bad, r.Namespace+"/"+r.Name)+": ", "  ", "not finished. "+r.Result)
+	}
 	colours := map[readiness]terminal.Colour{ready: terminal.Good, readyAfterCommands: terminal.Warning, unknownUntilCommands: terminal.Warning, notPossible: terminal.Bad}
 	lines := style.Wrap(style.Paint(colours[r.Answer], r.Namespace+"/"+r.Name)+": ", "  ", r.headline())
 	for _, command := range r.Commands {
@@ -186,6 +194,9 @@ func (r adoptReport) lines(style terminal.Style) []string {
 	}
 	for _, next := range r.next {
 		lines = append(lines, "next: "+next)
+	}
+	if r.leftBehind != "" {
+		lines = append(lines, r.leftBehind)
 	}
 	return lines
 }
