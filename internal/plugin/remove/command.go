@@ -31,11 +31,11 @@ func Command(c *plugin.CLI) *cobra.Command {
 	command := &cobra.Command{
 		Use: "remove NAME... | --all | -A", Short: "Let Kubernetes update StatefulSets by itself again",
 		Long: `Unlocks each StatefulSet, and removes the label and all annotations of etcdroll. From then on,
-Kubernetes updates the pods by itself. This restarts no pod. Run the command before you
-uninstall etcdroll. Otherwise, the StatefulSets stay locked, and ignore each new template.
+Kubernetes updates the pods by itself. Run the command before you uninstall etcdroll.
+Otherwise, the StatefulSets stay locked, and ignore each new template.
 
-During a rollout, the command changes nothing, because Kubernetes would then replace the
-remaining pods without any check. The error says what to do first.
+Without --force, the command restarts no pod. So it changes nothing during a rollout, because
+Kubernetes would then replace the remaining pods without any check. The error says what to do first.
 
 Exit codes:
   0  removed, or there was nothing to remove
