@@ -86,12 +86,10 @@ func installWithEvictions(t *testing.T) *user {
 		t.Skip("a test cannot load images into the nodes of this cluster")
 	}
 	u := newUser(t)
-	t.Cleanup(func() { // other tests use the same namespace
+	u.removesReadmeNamespaceAtTheEnd()
+	t.Cleanup(func() {
 		u.ctx = context.WithoutCancel(u.ctx) // that of the test has ended
-		if t.Failed() {
-			shared.SavePodLogs(u.ctx, readmeNamespace)
-		}
-		u.tries("helm uninstall etcdroll --namespace etcd; kubectl delete -k config/components/function-changes; kubectl delete namespace etcd --timeout=1m")
+		u.tries("kubectl delete -k config/components/function-changes")
 	})
 	u.types("kubectl apply -k config/components/function-changes")
 	// test/nodes has the volumes in memory, which counts as memory of the members.

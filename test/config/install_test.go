@@ -28,9 +28,6 @@ import (
 	"github.com/etcdroll/etcdroll/test/terminal"
 )
 
-// readmeNamespace is the namespace in config/etcd and in the commands of the README.
-const readmeNamespace = "etcd"
-
 // rolloutTimeout is long enough for the default cooldown of 30 s after each pod.
 const rolloutTimeout = 5 * time.Minute
 
@@ -91,7 +88,7 @@ func newSession(t *testing.T) *session {
 	}
 	s.forgotten = newNamespace(t)
 	createForgottenSet(t, s.forgotten)
-	t.Cleanup(func() { removeReadmeNamespace(t) })
+	s.removesReadmeNamespaceAtTheEnd()
 	createEtcd, waitForEtcd := s.twoCommands(blocks.Text(t, "create-sample"))
 	s.types(createEtcd)
 	must(t, product.LoadImages(t.Context(), shared)) // the members start meanwhile
@@ -447,16 +444,4 @@ func checkEtcdrollPods(t *testing.T) {
 
 func available(d *appsv1.Deployment) bool {
 	return d.Status.ObservedGeneration == d.Generation && d.Status.AvailableReplicas == *d.Spec.Replicas
-}
-
-// removeReadmeNamespace deletes the namespace that the README uses, because other tests use it too.
-func removeReadmeNamespace(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 10*time.Second)
-	defer cancel()
-	if t.Failed() {
-		shared.SavePodLogs(ctx, readmeNamespace)
-	}
-	if err := shared.Client.CoreV1().Namespaces().Delete(ctx, readmeNamespace, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
-		t.Error(err)
-	}
 }

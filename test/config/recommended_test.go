@@ -1,7 +1,6 @@
 package config
 
 import (
-	"context"
 	"slices"
 	"testing"
 
@@ -18,13 +17,7 @@ func TestTheReadmesInstallationMakesFourBadDaysHarmless(t *testing.T) {
 		t.Skip("a test cannot load images into the nodes of this cluster")
 	}
 	u := newUser(t)
-	t.Cleanup(func() { // other tests use the same namespace
-		u.ctx = context.WithoutCancel(u.ctx)
-		if t.Failed() {
-			shared.SavePodLogs(u.ctx, readmeNamespace)
-		}
-		u.tries("helm uninstall etcdroll --namespace etcd; kubectl delete namespace etcd --timeout=1m")
-	})
+	u.removesReadmeNamespaceAtTheEnd()
 	u.types("kubectl apply -k config/etcd")
 	must(t, product.LoadImages(u.ctx, shared))
 	u.types(blocks.Text(t, "install"))

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -25,13 +24,7 @@ func TestAColleagueInstallsAReleaseWithoutGoAndRollsAnEtcd(t *testing.T) {
 	defer stop()
 	u := newUser(t)
 	u.profile += fmt.Sprintf("VERSION=v0.1.0-team.1 REGISTRY=%s/etcdroll NAMESPACE=%s\n", registry, readmeNamespace)
-	t.Cleanup(func() { // other tests use the same namespace
-		u.ctx = context.WithoutCancel(u.ctx)
-		if t.Failed() {
-			shared.SavePodLogs(u.ctx, readmeNamespace)
-		}
-		u.tries("helm uninstall etcdroll --namespace etcd || true; kubectl delete namespace etcd --timeout=2m")
-	})
+	u.removesReadmeNamespaceAtTheEnd()
 	u.types(blocks.Text(t, "create-sample"))
 
 	releaseFromACopy(u)
