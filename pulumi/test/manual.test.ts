@@ -28,9 +28,11 @@ function compile(programs: string[]): string {
 }
 
 test("the programs of the manual compile, and that of the guide also with its line for mutual TLS", () => {
-  const [program = "", tls = ""] = blocksOf("docs/pulumi.md");
+  const [installation = "", rollout = "", tls = ""] = blocksOf("docs/pulumi.md");
+  const program = `${installation}declare const statefulSet: import("@pulumi/kubernetes").apps.v1.StatefulSet;\n${rollout}`;
   const lastArgument = "  checkInPreview: true,\n";
   assert.ok(program.includes(lastArgument) && tls.includes("tls:"));
-  const others = ["docs/reference/pulumi.md", "README.md", "pulumi/README.md"].flatMap(blocksOf).filter((block) => block.startsWith("import "));
+  const pages = ["docs/reference/pulumi-program.md", "docs/reference/pulumi.md", "README.md", "pulumi/README.md"];
+  const others = pages.flatMap(blocksOf).filter((block) => block.startsWith("import "));
   assert.equal(compile([program, program.replace(lastArgument, lastArgument + tls), ...others]), "");
 });
