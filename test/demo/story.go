@@ -152,7 +152,8 @@ func (s *stage) haltAndResume() {
 	s.configure(settings)
 	fmt.Println()
 	s.show(0, "kubectl etcdroll status etcd -n "+guarded)
-	say("Nothing is rolled back, and no other member stops. Once the pool has nodes again, a person posts a CloudEvent.")
+	say("Nothing is rolled back, and no other member stops. Once the pool has nodes again, a person posts a CloudEvent. " +
+		"The command kubectl etcdroll resume does the same.")
 	// The waiting pod takes the first node that gets the label, even one with another member.
 	s.output(0, "kubectl label node "+node+" demo-pool=v3")
 	s.offerPool("v3")
