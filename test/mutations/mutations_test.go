@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"text/tabwriter"
@@ -16,81 +15,29 @@ import (
 
 var update = flag.Bool("update", false, "write README.md, and the number of mutations into docs/evidence.md")
 
-// Each test must pass with the unchanged product, and fail without its rule. A crash or a build
-// error does not count as a failure.
 func TestEveryRemovedRuleIsNoticed(t *testing.T) {
 	if testing.Short() {
-		t.Skip("builds the product once for each mutation")
+		t.Skip("builds the product and its tests once more")
 	}
-	t.Run("unchanged", func(t *testing.T) {
-		for _, pkg := range packages() {
-			t.Run(pkg, func(t *testing.T) { t.Parallel(); checkPasses(t, pkg) })
-		}
-	})
+	r, err := newRunner(t.Context(), Root, t.TempDir(), All)
+	if err != nil {
+		t.Fatal(err)
+	}
 	results := make([]string, len(All))
 	t.Run("mutated", func(t *testing.T) {
 		for i, m := range All {
-			t.Run(fmt.Sprintf("%s %d", m.Case, i), func(t *testing.T) { t.Parallel(); results[i] = runMutated(t, m) })
+			t.Run(fmt.Sprintf("%s %d", m.Case, i), func(t *testing.T) {
+				t.Parallel()
+				results[i] = "noticed by"
+				if err := r.try(t.Context(), i); err != nil {
+					results[i] = "NOT noticed by"
+					t.Errorf("%s\n%v", m.Rule, err)
+				}
+			})
 		}
 	})
 	logResults(t, results)
 }
-
-// packages returns the packages of all tests in the list.
-func packages() []string {
-	var list []string
-	for _, m := range All {
-		if !slices.Contains(list, m.TestPackage) {
-			list = append(list, m.TestPackage)
-		}
-	}
-	return list
-}
-
-// checkPasses runs the tests of one package with the unchanged product.
-func checkPasses(t *testing.T, pkg string) {
-	var patterns, names []string
-	for _, m := range All {
-		if m.TestPackage == pkg && !slices.Contains(names, m.testName()) {
-			patterns, names = append(patterns, m.pattern()), append(names, m.testName())
-		}
-	}
-	r, err := run(t.Context(), pkg, strings.Join(patterns, "|"), "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range names {
-		if !r.passed[name] {
-			t.Errorf("%s %s fails with the unchanged product:\n%s", pkg, name, r.output)
-		}
-	}
-}
-
-// runMutated runs the test of a mutation. It returns the result as words for the table.
-func runMutated(t *testing.T, m Mutation) string {
-	overlay, err := Overlay(Root, t.TempDir(), m.Edit)
-	if err != nil {
-		t.Error(err)
-		return unnoticed
-	}
-	r, err := run(t.Context(), m.TestPackage, m.pattern(), overlay)
-	switch {
-	case err != nil:
-		t.Error(err)
-	case !r.built || strings.Contains(r.output, "[build failed]"):
-		t.Errorf("%s: the mutation does not compile:\n%s", m.Rule, r.output)
-	case strings.Contains("\n"+r.output, "\npanic: "):
-		t.Errorf("%s: the test crashes instead of failing:\n%s", m.Rule, r.output)
-	case !r.failed[m.testName()]:
-		t.Errorf("%s %s passes without this rule: %s\n%s", m.TestPackage, m.Test, m.Rule, r.output)
-	default:
-		return "noticed by"
-	}
-	return unnoticed
-}
-
-// unnoticed is the bad result of a mutation in the table.
-const unnoticed = "NOT noticed by"
 
 // logResults prints a table with the result of each mutation.
 func logResults(t *testing.T, results []string) {
@@ -115,7 +62,7 @@ func TestEveryNamedCaseHasAMutationThatCanBeMade(t *testing.T) {
 	covered := map[string]bool{}
 	for _, m := range All {
 		covered[m.Case] = true
-		if _, err := Overlay(Root, t.TempDir(), m.Edit); err != nil {
+		if _, err := m.find(Root); err != nil {
 			t.Errorf("%s: %v", m.Case, err)
 		}
 		test, subtest, hasSubtest := strings.Cut(m.Test, "/")
@@ -153,6 +100,8 @@ const documentHead = `# Which test fails if a safety rule is missing
 
 These rules of etcdroll prevent the most important [known problems](../cases/README.md). ` + "`make test-mutations`" + ` removes one rule at a
 time. To do this, it inserts a statement at the beginning of a function. The test in the last column must pass with the rule, and fail without it.
+All mutations are compiled together, each behind a switch. This command tries only those of one case:
+` + "`go test ./test/mutations -run 'TestEveryRemovedRuleIsNoticed/mutated/SS-04'`" + `
 
 | case | rule | function | inserted statement | test |
 |---|---|---|---|---|

@@ -1,8 +1,8 @@
 package mutations
 
 import (
+	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -45,16 +46,50 @@ func (e Edit) split() (dir, function string) {
 // Overlay writes the changed files into dir. It returns the file for the flag -overlay of the Go
 // command. root is the directory of the module.
 func Overlay(root, dir string, edits ...Edit) (string, error) {
-	root, err := filepath.Abs(root)
-	if err != nil {
-		return "", err
-	}
-	changed := map[string]string{} // new text by path
+	var insertions []insertion
 	for _, e := range edits {
-		if err := e.apply(root, changed); err != nil {
-			return "", fmt.Errorf("%s: %w", e.Func, err)
+		f, err := e.find(root)
+		if err != nil {
+			return "", err
 		}
+		insertions = append(insertions, insertion{f, "\n" + e.First + "\n"})
 	}
+	return writeOverlay(dir, changedFiles(insertions))
+}
+
+// A function is the place of an edit.
+type function struct {
+	packageName string
+
+	// source is the text of the whole file.
+	source string
+
+	// start is the position after the opening brace, with the absolute path of the file.
+	start token.Position
+
+	// results and body are source text. The body lacks its braces.
+	results, body string
+}
+
+// An insertion is code for the beginning of a function.
+type insertion struct {
+	function
+	code string
+}
+
+// changedFiles returns the new text of each file, by its path.
+func changedFiles(insertions []insertion) map[string]string {
+	// From the end of each file to its beginning, so that no insertion moves the place of the next.
+	slices.SortStableFunc(insertions, func(a, b insertion) int { return b.start.Offset - a.start.Offset })
+	changed := map[string]string{}
+	for _, in := range insertions {
+		text := cmp.Or(changed[in.start.Filename], in.source)
+		changed[in.start.Filename] = text[:in.start.Offset] + in.code + text[in.start.Offset:]
+	}
+	return changed
+}
+
+func writeOverlay(dir string, changed map[string]string) (string, error) {
 	replaced := map[string]string{}
 	for file, text := range changed {
 		replaced[file] = filepath.Join(dir, fmt.Sprintf("changed%d.go", len(replaced)))
@@ -70,51 +105,55 @@ func Overlay(root, dir string, edits ...Edit) (string, error) {
 	return file, os.WriteFile(file, overlay, 0o600)
 }
 
-// apply finds the file with the function, and adds its new text to changed. If another edit has changed the
-// same file, both changes stay.
-func (e Edit) apply(root string, changed map[string]string) error {
-	dir, function := e.split()
+// find returns the function of the edit. root is the directory of the module.
+func (e Edit) find(root string) (function, error) {
+	dir, name := e.split()
+	root, err := filepath.Abs(root)
+	if err != nil {
+		return function{}, err
+	}
 	files, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(dir), "*.go"))
 	if err != nil {
-		return err
+		return function{}, err
 	}
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}
-		text, known := changed[file]
-		if !known {
-			raw, err := os.ReadFile(file)
-			if err != nil {
-				return err
-			}
-			text = string(raw)
-		}
-		start, err := bodyStart(text, function)
-		if err != nil {
-			return err
-		}
-		if start > 0 {
-			changed[file] = text[:start] + "\n" + e.First + "\n" + text[start:]
-			return nil
+		if f, found, err := findIn(file, name); found || err != nil {
+			return f, err
 		}
 	}
-	return errors.New("there is no such function")
+	return function{}, fmt.Errorf("%s: there is no such function", e.Func)
 }
 
-// bodyStart returns the offset of the function's body, or 0 if the file does not have the function.
-func bodyStart(text, function string) (int, error) {
-	positions := token.NewFileSet()
-	file, err := parser.ParseFile(positions, "", text, parser.SkipObjectResolution)
-	if err != nil {
-		return 0, err
+func findIn(file, name string) (f function, found bool, err error) {
+	raw, err := os.ReadFile(file)
+	source, withoutReceiver := string(raw), name[strings.LastIndex(name, ".")+1:]
+	if err != nil || !strings.Contains(source, withoutReceiver) {
+		return function{}, false, err
 	}
-	for _, d := range file.Decls {
-		if f, ok := d.(*ast.FuncDecl); ok && nameOf(f) == function {
-			return positions.Position(f.Body.Lbrace).Offset + 1, nil
+	positions := token.NewFileSet()
+	parsed, err := parser.ParseFile(positions, file, source, parser.SkipObjectResolution)
+	if err != nil {
+		return function{}, false, err
+	}
+	between := func(from, to token.Pos) string {
+		return source[positions.Position(from).Offset:positions.Position(to).Offset]
+	}
+	for _, d := range parsed.Decls {
+		if declared, ok := d.(*ast.FuncDecl); ok && nameOf(declared) == name {
+			body := declared.Body
+			return function{
+				packageName: parsed.Name.Name,
+				source:      source,
+				start:       positions.Position(body.Lbrace + 1),
+				results:     strings.TrimSpace(between(declared.Type.Params.End(), body.Lbrace)),
+				body:        between(body.Lbrace+1, body.Rbrace),
+			}, true, nil
 		}
 	}
-	return 0, nil
+	return function{}, false, nil
 }
 
 // nameOf returns the name of a function, such as "view.needsLeaderMove" for a method.
