@@ -17,6 +17,10 @@ SHARED_FLAGS := -trimpath -tags=$(TAGS)
 export GOFLAGS := $(SHARED_FLAGS) $(filter-out $(SHARED_FLAGS),$(shell go env GOFLAGS 2>/dev/null))
 # For commands that can be silent for minutes.
 HEARTBEAT := test/heartbeat.sh
+# make lint vets each package. go test would analyse all dependencies once more, because it passes other flags to vet.
+GO_TEST := go test -vet=off
+# The compiler and the linters allocate much and keep little, so they are faster with fewer garbage collections.
+FEWER_COLLECTIONS := GOGC=300 GOMEMLIMIT=8GiB
 # Prints the version of Kubernetes that the nodes run.
 KUBERNETES_VERSION_COMMAND := go run -C test/nodes . version
 # For commands that need npm. It is installed if it is missing.
@@ -78,8 +82,16 @@ ifeq ($(filter test-ci test-all,$(MAKECMDGOALS)),)
 	  '  make test-all  also the race detector, long simulations and the other suites in test/README.md (hours, root)'
 endif
 
+# A target that several others need is listed too, so that .ci/run makes it only once.
+CI_TARGETS := npm-modules lint test-unabridged test-tooling test-release test-mutations test-alerts test-npm test-etcd \
+  nodes-programs $(ROLLOUTS) test-knative-serving
+
+.PHONY: ci-targets
+ci-targets: # for .ci/run, which times each
+	@echo nodes-download test-product $(CI_TARGETS)
+
 .PHONY: test-ci
-test-ci: needs-root lint test-unabridged test-tooling test-mutations test-alerts test-npm test-etcd $(ROLLOUTS) test-knative-serving # What CI runs besides make test: linters, the other fast tests, a real rollout for each guarantee in docs/evidence.md, and one with Knative (root)
+test-ci: needs-root $(CI_TARGETS) # What CI runs besides make test: linters, the other fast tests, a real rollout for each guarantee in docs/evidence.md, and one with Knative (root)
 
 .PHONY: needs-root
 needs-root:
@@ -87,10 +99,10 @@ needs-root:
 
 # What make test and make test-ci leave out belongs in .github/workflows/scheduled.yaml too.
 .PHONY: test-all
-test-all: lint test-unit test-mutations test-race test-sim test-nodes test-vm test-e2e test-oldest test-upgrade test-mistakes test-charts test-etcd test-scale test-gitops test-alerts test-knative test-network-policies test-pulumi # All tests (hours, root)
+test-all: lint test-unit test-mutations test-race test-sim test-nodes test-vm test-e2e test-oldest test-upgrade test-mistakes test-chaos test-charts test-etcd test-scale test-gitops test-alerts test-knative test-network-policies test-pulumi # All tests (hours, root)
 
 .PHONY: test-unit
-test-unit: test-product test-unabridged test-tooling # make test with all cases, and the tests of the documents, the chart, the release and the test tools (npm)
+test-unit: test-product test-unabridged test-tooling test-release # make test with all cases, and the tests of the documents, the chart, the release and the test tools (npm)
 
 # The packages of test-product, as a pattern for grep.
 PRODUCT := '^\./(cmd|internal|pkg|test/compat)(/|$$)'
@@ -98,9 +110,7 @@ PRODUCT := '^\./(cmd|internal|pkg|test/compat)(/|$$)'
 # These tests show that the simulation notices a removed rule, and that the real product passes in the same worlds.
 BROKEN_PRODUCTS := 'TestTheSimulationFinds|TestTheRealProductIsSafe|TestLockingAtOnce|TestLivenessFinds|TestRepairWalksNotice'
 
-# vet would analyse each dependency, which is slow with an empty cache. test-tooling runs it.
-# The tests and the compiler allocate much and keep little, so they are faster with fewer garbage collections.
-TEST_PRODUCT := GOGC=300 $(HEARTBEAT) go test -vet=off -timeout 30m
+TEST_PRODUCT := $(FEWER_COLLECTIONS) $(HEARTBEAT) $(GO_TEST) -timeout 30m
 
 .PHONY: test-product
 test-product:
@@ -110,20 +120,18 @@ test-product:
 # What test-product shortens or skips. The long simulations are in test-sim.
 .PHONY: test-unabridged
 test-unabridged:
-	packages=$$(grep -rl --include='*_test.go' testing.Short ./cmd ./internal ./pkg ./test/compat | xargs -n1 dirname | sort -u); $(TEST_PRODUCT) $$packages
+	tests=$$(test/shortened.sh ./cmd ./internal ./pkg ./test/compat); $(TEST_PRODUCT) $$tests
 	$(TEST_PRODUCT) -run $(BROKEN_PRODUCTS) ./test/sim/
 
 .PHONY: test-tooling
 test-tooling:
-	$(HEARTBEAT) go vet ./...
-	packages=$$(test/packages.sh unit $(OWN_TARGET) | grep -vE $(PRODUCT)); $(HEARTBEAT) go test -timeout 30m $$packages
+	packages=$$(test/packages.sh unit $(OWN_TARGET) | grep -vE $(PRODUCT)); $(HEARTBEAT) $(GO_TEST) -timeout 30m $$packages
 	$(WITH_NPM) test/docs/schemas/asyncapi-schema.sh > /dev/null # without the schema, its test would be skipped
-	modules=$$(test/packages.sh modules $(OWN_TARGET)); for m in $$modules; do $(HEARTBEAT) go test -C $$m ./...; done
-	$(MAKE) test-release
+	modules=$$(test/packages.sh modules $(OWN_TARGET)); for m in $$modules; do $(FEWER_COLLECTIONS) $(HEARTBEAT) go test -C $$m -vet=off ./...; done
 
 .PHONY: test-mutations
 test-mutations: # Remove safety rules from etcdroll one by one; a test must fail each time
-	go test -count=1 -timeout 60m ./test/mutations/
+	$(TEST_PRODUCT) -count=1 ./test/mutations/
 
 .PHONY: test-race
 test-race: # The unit tests of the product under the race detector
@@ -140,7 +148,7 @@ test-sim: test-differential # 20,000 random simulated rollouts, and all short st
 .PHONY: test-etcd
 test-etcd: # What etcdroll asks members of etcd, with each tested version of etcd
 	list=; for v in v3.5.24 v3.5.35 v3.6.16 v3.7.3; do list+=$$v=$$($(HEARTBEAT) go run -C test/nodes . build etcd-$$v),; done; \
-	  ETCDROLL_ETCD=$$list $(HEARTBEAT) go test -count=1 -timeout 30m ./pkg/etcd/probe/ ./internal/template/rehearsal/ ./internal/etcd/etcdflags/
+	  ETCDROLL_ETCD=$$list $(HEARTBEAT) $(GO_TEST) -count=1 -timeout 30m ./pkg/etcd/probe/ ./internal/template/rehearsal/ ./internal/etcd/etcdflags/
 
 .PHONY: nodes-programs
 nodes-programs: # Download or build the programs of a cluster with real nodes (cached)
@@ -167,7 +175,7 @@ test-vm: # The nodes and a rollout on a fresh Debian with systemd and cgroup v2,
 	$(HEARTBEAT) test/vm/run.sh
 
 # Three tests at once keep two processors busy; more would make members call elections.
-ON_NODES = $(HEARTBEAT) go test -count=1 -timeout 120m -p 1 -parallel 3
+ON_NODES = $(HEARTBEAT) $(GO_TEST) -count=1 -timeout 120m -p 1 -parallel 3
 
 .PHONY: test-promises
 test-promises: nodes-programs release-tool # A real rollout for each guarantee in docs/evidence.md (root; test/e2e/promises_test.go has the list)
@@ -257,7 +265,7 @@ abuse: # 100,000 hostile requests at the running function
 
 .PHONY: test-alerts
 test-alerts: # Alert rules under promtool (taken from Debian's package if there is none)
-	promtool=$$(test/monitoring/promtool.sh); PROMTOOL=$$promtool go test ./test/monitoring/
+	promtool=$$(test/monitoring/promtool.sh); PROMTOOL=$$promtool $(GO_TEST) ./test/monitoring/
 
 .PHONY: knative-manifests
 knative-manifests: # the tests read them on the nodes, which have no internet access
@@ -287,7 +295,7 @@ npm-modules:
 test-npm: npm-modules # The npm package for Pulumi: tsc and unit tests. And the function, with events of the JavaScript SDK
 	cd pulumi && $(WITH_NPM) npm run build && $(WITH_NPM) npm test
 	cd pkg/fn/testdata/sdk && $(WITH_NPM) npm ci --ignore-scripts --no-audit --no-fund
-	ETCDROLL_JAVASCRIPT_SDK=true $(WITH_NPM) $(HEARTBEAT) go test -count=1 -vet=off ./pkg/fn -run TestTheJavaScriptSDK
+	ETCDROLL_JAVASCRIPT_SDK=true $(WITH_NPM) $(HEARTBEAT) $(GO_TEST) -count=1 ./pkg/fn -run TestTheJavaScriptSDK
 
 .PHONY: test-pulumi
 test-pulumi: nodes-programs knative-manifests release-tool test-npm # Rollouts with Pulumi's engine on real nodes, and examples/pulumi on Knative (root; its first build takes 40 CPU minutes)
@@ -341,7 +349,7 @@ release: # Build and publish a release, except the signatures (VERSION=v1.2.3 RE
 
 .PHONY: test-release
 test-release: # A release to registries on loopback (PLATFORMS='linux/amd64 linux/arm64'; without it, for this machine only)
-	$(WITH_NPM) $(HEARTBEAT) go test -C tools/release -count=1 -timeout 30m ./...
+	$(FEWER_COLLECTIONS) $(WITH_NPM) $(HEARTBEAT) go test -C tools/release -vet=off -count=1 -timeout 30m ./...
 
 .PHONY: dependencies
 dependencies: # Write docs/dependencies: the modules and licences in each command
@@ -374,10 +382,10 @@ generate: # Write the generated parts of the manual and of the tests' READMEs, a
 .PHONY: lint
 lint: npm-modules # gofmt, vet and staticcheck; golangci-lint, ShellCheck and ESLint for files that are not in test/lint/old-files.txt
 	@test -z "$$(gofmt -l cmd deploy internal pkg test tools)" || { gofmt -l cmd deploy internal pkg test tools; echo 'run gofmt -w on these'; exit 1; }
-	go vet ./...
-	modules=$$(test/packages.sh modules); for m in $$modules; do go vet -C $$m ./...; done
-	go tool -modfile=tools/go.mod staticcheck ./...
-	$(HEARTBEAT) test/lint/new-files.sh
+	$(FEWER_COLLECTIONS) go vet ./...
+	modules=$$(test/packages.sh modules); for m in $$modules; do $(FEWER_COLLECTIONS) go vet -C $$m ./...; done
+	$(FEWER_COLLECTIONS) go tool -modfile=tools/go.mod staticcheck ./...
+	$(FEWER_COLLECTIONS) $(HEARTBEAT) test/lint/new-files.sh
 	cd pulumi && $(WITH_NPM) npm run lint
 
 .PHONY: verify

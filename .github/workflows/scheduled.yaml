@@ -15,6 +15,7 @@ jobs:
         target:
         - chaos
         - fuzz
+        - test-chaos
         - test-charts
         - test-e2e
         - test-gitops
@@ -33,6 +34,8 @@ jobs:
     timeout-minutes: 180
     env:
       TARGET: ${{ matrix.target }}
+      # chaos tries other faults each night. test-chaos keeps its seed, because other rounds may miss a removed rule.
+      SEED: ${{ matrix.target == 'chaos' && github.run_number || 1 }}
     steps:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       with: {fetch-depth: 0} # test-upgrade, test-oldest and test-pulumi build an earlier commit
@@ -42,7 +45,7 @@ jobs:
       with:
         path: ~/.cache/etcdroll # the programs of the nodes
         key: etcdroll-${{ runner.os }}-${{ matrix.target }}-${{ hashFiles('test/nodes/binaries/**', 'test/*/build/**') }}
-    - run: sudo env "PATH=$PATH" "HOME=$HOME" KUBERNETES=newest make "$TARGET" SEED="$GITHUB_RUN_NUMBER" # most start Kubernetes nodes
+    - run: sudo env "PATH=$PATH" "HOME=$HOME" KUBERNETES=newest make "$TARGET" SEED="$SEED" # most start Kubernetes nodes
   kind: # without root, and with the official images
     runs-on: ubuntu-latest
     timeout-minutes: 90

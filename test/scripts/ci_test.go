@@ -64,6 +64,30 @@ func TestWhatMakeTestShortensOrSkipsAlsoRunsInFull(t *testing.T) {
 	}
 }
 
+func TestOnlyTheTestsThatShortCanChangeRunAgain(t *testing.T) {
+	const (
+		plain     = "func TestPlain(t *testing.T) {\n}\n"
+		shortened = "func TestShortened(t *testing.T) {\n\tif testing.Short() {\n\t}\n}\n"
+		oneLine   = "func TestOneLine(t *testing.T) {}\n"
+	)
+	for source, want := range map[string]string{
+		plain + shortened + oneLine:                                        "TestShortened",
+		plain + "func size() int {\n\treturn pick(testing.Short())\n}\n":   "TestPlain",
+		shortened + plain + "var isShort = testing.Short\n":                "TestPlain|TestShortened",
+		plain + oneLine + "var isShort = testing.Short\n":                  "TestOneLine|TestPlain",
+		plain + "func TestMain(m *testing.M) {\n\tuse(testing.Short)\n}\n": "TestMain|TestPlain",
+	} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "a_test.go"), []byte(source), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		out, err := exec.CommandContext(t.Context(), "../shortened.sh", dir).CombinedOutput()
+		if err != nil || string(out) != "-run ^("+want+")$ "+dir+"\n" {
+			t.Errorf("%s\ngives %s (%v), want the tests %s", source, out, err, want)
+		}
+	}
+}
+
 func TestEachPackageWithoutAClusterIsTestedOnce(t *testing.T) {
 	out, err := makeWith(t, map[string]string{"go": fewPackages}, "test-product", "test-tooling", "WITH_NPM=true")
 	if err != nil {
@@ -83,11 +107,16 @@ func TestEachPackageWithoutAClusterIsTestedOnce(t *testing.T) {
 	}
 }
 
-// goalsOfCI runs .ci/run on a pretended machine, and returns what it asks of make.
-func goalsOfCI(t *testing.T) []string {
+// runCI runs .ci/run on a pretended machine. Its make lists the real targets, and runs the script in place of each.
+func runCI(t *testing.T, script string) (string, error) {
 	t.Helper()
+	realMake, err := exec.LookPath("make")
+	if err != nil {
+		t.Fatal(err)
+	}
 	programs := map[string]string{
-		"uname": "echo Linux", "id": "echo 0", "make": `echo "$KUBERNETES$ETCDROLL_E2E_KUBECONFIG/" "$@"`,
+		"uname": "echo Linux", "id": "echo 0",
+		"make": `case "$*" in *ci-targets) exec '` + realMake + `' "$@" ;; esac; ` + script,
 	}
 	for name := range strings.FieldsSeq("apt-get micromamba go runc nft ip sysctl mount nsenter unshare script tar git") {
 		programs[name] = "true"
@@ -97,15 +126,42 @@ func goalsOfCI(t *testing.T) []string {
 		"PATH=" + standIns(t, programs) + ":" + os.Getenv("PATH"), "KUBERNETES=newest", "ETCDROLL_E2E_KUBECONFIG=file",
 	}
 	out, err := c.CombinedOutput()
-	goals, withoutVariables := strings.CutPrefix(string(out), "/ ")
-	if err != nil || !withoutVariables {
+	return string(out), err
+}
+
+// planOfCI returns the commands that the calls of make in .ci/run would run.
+func planOfCI(t *testing.T) (commands []string) {
+	t.Helper()
+	out, err := runCI(t, `echo "make$KUBERNETES$ETCDROLL_E2E_KUBECONFIG:" "$@"`)
+	for line := range strings.Lines(out) {
+		if args, isCall := strings.CutPrefix(line, "make: "); isCall {
+			commands = append(commands, plan(t, strings.Fields(args)...)...)
+		}
+	}
+	if err != nil || len(commands) == 0 {
 		t.Fatalf(".ci/run must call make without a chosen Kubernetes or cluster: %v\n%s", err, out)
 	}
-	return strings.Fields(goals)
+	return commands
+}
+
+func TestCIRunsEachCommandOfMakeTestAndMakeTestCIOnce(t *testing.T) {
+	// .ci/run prepares the machine itself.
+	want := plan(t, "--old-file=needs-root", "nodes-download", "test", "test-ci")
+	if got := planOfCI(t); !slices.Equal(got, want) {
+		t.Errorf("CI runs\n%s\n\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestCIPrintsItsDurationsAndEndsWithTheFirstFailure(t *testing.T) {
+	out, err := runCI(t, `for target; do :; done; [ "$target" != lint ]`)
+	table := regexp.MustCompile(`\n\n(?: +\d+ s  \S+\n)+ +\d+ s  lint\n +\d+ s  in all\nmake lint has failed\n$`)
+	if err == nil || !table.MatchString(out) {
+		t.Errorf("%v\n%s", err, out)
+	}
 }
 
 func TestCIDownloadsKubernetesBeforeAnythingCouldCompileIt(t *testing.T) {
-	if commands := plan(t, goalsOfCI(t)...); !strings.HasSuffix(commands[0], "download") {
+	if commands := planOfCI(t); !strings.HasSuffix(commands[0], "download") {
 		t.Errorf("CI must begin with the download:\n%s", strings.Join(commands, "\n"))
 	}
 }
@@ -115,7 +171,7 @@ func TestAWorkflowRunsEachSuiteOfTestAll(t *testing.T) {
 	if suites == nil {
 		t.Fatal("the Makefile has no test-all")
 	}
-	inCI, scheduled := plan(t, goalsOfCI(t)...), read(t, ".github/workflows/scheduled.yaml")
+	inCI, scheduled := planOfCI(t), read(t, ".github/workflows/scheduled.yaml")
 	for suite := range strings.FieldsSeq(suites[1]) {
 		if regexp.MustCompile(`(?m)^ +- ` + suite + `( |$)`).MatchString(scheduled) {
 			continue

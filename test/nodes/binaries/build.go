@@ -133,7 +133,8 @@ func (b *Builder) compile(ctx context.Context, bin Binary, path string) error {
 	defer func() { _ = os.Remove(temporary) }()
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags", bin.LDFlags, "-o", temporary, bin.Package)
 	cmd.Dir = filepath.Join(b.Source, bin.Module)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off")
+	// The compiler is faster with fewer garbage collections. The limit is for the largest packages of Kubernetes.
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOGC=300", "GOMEMLIMIT=3GiB")
 	// On cancellation the compilers must end too, not only the go command.
 	cmd.SysProcAttr = &unix.SysProcAttr{Setpgid: true, Pdeathsig: unix.SIGKILL}
 	cmd.Cancel = func() error { return unix.Kill(-cmd.Process.Pid, unix.SIGKILL) }
