@@ -48,7 +48,12 @@ func (s *truth) withBlueprint(b blueprint) func(*appsv1.StatefulSet) {
 		}
 		c.Env = []corev1.EnvVar{
 			{Name: "POD", ValueFrom: field("metadata.name")}, {Name: "POD_IP", ValueFrom: field("status.podIP")},
-			{Name: "RELEASE", Value: b.name},
+		}
+		// No two blueprints may give the same template.
+		if b.pool != "" {
+			spec.NodeSelector = map[string]string{"pool": b.pool}
+		} else {
+			c.Env = append(c.Env, corev1.EnvVar{Name: "RELEASE", Value: b.name})
 		}
 		limit, port := resource.NewQuantity(int64(b.memory)<<20, resource.BinarySI), intstr.FromInt32(2379)
 		c.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: *limit}

@@ -53,6 +53,7 @@ type blueprint struct {
 	upgrades   bool
 	crashes    bool
 	fitsNoNode bool
+	pool       string
 
 	number  int  // for kubectl rollout undo
 	refused bool // a pod or a rehearsal has shown that it is worse than the first one

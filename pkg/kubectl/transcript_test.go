@@ -59,6 +59,15 @@ func TestTheTranscriptOfAHealthyRollout(t *testing.T) {
 	})
 }
 
+// The README shows this transcript.
+func TestTheTranscriptOfAMoveToANewPool(t *testing.T) {
+	wantTranscript(t, "pool", "rehearse: true", func(s *shell) {
+		s.blueprints[0].pool = "blue"
+		s.applyNew(blueprint{name: "green", memory: 512, pool: "green"})
+		s.wantNone(alarmingWords, s.run(plugin.ExitDone, "wait etcd"))
+	})
+}
+
 func TestTheTranscriptOfAWatch(t *testing.T) {
 	wantTranscript(t, "watch", "rehearse: true", func(s *shell) {
 		s.applyNew(moreMemory)

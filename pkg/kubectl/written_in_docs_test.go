@@ -16,7 +16,7 @@ var example = regexp.MustCompile("(?s)<!-- output: (\\S+) -->\n```text\n.*?```\n
 // Each marked output in these documents is a golden file of this package. With UPDATE_GOLDEN=1, this test copies the files into the
 // document. It must run after the tests that write them, so the name of its file is the last one in the alphabet.
 func TestTheReferenceShowsRealOutput(t *testing.T) {
-	for _, page := range []string{"kubectl.md", "pull-requests.md"} {
+	for _, page := range []string{"kubectl.md", "pull-requests.md", "../README.md"} {
 		checkExamples(t, filepath.Join("..", "..", "docs", page))
 	}
 }
