@@ -24,7 +24,7 @@ import (
 var fromRelease = flag.Bool("upgrade", false, "also test the upgrade from each released commit, which needs the history of this repository")
 
 // The tags of the images. Kubernetes pulls no image that a node has, unless its tag is latest.
-var releasedCommits = []string{"c3e97f3", "93d91fcb", "83a7a94b", "a277df0e", "8a63095a"}
+var releasedCommits = []string{"c3e97f3", "93d91fcb", "83a7a94b", "a277df0e", "8a63095a", "f483d313"}
 
 const presentTag = "present"
 

@@ -11,8 +11,9 @@ import (
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 )
 
-// shippedLinks are in the messages, alerts, metrics, manifests, schemas and chart of commit 8a63095a. Its installations
-// send people to the branch main, so never remove an entry. What make release builds links to its tag, and needs none.
+// shippedLinks are in the messages, alerts, metrics, manifests, schemas and chart of 8a63095a or f483d313. Their
+// installations send people to the branch main, so never remove an entry. What make release builds links to its tag, and
+// needs none.
 var shippedLinks = []string{
 	"README.md",
 	"config/README.md",
@@ -35,12 +36,18 @@ var shippedLinks = []string{
 	"docs/knative.md#install-without-a-broker",
 	"docs/kubectl.md",
 	"docs/pull-requests.md",
+	"docs/reference/gitops.md",
 	"docs/runbooks.md",
 	"docs/runbooks.md#a-claim-is-being-deleted",
+	"docs/runbooks.md#a-drain-does-not-continue",
 	"docs/runbooks.md#a-member-has-lost-its-data",
 	"docs/runbooks.md#a-member-is-down",
+	"docs/runbooks.md#a-node-is-gone",
 	"docs/runbooks.md#a-restore-has-started-a-refused-template",
+	"docs/runbooks.md#a-volume-is-full",
 	"docs/runbooks.md#add-members",
+	"docs/runbooks.md#an-added-member-never-started",
+	"docs/runbooks.md#change-a-peer-url",
 	"docs/runbooks.md#copy-a-members-database",
 	"docs/runbooks.md#etcd-has-an-outdated-ca",
 	"docs/runbooks.md#etcd-has-lost-its-quorum",
@@ -58,8 +65,14 @@ var shippedLinks = []string{
 	"docs/runbooks.md#etcdrollsinkfails",
 	"docs/runbooks.md#etcdrollunguardedrestart",
 	"docs/runbooks.md#etcdrollunplannedelection",
+	"docs/runbooks.md#found-a-new-cluster",
 	"docs/runbooks.md#pods-that-need-the-new-template",
+	"docs/runbooks.md#recreate-the-statefulset",
+	"docs/runbooks.md#remove-a-member",
+	"docs/runbooks.md#restart-a-member-by-hand",
 	"docs/runbooks.md#restore-a-snapshot",
+	"docs/runbooks.md#set-the-flags-for-a-new-member",
+	"docs/runbooks.md#stop-all-members",
 	"docs/runbooks.md#the-members-have-different-data",
 	"docs/security.md",
 	"docs/security.md#network",

@@ -13,7 +13,7 @@ import (
 
 const (
 	releases     = root + "test/compat/testdata/"
-	lastReleased = releases + "8a63095a/"
+	lastReleased = releases + "f483d313/"
 )
 
 // needs lists what the installer of a manifest must be allowed: to create each kind of object, and whatever it grants.
@@ -55,6 +55,7 @@ func TestTheSameValuesNeedNoMorePermissionsThanTheReleasedChart(t *testing.T) {
 	checkNeedsNoMore(t, releases+"83a7a94b/", all)
 	all = append(all, withServices...)
 	checkNeedsNoMore(t, releases+"a277df0e/", all)
+	checkNeedsNoMore(t, releases+"8a63095a/", all)
 	checkNeedsNoMore(t, lastReleased, all)
 }
 
