@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -100,55 +100,26 @@ func (a *Actor) Act(ctx context.Context, observed *observe.Observation, decision
 // expires, and a later event decides again.
 var errNoLongerSafe = errors.New("pod not deleted: since the announcement its member became leader, or another pod went down")
 
-// safeToReplace checks, right before a pod is replaced, that all other pods are up and
-// that the member of this pod does not lead. The API server does not check this: it accepts
-// the write as long as the StatefulSet itself has not changed.
+// safeToReplace is the last check before a pod is replaced.
 func (a *Actor) safeToReplace(ctx context.Context, observed *observe.Observation, decision roll.Decision) bool {
-	if decision.Disruption() < roll.InterruptsMember {
-		return true // no pod is replaced
-	}
-	if observed.Set.Replicas == 1 {
-		return true // there is no other pod to check, and no other member that could lead
-	}
-	if !a.othersUp(ctx, observed, decision) {
-		return false
-	}
-	return evictsBlindly(decision) || !observed.MayNeedLeaderMove(ctx, decision.Pod)
+	return lastcheck.Passes(&observed.Observed, decision, lastcheck.Reader{
+		Pods:    func(indexes []int) []guard.Pod { return a.readPods(ctx, observed, indexes) },
+		MayLead: func(index int) bool { return observed.MayNeedLeaderMove(ctx, index) },
+	})
 }
 
-// evictsBlindly says that the decision allows an eviction, although the function can ask no member.
-func evictsBlindly(d roll.Decision) bool {
-	return d.Step == roll.StepEvict && d.Write.Record.Blind != roll.Blindness{}
-}
-
-// othersUp reports whether all pods are up, except the pod to replace.
-// It reads them again. It does not ask their members, because the member of an evicted pod
-// still answers during its grace period. A pod that cannot be read counts as down.
-//
-// The decision may know that other pods are not Ready. Those whose members have answered must still run.
-func (a *Actor) othersUp(ctx context.Context, observed *observe.Observation, decision roll.Decision) bool {
-	up := make([]bool, len(observed.PodObjects))
+func (a *Actor) readPods(ctx context.Context, observed *observe.Observation, indexes []int) []guard.Pod {
+	pods := make([]guard.Pod, len(indexes))
 	var all sync.WaitGroup
-	for i, before := range observed.PodObjects {
-		unready := slices.Contains(decision.Unready, i)
-		if i == decision.Pod || unready && !observed.Member(i).Reached { // these may be down
-			up[i] = true
-			continue
-		}
-		if before == nil { // the pod was already missing
-			continue
-		}
+	for n, i := range indexes {
 		all.Go(func() {
-			pod, err := a.API.Pod(ctx, observed.Target.Namespace, observed.Set.PodName(i))
-			if err != nil || pod.UID != before.UID {
-				return
+			if pod, err := a.API.Pod(ctx, observed.Target.Namespace, observed.Set.PodName(i)); err == nil {
+				pods[n] = observe.Pod(pod, observed.Object.UID)
 			}
-			now := observe.Pod(pod, observed.Object.UID)
-			up[i] = now.Usable() || unready && !now.Terminating && now.Started.Equal(observed.Pod(i).Started)
 		})
 	}
 	all.Wait()
-	return !slices.Contains(up, false)
+	return pods
 }
 
 // podChangedSinceRead reports whether Kubernetes has begun to replace the pod since etcdroll read this pod. Then

@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -93,7 +94,7 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	case decision.Step == roll.StepCreateJob:
 		add(string(decision.Reason), "CreateJob", normal)
 	case decision.Step == roll.StepEvict:
-		add("Evicting", "Evict", evictsBlindly(decision))
+		add("Evicting", "Evict", lastcheck.EvictsBlindly(decision))
 	case decision.Step == roll.StepLock:
 		add("Relocked", "Lock", !v.isRoutineLock())
 	}

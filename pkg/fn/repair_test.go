@@ -53,24 +53,6 @@ func TestAPolicyThatProtectsReadyPodsCountsAsAMissingRight(t *testing.T) {
 	}
 }
 
-// Under the alarm NOSPACE, pods that are not Ready are part of the quorum.
-func TestAnUnreadyPodWhoseMemberHasAnsweredMustStillRun(t *testing.T) {
-	for _, evicted := range []bool{false, true} {
-		cluster := newFakeCluster(3).withNewTemplate()
-		cluster.Pods["etcd-1"].Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionFalse}}
-		observed, _, err := newObserver(cluster).Measure(t.Context(), events.Target{Namespace: "db", Name: "etcd"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if evicted {
-			cluster.Pods["etcd-1"].DeletionTimestamp = new(metav1.NewTime(noon))
-		}
-		if up := (&Actor{API: cluster}).othersUp(t.Context(), observed, roll.Decision{Pod: 0, Unready: []int{1}}); up == evicted {
-			t.Errorf("evicted %t, but up %t", evicted, up)
-		}
-	}
-}
-
 // Case SS-34 in test/cases.
 func TestAnUnguardedRestartGivesAWarning(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()

@@ -26,7 +26,7 @@ var layers = [][]string{
 	{
 		"pkg/etcd/probe", "pkg/observe/observetest", "internal/cluster/members", "internal/advice/diagnosis",
 		"internal/cluster/claims", "internal/cluster/netpolicy", "internal/state/settings",
-		"internal/template/successor", "internal/template/rehearsal",
+		"internal/template/successor", "internal/template/rehearsal", "internal/server/lastcheck",
 	},
 	{"internal/cluster/credentials", "internal/state/stored"},
 	{"pkg/observe", "internal/state/patch", "internal/server/webhook"},

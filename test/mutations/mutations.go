@@ -103,7 +103,7 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/guard.podProblem", First: `if p.Terminating { return "" }`},
 		TestPackage: rollPackage, Test: stateTest + "SS-27 no pod is replaced while another one is being evicted"},
 	{Case: "SS-27", Rule: "The other pods are read once more right before the write.",
-		Edit:        Edit{Func: "pkg/fn.Actor.othersUp", First: "return true"},
+		Edit:        Edit{Func: "internal/server/lastcheck.othersUp", First: "return true"},
 		TestPackage: fnPackage, Test: "TestNoPodIsReplacedIfAnotherWasJustEvicted"},
 
 	{Case: "SS-32", Rule: "A broken member gets the new template first, whatever its ordinal.",
