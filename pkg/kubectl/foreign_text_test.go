@@ -4,9 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // With FallbackToLogsOnError, the message of a container's end is its log.
@@ -43,6 +46,81 @@ func TestThePlanOfAPullRequestShowsNoPassword(t *testing.T) {
 			if out := got.out + got.err; strings.Contains(out, "hunter2") || !strings.Contains(out, field) {
 				t.Errorf("%s: %s", field, out)
 			}
+		}
+	}
+}
+
+func TestAGateCopiesNoPasswordIntoTheMessage(t *testing.T) {
+	const password = "Zq7madeUp9x"
+	stopsWith := func(command ...string) func(*corev1.Container) {
+		return func(c *corev1.Container) {
+			c.Env = []corev1.EnvVar{{Name: "ETCD_ROOT_PASSWORD", Value: password}}
+			c.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: command}}}
+		}
+	}
+	for name, change := range map[string]func(*corev1.Container){
+		"a hook behind timeout": stopsWith("sh", "-c", `timeout 10 step-down --password "$ETCD_ROOT_PASSWORD"`),
+		"a hook in one word":    stopsWith("etcdctl --user root:" + password + " snapshot save /var/lib/etcd/last.db"),
+		"a flag and its value":  func(c *corev1.Container) { c.Args = append(c.Args, "--discovery-password "+password) },
+		"a hook behind env":     stopsWith("env", "LOGIN="+password, "step-down", password),
+		"a deletion behind env": stopsWith("env", "LOGIN="+password, "rm", "-rf", "/var/lib/etcd"),
+		"a script in one word":  stopsWith("/opt/leave.sh " + password),
+		"a script with a fault": stopsWith("bash", "-c", "[[ $A "+password+" b ]]"),
+		"a value without its flag": func(c *corev1.Container) {
+			c.Command, c.Args = []string{"etcd"}, append(c.Args, "--discovery-user=me", password)
+		},
+		"a probe in one word": func(c *corev1.Container) {
+			c.Image = "quay.io/coreos/etcd:v3.6.16"
+			c.LivenessProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{"check " + password}}}}
+		},
+		"a hook with a token": func(c *corev1.Container) {
+			c.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{HTTPGet: &corev1.HTTPGetAction{Path: "/drain?token=" + password}}}
+		},
+	} {
+		c := newTestCluster(withPods(newStatefulSet(markConverged, changeTemplate, withEtcd(change)), oldRevision)...)
+		functionChecks(t, c, 3)
+		if phase := c.getStatefulSet(t).Annotations[events.AnnotationPhase]; phase != string(roll.PhaseBlocked) {
+			t.Errorf("%s: no gate objects, and the phase is %s", name, phase)
+		}
+		for key, value := range c.getStatefulSet(t).Annotations {
+			if strings.Contains(value, password) {
+				t.Errorf("%s: %s: %.400s", name, key, value)
+			}
+		}
+		if out := everyOutput(t, c); strings.Contains(out, password) {
+			t.Errorf("%s: the plugin prints it:\n%s", name, out)
+		}
+	}
+}
+
+func TestTheListOfChangesShowsNoPassword(t *testing.T) {
+	const password = "Zq7madeUp9x"
+	for name, change := range map[string]func(*appsv1.StatefulSet){
+		"an annotation for a monitoring agent": func(set *appsv1.StatefulSet) {
+			set.Spec.Template.Annotations = map[string]string{"co.elastic.metrics/password": password}
+		},
+		"a probe with curl -fu": withEtcd(func(c *corev1.Container) {
+			command := []string{"sh", "-c", "curl -fu monitor:" + password + " http://localhost:2379/health"}
+			c.LivenessProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: command}}}
+		}),
+	} {
+		objects := withPods(newStatefulSet(markConverged, changeTemplate, change), oldRevision)
+		c := newTestCluster(append(objects, revision(oldRevision, 1), revision(newRevision, 2, change))...)
+		if out := outputOf(t, c, "status", "etcd", "-o", "wide"); strings.Contains(out, password) || !strings.Contains(out, "change: ") {
+			t.Errorf("%s:\n%s", name, out)
+		}
+	}
+}
+
+// The first line is that of etcd 3.6.16. The second is a script's or a sidecar's, in the form of the library zerolog.
+func TestTheFilterKeepsTheWordThatDecides(t *testing.T) {
+	for word, log := range map[string]string{
+		"ETCD_SNAPSHOT_COUNT": `{"level":"fatal","ts":"2027-01-04T10:52:55Z","caller":"flags/flag.go:86","msg":"conflicting environment variable is ` +
+			`shadowed by corresponding command-line flag (either unset environment variable or disable flag))","environment-variable":"ETCD_SNAPSHOT_COUNT"}`,
+		"bucket not found": `{"level":"error","time":"2027-01-04T10:52:55Z","caller":"main.go:40","message":"bucket not found"}`,
+	} {
+		if out := outputOf(t, clusterThatLogs([]string{log}, 1, crashing(1, "")), "status", "etcd"); !strings.Contains(out, word) {
+			t.Errorf("no %s in:\n%s", word, out)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func Main(args []string, version string, streams genericiooptions.IOStreams) int
 	root := rootCommand(plugin.New(streams), version)
 	root.SetArgs(args)
 	command, err := root.ExecuteContextC(ctx)
-	if err != nil {
+	if err != nil && err.Error() != "" {
 		_, _ = fmt.Fprintln(streams.ErrOut, "error: "+plugin.ErrorText(err))
 	}
 	return exitCode(command, err)

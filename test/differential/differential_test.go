@@ -3,6 +3,8 @@
 // same random states. In one sync, they must create and delete the same pods and write the same
 // status.
 //
+// The real controller also shows whether etcdroll knows which templates get a new revision.
+//
 // Some states do not occur, because etcdroll refuses them or the API server does:
 //
 //   - a number of replicas that changes, and ordinals that do not start at 0;

@@ -18,7 +18,7 @@ var layers = [][]string{
 		"internal/state/window", "internal/state/repeat", "internal/advice/runbook", "internal/etcd/quorum",
 		"internal/advice/deletion",
 	},
-	{"pkg/guard"},
+	{"pkg/guard", "internal/template/differences"},
 	{
 		"pkg/roll", "pkg/etcd", "pkg/otlp", "internal/template/podspec", "internal/cluster/clusterdns",
 		"internal/state/ownership",

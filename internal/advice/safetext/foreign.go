@@ -8,7 +8,7 @@ import (
 )
 
 // Foreign is the one filter for text that etcdroll has not written, such as a log, an Event or a container's message.
-// It drops colours and the traces of a shell, reduces each structured entry of a log to its msg and error, and masks
+// It drops colours and the traces of a shell, reduces each structured entry of a log to its message and error, and masks
 // credentials. Names and paths stay, because they are the evidence.
 //
 // It keeps line breaks and shortens nothing. Call it before OneLine: a trace ends with its line.
@@ -65,7 +65,7 @@ var (
 	startOfKey    = regexp.MustCompile(`, ?"[\w-]+":`)
 )
 
-// withoutFields keeps only msg and error of the entries in a line. The other fields of etcd carry keys and tokens.
+// withoutFields keeps only what the entries in a line say has happened. The other fields of etcd carry keys and tokens.
 func withoutFields(line string) string {
 	if at := consoleEntry.FindStringSubmatchIndex(line); at != nil {
 		var e logEntry
@@ -98,13 +98,13 @@ func withoutFields(line string) string {
 }
 
 type logEntry struct {
-	msg, err string
-	isOfLog  bool // other JSON, such as the answer of /health, stays whole
+	msg, variable, err string
+	isOfLog            bool // other JSON, such as the answer of /health, stays whole
 }
 
 func (e logEntry) String() string {
 	var parts []string
-	for _, part := range []string{e.msg, e.err} {
+	for _, part := range []string{e.msg, e.variable, e.err} {
 		if part = strings.TrimSpace(Foreign(part)); part != "" {
 			parts = append(parts, strings.ReplaceAll(part, "\n", " "))
 		}
@@ -128,8 +128,11 @@ func readEntry(text string) (e logEntry, length int) {
 			_, value, _ = strings.Cut(rest, `"`)
 		}
 		switch words, _ := value.(string); key {
-		case "msg":
+		case "msg", "message":
 			e.msg = words
+		case "environment-variable":
+			// The message of etcd does not say which variable it means. The field may have the value too.
+			e.variable = Name(words)
 		case "error", "err":
 			e.err = words
 		}

@@ -45,6 +45,8 @@ func TestTheFilterDropsTracesAndFields(t *testing.T) {
 		"+ echo 'one\ntwo' three\nError: can't":                   "Error: can't",
 		"+(run.sh:3): login pw\nno":                               "no",
 		`{ "msg": "slow", "key": "/a" }`:                          "slow",
+		`{"caller":"a.go:1","message":"no bucket","key":"/a"}`:    "no bucket",
+		`{"msg":"unknown","environment-variable":"ETCD_A=pw"}`:    "unknown: ETCD_A",
 		`W | request "key:\"/a\" " is slow`:                       `W | request "key:\"(hidden)\" " is slow`,
 		"+ echo can't\nError: can't go":                           "Error: can't go",
 		`hook failed, message: "+ login me pw\nError: no\n"`:      `hook failed, message: "Error: no\n"`,

@@ -1,45 +1,24 @@
 package safetext
 
 import (
-	"regexp"
 	"strings"
+	"unicode"
 )
 
-// Value is the filter for one whole value of a manifest. name is its variable or flag, or the word before it in a
-// command line; "" if it has none.
-func Value(name, value string) string {
-	user, password, _ := strings.Cut(value, ":")
-	flag, ofFlag, hasValue := strings.Cut(value, "=")
-	switch {
-	case isAssigned(name, value, ""):
+// Value is the filter for one whole value of a manifest. flag is "" unless the value belongs to one.
+func Value(flag, value string) string {
+	if isAssigned(flag, value, "") || strings.HasSuffix(flag, "-user") {
 		return Hidden
-	case nameOfLogin.MatchString(name) && isLiteral(name, password, ""):
-		return user + ":" + Hidden
-	case hasValue && nameOfFlag.MatchString(flag):
-		return flag + "=" + Value(flag, ofFlag)
 	}
 	return mask(value)
 }
 
-var (
-	nameOfLogin = regexp.MustCompile(`(?i)(^-u|[_-]user(name)?|^add)$`)
-	nameOfFlag  = regexp.MustCompile(`^--?[\w-]+$`)
-)
-
-// SpeaksOfCredential is for a line of a script. Code can pass a password in more ways than any filter knows, so a
-// caller shows no part of such a line. A flag or a variable that only says where a credential is does not count.
-func SpeaksOfCredential(line string) bool {
-	rest := assignment.ReplaceAllStringFunc(line, func(word string) string {
-		if _, value, _ := strings.Cut(word, "="); location.MatchString(unquoted(value)) || choice.MatchString(unquoted(value)) {
-			return ""
-		}
-		return word
-	})
-	return mask(line) != line || lineOfBase64.MatchString(line) || wordOfCredential.MatchString(rest)
+// Name returns the program or the flag with which a word of a command line begins. By mistake, one word can hold a
+// whole command, and with it a password.
+func Name(word string) string {
+	word = strings.TrimSpace(word)
+	if end := strings.IndexFunc(word, func(r rune) bool { return unicode.IsSpace(r) || r == '=' }); end >= 0 {
+		word = word[:end]
+	}
+	return OneLine(word, 200)
 }
-
-var (
-	assignment       = regexp.MustCompile(`[\w-]+=[\w"'${}/.,=-]+`)
-	wordOfCredential = regexp.MustCompile(`(?i)` + secretWords + `|api.?key|bearer|authorization|` +
-		`(pass|pwd?|_key|auth)["']?\s*[=:]|--user|\s-u\s*\S+:|_user=|user add|root:|://[^/\s]+@`)
-)

@@ -18,6 +18,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
+	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -43,7 +44,7 @@ func afterApply(live, proposed *appsv1.StatefulSet, earlier revisions.List) *app
 			set.Spec.UpdateStrategy.RollingUpdate.MaxUnavailable = r.MaxUnavailable
 		}
 	}
-	if len(revisions.Differences("", live.Spec.Template, proposed.Spec.Template)) > 0 {
+	if differences.IsNew(live.Spec.Template, proposed.Spec.Template) {
 		set.Status.UpdateRevision = cmp.Or(earlierRevision(earlier, proposed), unappliedRevision)
 	}
 	return set
@@ -52,7 +53,7 @@ func afterApply(live, proposed *appsv1.StatefulSet, earlier revisions.List) *app
 // earlierRevision finds the revision to which the manifest goes back, because the pods that still run it stay.
 func earlierRevision(list revisions.List, proposed *appsv1.StatefulSet) string {
 	for _, name := range lookup.SortedKeys(list) {
-		if len(revisions.Differences("", list[name].Template, proposed.Spec.Template)) == 0 {
+		if !differences.IsNew(list[name].Template, proposed.Spec.Template) {
 			return name
 		}
 	}

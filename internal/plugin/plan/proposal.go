@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
@@ -102,6 +103,10 @@ func printProposals(c *plugin.CLI, proposals []proposal) error {
 	if err := c.Print(proposals, linesOfAll(proposals, c.Style(), c.Wide())); err != nil || len(blocked) == 0 {
 		return err
 	}
+	if !c.Structured() {
+		// The first line of the text is the verdict already.
+		return plugin.Fail(plugin.ExitStop, "")
+	}
 	return plugin.Fail(plugin.ExitStop, "do not apply these manifests: the rollout of %s would not be safe, or would be blocked", strings.Join(blocked, ", "))
 }
 
@@ -176,22 +181,21 @@ func (c change) ofConfigMaps(ctx context.Context, set *appsv1.StatefulSet) (chan
 			live = &corev1.ConfigMap{}
 		}
 		for _, key := range lookup.SortedKeys(proposed.Data) {
-			if old := live.Data[key]; old != proposed.Data[key] {
-				changes = append(changes, changeOfKey(name, key, old, proposed.Data[key]))
+			if old, exists := live.Data[key]; old != proposed.Data[key] {
+				changes = append(changes, changeOfKey(name, key, !exists))
 			}
 		}
 	}
 	return changes
 }
 
-// changeOfKey shows only the line of a script. Other values can be long or confidential.
-func changeOfKey(configMap, key, from, to string) revisions.Change {
-	field := "ConfigMap " + configMap + " key " + key
-	if isScript := strings.HasSuffix(key, ".sh") || strings.HasPrefix(to, "#!"); isScript && from != "" {
-		return revisions.OfScript(field, from, to)
+// changeOfKey shows no value, because any line of a script or of a file may have a password.
+func changeOfKey(configMap, key string, isNew bool) revisions.Change {
+	c := revisions.Change{Field: "ConfigMap " + configMap + " key " + key, From: safetext.Hidden, To: safetext.Hidden}
+	if isNew {
+		c.From = ""
 	}
-	size := func(text string) string { return fmt.Sprintf("(%d bytes of text)", len(text)) }
-	return revisions.Change{Field: field, From: size(from), To: size(to)}
+	return c
 }
 
 // problemOf returns why etcdroll could not use its settings or credentials; nil if it could.

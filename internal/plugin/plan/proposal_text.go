@@ -51,13 +51,13 @@ func (p proposal) lines(style terminal.Style, wide bool) []string {
 	for _, text := range p.ofInput {
 		lines = append(lines, check.ListLines(style, []check.Finding{{Severity: check.Warn, What: text}}, plugin.Problem{})...)
 	}
-	for _, text := range p.changeTexts(isShort && !p.Blocked) {
+	lines = append(lines, p.problemLines(style, wide)...)
+	for _, text := range p.changeTexts(wide) {
 		add("change", text)
 	}
-	if len(p.PodsToReplace) > 0 {
+	if len(p.PodsToReplace) > 0 && !p.Blocked {
 		add("order", p.orderText(isShort))
 	}
-	lines = append(lines, p.problemLines(style, wide)...)
 	for _, f := range p.Waived {
 		add("waived", f.Key+": "+f.What)
 	}
@@ -79,16 +79,33 @@ func (p proposal) lines(style terminal.Style, wide bool) []string {
 	return lines
 }
 
-// changeTexts prefers an image if there is room for only one change.
-func (p proposal) changeTexts(onlyOne bool) (texts []string) {
-	for _, c := range p.Changes {
+// changeTexts shortens a long list. Labels, annotations and variables go first, because a new chart changes many.
+func (p proposal) changeTexts(wide bool) (texts []string) {
+	const room = 10
+	changes := p.Changes
+	if !wide && len(changes) > room {
+		byWeight := func(a, b revisions.Change) int { return weightOf(b) - weightOf(a) }
+		changes = slices.SortedStableFunc(slices.Values(changes), byWeight)[:room-1]
+	}
+	for _, c := range changes {
 		texts = append(texts, c.String())
 	}
-	if !onlyOne || len(texts) <= 1 {
-		return texts
+	if left := len(p.Changes) - len(changes); left > 0 {
+		texts = append(texts, fmt.Sprintf("%d more, which -o wide shows", left))
 	}
-	image := slices.IndexFunc(p.Changes, func(c revisions.Change) bool { return strings.HasSuffix(c.Field, "].image") })
-	return []string{fmt.Sprintf("%s (and %d more)", texts[max(0, image)], len(texts)-1)}
+	return texts
+}
+
+func weightOf(c revisions.Change) int {
+	switch {
+	case strings.HasPrefix(c.Field, "template.metadata."):
+		return 0
+	case strings.Contains(c.Field, "].env["):
+		return 1
+	case strings.HasSuffix(c.Field, "].image"):
+		return 3
+	}
+	return 2
 }
 
 func (p proposal) orderText(isShort bool) string {
@@ -102,21 +119,21 @@ func (p proposal) orderText(isShort bool) string {
 	}
 }
 
-func (p proposal) problemLines(style terminal.Style, wide bool) []string {
-	var problems []check.Finding
+func (p proposal) problemLines(style terminal.Style, wide bool) (lines []string) {
+	if p.isShort(wide) && len(p.Findings) > 0 {
+		return p.firstProblemLines(style)
+	}
 	var keys []string
 	for _, f := range p.Findings {
-		problems = append(problems, check.Finding{Severity: check.Stop, Code: p.shownCode(f), What: f.What, Remedy: f.Remedy})
 		keys = append(keys, f.Key)
 	}
-	refused := plugin.Problem{What: "the change of " + p.Namespace + "/" + p.Name + " is refused", Etcd: p.etcd}
-	if p.onlyMembersFail() {
-		refused.What = "the state of its members would block a rollout of " + p.Namespace + "/" + p.Name
+	for rest, etcd := p.Findings, p.etcd; len(rest) > 0; etcd = "" {
+		alike := 1
+		for alike < len(rest) && rest[alike].Key == rest[0].Key {
+			alike++
+		}
+		lines, rest = append(lines, p.causeLines(style, rest[:alike], etcd)...), rest[alike:]
 	}
-	if p.isShort(wide) && len(problems) > 0 {
-		return p.firstProblemLines(style, problems, refused)
-	}
-	lines := check.ListLines(style, problems, refused)
 	switch {
 	case p.Unguarded && p.basis == liveMembers, len(keys) == 0:
 		return lines
@@ -128,18 +145,27 @@ func (p proposal) problemLines(style terminal.Style, wide bool) []string {
 	return append(lines, style.WrapCommand("  last resort: ", "    ", when, flag)...)
 }
 
+// causeLines shows findings that have one code. The verdict is not repeated, so the code is their whole headline.
+func (p proposal) causeLines(style terminal.Style, alike []finding, etcd string) []string {
+	var causes []check.Finding
+	for _, f := range alike {
+		causes = append(causes, check.Finding{Severity: check.Stop, What: f.What, Remedy: f.Remedy})
+	}
+	return check.ListLines(style, causes, plugin.Problem{What: p.shownCode(alike[0]), Etcd: etcd})
+}
+
 // firstProblemLines only names the other problems, because one mistake often breaks several rules. The findings begin
 // with the most basic one.
-func (p proposal) firstProblemLines(style terminal.Style, problems []check.Finding, refused plugin.Problem) []string {
-	lines := check.ListLines(style, problems[:1], refused)
-	var others []string
-	for _, problem := range problems[1:] {
-		if code := terminal.OneLine(string(problem.Code)); problem.Code != problems[0].Code && !slices.Contains(others, code) {
-			others = append(others, code)
+func (p proposal) firstProblemLines(style terminal.Style) []string {
+	lines := p.causeLines(style, p.Findings[:1], "")
+	var codes []string
+	for _, f := range p.Findings {
+		if code := p.shownCode(f); !slices.Contains(codes, code) {
+			codes = append(codes, code)
 		}
 	}
-	if len(others) > 0 {
-		lines = append(lines, "  also found, perhaps for the same reason: "+strings.Join(others, ", ")+". -o wide shows each cause")
+	if others := codes[1:]; len(others) > 0 {
+		lines = append(lines, "  also found: "+strings.Join(others, ", ")+". -o wide shows each cause")
 	}
 	if !slices.ContainsFunc(p.Findings, isRefusedByServer) {
 		lines = append(lines, "  last resort: A finding can be waived; -o wide shows how.")
@@ -148,11 +174,11 @@ func (p proposal) firstProblemLines(style terminal.Style, problems []check.Findi
 }
 
 // shownCode leaves out the digest of a script, which only a setting needs.
-func (p proposal) shownCode(f finding) guard.Code {
+func (p proposal) shownCode(f finding) string {
 	if p.isStranger && f.Setting.Key != "" {
-		return f.Code
+		return string(f.Code)
 	}
-	return guard.Code(f.Key)
+	return terminal.OneLine(f.Key)
 }
 
 func isRefusedByServer(f finding) bool {

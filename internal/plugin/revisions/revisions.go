@@ -63,10 +63,10 @@ func (l List) Between(from, to string) (texts []string) {
 			c.From, c.To = c.From[len(repository):], c.To[len(repository):]
 		}
 		c.Field = obviousPart.ReplaceAllString(c.Field, "$1")
-		if variable, isValue := strings.CutSuffix(c.Field, "].value"); isValue && strings.Contains(variable, "env[") {
-			texts = append(texts, variable+"]") // without its value, because people paste this output
-		} else {
+		if c.showsAValue() {
 			texts = append(texts, strings.Replace(c.String(), ": ", " ", 1))
+		} else {
+			texts = append(texts, strings.TrimSuffix(c.Field, ".value"))
 		}
 	}
 	return texts

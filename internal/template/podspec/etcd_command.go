@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -72,7 +73,7 @@ func (c *Command) addFlags(starts []script.Call, addresses *strings.Replacer) {
 				flag[j] = addresses.Replace(flag[j])
 			}
 			if !inAll || slices.ContainsFunc(flag, script.IsUnknown) {
-				c.LeftOut = append(c.LeftOut, flag.Flag())
+				c.LeftOut = append(c.LeftOut, safetext.Name(flag.Flag()))
 			} else if i == 0 {
 				c.Flags = append(c.Flags, flag)
 			}

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -81,7 +82,12 @@ func (m Member) ToolFor(c *corev1.Container, line Line) string {
 	if isOfEtcd || !isKnown || mayLieOnVolume(c, program, m.Pod.Environment(c)["PATH"]) {
 		return ""
 	}
-	return program
+	return safetext.Name(program)
+}
+
+// StrayFlags lists the flags that a script of this line has in place of a program.
+func (m Member) StrayFlags(c *corev1.Container, line Line) []string {
+	return m.Pod.simulate(c, line.Words).StrayFlags
 }
 
 // Needs lists the files that etcd opens for its clients, and those that the lines of a container name.
@@ -91,7 +97,7 @@ func (m Member) Needs(c *corev1.Container) (needs []Need) {
 	}
 	for _, line := range LinesOf(c) {
 		for _, need := range m.Pod.simulate(c, line.Words).Needs {
-			need.Optional = need.Optional || line.MayFail()
+			need.Path, need.Optional = m.withoutArguments(c, need.Path), need.Optional || line.MayFail()
 			needs = append(needs, Need{need, line.Field})
 		}
 	}
@@ -100,6 +106,19 @@ func (m Member) Needs(c *corev1.Container) (needs []Need) {
 			return strings.HasPrefix(path.Clean(m.MountPath), need.Path+"/")
 		})
 	})
+}
+
+// withoutArguments is for a whole command that stands in one word by mistake. No volume has such a file, and none has
+// the result, which a message may show.
+func (m Member) withoutArguments(c *corev1.Container, file string) string {
+	program, _, hasSpace := strings.Cut(file, " ")
+	if !hasSpace {
+		return file
+	}
+	if key := m.SupplyOf(c, file).Key.Key; key != "" && !strings.Contains(key, " ") {
+		return file
+	}
+	return program + " ..."
 }
 
 // filesForClients knows that etcd opens no certificate for a listener without TLS.

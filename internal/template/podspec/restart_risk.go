@@ -1,6 +1,7 @@
 package podspec
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -79,6 +80,8 @@ func cannotRead(name, cause string) string {
 	return "etcdroll cannot read " + name + " (" + safetext.OneLine(cause, 300) + ")"
 }
 
+var deletingProgram = regexp.MustCompile(`^([\w/]*/)?(rm|mv|find)$`)
+
 // callRisk says whether a program that a script calls removes the member from the cluster, or
 // deletes its data. It returns "" if the program does neither. A deletion does not count if etcdroll
 // cannot know its condition, because it may be part of a restore. dataDir is a function, because it
@@ -89,7 +92,28 @@ func callRisk(call script.Call, c *corev1.Container, dataDir func() volumePath) 
 	}
 	isData := func(file string) bool { return holdsData(c, file, dataDir()) }
 	if !call.Conditional && slices.ContainsFunc(call.DeletedPaths(), isData) {
-		return "deletes the data of etcd or moves it away (" + strings.Join(call.Words, " ") + ")"
+		program := call.Words[max(0, slices.IndexFunc(call.Words, deletingProgram.MatchString))]
+		return "deletes the data of etcd or moves it away (" + safetext.Name(program) + ")"
 	}
 	return ""
+}
+
+// beforeProgram matches what a wrapper has before its program, as in: timeout -k 1 5s env A=b PROGRAM.
+var beforeProgram = regexp.MustCompile(`^-|=|^[\d.]+[smh]?$`)
+
+// nameOfUnread names the program that etcdroll cannot read, and none of its arguments, which may have a password.
+func nameOfUnread(call script.Call) string {
+	program := call.UnreadProgram()
+	if slices.Contains(call.Words, program) {
+		return safetext.Name(program)
+	}
+	if isBehindWrapper := program == strings.Join(call.Words, " "); !isBehindWrapper {
+		return safetext.OneLine(program, 200)
+	}
+	// The first operand may be a user and not the program, but any later one may be an argument.
+	wrapper, rest := safetext.Name(call.Words[0]), call.Words[1:]
+	if i := slices.IndexFunc(rest, func(word string) bool { return !beforeProgram.MatchString(word) }); i >= 0 {
+		return wrapper + " ... " + safetext.Name(rest[i])
+	}
+	return wrapper
 }

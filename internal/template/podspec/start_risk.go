@@ -12,7 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -26,7 +25,7 @@ func (pod Start) risksAtStart() (risks []scriptRisk) {
 		for _, call := range s.calls {
 			if harm := callRisk(call, s.container, dataDir); harm != "" && !call.Conditional {
 				risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{
-					Kind: kindStart, What: safetext.OneLine(fmt.Sprintf("container %s %s at every start", s.container.Name, harm), 500),
+					Kind: kindStart, What: fmt.Sprintf("container %s %s at every start", s.container.Name, harm),
 					Remedy: "let it do this only if the data directory does not contain the subdirectory member/",
 				}})
 				break
@@ -56,7 +55,7 @@ func ConditionalRisk(set *appsv1.StatefulSet, maps ConfigMaps) string {
 			for _, call := range s.calls {
 				call.Conditional = false // assume that the condition is true
 				if risk := callRisk(call, s.container, dataDir); risk != "" {
-					return fmt.Sprintf("under a condition that etcdroll cannot check, container %s %s when it restarts", s.container.Name, safetext.OneLine(risk, 300))
+					return fmt.Sprintf("under a condition that etcdroll cannot check, container %s %s when it restarts", s.container.Name, risk)
 				}
 			}
 		}

@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -29,7 +28,7 @@ func RiskOfPod(pod *corev1.Pod, maps ConfigMaps) []guard.Risk {
 		}
 	}
 	for i := range risks {
-		risks[i].What = "pod " + pod.Name + " still runs an older template: " + risks[i].What
+		risks[i].What = "pod " + pod.Name + " would stop with its old template: " + risks[i].What
 	}
 	return risks
 }
@@ -72,8 +71,8 @@ func (pod Start) risksOfPreStop(c *corev1.Container, etcd func() Process) []scri
 	hook, name := c.Lifecycle.PreStop, "preStop of container "+c.Name
 	if get := hook.HTTPGet; get != nil && c == etcd().Container {
 		return []scriptRisk{{Risk: guard.Risk{
-			What: fmt.Sprintf("%s calls %s on port %s, and etcdroll cannot know whether this removes the member from the cluster",
-				name, safetext.OneLine(get.Path, 200), get.Port.String()),
+			What: fmt.Sprintf("%s sends a request to port %s, and etcdroll cannot know whether this removes the member from the cluster",
+				name, get.Port.String()),
 			Remedy: checkStopScript,
 			Script: digestOf(scriptIdentity{Line: requestOf(get), Image: c.Image}),
 		}}}
@@ -132,10 +131,10 @@ func (pod Start) risksOfStopScript(c *corev1.Container, etcd func() Process, s s
 		case call.Unread != "":
 			unread = cmp.Or(unread, cannotRead(s.name, call.Unread))
 		case harm != "" && len(risks) == 0:
-			what := safetext.OneLine(fmt.Sprintf(s.sentence, harm), 300)
+			what := fmt.Sprintf(s.sentence, harm)
 			risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{Kind: kindStop, What: what, Remedy: replaceByHand}})
 		case harm == "" && s.mayLeave(call) && c == etcd().Container:
-			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+safetext.OneLine(call.UnreadProgram(), 200))+
+			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+nameOfUnread(call))+
 				", and etcdroll cannot check whether this removes the member from the cluster")
 			unknownPrograms = append(unknownPrograms, call)
 		}

@@ -210,7 +210,7 @@ func TestRiskAtStopIsFound(t *testing.T) {
 	}
 	set = etcdSet(3)
 	set.Spec.Template.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{HTTPGet: &corev1.HTTPGetAction{Path: "/leave"}}}
-	if got := Template(set, NoConfigMaps).RestartRisk; !strings.Contains(got, "/leave") {
+	if got := Template(set, NoConfigMaps).RestartRisk; !strings.Contains(got, "sends a request") {
 		t.Errorf("a request: got %q", got)
 	}
 }

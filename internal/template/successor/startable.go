@@ -1,12 +1,13 @@
 package successor
 
 import (
+	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -26,7 +27,7 @@ func (c *comparison) startable() {
 	for _, f := range newFlaws(settingFlaws(c.next, table), settingFlaws(old, oldTable)) {
 		if covers {
 			c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
-			c.latest().SafeWay = c.correctionOf(f.kind, table)
+			c.latest().SafeWay = c.correctionOf(f, table)
 		} else {
 			c.unreadable(false, "", "", "whether this version of etcd accepts --"+f.kind)
 		}
@@ -42,15 +43,16 @@ func (c *comparison) startable() {
 		c.conflict(guard.CodeFlagsInvalid, "advertise-client-urls", "etcd would not start in the new %s: --listen-client-urls needs --advertise-client-urls", c.pod())
 	}
 	c.probes(old)
+	c.strayFlags()
 	c.result.Probation = probation(old, c.next, c.PodObjects)
 }
 
 // correctionOf is "" if the general remedy for an invalid flag says it all.
-func (c *comparison) correctionOf(flag string, table etcdflags.Table) string {
-	name, _, hasSpace := strings.Cut(flag, " ")
+func (c *comparison) correctionOf(f flaw, table etcdflags.Table) string {
+	flag := f.kind
 	switch meant := lookup.Closest(flag, table.Flags()); {
-	case hasSpace && table.Has(name):
-		return "write an equals sign after --" + name + ", in place of the space"
+	case f == spaceAfter(flag):
+		return "write an equals sign after --" + flag + ", in place of the space"
 	case meant != "" && !table.Has(flag):
 		return "remove that argument, or write --" + meant + " if you have meant that"
 	case c.next.Value(flag).Text != c.next.WithoutConfigMaps().Value(flag).Text:
@@ -73,6 +75,18 @@ func newFlaws[F comparable](next, old []F) []F {
 	return slices.DeleteFunc(next, func(f F) bool { return slices.Contains(old, f) })
 }
 
+func spaceAfter(flag string) flaw {
+	return flaw{flag, "the argument that begins with --" + flag + " has a space, and no shell splits it"}
+}
+
+// strayWord shows the word only if it is a flag without its dashes. Any other may be a value, such as a password.
+func strayWord(word, flagBefore string) flaw {
+	if name := safetext.Name(word); etcdflags.AnyHas(name) {
+		return flaw{name, "the argument " + name + " lacks its dashes"}
+	}
+	return flaw{"", "an argument after --" + flagBefore + " is no flag"}
+}
+
 // settingFlaws reads the arguments as Go's package flag does, and then the variables. It leaves a quota to the check of
 // the quota, and a removed flag to the gate TemplateSafe.
 func settingFlaws(m podspec.Member, table etcdflags.Table) (flaws []flaw) {
@@ -83,19 +97,25 @@ func settingFlaws(m podspec.Member, table etcdflags.Table) (flaws []flaw) {
 	}
 	command := m.Command(&corev1.Pod{})
 	line := strings.Join(slices.Concat(m.Etcd.Container.Command, m.Etcd.Container.Args), " ")
+	lastFlag := ""
 arguments:
 	for i, a := range command.Flags {
 		flag, isWord := a.Flag(), !strings.HasPrefix(a[0], "-")
 		value, hasValue := a.Value()
+		name := safetext.Name(flag)
+		lastFlag = cmp.Or(name, lastFlag)
 		switch {
 		case isWord && i > 0 && command.Direct:
-			word, _, _ := strings.Cut(a[0], "=")
-			flaws = append(flaws, flaw{word, "the argument " + strconv.Quote(word) + " is no flag"})
+			flaws = append(flaws, strayWord(a[0], lastFlag))
 		case flag == "":
 			break arguments // such as a subcommand
 		case guard.Version{Major: table.Major, Minor: table.Minor}.HasRemoved(flag):
-		case !table.Has(flag):
-			flaws = append(flaws, flaw{flag, "it has no flag --" + flag})
+		case !table.Has(name):
+			flaws = append(flaws, flaw{name, "it has no flag --" + name})
+		case strings.HasPrefix(flag, name+" "):
+			flaws = append(flaws, spaceAfter(name))
+		case name != flag:
+			flaws = append(flaws, flaw{name, "the flag --" + name + " has white space beside its name"})
 		case table.IsBool(flag) && len(a) > 1:
 			flaws = append(flaws, flaw{flag, "--" + flag + " takes a value only after an equals sign"})
 		case hasValue:

@@ -95,6 +95,7 @@ func (e cacheEntry) bytes() int {
 		add(q.path, a.text)
 	}
 	add(e.result.Scripts...)
+	add(e.result.StrayFlags...)
 	addMap(e.result.Files)
 	for _, need := range e.result.Needs {
 		add(need.Path)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -85,7 +86,33 @@ func parseFailure(err error) string {
 	case !hasLine: // the text of such an error begins with its line
 		return "it does not parse: line " + err.Error()
 	}
-	return fmt.Sprintf("it does not parse: line %d: %s", e.Pos.Line(), e.Text)
+	// After a colon, the parser quotes a word of the script.
+	why, _, _ := strings.Cut(e.Text, ": ")
+	return fmt.Sprintf("it does not parse: line %d: %s", e.Pos.Line(), why)
+}
+
+var (
+	lineWithFlag = regexp.MustCompile(`\n[ \t]*["']?--`)
+	longFlag     = regexp.MustCompile(`^["']?(--[a-z][a-z0-9-]*)`)
+)
+
+// strayFlags asks the parser, because a line of an array, of a quoted text or of a case may begin with a flag too.
+func (sim *simulation) strayFlags() (flags []string) {
+	for text, p := range sim.parsed {
+		if !lineWithFlag.MatchString(text) {
+			continue
+		}
+		for node := range syntax.Preorder(&syntax.File{Stmts: p.statements}) {
+			if call, isCall := node.(*syntax.CallExpr); isCall && len(call.Args) > 0 {
+				start := min(int(call.Args[0].Pos().Offset()), len(text))
+				if found := longFlag.FindStringSubmatch(text[start:]); found != nil {
+					flags = append(flags, found[1])
+				}
+			}
+		}
+	}
+	slices.Sort(flags)
+	return slices.Compact(flags)
 }
 
 // script simulates the commands of a script, as far as it can be read. file is "" for an inline script. The result

@@ -39,3 +39,10 @@ func TestAScriptThatMayRemoveTheMemberIsNotOverlooked(t *testing.T) {
 		}
 	}
 }
+
+func TestADirectoryNamedEtcdIsNoProgramBehindAWrapper(t *testing.T) {
+	found := calls("sudo", "rm", "-rf", "/var/lib/etcd")
+	if len(found) != 1 || strings.Join(found[0].DeletedPaths(), " ") != "/var/lib/etcd" {
+		t.Errorf("%+v", found)
+	}
+}

@@ -58,6 +58,10 @@ type Result struct {
 	Needs     []Need            // without the files that etcd reads, because its settings show them
 	Work      Work
 	OverLimit bool // the allowed work did not suffice
+
+	// StrayFlags stand where a script has the name of a program, even if the script never gets there. They are sorted,
+	// and have no values.
+	StrayFlags []string
 }
 
 // Simulate lists the programs that the command line would start, in order, and the files that it would
@@ -90,7 +94,10 @@ func simulate(h Host, line []string, allowed Work) (Result, map[question]answer)
 	})
 	sim.withinLimits(true, sim.runTrapHandlers)
 	files, scripts := maps.Collect(s.files.all()), slices.Sorted(maps.Keys(sim.parsed))
-	return Result{Calls: sim.calls, Files: files, Scripts: scripts, Needs: sim.needs, Work: sim.work, OverLimit: sim.overLimit}, sim.answers
+	return Result{
+		Calls: sim.calls, Files: files, Scripts: scripts, Needs: sim.needs, Work: sim.work, OverLimit: sim.overLimit,
+		StrayFlags: sim.strayFlags(),
+	}, sim.answers
 }
 
 // EtcdArguments returns the arguments of etcd, if the call starts a member.
@@ -139,14 +146,17 @@ func (c Call) RemovesMember() bool {
 	return mayMatch && removal.MatchString(line)
 }
 
+func mayDelete(program string) bool {
+	return slices.Contains([]string{"rm", "mv", "find"}, path.Base(program))
+}
+
 // DeletedPaths lists the directories that the call deletes with their content, or moves away, so that etcdroll
 // notices a script that destroys the data of etcd. An unknown part of a path becomes a wildcard, because it may be
 // any name.
 func (c Call) DeletedPaths() []string {
 	words := c.Words
 	if slices.Contains(wrappers, path.Base(words[0])) { // such as sudo rm
-		deletes := func(word string) bool { return slices.Contains([]string{"rm", "mv", "find"}, path.Base(word)) }
-		words = words[max(0, slices.IndexFunc(words, deletes)):]
+		words = words[max(0, slices.IndexFunc(words, mayDelete)):]
 	}
 	program := path.Base(words[0])
 	if program == "find" { // leave out the flags that may come before the paths, or select nothing
@@ -237,7 +247,8 @@ func isOrdinary(program string) bool {
 }
 
 // UnreadProgram returns the name of the called program if etcdroll cannot know what it does. Such a
-// program may remove the member from the cluster. The result is "" for ordinary programs, such as grep.
+// program may remove the member from the cluster. The result is "" for ordinary programs, such as grep. Behind a
+// wrapper it is the whole command, so it is not fit for a message.
 func (c Call) UnreadProgram() string {
 	words := c.Words
 	if words[0] == "source" && len(words) > 1 { // the call is recorded only if the text of the script is not known
@@ -309,6 +320,9 @@ func (sim *simulation) indexOfProgram(s *shell, words []string) int {
 			continue // this word is a user, who may be named etcd
 		}
 		name := path.Base(words[i])
+		if name == "etcd" && slices.ContainsFunc(words[1:i], mayDelete) {
+			continue // this word is a directory, as in sudo rm -rf /var/lib/etcd
+		}
 		_, isScript := sim.file(s, words[i])
 		if isScript || name == "etcd" || name == "etcdctl" || slices.Contains(shells, name) || slices.Contains(wrappers, name) {
 			return i
