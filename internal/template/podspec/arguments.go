@@ -3,6 +3,7 @@ package podspec
 import (
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -64,8 +65,9 @@ func parseFlags(words []string) map[string]string {
 		if !isGiven {
 			value = "true"
 		}
-		if a.Flag() != "" {
-			flags[a.Flag()] = value
+		// A name with a space has its value in it. etcd has no such setting, and no message may name it.
+		if name := a.Flag(); name != "" && !strings.ContainsFunc(name, unicode.IsSpace) {
+			flags[name] = value
 		}
 	}
 	return flags
