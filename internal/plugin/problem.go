@@ -83,15 +83,17 @@ func unlessSaid(fact string, earlier []string) string {
 	return fact
 }
 
-// ofOnePod matches the ordinals, addresses and IDs by which the same words differ from pod to pod.
-var ofOnePod = regexp.MustCompile(`-\d+\b|\d+\.[\d.:]+|[0-9a-f-]{12,}`)
+// ofOnePod matches the addresses and IDs by which the same words differ from pod to pod.
+const ofOnePod = `\d+\.[\d.:]+|[0-9a-f-]{12,}`
 
 // newWitnesses leaves out the quotes that the evidence has, and what another pod has said already.
 func (p Problem) newWitnesses() (list []diagnosis.Witnesses) {
 	evidence, saidBy := strings.Join(p.Evidence, "\n"), map[string]string{}
 	for i, w := range p.Witnesses {
+		// Only the ordinals of pods count as the same, and not those of nodes or zones.
+		ownWords := regexp.MustCompile(regexp.QuoteMeta(strings.TrimRight(w.Pod, "0123456789")) + `\d+|` + ofOnePod)
 		w.Quotes = lookup.Where(w.Quotes, func(q diagnosis.Quote) bool {
-			gist := ofOnePod.ReplaceAllString(q.Words, "")
+			gist := ownWords.ReplaceAllString(q.Words, "")
 			saidBy[gist] = cmp.Or(saidBy[gist], w.Pod)
 			return saidBy[gist] == w.Pod && !strings.Contains(evidence, q.Words)
 		})

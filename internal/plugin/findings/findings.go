@@ -32,7 +32,6 @@ type Finding struct {
 
 	// overrideByPerson is Override with the shell variable REASON, without which it fails.
 	overrideByPerson string
-	needed           string
 	// Advice has the parts of Remedy.
 	Advice guard.Advice `json:"-"`
 }
@@ -60,9 +59,6 @@ func List(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.Forec
 		found := Finding{
 			Gate: f.Gate, Code: f.Code, Key: cmp.Or(f.Key, string(f.Gate)), What: f.Measured, Remedy: flags.Advice(f.Advice),
 			Setting: f.Setting, Final: f.Final, Advice: f.Advice,
-		}
-		if f.Key == "" && f.Threshold != "" && !found.IsAboutTemplate() {
-			found.needed = " (needed: " + f.Threshold + ")"
 		}
 		needsDisarm := f.Gate == guard.NoAlarms && observed.Blocked() && observed.Status.Reason == roll.ReasonOutOfSpace // an override would not help
 		if found.Overridable = f.Kind == guard.Soft && f.Key != "" && f.Setting.Key == "" && !needsDisarm; found.Overridable {
@@ -119,7 +115,7 @@ func AddTo(p plugin.Problem, findings []Finding, wide bool) plugin.Problem {
 		if slices.ContainsFunc(p.Evidence, func(fact string) bool { return strings.Contains(fact, f.What) }) {
 			continue
 		}
-		fact := f.What + f.needed
+		fact := f.What
 		if f.Key != p.Code {
 			fact = f.Key + ": " + fact
 		}

@@ -99,7 +99,7 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 			h.Last = &rollout
 		}
 	}
-	if r := observed.Record; report.IsRolling(observed) {
+	if r := observed.Record; report.HasRollout(observed) {
 		h.Rollouts = append(h.Rollouts, r.Summary())
 		if len(r.RecentRevisions) > 1 {
 			h.Targets = r.RecentRevisions
@@ -179,6 +179,9 @@ func (h history) lines(style terminal.Style) []string {
 		isFirst := i == 0 && len(h.Rollouts) < stored.HistoryLength
 		if isFirst && hasConverged(r) && len(r.Pods)+len(r.Unguarded)+len(r.Replaced) == 0 {
 			lines = append(lines, "  adopted with "+r.Target+" at "+timestamp(r.Ended))
+		} else if i > 0 && keptAllPods(h.Rollouts[i-1], r) {
+			lines = append(lines, "  without a rollout, from "+timestamp(r.Started))
+			lines = append(lines, happeningLines(report.StoryOf(r, h.observed), style)...)
 		} else {
 			lines = append(lines, h.rolloutLines(r, h.Changes[i], style)...)
 		}
@@ -213,20 +216,31 @@ func (h history) rolloutLines(r roll.Summary, changes []string, style terminal.S
 	for _, change := range changes {
 		lines = append(lines, style.Wrap("    change: ", "      ", change)...)
 	}
-	previous := r.Started
-	for _, happening := range story.Happenings() {
-		text := happening.Text
-		if happening.Stop != nil {
-			text += stopDetails(*happening.Stop, r.Ended)
-		}
-		lines = append(lines, style.Wrap("    "+timeAfter(previous, happening.At)+"  ", "      ", text)...)
-		previous = happening.At
-	}
+	lines = append(lines, happeningLines(story, style)...)
 	lines = append(lines, jobLines(r.Jobs, style)...)
 	for _, o := range r.Overrides {
 		lines = append(lines, style.Wrap("    gate overridden by a person: ", "      ", o)...)
 	}
 	return append(lines, "    "+result(story))
+}
+
+// keptAllPods says that r has only waited for the members, as after a drain. The function stores that like a rollout.
+func keptAllPods(before, r roll.Summary) bool {
+	hasRestarted := len(r.Pods) > 0 || r.Restarted
+	return hasConverged(before) && before.Target == r.Target && !hasRestarted && len(r.Stops) > 0
+}
+
+func happeningLines(story report.Story, style terminal.Style) (lines []string) {
+	previous := story.Started
+	for _, happening := range story.Happenings() {
+		text := happening.Text
+		if happening.Stop != nil {
+			text += stopDetails(*happening.Stop, story.Ended)
+		}
+		lines = append(lines, style.Wrap("    "+timeAfter(previous, happening.At)+"  ", "      ", text)...)
+		previous = happening.At
+	}
+	return lines
 }
 
 // stopDetails needs the end of the rollout, because that can come during a halt.

@@ -57,6 +57,8 @@ func healthOf(o roll.Observed, ready int) Health {
 	}
 	all := max(voters, o.Set.Replicas)
 	switch up := fmt.Sprintf("writes work, with %d of %d members", serving, all); {
+	case all == 0:
+		return Health{noQuorum, "writes fail, because the StatefulSet is scaled to 0"}
 	case serving == 0 && len(o.Pods) == all && running < quorum.OfPods(all):
 		return Health{noQuorum, fmt.Sprintf("writes fail, because only %d of %d members run", running, all)}
 	case anyAnswers(o) && !hasLeader:

@@ -34,6 +34,8 @@ type Evidence struct {
 	failures  map[string]diagnosis.Failure // by pod
 	claims    map[string]diagnosis.Claim   // by pod
 	signs     map[string]diagnosis.Signs   // by pod
+	warnings  map[string]string            // by pod, as repeatedWarning returns them
+	jobPods   []diagnosis.Witnesses
 	deleted   guard.Claims
 	hashes    map[guard.ID]etcd.Hash
 	services  clientServices
@@ -60,7 +62,7 @@ func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 	e := Evidence{
 		failures: map[string]diagnosis.Failure{}, claims: map[string]diagnosis.Claim{},
 		signs: map[string]diagnosis.Signs{}, runs: map[string]func() diagnosis.Run{}, missed: map[string]func() []guard.ID{},
-		quotes: map[string]func() diagnosis.Witnesses{},
+		quotes: map[string]func() diagnosis.Witnesses{}, warnings: map[string]string{},
 	}
 	e.allTemplates = sync.OnceValues(func() (revisions.List, error) { return revisions.Read(ctx, c, set) })
 	e.pinning = readPins(ctx, c)
@@ -71,6 +73,7 @@ func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 	e.memberOn = e.membersOn(ctx, c, set)
 	e.services = readServices(ctx, c, set, pods)
 	e.deleted = readDeletedClaims(ctx, c, set, pods)
+	e.jobPods = demandsOfJob(ctx, c, set.Namespace, observe.Read(set, nil, c.Clock()).Record.Jobs.Current)
 	owned := map[string]bool{}
 	for _, pod := range pods {
 		if pod == nil {
@@ -126,10 +129,10 @@ func (e *Evidence) readPod(ctx context.Context, c *plugin.Cluster, set *appsv1.S
 	if pod.Status.Phase == corev1.PodPending {
 		e.claims[pod.Name] = volumes.OutOfReach(ctx, c, set, pod.Name)
 	}
-	history := eventsOf(ctx, c, pod)
+	history := eventsOfPod(ctx, c, pod)
 	signs, failure := warningsOf(pod, history), readFailure(ctx, c, pod, history)
 	signs.Edit, signs.MemoryLimit = editOf(set, pod, all), memoryLimit(set, pod, failure.Container)
-	e.signs[pod.Name], e.failures[pod.Name] = signs, failure
+	e.signs[pod.Name], e.failures[pod.Name], e.warnings[pod.Name] = signs, failure, repeatedWarning(pod, history)
 }
 
 // readFailure leaves out the end of a container that has got further since.

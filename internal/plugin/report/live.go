@@ -176,7 +176,7 @@ func (v *LiveSet) Status() Status {
 	evidence.hashes = v.Answer.hashes
 	s.Diagnose(v.Set, observed, evidence)
 	s.addSharedNode(observed, evidence)
-	s.Restarts = v.restarts
+	s.Restarts, s.podWarning = v.restarts, evidence.warnings[restartingPod(observed)]
 	s.AddObstacle(v.obstacle)
 	s.addSettingsProblem(v.Set, v.Answer.mayRestOnUser)
 	if s.Phase == phaseUnmanaged {

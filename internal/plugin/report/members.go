@@ -39,7 +39,7 @@ func newMemberStatus(observed roll.Observed, i int) memberStatus {
 	switch {
 	case observed.OutdatedAt(i):
 		m.Revision = "old"
-	case observed.Set.CurrentRevision == observed.Set.UpdateRevision && (!IsRolling(observed) || onlyEvicts(observed)):
+	case observed.Set.CurrentRevision == observed.Set.UpdateRevision && !HasRollout(observed):
 		m.Revision = "current"
 	default:
 		m.Revision = "new"

@@ -86,6 +86,14 @@ func (s Status) story() (_ Story, found bool) {
 	return story, true
 }
 
+// WhyUnrehearsed says why the rollout of the present template has gone on without a rehearsal; "" if it has not.
+func (s Status) WhyUnrehearsed() string {
+	if story, found := s.story(); found {
+		return terminal.OneLine(story.Jobs.Skipped)
+	}
+	return ""
+}
+
 // recordIsCurrent is false after a change of the spec that was not etcdroll's own, until Kubernetes has named its revision.
 func (s Status) recordIsCurrent() bool {
 	o := s.observed
@@ -200,17 +208,23 @@ func (s Status) mayStillStart() bool {
 	return s.Cause != "" && s.Phase == roll.PhaseRolling && s.onlyTheNewPodFails()
 }
 
-func (n *Narrator) longWait(s Status) []Told {
+// longWait does not wait with a Warning that repeats, which often names a mistake long before the halt.
+func (n *Narrator) longWait(s Status) (lines []Told) {
 	awaited, detail := s.awaited()
-	id := fmt.Sprint(awaited, len(s.observed.Record.Pods))
+	id := fmt.Sprint(awaited, len(s.observed.Record.Pods), s.podWarning)
 	if id != n.awaited {
 		n.awaited, n.awaitedSince = id, s.now
 	}
-	if awaited == "" || n.told[id] || s.now.Sub(n.awaitedSince) < longWait {
+	isDue := s.now.Sub(n.awaitedSince) >= longWait || s.podWarning != ""
+	if awaited == "" || n.told[id] || !isDue {
 		return nil
 	}
 	n.told[id] = true
-	return []Told{n.line(s.now, safetext.WithDetail(awaited, terminal.OneLine(detail)))}
+	p := plugin.Problem{Evidence: []string{safetext.WithDetail(awaited, terminal.OneLine(detail))}, Witnesses: s.Witnesses}
+	for _, text := range slices.Concat(p.Evidence, p.Quotes(terminal.Style{})) {
+		lines = append(lines, n.line(s.now, text))
+	}
+	return lines
 }
 
 // IsOutdated says that a person has answered what the status shows, with another template or a resume.
@@ -249,7 +263,7 @@ func (s Status) standstill() (gist string, texts []string) {
 		return "paused", []string{"paused; to continue, run: " + s.Command("resume")}
 	case s.Reason == roll.ReasonNotApproved:
 		texts = []string{stopWords(s.Phase, s.Reason) + "; to approve, run: " + s.Command("approve")}
-	case isStopped && s.Reason != roll.ReasonPaused:
+	case isStopped && s.Reason != roll.ReasonPaused && !s.hasNothingToRoll():
 		texts = []string{safetext.WithDetail(stopWords(s.Phase, s.Reason), s.Message)}
 	default:
 		return "", nil

@@ -41,9 +41,8 @@ func restartingPod(o roll.Observed) string {
 
 // onlyEvicts says that a pod of a converged StatefulSet is being evicted. The record then looks like that of a rollout.
 func onlyEvicts(o roll.Observed) bool {
-	isUnchanged := o.Set.StatusCurrent() && o.Status.ConvergedRevision == o.Set.UpdateRevision
 	hasReopened := o.Status.Phase == roll.PhaseConverged && phaseOf(o) == roll.PhasePending
-	return o.Record.Eviction != nil && isUnchanged && hasReopened
+	return o.Record.Eviction != nil && isUnchanged(o) && hasReopened
 }
 
 // partOfARestart are the causes that a sound pod also shows while it stops, waits for a node, or joins its peers.

@@ -29,12 +29,14 @@ func (s Status) ProblemFor(wide bool) plugin.Problem {
 	case s.Cause != "":
 		p.Evidence, p.Advice = slices.Clone(s.cause.evidence), []guard.Advice{s.cause.advice}
 		p.LastResorts = []guard.Advice{s.cause.lastResort}
-	case s.onlyRestarts() && (s.Converged || s.Phase == phaseUnmanaged):
+	case s.onlyRestarts() && s.hasNothingToRoll():
 		p.Evidence = []string{"Kubernetes replaces " + s.restarting + ", within the usual time so far"}
 	case s.IsDegraded():
 		p.Evidence = slices.Clone(s.Down)
 		p.Advice = []guard.Advice{guard.Say("").Run("To see why", s.Command("status"))}
 	case s.Converged:
+	case s.podsAreBack():
+		p.Evidence = []string{"all pods are Ready again, and etcdroll waits for the cool-down"}
 	case s.isInStep():
 		p.Evidence = []string{s.Step.String()}
 	case s.findingsLead:
@@ -55,6 +57,16 @@ func (s Status) ProblemFor(wide bool) plugin.Problem {
 	return p
 }
 
+// hasNothingToRoll includes the reason Forming, with which the function only waits for members, as after a drain.
+func (s Status) hasNothingToRoll() bool {
+	return s.Converged || s.Phase == phaseUnmanaged || s.Reason == roll.ReasonForming
+}
+
+// podsAreBack says that the function still reports a pod that is Ready by now. It writes again after the cool-down.
+func (s Status) podsAreBack() bool {
+	return s.Reason == roll.ReasonForming && s.Healthy && slices.Contains(s.observed.Record.BlockedBy, string(guard.PodsReady))
+}
+
 // headline prefers the reason of a halt or a block as its code, because alerts and runbooks go by that.
 func (s Status) headline() (what, code string) {
 	name, reason := s.Namespace+"/"+s.Name, string(s.Reason)
@@ -67,15 +79,15 @@ func (s Status) headline() (what, code string) {
 		return "the rollout of " + name + " is paused, and its new template is refused", s.cause.key
 	case s.Refused:
 		return "the new template of " + name + " is refused", cmp.Or(s.cause.key, reason)
-	case s.Phase == roll.PhaseBlocked && s.Reason == roll.ReasonForming:
-		// No pod is left to update. After a drain without room, there has not even been a rollout.
-		return name + " " + isNotHealthy, reason
-	case s.Phase == roll.PhaseBlocked:
+	case s.Phase == roll.PhaseBlocked && s.Reason != roll.ReasonForming:
 		return "the rollout of " + name + " is blocked", cmp.Or(s.cause.key, reason)
 	case s.Cause != "":
 		return name + " " + s.cause.predicate, cmp.Or(s.cause.key, s.cause.code)
-	case s.IsDegraded() && !s.onlyRestarts():
+	case s.onlyRestarts(), s.podsAreBack():
+	case s.IsDegraded():
 		return name + " " + isNotHealthy, "MemberDown"
+	case s.Phase == roll.PhaseBlocked:
+		return name + " " + isNotHealthy, reason
 	}
 	return "", ""
 }

@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -33,19 +32,10 @@ func whyAbsent(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, 
 		}
 		return diagnosis.Signs{}
 	}
-	// Only the words of the controller name the pod.
-	last := lookup.Find(eventsOf(ctx, c, set), func(e corev1.Event) bool {
-		return (e.Reason == "FailedCreate" || e.Reason == "SuccessfulCreate") && strings.Contains(e.Message, "Pod "+name+" ")
-	})
-	if last == nil || last.Reason != "FailedCreate" {
-		return diagnosis.Signs{}
-	}
-	parts := strings.SplitN(last.Message, " failed error: ", 2)
-	return diagnosis.Signs{NotCreated: safetext.Foreign(parts[len(parts)-1])}
+	return diagnosis.Signs{NotCreated: whyNotCreated(ctx, c, set, name)}
 }
 
-// warningsOf takes from the Events the stage that the status of the pod does not show. A Normal one marks progress, so
-// the warnings before it are over.
+// warningsOf takes from the Events the stage that the status of the pod does not show.
 func warningsOf(pod *corev1.Pod, history []corev1.Event) (signs diagnosis.Signs) {
 	signs.ProbeFails = slices.ContainsFunc(history, func(e corev1.Event) bool { return e.Reason == "Unhealthy" })
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
@@ -53,12 +43,10 @@ func warningsOf(pod *corev1.Pod, history []corev1.Event) (signs diagnosis.Signs)
 			signs.Unready += s.Name + " "
 		}
 	}
-	awaitsSetUp := pod.Spec.NodeName != "" && pod.Status.PodIP == "" && pod.Status.Phase == corev1.PodPending
-	for _, e := range history {
-		if !awaitsSetUp || e.Type == corev1.EventTypeNormal {
-			break
+	if awaitsSetUp := pod.Spec.NodeName != "" && pod.Status.PodIP == "" && pod.Status.Phase == corev1.PodPending; awaitsSetUp {
+		for _, e := range sinceProgress(history) {
+			signs.SetUp += e.Message + "\n"
 		}
-		signs.SetUp += e.Message + "\n"
 	}
 	return signs
 }

@@ -76,7 +76,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	if s.Lock == "open" && s.Step == nil && s.Phase != phaseUnmanaged { // otherwise the step says why
 		lines = append(lines, fmt.Sprintf("  unlocked, so Kubernetes may replace pods now (partition %d)", s.Partition))
 	}
-	hasRollout := s.Started != nil && !onlyEvicts(s.observed) || s.MovesToCome != nil
+	hasRollout := HasRollout(s.observed) || s.MovesToCome != nil
 	if hasRollout && (wide || p.What == "") {
 		lines = append(lines, "  "+s.leaderMoves())
 	}
@@ -92,7 +92,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 func (s Status) activity(p plugin.Problem) string {
 	text := strings.Join(p.Evidence, "; ")
 	switch {
-	case text == "", s.Reason == "", s.Reason == roll.ReasonPaused, s.Converged, s.isInStep():
+	case text == "", s.Reason == "", s.Reason == roll.ReasonPaused, s.hasNothingToRoll(), s.isInStep():
 		return text
 	}
 	return text + " (" + string(s.Reason) + ")"
@@ -105,12 +105,12 @@ var betweenRestarts = []roll.Reason{roll.ReasonReconnecting, roll.ReasonRehearsi
 func (s Status) whyNoAction() string {
 	isOnTime := s.isInStep() && s.Step.Left > 0
 	switch {
-	case s.Paused, s.DrainRefused != nil, s.notRunning:
+	case s.Paused, s.DrainRefused != nil, s.notRunning, s.podWarning != "":
 	case isOnTime && s.onlyRestarts():
 		return "this restart is planned, and within its time"
 	case s.onlyRestarts() && s.observed.Record.Eviction != nil:
 		return "etcdroll has allowed this eviction, and the restart is within its time"
-	case len(s.Down) > 0:
+	case len(s.Down) > 0, len(s.Witnesses) > 0:
 	case onlyEvicts(s.observed) && s.now.Sub(s.observed.Record.Eviction.At) < s.observed.Limits.ReadyTimeout:
 		return "this is no rollout, and no member is down"
 	case s.Phase == roll.PhaseRolling && !s.isInStep() && slices.Contains(betweenRestarts, s.Reason):
@@ -144,7 +144,7 @@ func (s Status) isInStep() bool { return s.Step != nil && s.Phase == roll.PhaseR
 func (s Status) title(style terminal.Style) string {
 	phase := s.phaseText()
 	title := style.Paint(terminal.Bold, s.Namespace+"/"+s.Name) + "  " + style.Paint(phase.Colour, phase.Text)
-	if onlyEvicts(s.observed) {
+	if followsADrain := IsRolling(s.observed) && !HasRollout(s.observed); followsADrain || onlyEvicts(s.observed) {
 		return title
 	}
 	title += "  " + style.Bar(s.Updated, s.Replicas, 12) + "  " + s.Progress()

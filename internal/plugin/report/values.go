@@ -113,6 +113,8 @@ type Status struct {
 
 	// restarting is the pod that may be down without a fault.
 	restarting string
+	// podWarning is the reason of a Warning that repeats for the pod of a planned restart. The witnesses quote it.
+	podWarning string
 	// operator is "" for a managed StatefulSet, whose user has chosen etcdroll.
 	operator string
 	runsEtcd bool
@@ -194,6 +196,9 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		}
 	}
 	s.Health = healthOf(observed, s.Ready)
+	if left := int(set.Status.Replicas); s.Replicas == 0 && left > 0 { // no pod above the replicas is observed
+		s.Health = Health{healthUnknown, "the StatefulSet is scaled to 0, but still has " + counted(left, "pod")}
+	}
 	s.addHealth(observed)
 	if observed.Set.Managed {
 		s.addPrediction(observed)
@@ -212,6 +217,24 @@ func IsRolling(observed roll.Observed) bool {
 	r := observed.Record
 	hasBegun := r.Seq > 0 && !r.Started.IsZero()
 	return observed.Set.Managed && hasBegun && observed.RecordUnfinished()
+}
+
+// HasRollout is IsRolling without a drain, which opens the record too, although the last rollout stays finished.
+func HasRollout(observed roll.Observed) bool {
+	hasPodsToReplace := len(observed.Record.Pods)+len(observed.Outdated()) > 0
+	return IsRolling(observed) && (!isUnchanged(observed) || hasPodsToReplace)
+}
+
+// isUnchanged says that the template is still that of the last finished rollout.
+func isUnchanged(observed roll.Observed) bool {
+	return observed.Set.StatusCurrent() && observed.Status.ConvergedRevision == observed.Set.UpdateRevision
+}
+
+// HookBlocks says that a hook has failed again beside a stranded pod. Like a halt, that lasts until a person acts.
+func (s Status) HookBlocks() bool {
+	job, isResumed := s.observed.Record.Jobs.Current, s.observed.ResumeToken != ""
+	isAnswered := isResumed || job == nil || job.Over || !s.recordIsCurrent()
+	return s.Phase == roll.PhaseBlocked && s.Reason == roll.ReasonHookFailed && !isAnswered
 }
 
 func IsConverged(observed roll.Observed) bool { return observed.Converged() && !observed.Set.Deleting }

@@ -19,19 +19,25 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
-// witnesses quotes each pod that is down or late.
+const describePod = "kubectl describe pod POD"
+
+// witnesses quotes each pod that is down or late, or whose Warning repeats, and a Job's pod that finds no node.
 func (e *Evidence) witnesses(c diagnosis.Cluster) (list []diagnosis.Witnesses) {
-	for _, r := range c.DownOrLate() {
+	downOrLate := c.DownOrLate()
+	for _, r := range c.Rows {
+		isDownOrLate := slices.ContainsFunc(downOrLate, func(other diagnosis.Row) bool { return other.Index == r.Index })
+		if !isDownOrLate && e.warnings[r.Name] == "" {
+			continue
+		}
 		w := diagnosis.Witnesses{Pod: r.Name, Command: "kubectl describe statefulset NAME"}
 		if read := e.quotes[r.Name]; read != nil {
 			w = read()
 			w.Quotes = slices.Clone(w.Quotes)
 		}
 		w.Add("admission", c.Injection(r))
-		w.Command = guard.Advice{Command: w.Command}.For(guard.Subject{Set: c.Set, Pod: r.Name}).Command
 		list = append(list, w)
 	}
-	return list
+	return append(list, e.jobPods...)
 }
 
 // addWitnesses begins with the pod that the advice is about.
@@ -41,7 +47,8 @@ func (s *Status) addWitnesses(list []diagnosis.Witnesses) {
 		list = slices.Concat(list[first:first+1], list[:first], list[first+1:])
 	}
 	for _, w := range list {
-		w.Command = s.Flags.Command(w.Command)
+		advice := guard.Advice{Command: w.Command}.For(guard.Subject{Set: s.observed.Set, Pod: w.Pod})
+		w.Command = s.Flags.Command(advice.Command)
 		s.Witnesses = append(s.Witnesses, w)
 	}
 }
@@ -50,9 +57,12 @@ func (s *Status) addWitnesses(list []diagnosis.Witnesses) {
 func (e *Evidence) readWitnesses(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod) diagnosis.Witnesses {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	w, state := diagnosis.Witnesses{Pod: pod.Name, Command: "kubectl describe pod POD"}, observe.Pod(pod, "")
+	w, state := diagnosis.Witnesses{Pod: pod.Name, Command: describePod}, observe.Pod(pod, "")
 	w.Add("state", state.Detail)
-	quoteEvents(&w, eventsOf(ctx, c, pod), c.Clock())
+	if pod.Spec.NodeName == "" {
+		quoteDemands(ctx, c, &w, pod)
+	}
+	quoteEvents(&w, eventsOfPod(ctx, c, pod), c.Clock())
 	if claim := e.claims[pod.Name]; claim.State == diagnosis.Unbound {
 		w.Add("claim "+claim.Name, whyUnbound(ctx, c, pod.Namespace, claim.Name))
 	}
@@ -122,21 +132,5 @@ func whyUnbound(ctx context.Context, c *plugin.Cluster, namespace, name string) 
 		return ""
 	}
 	history := append(eventsOf(ctx, c, claim), corev1.Event{})
-	return history[max(0, slices.IndexFunc(history, func(e corev1.Event) bool { return e.Type == corev1.EventTypeWarning }))].Message
-}
-
-// eventsOf returns the latest Event first.
-func eventsOf(ctx context.Context, c *plugin.Cluster, object metav1.Object) []corev1.Event {
-	about := metav1.ListOptions{FieldSelector: "involvedObject.uid=" + string(object.GetUID())}
-	list, err := c.Client.CoreV1().Events(object.GetNamespace()).List(ctx, about)
-	if err != nil {
-		return nil
-	}
-	slices.SortStableFunc(list.Items, func(a, b corev1.Event) int { return lastSeen(b).Compare(lastSeen(a)) })
-	return list.Items
-}
-
-// lastSeen also knows the fields of the newer API for Events, which the scheduler uses.
-func lastSeen(e corev1.Event) time.Time {
-	return cmp.Or(cmp.Or(e.Series, &corev1.EventSeries{}).LastObservedTime.Time, e.LastTimestamp.Time, e.EventTime.Time)
+	return history[max(0, slices.IndexFunc(history, isWarning))].Message
 }

@@ -3,11 +3,13 @@ package wait
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -33,28 +35,57 @@ func (w *waiter) tell(lines []report.Told) {
 	}
 }
 
+// measurement matches an age or a count, by which the same warning differs from look to look.
+var measurement = regexp.MustCompile(` \d[\dhms]*\b`)
+
 // remark also prints with --quiet, because the log of a pipeline may be the only place where somebody looks.
-func (w *waiter) remark(line string) {
-	if slices.Contains(w.remarked, line) {
+func (w *waiter) remark(lines ...string) {
+	earlier := w.remarked
+	for _, line := range lines {
+		gist := measurement.ReplaceAllString(line, "")
+		if slices.Contains(earlier, gist) {
+			continue
+		}
+		w.remarked = append(w.remarked, gist)
+		if w.amongOthers {
+			line = w.subject() + ": " + line
+		}
+		_, _ = fmt.Fprintln(w.ErrOut, line)
+	}
+}
+
+// followTemplate warns that a success will no longer be that of the change which the pipeline has applied.
+func (w *waiter) followTemplate(set *appsv1.StatefulSet) {
+	latest := set.Status.UpdateRevision
+	if !plugin.ReadSet(set).StatusCurrent() || latest == w.revision {
 		return
 	}
-	w.remarked = append(w.remarked, line)
-	if w.amongOthers {
-		line = w.subject() + ": " + line
+	if w.revision != "" {
+		w.remark("warning: another template has replaced revision " + w.revision + ", so this command now waits for " + latest)
 	}
-	_, _ = fmt.Fprintln(w.ErrOut, line)
+	w.revision, w.toldSkip = latest, false
+}
+
+// warnOfSkip speaks once for a template, although each member has its own rehearsal, with other words.
+func (w *waiter) warnOfSkip(s report.Status) {
+	if why := s.WhyUnrehearsed(); why != "" && !w.toldSkip {
+		w.remark("warning: a rehearsal of revision " + s.UpdateRevision + " was skipped, because " + why)
+		w.toldSkip = true
+	}
 }
 
 // warn says what is wrong in spite of the success. The function does not look at a StatefulSet that has nothing to do.
 func (w *waiter) warn(ctx context.Context, set *appsv1.StatefulSet, s report.Status) {
+	var lines []string
 	for _, text := range s.Cautions() {
-		w.remark("warning: " + text)
+		lines = append(lines, "warning: "+text)
 	}
 	// A pipeline seldom has the permissions to find the installation.
 	var unknown *install.Installation
 	for _, f := range unknown.Mistakes(ctx, w.cluster, set) {
-		_, _ = fmt.Fprintln(w.ErrOut, "warning: "+terminal.OneLine(strings.TrimSuffix(f.What+"; "+f.Remedy, "; ")))
+		lines = append(lines, "warning: "+terminal.OneLine(strings.TrimSuffix(f.What+"; "+f.Remedy, "; ")))
 	}
+	w.remark(lines...)
 }
 
 func (w *waiter) printConverged(s report.Status) {

@@ -40,7 +40,11 @@ type waiter struct {
 	narrator report.Narrator
 	hasTitle bool
 	latest   *report.Status // for the message after a timeout
-	remarked []string       // the lines of the warnings and notes that were printed
+	remarked []string       // the lines of the warnings and notes that were printed, without their measurements
+
+	// revision is the template that the command waits for. toldSkip says that its skipped rehearsal has had its line.
+	revision string
+	toldSkip bool
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
@@ -50,6 +54,7 @@ func Command(c *plugin.CLI) *cobra.Command {
 		Long: `Waits until all pods run the latest template and all members are healthy. If the rollout has
 finished and a member is down, the command waits until the member is back. It prints a line for
 each thing that happens. An alarm, a Service without members or a wrong setting gets a warning.
+So do a rehearsal that was skipped, and a template that another replaces during the wait.
 
 With --for=accepted, it also succeeds once the template has passed, and only a window, a hold or
 an approval is left. The members then still need their old nodes, Secrets and ConfigMaps.
@@ -60,7 +65,7 @@ Otherwise 2 comes before 3, and 3 before 1.
 Exit codes:
   0  the rollout has finished, or with --for=accepted only has to wait
   1  it has not finished within --timeout, or a member is still down
-  2  it has halted, or its template is refused; the error says why and what to do
+  2  it has halted, a hook has failed, or its template is refused; the error says why and what to do
   3  the command cannot wait, for example because the StatefulSet does not exist`,
 		Example: "  kubectl etcdroll wait etcd -n prod --timeout=30m\n  kubectl etcdroll wait etcd -n prod --for=accepted\n" +
 			"  kubectl etcdroll wait --all -n prod",
@@ -148,15 +153,15 @@ func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool,
 	}
 	w.installation.follow(ctx, w.cluster, set, &s)
 	w.latest, w.set = &s, set
+	w.followTemplate(set)
 	w.tell(w.narrator.Past(s))
-	for _, line := range s.Remarks() {
-		w.remark(line)
-	}
+	w.remark(s.Remarks()...)
+	w.warnOfSkip(s)
 	isResumed := observe.Read(set, nil, w.cluster.Clock()).ResumedByAnnotation()
 	switch {
 	case s.Converged && !s.IsDegraded():
 		w.printConverged(s)
-	case s.Refused, s.Phase == roll.PhaseHalted && !isResumed && !s.AutoResumes:
+	case s.Refused, s.HookBlocks(), s.Phase == roll.PhaseHalted && !isResumed && !s.AutoResumes:
 		return true, s.Problem().Fail(plugin.ExitStop)
 	case w.goal == forAccepted && s.Accepted != nil:
 		w.printAccepted(s)
@@ -182,9 +187,7 @@ func (w *waiter) timeOver(ctx context.Context) error {
 func (w *waiter) timedOut(ctx context.Context) error {
 	if w.installation.found == nil {
 		w.latest.AddObstacle(w.latest.FindObstacle(ctx, w.cluster, w.set))
-		for _, line := range w.latest.Remarks() {
-			w.remark(line)
-		}
+		w.remark(w.latest.Remarks()...)
 	}
 	return w.unfinished(w.notInTime())
 }

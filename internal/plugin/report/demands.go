@@ -1,0 +1,95 @@
+package report
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	resources "k8s.io/component-helpers/resource"
+
+	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// The scheduler only counts the nodes that it has turned down, and names no label, zone or amount. This file takes those
+// from the pod, and not from its template, which admission may have changed.
+
+// quoteDemands adds what a pod without a node asks for. It leaves out a volume that the user may not read.
+func quoteDemands(ctx context.Context, c *plugin.Cluster, w *diagnosis.Witnesses, pod *corev1.Pod) {
+	var requests []string
+	amounts := resources.PodRequests(pod, resources.PodResourcesOptions{})
+	for _, name := range slices.Sorted(maps.Keys(amounts)) {
+		if amount := amounts[name]; !amount.IsZero() {
+			requests = append(requests, string(name)+" "+amount.String())
+		}
+	}
+	w.Add("requests", strings.Join(requests, ", "))
+	w.Add("node selector", labels.Set(pod.Spec.NodeSelector).String())
+	if a := pod.Spec.Affinity; a != nil && a.NodeAffinity != nil {
+		w.Add("node affinity", describeNodes(a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution))
+	}
+	for _, volume := range pod.Spec.Volumes {
+		if claim := volume.PersistentVolumeClaim; claim != nil {
+			w.Add("node affinity of claim "+claim.ClaimName, describeNodes(nodesOfClaim(ctx, c, pod.Namespace, claim.ClaimName)))
+		}
+	}
+}
+
+func nodesOfClaim(ctx context.Context, c *plugin.Cluster, namespace, name string) *corev1.NodeSelector {
+	claim, err := c.Client.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{})
+	if err != nil || claim.Spec.VolumeName == "" {
+		return nil
+	}
+	volume, err := c.Client.CoreV1().PersistentVolumes().Get(ctx, claim.Spec.VolumeName, metav1.GetOptions{})
+	if err != nil || volume.Spec.NodeAffinity == nil {
+		return nil
+	}
+	return volume.Spec.NodeAffinity.Required
+}
+
+// describeNodes returns text such as "zone in [a b] and disk exists"; "" for nil.
+func describeNodes(selector *corev1.NodeSelector) string {
+	if selector == nil {
+		return ""
+	}
+	var terms []string
+	for _, term := range selector.NodeSelectorTerms {
+		var rules []string
+		for _, rule := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+			text := fmt.Sprint(rule.Key, " ", strings.ToLower(string(rule.Operator)), " ", rule.Values)
+			rules = append(rules, strings.TrimSuffix(text, " []"))
+		}
+		terms = append(terms, strings.Join(rules, " and "))
+	}
+	return strings.Join(terms, ", or ")
+}
+
+// demandsOfJob is for the pod of a rehearsal or a hook, whose other troubles the function reports. A rehearsal mounts no
+// claim of the member, so its own node affinity has the zone of that volume.
+func demandsOfJob(ctx context.Context, c *plugin.Cluster, namespace string, job *roll.Job) (list []diagnosis.Witnesses) {
+	if job == nil || job.Over {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	pods, err := c.Client.CoreV1().Pods(namespace).List(ctx, metav1.ListOptions{LabelSelector: batchv1.JobNameLabel + "=" + job.Name})
+	if err != nil {
+		return nil
+	}
+	findsNoNode := func(c corev1.PodCondition) bool { return c.Reason == corev1.PodReasonUnschedulable }
+	for _, pod := range pods.Items {
+		if slices.ContainsFunc(pod.Status.Conditions, findsNoNode) {
+			w := diagnosis.Witnesses{Pod: pod.Name, Command: describePod}
+			quoteDemands(ctx, c, &w, &pod)
+			list = append(list, w)
+		}
+	}
+	return list
+}

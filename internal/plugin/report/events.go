@@ -1,0 +1,100 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/plugin"
+)
+
+// This file reads Kubernetes' Events, and says which of them still count.
+
+// eventsOf returns the latest Event first.
+func eventsOf(ctx context.Context, c *plugin.Cluster, object metav1.Object) []corev1.Event {
+	about := metav1.ListOptions{FieldSelector: "involvedObject.uid=" + string(object.GetUID())}
+	list, err := c.Client.CoreV1().Events(object.GetNamespace()).List(ctx, about)
+	if err != nil {
+		return nil
+	}
+	// Most times have whole seconds. Within one, the order of the names is that of the creation.
+	slices.SortFunc(list.Items, func(a, b corev1.Event) int {
+		return cmp.Or(lastSeen(b).Compare(lastSeen(a)), strings.Compare(b.Name, a.Name))
+	})
+	return list.Items
+}
+
+// lastSeen also knows the fields of the newer API for Events, which the scheduler uses.
+func lastSeen(e corev1.Event) time.Time {
+	return cmp.Or(cmp.Or(e.Series, &corev1.EventSeries{}).LastObservedTime.Time, e.LastTimestamp.Time, e.EventTime.Time)
+}
+
+func isWarning(e corev1.Event) bool { return e.Type == corev1.EventTypeWarning }
+
+// mayBeFrom is also true for an Event that names no source.
+func mayBeFrom(component string, e corev1.Event) bool {
+	return cmp.Or(e.ReportingController, e.Source.Component, component) == component
+}
+
+// eventsOfPod leaves out those from before the pod got its node. It never has the scheduler's complaints, because the
+// state of the pod has the one that still holds.
+func eventsOfPod(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod) []corev1.Event {
+	var gotNode time.Time
+	for _, condition := range pod.Status.Conditions {
+		if condition.Type == corev1.PodScheduled && condition.Status == corev1.ConditionTrue {
+			gotNode = condition.LastTransitionTime.Time
+		}
+	}
+	scheduler := cmp.Or(pod.Spec.SchedulerName, corev1.DefaultSchedulerName)
+	return slices.DeleteFunc(eventsOf(ctx, c, pod), func(e corev1.Event) bool {
+		return lastSeen(e).Before(gotNode) || e.Reason == "FailedScheduling" && mayBeFrom(scheduler, e)
+	})
+}
+
+// sinceProgress returns the Warnings after the latest Normal Event, which shows that the earlier ones are over.
+func sinceProgress(history []corev1.Event) []corev1.Event {
+	if i := slices.IndexFunc(history, func(e corev1.Event) bool { return !isWarning(e) }); i >= 0 {
+		return history[:i]
+	}
+	return history
+}
+
+// repeatedWarning is the reason of a Warning that keeps coming while the containers of the pod have not started; "" if
+// there is none. A single one is part of many starts.
+func repeatedWarning(pod *corev1.Pod, history []corev1.Event) string {
+	repeated := lookup.Find(sinceProgress(history), func(e corev1.Event) bool { return e.Count > 1 || e.Series != nil })
+	if repeated == nil || pod.Status.Phase != corev1.PodPending {
+		return ""
+	}
+	return repeated.Reason
+}
+
+// whyNotCreated returns the controller's latest Warning, unless a success has followed. It may be about another pod,
+// because the controller gives up its round at the first error.
+func whyNotCreated(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pod string) string {
+	history := lookup.Where(eventsOf(ctx, c, set), func(e corev1.Event) bool { return mayBeFrom("statefulset-controller", e) })
+	latest := slices.IndexFunc(history, isWarning)
+	if latest < 0 {
+		return ""
+	}
+	warning, successes := history[latest], history[:latest]
+	// Only the words of the controller name the pod. A quota may have room for another one, and not for this one.
+	if namesPod := func(e corev1.Event) bool { return strings.Contains(e.Message, "Pod "+pod+" ") }; namesPod(warning) {
+		successes = lookup.Where(successes, namesPod)
+	}
+	if len(successes) > 0 {
+		return ""
+	}
+	parts := strings.SplitN(warning.Message, " failed error: ", 2)
+	// The refusal of an update goes on with a list of fields and a diff of the whole pod, which would bury the error.
+	words, _, _ := strings.Cut(parts[len(parts)-1], " other than `spec.")
+	return warning.Reason + ": " + safetext.Foreign(words)
+}
