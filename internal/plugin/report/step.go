@@ -24,8 +24,6 @@ type stepStatus struct {
 	// Left is how many seconds the state may still last. Then etcdroll locks the
 	// StatefulSet again and repeats the step, or halts the rollout.
 	Left float64 `json:"secondsLeft"`
-
-	detail string // what Kubernetes says about the pod, if State has it
 }
 
 // newStepStatus describes the running step of the rollout. It returns nil between two steps.
@@ -46,9 +44,6 @@ func newStepStatus(observed roll.Observed) *stepStatus {
 		until = observed.Record.ReadyDeadline(*s, observed.Snapshot)
 	default:
 		step.State, until = replacement(observed, *s)
-		if pod := observed.Pod(s.Index); !pod.Missing() && pod.UID != s.PodUID {
-			step.detail = pod.Detail
-		}
 	}
 	step.Left = max(0, until.Sub(observed.Now).Seconds())
 	return step
