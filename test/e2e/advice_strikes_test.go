@@ -215,12 +215,17 @@ func compacts(p *person) {
 
 // withHostVolume gives etcd-1 a volume that pinsVolume can tie to nodes. Those of the provisioner cannot be changed.
 func withHostVolume(s *testbed) func(*appsv1.StatefulSet) {
-	s.createHostVolume(s.namespace, "data-etcd-1")
-	_, err := shared.Kubectl(s.ctx, []byte(`{"apiVersion":"v1","kind":"PersistentVolumeClaim","metadata":{"name":"data-etcd-1"},
-		"spec":{"storageClassName":"","accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}}`),
-		"create", "-n", s.namespace, "-f", "-")
-	s.must(err)
+	s.createClaimOnHost("data-etcd-1")
 	return etcdset.Unchanged
+}
+
+// createClaimOnHost creates a claim and its volume, which has the name of the namespace.
+func (s *testbed) createClaimOnHost(name string) {
+	s.createHostVolume(s.namespace, name)
+	const claim = `{"apiVersion":"v1","kind":"PersistentVolumeClaim","metadata":{"name":%q},
+		"spec":{"storageClassName":"","accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}}`
+	_, err := shared.Kubectl(s.ctx, fmt.Appendf(nil, claim, name), "create", "-n", s.namespace, "-f", "-")
+	s.must(err)
 }
 
 func (s *testbed) createHostVolume(name, claim string) {

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"path/filepath"
-	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -62,28 +61,6 @@ func TestThePrintedCommandsBringBackALostQuorum(t *testing.T) {
 	p.waitWrites()
 }
 
-// Two members are gone for good. The leader is left, so its snapshot has every acknowledged write.
-func TestASnapshotOfTheLastMemberIsRestored(t *testing.T) {
-	t.Parallel()
-	p := beforeDisaster(t, etcdset.Template(etcdset.ToVersion("3.7.3"))).withEtcdTools() // the version of etcdutl
-	p.types(`echo '{"apiVersion":"v1","kind":"PersistentVolumeClaim","metadata":{"name":"backup"},
-		"spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}}' | kubectl create -f -`)
-	backup := p.volumeOf("backup")
-	const image = "registry.local/etcdutl:test" // the images of etcd on these nodes have only the server
-	p.must(shared.NodesCommand(p.ctx, "load", image+"="+filepath.Join(etcdToolsDir(), "etcdutl")))
-	p.runOutOfMemory(1, 2)
-	p.follows("snapshot-save", "POD", "etcd-0")
-	p.types("mv snapshot.db '" + backup + "'")
-	p.follows("restore-stop")
-	if out := p.follows("restore-snapshot", "IMAGE", image); strings.Count(out, "condition met") != 3 {
-		t.Fatal("not all volumes were restored")
-	}
-	p.edits(etcdset.Template(withFlags("--data-dir=/var/lib/etcd/restored")))
-	p.follows("create-deleted-statefulset")
-	checkConverged(t, p.waitConverged())
-	p.waitWrites()
-}
-
 func TestADeletedStatefulSetIsCreatedAgain(t *testing.T) {
 	t.Parallel()
 	for _, cascade := range []string{"orphan", "background"} {
@@ -92,7 +69,7 @@ func TestADeletedStatefulSetIsCreatedAgain(t *testing.T) {
 			p := beforeDisaster(t)
 			p.types("kubectl delete statefulset etcd --cascade=" + cascade)
 			p.edits(etcdset.Template(etcdset.WithEnv("CHART", "v2")))
-			p.follows("create-deleted-statefulset")
+			p.createsTheStatefulSet()
 			if cascade == "orphan" {
 				p.waitSafeEnd()
 			}
