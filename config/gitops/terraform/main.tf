@@ -5,6 +5,9 @@
 # Put the plugin kubectl-etcdroll on the PATH. With it, a refused template or a
 # halted rollout fails the apply at once, with its cause. Without it, they run
 # into the timeout.
+#
+# The plugin waits for whatever template it finds, so the last command also waits
+# for this release. It times out if kubectl's context is not the provider's cluster.
 
 terraform {
   required_version = ">= 1.4" # terraform_data
@@ -48,10 +51,9 @@ resource "terraform_data" "rolled_out" {
     environment = { NAMESPACE = var.namespace, NAME = var.set, RELEASE = local.release }
     command     = <<-EOT
       if command -v kubectl-etcdroll >/dev/null; then
-        kubectl etcdroll wait "$NAME" -n "$NAMESPACE" --timeout=30m
-      else
-        kubectl -n "$NAMESPACE" wait "statefulset/$NAME" --timeout=30m --for=jsonpath='{.metadata.annotations.etcdroll\.dev/converged}'="$RELEASE"
+        kubectl etcdroll wait "$NAME" -n "$NAMESPACE" --timeout=30m || exit
       fi
+      kubectl -n "$NAMESPACE" wait "statefulset/$NAME" --timeout=30m --for=jsonpath='{.metadata.annotations.etcdroll\.dev/converged}'="$RELEASE"
     EOT
   }
 }
