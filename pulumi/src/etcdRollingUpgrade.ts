@@ -19,7 +19,7 @@ export interface EtcdRollingUpgradeArgs extends ConfigurationArgs {
    * A name for this version of the StatefulSet, without `=` and with at most 256 characters. With server-side apply, it
    * becomes the annotation `etcdroll.dev/release`. The rollout does not depend on it: any new template is rolled out.
    */
-  versionHash: pulumi.Input<string>;
+  versionHash?: pulumi.Input<string>;
   /** The StatefulSet, or the chart, Helm release or file that contains it. The wait begins after Pulumi has applied it. */
   dependsOnSts?: pulumi.Input<pulumi.Input<pulumi.Resource>[]> | pulumi.Input<pulumi.Resource>;
   /** How many seconds the rollout may take: 1 to 86400. Default: 1800. */
@@ -47,19 +47,19 @@ export interface EtcdRollingUpgradeArgs extends ConfigurationArgs {
  *
  * @example
  * ```ts
- * new EtcdRollingUpgrade("etcd", { stsName: "etcd", namespace: "etcd", versionHash: "v2", dependsOnSts: manifests });
+ * new EtcdRollingUpgrade("etcd", { stsName: "etcd", namespace: "etcd", dependsOnSts: manifests });
  * ```
  */
 export class EtcdRollingUpgrade extends Waiter<EtcdRollout> {
   /** The name of the ConfigMap with the settings. */
   readonly configMapName: pulumi.Output<string>;
-  /** `versionHash`, known after the rollout has converged. */
+  /** `versionHash`, or "" without one. It is known after the rollout has converged. */
   readonly release: pulumi.Output<string>;
 
   /** @throws Refusal if an argument cannot be used. */
   constructor(name: string, args: EtcdRollingUpgradeArgs, opts?: pulumi.ComponentResourceOptions) {
     const where = `EtcdRollingUpgrade ${name}`;
-    const token = checked(where, "versionHash", args.versionHash, releaseToken);
+    const token = checkedIfGiven(where, "versionHash", args.versionHash, releaseToken) ?? "";
     void checkedIfGiven(where, "timeoutSeconds", args.timeoutSeconds, wholeNumber(1, 86400));
     void checkedIfGiven(where, "checkInPreview", args.checkInPreview, truth);
     args.secrets?.forEach((secret) => void checked(where, "secrets", secret, objectName));
@@ -118,7 +118,8 @@ async function createParts(parent: pulumi.Resource, name: string, args: EtcdRoll
   }
   if (serverSide) {
     // With an output of the ConfigMap, Pulumi would delete the patch, and so the label, when it replaces the ConfigMap.
-    const annotations = { [configAnnotation]: configName, [releaseAnnotation]: args.versionHash, [skipAwaitAnnotation]: "true" };
+    const release = args.versionHash === undefined ? undefined : { [releaseAnnotation]: args.versionHash };
+    const annotations = { [configAnnotation]: configName, ...release, [skipAwaitAnnotation]: "true" };
     const metadata = { name: stsName, namespace, labels: { [managedLabel]: "true" }, annotations };
     parts.push(new k8s.apps.v1.StatefulSetPatch(`${name}-release`, { metadata }, { parent, dependsOn: [settings, ...before] }));
   }

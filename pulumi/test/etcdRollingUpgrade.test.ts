@@ -165,6 +165,13 @@ for (const [what, answer, failing] of [["the API server fails", 500, undefined],
   });
 }
 
+test("without a versionHash, the StatefulSet gets no release, and the output is empty", async () => {
+  const { applied, problems } = await upgrade({ versionHash: undefined }, { serverSide: true });
+  assert.deepEqual(problems, []);
+  assert.deepEqual(applied["StatefulSetPatch roll-release"]?.metadata, { name: "etcd", namespace: "prod", ...marks });
+  assert.deepEqual(applied["ConfigMap app"]?.data, { release: "" });
+});
+
 test("after a halt, a resource that uses the release is not applied", async () => {
   api.answers[setPath] = [(await recordedSets()).halted!];
   const { skipped, problems } = await upgrade({});
