@@ -71,6 +71,10 @@ func (i Image) mayHaveEtcd(v Version) bool {
 // IsOfficial says that the image runs as root, and starts etcd with no script before it.
 func (i Image) IsOfficial() bool { return i.Maker == Etcd || i.Maker == Kubernetes }
 
+func (i Image) isBuiltByEtcd() bool {
+	return i.Maker == Etcd || i.Maker == Kubernetes && Has(i.Version, CopiedByKubernetes)
+}
+
 // IsOfBitnami says that the image has Bitnami's user and scripts.
 func (i Image) IsOfBitnami() bool { return i.Maker == Bitnami || i.Maker == LikeBitnami }
 
@@ -88,7 +92,7 @@ func (i Image) User() *int64 {
 // WorkingDir is that of an official image; "" if it is not known.
 func (i Image) WorkingDir() string {
 	switch {
-	case i.Maker == Etcd && Has(i.Version, BareImage):
+	case i.isBuiltByEtcd() && Has(i.Version, BareImage):
 		return "/var/lib/etcd"
 	case i.IsOfficial() && i.Version != Version{}:
 		return "/"
@@ -106,12 +110,16 @@ func (i Image) RunsFirstArgument() bool {
 // longer than etcd.
 func (i Image) MayBeBare() bool { return i.IsOfficial() && Has(i.Version, BareImage) }
 
-// releaseTag matches the tags that etcd publishes. With another suffix, somebody may have added to the image.
-var releaseTag = regexp.MustCompile(`^v[\d.]+(-(alpha|beta|rc)\.\d+)?(-(amd64|arm64|ppc64le|s390x))?$`)
+// These match the tags that etcd and Kubernetes publish. With another suffix, somebody may have added to the image.
+var (
+	releaseTag      = regexp.MustCompile(`^v[\d.]+(-(alpha|beta|rc)\.\d+)?(-(amd64|arm64|ppc64le|s390x))?$`)
+	tagOfKubernetes = regexp.MustCompile(`^[\d.]+-0$`)
+)
 
 // IsBare says that the image certainly has no programs but etcd, etcdctl and etcdutl.
 func (i Image) IsBare() bool {
-	return i.MayBeBare() && i.Maker == Etcd && releaseTag.MatchString(i.Tag)
+	isPublished := releaseTag.MatchString(i.Tag) || i.Maker == Kubernetes && tagOfKubernetes.MatchString(i.Tag)
+	return i.MayBeBare() && i.isBuiltByEtcd() && isPublished
 }
 
 // HasScriptsOfBitnami says that the entry point overwrites ETCD_DATA_DIR, and can add its member to the cluster.

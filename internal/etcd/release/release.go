@@ -70,6 +70,7 @@ const (
 	SerializableHealth                          // /health?serializable=true needs no quorum
 	HealthPaths                                 // /livez and /readyz exist
 	BareImage                                   // etcd's own image has no shell or tools, and starts in /var/lib/etcd
+	CopiedByKubernetes                          // registry.k8s.io/etcd is etcd's own image, and no longer one with a shell
 	ScriptsInBitnamisImage                      // before, Bitnami's chart had them, and the image obeyed ETCD_DATA_DIR
 	AddsWithoutAllVoters                        // it adds a member while a voter is down
 	ReportsDowngrade                            // the status says whether a downgrade is enabled

@@ -32,11 +32,23 @@ func TestOnlyEtcdsOwnImagesAreKnownToHaveNoShell(t *testing.T) {
 		"quay.io/coreos/etcd:latest":                       false,
 		"mirror.example/coreos/etcd:v3.6.0-with-shell":     false,
 		"registry.k8s.io/etcd:3.5.21-0":                    false,
+		"registry.k8s.io/etcd:3.5.23-0":                    true,
+		"registry.k8s.io/etcd:3.6.4-0":                     false,
+		"registry.k8s.io/etcd:3.6.5-0":                     true,
+		"registry.k8s.io/etcd:v3.4.40":                     true,
 		"docker.io/bitnami/etcd:3.5.21":                    false,
 		"registry.example/etcd:v3.6.0":                     false,
 	} {
 		if release.ImageOf(image).IsBare() != isBare {
 			t.Errorf("%s: want %t", image, isBare)
+		}
+	}
+}
+
+func TestLateImagesOfBitnamiHaveItsScriptsOnEachBranch(t *testing.T) {
+	for tag, has := range map[string]bool{"3.3.13": false, "3.3.27-debian-11-r100": true, "3.4.13": false, "3.4.15": true} {
+		if release.ImageOf("bitnami/etcd:"+tag).HasScriptsOfBitnami() != has {
+			t.Errorf("%s: want %t", tag, has)
 		}
 	}
 }

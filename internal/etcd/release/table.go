@@ -3,14 +3,15 @@ package release
 const defragmentedDuringSnapshot = "a member that is defragmented while it receives a snapshot can corrupt its data"
 
 // table has a row for each minor version of etcd 3, in ascending order. Its sources are etcd's changelogs, upgrade guides,
-// code and Dockerfiles. To support the next release, add its row, and generate the flags of package etcdflags.
+// code and Dockerfiles, the promotions of images in kubernetes/k8s.io, and bitnami/containers. To support the next release,
+// add its row, and generate the flags of package etcdflags.
 var table = []Release{
-	{Minor: 3, Brings: map[Feature]int{MovesLeader: 0}},
+	{Minor: 3, Brings: map[Feature]int{MovesLeader: 0, ScriptsInBitnamisImage: 27}},
 	{
 		Minor: 4,
 		Brings: map[Feature]int{
 			Learners: 0, AppliedIndex: 0, RejectsShadowedVariables: 0,
-			ScriptsInBitnamisImage: 15, BareImage: 24, HealthPaths: 29,
+			ScriptsInBitnamisImage: 15, BareImage: 24, HealthPaths: 29, CopiedByKubernetes: 40,
 		},
 		Corruptions: []Corruption{
 			{FixedIn: 22, What: "with authentication, members can get different data after one has received a snapshot"},
@@ -19,7 +20,7 @@ var table = []Release{
 	},
 	{
 		Minor:  5,
-		Brings: map[Feature]int{SerializableHealth: 3, BareImage: 7, HealthPaths: 11, AddsWithoutAllVoters: 30},
+		Brings: map[Feature]int{SerializableHealth: 3, BareImage: 7, HealthPaths: 11, CopiedByKubernetes: 23, AddsWithoutAllVoters: 30},
 		Removes: []string{
 			"log-package-levels", "debug", "experimental-backend-bbolt-freelist-type", "log-output",
 			"next-cluster-version-compatible",
@@ -36,7 +37,7 @@ var table = []Release{
 	},
 	{
 		Minor:   6,
-		Brings:  map[Feature]int{ReportsDowngrade: 0, AddsWithoutAllVoters: 11},
+		Brings:  map[Feature]int{ReportsDowngrade: 0, CopiedByKubernetes: 5, AddsWithoutAllVoters: 11},
 		Removes: []string{"proxy-dial-timeout", "enable-v2", "experimental-enable-v2v3", "proxy", "proxy-*"},
 		Upgrade: Upgrade{
 			From: 26, Recommended: 32,

@@ -64,7 +64,7 @@ const missingProgram = "program"
 // predecessor only gets a warning: it may run already, with another image behind that name.
 func (c *comparison) tools(old, next *corev1.Container) {
 	image := podspec.ImageOf(next)
-	if !image.MayBeBare() {
+	if !image.MayBeBare() || c.runsWithTools(next) {
 		return
 	}
 	// A pod that runs on such an image has the program after all, or lives without it.
@@ -88,6 +88,19 @@ func (c *comparison) tools(old, next *corev1.Container) {
 		}
 		return // the other lines would repeat it
 	}
+}
+
+// runsWithTools says that a running container has started through a shell or another tool, and so belies the name of this
+// image. Somebody has added to it, as probably to the other tags of its repository.
+func (c *comparison) runsWithTools(next *corev1.Container) bool {
+	return slices.ContainsFunc(c.old.Containers(), func(old *corev1.Container) bool {
+		image := podspec.ImageOf(old)
+		isAlike := isSameImage(old.Image, next.Image) || image.IsBare() && image.Repository == podspec.ImageOf(next).Repository
+		startsWithTool := func(line podspec.Line) bool {
+			return line.Field == "command" && podspec.IsOfSystem(c.old.ToolFor(old, line))
+		}
+		return isAlike && slices.ContainsFunc(podspec.LinesOf(old), startsWithTool)
+	})
 }
 
 // provenFirst orders the lines of a container so that one with only a doubt hides none that cannot run.

@@ -51,7 +51,7 @@ func (c *comparison) knownCorruption() {
 func (c *comparison) catchOf(advised guard.Version) string {
 	now, then := c.next.Image(), c.next.Image()
 	then.Version = advised
-	if now.MayBeBare() || !then.MayBeBare() {
+	if now.IsBare() || !then.IsBare() {
 		return ""
 	}
 	for _, line := range podspec.LinesOf(c.next.Etcd.Container) {
