@@ -65,8 +65,24 @@ const defragFlag = "bootstrap-defrag-threshold-megabytes"
 
 // shrinks says that the member's restart will defragment it. If that does not help, the first new pod fails the gate.
 func shrinks(s Snapshot, i int) bool {
-	return s.Set.Outdated(s.Pod(i)) && s.Member(i).mostlyFree() &&
-		(slices.Contains(s.Template.Flags, defragFlag) || slices.Contains(s.Template.Flags, "experimental-"+defragFlag))
+	return s.Set.Outdated(s.Pod(i)) && s.Member(i).mostlyFree() && s.Template.defragments()
+}
+
+func (t Template) defragments() bool {
+	return slices.Contains(t.Flags, defragFlag) || slices.Contains(t.Flags, "experimental-"+defragFlag)
+}
+
+// defragFlagHelps says that the template lacks the flag, and that the gate would pass with it.
+func defragFlagHelps(s Snapshot) bool {
+	for i, m := range s.Members {
+		if m.mostlyFree() {
+			m.DBSize = m.DBInUse
+		}
+		if float64(m.DBSize) >= s.Limits.QuotaStop*float64(quota(s, i)) {
+			return false
+		}
+	}
+	return !s.Template.defragments() && slices.ContainsFunc(s.Members, Member.mostlyFree)
 }
 
 // databaseBelowQuota passes when no database is close to its quota. Otherwise a restarted
@@ -87,7 +103,7 @@ func databaseBelowQuota(s Snapshot, p Plan) Finding {
 	f := failIfAny(s, problems, fmt.Sprintf("%.0f %%", 100*largest), fmt.Sprintf("database below %.0f %% of its quota", 100*s.Limits.QuotaStop))
 	if largest >= s.Limits.QuotaNote {
 		f.Note = fmt.Sprintf("the database is at %.0f %% of its quota; compact and defragment soon", 100*largest)
-		if slices.ContainsFunc(s.Members, Member.mostlyFree) {
+		if defragFlagHelps(s) {
 			f.Note = "most of the file is free: to defragment it, roll out --" + defragFlag + "=1 (with the prefix experimental- in etcd 3.5)"
 			f.Advice = Say("Compaction has worked, and " + f.Note + ".")
 		}

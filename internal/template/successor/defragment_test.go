@@ -24,3 +24,16 @@ func TestAFullDatabaseRestartsOnlyIfThatDefragmentsIt(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFlagThatDefragmentsIsAdvisedOnlyIfItWouldHelp(t *testing.T) {
+	for name, after := range map[string]edit{"it is set": flags("--bootstrap-defrag-threshold-megabytes=1"), "it is not set": nil} {
+		c := newChange(t, nil, after)
+		for _, m := range c.Members {
+			m.Quota, m.DBSize, m.DBInUse = 2048<<20, 2040<<20, 1000<<20
+		}
+		c.Members[0].DBInUse = 1100 << 20
+		if _, d := c.decide(roll.Intent{}); !strings.Contains(d.Message, "of its quota") || strings.Contains(d.Message, "bootstrap-defrag") {
+			t.Errorf("%s: %s", name, d)
+		}
+	}
+}
