@@ -124,13 +124,9 @@ func (o Observation) conflictRestsOnGap(f guard.Finding) bool {
 	if lacksConfigMap && (f.Code == guard.CodeValueUnknown || f.Code == guard.CodePeerCertificateUnknown) {
 		return true
 	}
-	// These rules assume etcd's default for a flag that has left the template. It may have moved into the ConfigMap.
-	mayAssumeDefault := f.Code == guard.CodeNameChanges || f.Code == guard.CodePeerURLMismatch
-	mayHaveMoved := mayAssumeDefault && lacksConfigMap && !o.KnowsAllEtcdSettings()
 	for _, successor := range o.Successors {
 		for _, c := range successor.Conflicts {
-			isProven := !c.Unreadable && !(c.MayEnd && mayHaveMoved)
-			if c.Code == f.Code && c.What == f.Measured && !isProven {
+			if c.Code == f.Code && c.What == f.Measured && c.Unreadable {
 				return true
 			}
 		}

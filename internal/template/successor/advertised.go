@@ -17,9 +17,13 @@ const advertiseClientFlag = "advertise-client-urls"
 // advertisedURLs checks what the member will publish in the member list. etcd takes nearly any text, and a client that
 // syncs its endpoints then dials it. No client can depend on URLs that have a flaw already.
 func (c *comparison) advertisedURLs() {
-	if why := c.whyNoAddress(c.next); why != "" && c.whyNoAddress(c.asStarted()) == "" {
-		c.conflict(guard.CodeClientURLInvalid, "", "the new %s would advertise a URL at which no client finds it (--%s): %s",
-			c.pod(), advertiseClientFlag, why)
+	const flaw = "would advertise a URL at which no client finds it (--" + advertiseClientFlag + "): "
+	switch why := c.whyNoAddress(c.next); {
+	case why == "", c.whyNoAddress(c.asStarted()) != "":
+	case c.old.Value(advertiseClientFlag) == podspec.Value{}: // the running pod may have the same flaw
+		c.warn("a new pod %s%s", flaw, why)
+	default:
+		c.conflict(guard.CodeClientURLInvalid, "", "the new %s %s%s", c.pod(), flaw, why)
 	}
 }
 

@@ -58,8 +58,11 @@ func (c *Cluster) EditedConfigMap(index int) string {
 
 // changesPeerTLS trusts the record, if it has the settings of the running member.
 func (c *comparison) changesPeerTLS(next peerTLS) bool {
+	old := c.readPeerTLS(c.index, c.old, c.Present)
+	// The versions of TLS can be compared without a certificate, so a change of them leaves nothing unknown.
+	next.minVersion, next.maxVersion = old.minVersion, old.maxVersion
 	if recorded := c.start.Settings[peerTLSSettings]; recorded != "" {
 		return digest(next.configuration()) != recorded
 	}
-	return next.configuration() != c.readPeerTLS(c.index, c.old, c.Present).configuration()
+	return next.configuration() != old.configuration()
 }

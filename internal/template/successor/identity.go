@@ -15,7 +15,7 @@ func (c *comparison) name() {
 	name = cmp.Or(name, "default")
 	entry := c.listed(c.index)
 	if known && entry.Name != "" && name != entry.Name && (changed || c.mayBeEdited("name")) {
-		c.conflict(guard.CodeNameChanges, "", "the new %s would have the name %s (--name), and the member list has %s", c.pod(), name, entry.Name)
+		c.conflictOver("name", guard.CodeNameChanges, "the new %s would have the name %s (--name), and the member list has %s", c.pod(), name, entry.Name)
 	}
 }
 
@@ -33,7 +33,7 @@ func (c *comparison) peerURLs() {
 		return
 	}
 	if listen := c.next.Value(listenFlag); !c.serves(listed) {
-		c.conflict(guard.CodePeerURLMismatch, "", "the others dial %s at the peer URL %s, and the new pod would listen on %s",
+		c.conflictOver(listenFlag, guard.CodePeerURLMismatch, "the others dial %s at the peer URL %s, and the new pod would listen on %s",
 			c.pod(), entry.URLs, cmp.Or(listen.Text, defaultPeers))
 		if isOnlyLocal(cmp.Or(listen.Text, defaultPeers)) {
 			c.latest().SafeWay = "give --" + listenFlag + " an address that other pods can reach, such as 0.0.0.0"
@@ -48,7 +48,7 @@ func (c *comparison) peerURLs() {
 	switch {
 	case !known, !changed, len(dropped) == 0:
 	case slices.ContainsFunc(dropped, isLost):
-		c.conflict(guard.CodePeerURLMismatch, "", "the member list has the peer URL %s for %s, and the new pod would advertise %s",
+		c.conflictOver(advertiseFlag, guard.CodePeerURLMismatch, "the member list has the peer URL %s for %s, and the new pod would advertise %s",
 			entry.URLs, c.pod(), cmp.Or(text, defaultPeers))
 	default:
 		c.warn("the member list keeps the peer URL %s for %s, because a restart does not change it; %s is another name of the same pod",

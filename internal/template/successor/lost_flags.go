@@ -36,6 +36,9 @@ func (c *comparison) blameLostFlags() {
 	if len(c.result.Conflicts) == 0 {
 		return
 	}
+	if c.blameUnreadConfigFile() {
+		return
+	}
 	lost, why := c.overruledFlags(), "with --config-file, etcd ignores its flags and variables, and the file lacks "
 	safeWay := "put all settings into that file, or remove --config-file"
 	if len(lost) == 0 {
@@ -51,6 +54,25 @@ func (c *comparison) blameLostFlags() {
 			c.result.Conflicts[i].Root, c.result.Conflicts[i].SafeWay = why+flagList(lost), safeWay
 		}
 	}
+}
+
+// blameUnreadConfigFile is for a change after which etcdroll sees none of the settings that it has seen so far.
+func (c *comparison) blameUnreadConfigFile() (isSo bool) {
+	file, _ := c.next.Etcd.Overruled("config-file")
+	if file == "" || len(c.next.Etcd.Values()) > 0 || !c.old.IsExact() {
+		return false
+	}
+	root := "etcdroll cannot read etcd's configuration file " + safetext.OneLine(file, 200)
+	if c.next.SupplyOf(c.next.Etcd.Container, file).Volume == "" {
+		root += ", which is on no volume"
+	}
+	for i, found := range c.result.Conflicts {
+		if found.Code == guard.CodeValueUnknown {
+			c.result.Conflicts[i].Root = root
+			c.result.Conflicts[i].SafeWay = "check the path and mount the file from a ConfigMap, or check it yourself and override this finding"
+		}
+	}
+	return true
 }
 
 func flagList(flags []string) string {

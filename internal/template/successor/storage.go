@@ -64,7 +64,8 @@ func (c *comparison) quota() {
 		}
 	}
 	if quota < c.presentQuota() && float64(size) >= c.Limits.QuotaStop*float64(quota) {
-		c.conflict(guard.CodeQuotaTooSmall, "", "the new %s would have a quota of %d bytes (--%s), and its database has at least %d; the alarm NOSPACE would stop all writes",
+		c.conflictOver(quotaFlag, guard.CodeQuotaTooSmall,
+			"the new %s would have a quota of %d bytes (--%s), and its database has at least %d; the alarm NOSPACE would stop all writes",
 			c.pod(), quota, quotaFlag, size)
 	}
 }

@@ -286,6 +286,16 @@ func (c *comparison) value(flag string) (text string, changed, known bool) {
 	return next.Text, changed, next.Known || next.Text == "" && changed
 }
 
+// conflictOver is for a conflict that rests on one setting of the new pod. If etcdroll cannot see that setting, the check
+// has assumed etcd's default. That is reason enough to stop, but no evidence of this fault.
+func (c *comparison) conflictOver(flag string, code guard.Code, format string, args ...any) {
+	if c.next.Value(flag) == (podspec.Value{}) {
+		c.unreadable(true, guard.CodeValueUnknown, flag, "that it still gets --"+flag)
+		return
+	}
+	c.conflict(code, "", format, args...)
+}
+
 // mayBeEdited reports whether the value comes from a ConfigMap. The running member may then have read another one.
 func (c *comparison) mayBeEdited(flag string) bool {
 	return c.next.IsExact() && c.next.WithoutConfigMaps().Value(flag) != c.next.Value(flag)
