@@ -63,7 +63,8 @@ func PatchStatefulSet(ctx context.Context, cluster *Cluster, set *appsv1.Statefu
 		return true, nil
 	}
 	if err := GiveUpPartitionField(ctx, cluster, written); err != nil {
-		return true, fmt.Errorf("the change is made, but %s may still be a field manager of the partition: %w", FieldManager, err)
+		return true, fmt.Errorf("the change is made, but %s may still be a field manager of the partition, "+
+			"with which a server-side apply can conflict: %w", FieldManager, err)
 	}
 	return true, nil
 }

@@ -91,10 +91,11 @@ func (c *Cluster) ClaimFields(ctx context.Context, set *appsv1.StatefulSet) (*ap
 	return c.changeOwners(ctx, set, withClaimedFields)
 }
 
-// changeOwners replaces the managedFields, and begins again if another client has changed the StatefulSet.
+// changeOwners replaces the managedFields, and begins again, a few times, if another client has changed the StatefulSet.
 func (c *Cluster) changeOwners(ctx context.Context, set *appsv1.StatefulSet,
 	change func(*appsv1.StatefulSet) (entries []metav1.ManagedFieldsEntry, changed bool)) (*appsv1.StatefulSet, error) {
-	for {
+	const maxAttempts = 10
+	for range maxAttempts {
 		entries, changed := change(set)
 		p, err := patch.Owners(set, entries)
 		if err != nil || !changed {
@@ -108,6 +109,8 @@ func (c *Cluster) changeOwners(ctx context.Context, set *appsv1.StatefulSet,
 			return nil, err
 		}
 	}
+	// This is not errChangedMeanwhile, which would repeat a change that has been made.
+	return nil, fmt.Errorf("another client keeps changing statefulset %s/%s, so its field managers stay as they are", set.Namespace, set.Name)
 }
 
 // withClaimedFields moves the exposed fields into one entry of FieldManager. The API server would keep only

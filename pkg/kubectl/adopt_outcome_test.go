@@ -38,3 +38,12 @@ func TestAdoptAsksForNoPartitionUnderOnDelete(t *testing.T) {
 		t.Errorf("exit code %d: %s%s", code, out, text)
 	}
 }
+
+func TestAPausedStatefulSetThatEtcdrollManagesIsAdoptedAlready(t *testing.T) {
+	set := newStatefulSet(changeTemplateAndPause)
+	cluster := clusterWithEtcdroll(set)
+	code, text := cluster.run(t, "adopt", "etcd")
+	if out := words(cluster); code != plugin.ExitDone || !strings.Contains(out, "manages it already") || !strings.Contains(out, "etcdroll resume etcd") {
+		t.Errorf("exit code %d: %s%s", code, cluster.out.String(), text)
+	}
+}

@@ -181,3 +181,17 @@ func TestAdoptAndRemoveReportTheirChangeIfOnlyTheSecondWriteFails(t *testing.T) 
 		})
 	}
 }
+
+func TestTheSecondWriteEndsIfAnotherClientIsAlwaysFirst(t *testing.T) {
+	cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
+	writes := 0
+	cluster.client.PrependReactor("patch", "statefulsets", func(clienttesting.Action) (bool, runtime.Object, error) {
+		if writes++; writes == 1 || writes > 100 {
+			return false, nil, nil
+		}
+		return true, nil, apierrors.NewConflict(appsv1.Resource("statefulsets"), "etcd", nil)
+	})
+	if code, text := cluster.run(t, "remove", "etcd"); code != plugin.ExitError || !strings.Contains(text, "the change is made, but") {
+		t.Errorf("exit code %d after %d writes: %s", code, writes, text)
+	}
+}

@@ -110,6 +110,7 @@ func TestRemoveRefusesAStatefulSetThatMustStayLocked(t *testing.T) {
 		return newStatefulSet(append([]func(*appsv1.StatefulSet){markConverged}, changes...)...)
 	}
 	notReady := newPod(1, oldRevision, func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse })
+	blocked := reportedAs(roll.PhaseBlocked, roll.ReasonGatesFailed, "a gate fails")
 	withoutLastPod := withPods(converged(), oldRevision)[:3]
 	evicting := func(s *appsv1.StatefulSet) {
 		s.Annotations[events.AnnotationRollout] = `{"uid":"uid-set","seq":7,"target":"` + oldRevision + `","eviction":{"index":1,"podUID":"uid-1","at":"2026-11-30T11:59:58Z"}}`
@@ -118,15 +119,16 @@ func TestRemoveRefusesAStatefulSetThatMustStayLocked(t *testing.T) {
 		objects []runtime.Object
 		command string
 	}{
-		"a template that is not rolled out":          {withPods(converged(changeTemplate), oldRevision), "kubectl etcdroll wait etcd -n db"},
-		"paused":                                     {withPods(newStatefulSet(changeTemplateAndPause), oldRevision), "kubectl etcdroll resume etcd -n db"},
-		"outdated pods without the label":            {withPods(converged(changeTemplate, func(s *appsv1.StatefulSet) { s.Labels = nil }), oldRevision), "kubectl etcdroll adopt etcd -n db"},
-		"halted":                                     {withPods(newStatefulSet(markHalted), newRevision), "kubectl etcdroll resume etcd -n db"},
-		"the last pod is being checked":              {withPods(newStatefulSet(markRolling), oldRevision), "kubectl etcdroll wait etcd -n db"},
-		"a pod is being evicted":                     {withPods(converged(evicting), oldRevision), "kubectl etcdroll wait etcd -n db"},
+		"a template that is not rolled out": {withPods(converged(changeTemplate), oldRevision), "kubectl etcdroll wait etcd -n db"},
+		"paused":                            {withPods(newStatefulSet(changeTemplateAndPause), oldRevision), "kubectl etcdroll resume etcd -n db"},
+		"outdated pods without the label":   {withPods(converged(changeTemplate, func(s *appsv1.StatefulSet) { s.Labels = nil }), oldRevision), "kubectl etcdroll adopt etcd -n db"},
+		"blocked":                           {withPods(newStatefulSet(changeTemplate, blocked), oldRevision), "kubectl etcdroll status etcd -n db"},
+		"halted":                            {withPods(newStatefulSet(markHalted), newRevision), "kubectl etcdroll resume etcd -n db"},
+		"the last pod is being checked":     {withPods(newStatefulSet(markRolling), oldRevision), "kubectl etcdroll wait etcd -n db"},
+		"a pod is being evicted":            {withPods(converged(evicting), oldRevision), "kubectl etcdroll wait etcd -n db"},
 		"a change that Kubernetes has not processed": {withPods(converged(func(s *appsv1.StatefulSet) { s.Generation++ }), oldRevision), "kubectl etcdroll remove etcd -n db"},
-		"a missing pod":                              {withoutLastPod, "kubectl -n db wait statefulset/etcd"},
-		"a pod that is not Ready":                    {[]runtime.Object{converged(), newPod(0, oldRevision), notReady, newPod(2, oldRevision)}, "kubectl -n db wait statefulset/etcd"},
+		"a missing pod":           {withoutLastPod, "kubectl -n db wait statefulset/etcd"},
+		"a pod that is not Ready": {[]runtime.Object{converged(), newPod(0, oldRevision), notReady, newPod(2, oldRevision)}, "kubectl -n db wait statefulset/etcd"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster := newTestCluster(append(installationIn("db"), c.objects...)...)

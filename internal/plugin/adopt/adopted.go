@@ -24,15 +24,6 @@ func (f adoptFacts) nextSteps() []string {
 	return []string{manifest, "to see a rollout, run: " + f.pluginCommand("status")}
 }
 
-// commandForTheRest repeats the checks. Without --paused, they would report the pause as a problem.
-func (f adoptFacts) commandForTheRest() string {
-	command := f.pluginCommand("adopt") + " --dry-run=client -o wide"
-	if f.options.adoptPaused {
-		command += " --paused"
-	}
-	return command
-}
-
 // onOneScreen is the report of an adoption, without the changes and the settings. While it is too long, the last note
 // shrinks to its code, and then the last warning loses its remedy. No warning goes.
 // forTheRest is the command that shows all.

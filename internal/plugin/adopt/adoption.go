@@ -83,7 +83,7 @@ func (a *adoption) look(ctx context.Context) (adoptFacts, error) {
 func (a *adoption) print() error {
 	answer := *a.answer
 	if answer.Result == adopted && !a.Wide() {
-		return a.Print(answer, answer.onOneScreen(a.Style(), a.facts.commandForTheRest()))
+		return a.Print(answer, answer.onOneScreen(a.Style(), a.facts.pluginCommand("adopt")+" --dry-run=client -o wide"))
 	}
 	return a.Print(answer, answer.lines(a.Style()))
 }

@@ -296,7 +296,7 @@ func checkRunningUpdate(facts adoptFacts) []check.Finding {
 	outdated := len(facts.observed.Outdated())
 	pod := facts.podBeingReplaced()
 	when, remedy := "as soon as it manages the StatefulSet", "to prevent this, add --paused"
-	if facts.options.adoptPaused {
+	if facts.options.adoptPaused || facts.isAdoptedAndPaused() {
 		when, remedy = "when you resume", ""
 	}
 	switch {
@@ -330,8 +330,15 @@ func checkPause(facts adoptFacts) []check.Finding {
 	if facts.options.adoptPaused || !events.IsPaused(facts.set.Annotations) {
 		return nil
 	}
+	if facts.isAdoptedAndPaused() {
+		return []check.Finding{{Severity: check.Note, Code: "Paused", What: "it is paused. To continue, run: " + facts.pluginCommand("resume")}}
+	}
 	return []check.Finding{{Severity: check.Stop, Code: "Paused", What: "the annotation " + events.AnnotationPaused + " prevents every rollout", Remedy: "remove the annotation",
 		Commands: []string{facts.kubectl("annotate statefulset %s %s-", facts.set.Name, events.AnnotationPaused)}}}
+}
+
+func (f adoptFacts) isAdoptedAndPaused() bool {
+	return !f.fromManifest && events.IsManaged(f.set.Labels) && events.IsPaused(f.set.Annotations)
 }
 
 // checkBudget recommends a PodDisruptionBudget if there is none.

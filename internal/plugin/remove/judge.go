@@ -58,6 +58,8 @@ func (f removeFacts) refusal(etcdrollWorks bool) (reason string, remedy guard.Ad
 		finishRollout = guard.Say("The rollout is paused.").Run("To continue", "kubectl etcdroll resume NAME")
 	case o.NeedsApproval():
 		finishRollout = guard.Say("The template is not approved.").Run("To see how to approve it", "kubectl etcdroll status NAME")
+	case o.Blocked():
+		finishRollout = guard.Say("The rollout is blocked.").Run("To see why, and what to do", "kubectl etcdroll status NAME")
 	}
 	// An eviction opens a record too, which the function does not close during a pause.
 	hasNothingToCheck := o.Paused && o.Record.Step == nil && len(o.Record.Pods) == 0
