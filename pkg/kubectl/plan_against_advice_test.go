@@ -21,7 +21,7 @@ func TestFilesWarnOfWhatCannotWork(t *testing.T) {
 		isNew   bool
 		warning string
 	}{
-		"a wrong selector of the Service":   {[]string{"  selector: {app: etcd}", "  selector: {app: etdc}"}, false, "lead to no member"},
+		"a Service with a misspelt kind":    {[]string{"kind: Service", "kind: SERVICE"}, false, `has kind "SERVICE"`},
 		"a renamed Service":                 {[]string{"kind: Service\nmetadata: {name: etcd", "kind: Service\nmetadata: {name: peers"}, false, "only --against has it"},
 		"a Service that gets an address":    {[]string{"  clusterIP: None\n", ""}, false, "DNS names"},
 		"a Service of Ready pods only":      {[]string{"  publishNotReadyAddresses: true\n", ""}, false, "only once it is Ready"},

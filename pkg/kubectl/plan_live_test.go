@@ -2,6 +2,7 @@ package kubectl
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -162,6 +163,67 @@ func TestPlanPrintsTheResumeCommandOnce(t *testing.T) {
 		lines := slices.DeleteFunc(strings.Split(cluster.out.String(), "\n"), func(line string) bool { return !strings.Contains(line, "etcdroll resume") })
 		if len(lines) != 1 {
 			t.Errorf("%s: %s", name, cluster.out.String())
+		}
+	}
+}
+
+func TestAMarkThatOnlyTheLiveClaimTemplateHasIsAWarningUnlessTheManifestHasDroppedIt(t *testing.T) {
+	marked := func(set *appsv1.StatefulSet) {
+		claim := &set.Spec.VolumeClaimTemplates[0]
+		claim.Labels, claim.Annotations = map[string]string{"backup": "daily"}, map[string]string{"team": "storage"}
+	}
+	for applied, want := range map[string]string{"": "", asManifest(): "", asManifest(marked): "ImmutableField"} {
+		live := newStatefulSet(markConverged, marked)
+		live.Annotations[corev1.LastAppliedConfigAnnotation] = strings.TrimSuffix(applied, "---\n")
+		p, findings := propose(t, newTestCluster(withPods(live, oldRevision)...), asManifest())
+		if findings != want || want == "" && len(p.Warnings) != 2 {
+			t.Errorf("findings %q, warnings %q, after the manifest %s", findings, p.Warnings, applied)
+		}
+	}
+	if got := against(t, asManifest(), asManifest(marked, func(set *appsv1.StatefulSet) { set.UID = uid })); got.code != plugin.ExitStop {
+		t.Errorf("without a cluster: %s", got.out)
+	}
+}
+
+func TestACommandThatReachesNoMemberSaysWhyOnceAndBlamesNone(t *testing.T) {
+	const why = "cannot create resource pods/portforward"
+	for name, test := range map[string]struct {
+		set     *appsv1.StatefulSet
+		command string
+		code    int
+	}{
+		"a manifest":          {newStatefulSet(markConverged), "plan -f -", plugin.ExitStop},
+		"plan at rest":        {newStatefulSet(markConverged), "plan etcd", plugin.ExitDone},
+		"plan of a rollout":   {newStatefulSet(changeTemplate), "plan etcd", plugin.ExitStop},
+		"plan during a step":  {restartingEtcd2(roll.PhaseRolling, nil).getStatefulSet(t), "plan etcd", plugin.ExitStop},
+		"status at rest":      {newStatefulSet(markConverged), "status etcd", plugin.ExitDone},
+		"status in a rollout": {newStatefulSet(changeTemplate), "status etcd", plugin.ExitDone},
+		"before an adoption":  {unmanagedStatefulSet(), "adopt etcd", plugin.ExitStop},
+	} {
+		cluster := clusterWithEtcdroll(test.set)
+		for i := range cluster.members {
+			cluster.members[i] = guard.Member{Problem: guard.Unreachable, Detail: "Status: " + why}
+		}
+		cluster.in.WriteString(asManifest(withArguments("--log-level=debug")))
+		code, text := cluster.run(t, strings.Fields(test.command)...)
+		text = words(cluster) + text
+		claims := regexp.MustCompile(`did not answer|state of its members|would roll this out|cannot continue`)
+		if code != test.code || strings.Count(text, why) != 1 || claims.MatchString(text) {
+			t.Errorf("%s: exit code %d: %s", name, code, text)
+		}
+	}
+}
+
+func TestPlanShowsNoNextStepWhileTheFunctionIsBlind(t *testing.T) {
+	for _, reason := range []roll.Reason{roll.ReasonNoMemberAnswers, roll.ReasonMemberUnreachable} {
+		set := newStatefulSet(changeTemplate, reportedAs(roll.PhaseBlocked, reason, "etcd-0 did not answer"))
+		set.Annotations[events.AnnotationRollout] = fmt.Sprintf(
+			`{"uid":"uid-set","seq":3,"target":%q,"blind":{"checked":"2026-11-30T11:59:55Z"}}`, newRevision)
+		cluster := clusterWithEtcdroll(set)
+		code, _ := cluster.run(t, "plan", "etcd")
+		out := words(cluster)
+		if code != plugin.ExitStop || !strings.Contains(out, "("+string(reason)+")") || regexp.MustCompile(`next step| pass`).MatchString(out) {
+			t.Errorf("exit code %d: %s", code, cluster.out.String())
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
@@ -64,5 +65,39 @@ func TestPlanSeesServicesOnlyIfTheFunctionMay(t *testing.T) {
 		if cluster.run(t, "plan", "etcd", "-o", "json"); !strings.Contains(cluster.out.String(), want) {
 			t.Errorf("want %q: %s", want, cluster.out.String())
 		}
+	}
+}
+
+func TestAServiceThatLosesItsPodsIsRefusedOnlyIfNoMemberKeepsItsName(t *testing.T) {
+	service := func(name, selector string) string {
+		return "apiVersion: v1\nkind: Service\nmetadata: {name: " + name + ", namespace: db}\n" +
+			"spec: {clusterIP: None, selector: {" + selector + "}, ports: [{port: 2381}]}\n"
+	}
+	labelled := asManifest(func(set *appsv1.StatefulSet) { set.Spec.Template.Labels["tier"] = "db" })
+	for name, test := range map[string]struct{ service, before, after, findings, warning string }{
+		"it selects no pod":       {"etcd", "app: etcd", "app: etdc", "ServiceLosesPod/etcd", ""},
+		"it loses its selector":   {"etcd", "app: etcd", "", "ServiceLosesPod/etcd", ""},
+		"it selects the new pods": {"etcd", "app: etcd", "tier: db", "", "would lose the running etcd-0, etcd-1, etcd-2"},
+		"it has never had a pod":  {"etcd", "app: etdc", "app: etdc", "", ""},
+		"it stays":                {"etcd", "app: etcd", "app: etcd", "", ""},
+		"it gives no names":       {"metrics", "app: etcd", "app: etdc", "", "Service metrics would lose"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var live *corev1.Service
+			older, newer := service(test.service, test.before), labelled+service(test.service, test.after)
+			if err := yaml.Unmarshal([]byte(older), &live); err != nil {
+				t.Fatal(err)
+			}
+			inCluster, findings := propose(t, newTestCluster(append(withPods(newStatefulSet(markConverged), oldRevision), live)...), newer)
+			inFiles := against(t, newer, asManifest()+older, "-n", "db")
+			if findings != test.findings || strings.Join(inFiles.keys(), " ") != test.findings {
+				t.Errorf("findings %q in the cluster, and %q in files", findings, inFiles.keys())
+			}
+			for _, warnings := range [][]string{inCluster.Warnings, inFiles.proposals[0].Warnings} {
+				if got := strings.Join(warnings, " "); !strings.Contains(got, test.warning) || test.warning == "" && got != "" {
+					t.Errorf("warnings %q, want %q", got, test.warning)
+				}
+			}
+		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -25,6 +26,9 @@ func checkGates(facts adoptFacts) []check.Finding {
 			Remedy: cmp.Or(facts.howToConfigure(g.Setting), facts.flags.Advice(g.Advice))}
 		if g.Gate == guard.ChangeSafe {
 			found.What = g.Measured
+		}
+		if why := reach.WhyNone(facts.observed.Snapshot); g.Gate == guard.MembersReachable && why != "" {
+			found.What, found.Remedy = why, cmp.Or(facts.howToConfigure(g.Setting), reach.Remedy)
 		}
 		if g.Gate == guard.DisruptionAllowed && budgetIsWrong {
 			found.Unproven = facts.observed.Budget.AnotherBlocks

@@ -44,11 +44,14 @@ var kinds = map[string]struct {
 }
 
 // telltales are words of which a document needs one to be worth parsing.
-var telltales = []string{kindStatefulSet, kindConfigMap, kindSecret, kindBudget, kindService, kindNetworkPolicy, "Certificate",
-	"ServiceAccount", "volumeClaimTemplates", "serviceName", "Statefulset", "statefulset"}
+var telltales = []string{
+	"statefulset", "configmap", "secret", "poddisruptionbudget", "service", "networkpolicy", "certificate",
+	"volumeclaimtemplates", "clusterip",
+}
 
 func (o *Objects) addDocument(d document, namespace string) {
-	if !slices.ContainsFunc(telltales, func(word string) bool { return strings.Contains(d.text, word) }) {
+	lowercase := strings.ToLower(d.text)
+	if !slices.ContainsFunc(telltales, func(word string) bool { return strings.Contains(lowercase, word) }) {
 		return
 	}
 	d.template = helmTemplate(d.text)
@@ -105,7 +108,7 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 	}
 	kind, isKnown := kinds[u.GetKind()]
 	if !isKnown || u.GetAPIVersion() != kind.apiVersion {
-		o.noteLookalike(d, u)
+		o.noteLookalike(d, u, namespace)
 		return
 	}
 	e := &entry{id: id{u.GetKind(), namespace, u.GetName()}, place: d.place(), template: d.template}
@@ -164,21 +167,27 @@ func checkCounts(u *unstructured.Unstructured) error {
 }
 
 // noteLookalike mentions an object that its author may take for one that etcdroll reads.
-func (o *Objects) noteLookalike(d document, u *unstructured.Unstructured) {
+func (o *Objects) noteLookalike(d document, u *unstructured.Unstructured, namespace string) {
 	meant := u.GetKind()
 	// Other API groups have these kinds too, such as those of Knative and Calico.
 	if meant == kindService || meant == kindNetworkPolicy {
 		return
 	}
 	if _, isKnown := kinds[meant]; !isKnown {
-		meant = lookup.Closest(meant, []string{kindStatefulSet, kindBudget})
+		candidates := []string{kindStatefulSet, kindBudget}
+		if u.GetAPIVersion() == "v1" {
+			candidates = append(candidates, kindService, kindConfigMap, kindSecret)
+		}
+		meant = lookup.Closest(meant, candidates)
 	}
 	if _, hasPods, _ := unstructured.NestedFieldNoCopy(u.Object, "spec", "template"); hasPods && u.GetKind() == "" {
 		meant = kindStatefulSet
 	}
 	if meant != "" && u.Object["metadata"] != nil {
-		o.note("%s: %s was skipped, because it has kind %s and apiVersion %s, not %s and %s", d.place(), safetext.Quoted(u.GetName()),
+		text := noteText("%s: %s was skipped, because it has kind %s and apiVersion %s, not %s and %s", d.place(), safetext.Quoted(u.GetName()),
 			safetext.Quoted(u.GetKind()), safetext.Quoted(u.GetAPIVersion()), meant, kinds[meant].apiVersion)
+		o.lookalikes[id{meant, namespace, u.GetName()}] = text
+		o.note("%s", text)
 	}
 }
 

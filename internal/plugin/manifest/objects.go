@@ -15,6 +15,7 @@ type Objects struct {
 	entries     []*entry // in the order of the files
 	byID        map[id]*entry
 	filledLater map[id]bool // objects that will exist, but whose content the files lack
+	lookalikes  map[id]string
 	notes       []string
 	aliased     int // bytes that the YAML aliases of all documents stand for
 
@@ -28,6 +29,11 @@ func (o Objects) Notes() []string { return o.notes }
 // Creates reports whether the object will exist once the files are applied.
 func (o Objects) Creates(kind, namespace, name string) bool {
 	return o.byID[id{kind, namespace, name}] != nil || o.filledLater[id{kind, namespace, name}]
+}
+
+// WhySkipped is the note on a document that seems to be meant as this object; "" if there is none.
+func (o Objects) WhySkipped(kind, namespace, name string) string {
+	return o.lookalikes[id{kind, namespace, name}]
 }
 
 // StatefulSets returns the StatefulSets in the order of the files.

@@ -70,7 +70,10 @@ func (s Source) Load(stdin io.Reader) Input {
 func (in Input) Objects(namespace string) (Objects, error) { return in.objects(namespace, nil) }
 
 func (in Input) objects(namespace string, newer map[id]*entry) (Objects, error) {
-	objects := Objects{newer: newer, byID: map[id]*entry{}, filledLater: map[id]bool{}, notes: slices.Clone(in.notes)}
+	objects := Objects{
+		newer: newer, notes: slices.Clone(in.notes),
+		byID: map[id]*entry{}, filledLater: map[id]bool{}, lookalikes: map[id]string{},
+	}
 	problems := slices.Clone(in.problems)
 	for _, f := range in.files {
 		text, err := safetext.Decode(f.content)

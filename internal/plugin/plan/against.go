@@ -98,8 +98,9 @@ func (s sides) judgeFirstStart(ctx context.Context, flags plugin.ClusterFlags, o
 func (s sides) judgeChange(ctx context.Context, flags plugin.ClusterFlags, one pair) (proposal, error) {
 	neverApplied := s.older.Mended(one.older)
 	one.older = one.older.DeepCopy()
-	if why := selectorFault(one.older.Spec.Selector, one.older); why != "" && selectorFault(one.newer.Spec.Selector, one.newer) == "" {
-		neverApplied, one.older.Spec.Selector = append(neverApplied, why), one.newer.Spec.Selector
+	oldFault, _ := selectorFault(one.older.Spec.Selector, one.older)
+	if newFault, _ := selectorFault(one.newer.Spec.Selector, one.newer); oldFault != "" && newFault == "" {
+		neverApplied, one.older.Spec.Selector = append(neverApplied, oldFault), one.newer.Spec.Selector
 	}
 	// The claims of a StatefulSet without pods still have the data of its members.
 	wakesUp := podspec.Replicas(one.older) == 0 && podspec.Replicas(one.newer) > 0
@@ -130,6 +131,7 @@ func (s sides) judgeChange(ctx context.Context, flags plugin.ClusterFlags, one p
 	for _, text := range neverApplied {
 		p.warnOfInput("--against cannot be what runs, so only the rest was compared: " + text)
 	}
+	p.judgeServices(ctx, c.change, c.observed.PodObjects)
 	s.warnOfPolicies(&p, one)
 	s.warnOfUnknownVersion(&p, one)
 	s.warnOfAbsentObjects(&p, one)
@@ -138,7 +140,7 @@ func (s sides) judgeChange(ctx context.Context, flags plugin.ClusterFlags, one p
 	}
 	p.Notes = append(p.Notes, "not checked: what really runs, the members' health, data and memory use, whether the new pod starts, "+
 		"and the images, nodes, Services and other objects that only the cluster has")
-	return p, s.judgeServices(&p, one)
+	return p, s.judgeDroppedServices(&p, one)
 }
 
 // unchanged returns what the gates say of the older manifests themselves. If the change restarts the pods, so does this,

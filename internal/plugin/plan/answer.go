@@ -48,6 +48,9 @@ func (p Plan) newAnswer(s report.Status, offer report.Offer, wide bool) answer {
 		if !takesStep {
 			fact = roll.Explain(roll.Reason(p.Next.Reason)).Meaning
 		}
+	case p.restsOnSilence():
+		a.step = "the next step is not known. status shows what etcdroll has last reported"
+		return a
 	case isStopped:
 		a.problem = plugin.Problem{
 			What: "the rollout of " + p.Namespace + "/" + p.Name + " cannot continue", Code: p.Next.Reason, Flags: s.Flags,

@@ -11,14 +11,20 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 )
 
 // judgeImmutableFields follows ValidateStatefulSetUpdate of Kubernetes. The differences only put the answer into words.
 func (p *proposal) judgeImmutableFields(live, proposed *appsv1.StatefulSet) {
 	before, after := immutablePart(live), immutablePart(proposed)
+	if p.basis == liveMembers {
+		p.excuseMarksOfAdmission(before.VolumeClaimTemplates, after.VolumeClaimTemplates, lastApplied(live).Spec.VolumeClaimTemplates)
+	}
 	if equality.Semantic.DeepEqual(before, after) {
 		return
 	}
@@ -27,6 +33,34 @@ func (p *proposal) judgeImmutableFields(live, proposed *appsv1.StatefulSet) {
 	remedy := "keep the old value. A tool that replaces the StatefulSet for it, as Pulumi does, stops all members. " +
 		wayToRecreate(live, proposed)
 	p.find(codeImmutableField, remedy, "the API server refuses a change of %s", fieldsIn(changes))
+}
+
+// excuseMarksOfAdmission removes from the live claim templates the labels and annotations that no known manifest has. A
+// policy may have added them, and would do so again before the API server compares the two.
+func (p *proposal) excuseMarksOfAdmission(live, proposed, applied []corev1.PersistentVolumeClaim) {
+	for _, claim := range live {
+		written, earlier := claimNamed(proposed, claim.Name), claimNamed(applied, claim.Name)
+		if written.Name == "" {
+			continue
+		}
+		excuse := func(kind string, marks, known map[string]string) {
+			for _, key := range lookup.SortedKeys(marks) {
+				if _, isKnown := known[key]; !isKnown {
+					delete(marks, key)
+					p.warn(fmt.Sprintf("only the cluster's claim template %s has the %s %s. "+
+						"The API server refuses this manifest, unless admission adds that again", claim.Name, kind, key))
+				}
+			}
+		}
+		excuse("label", claim.Labels, labels.Merge(earlier.Labels, written.Labels))
+		excuse("annotation", claim.Annotations, labels.Merge(earlier.Annotations, written.Annotations))
+	}
+}
+
+// claimNamed is empty if there is none.
+func claimNamed(claims []corev1.PersistentVolumeClaim, name string) corev1.PersistentVolumeClaim {
+	hasName := func(claim corev1.PersistentVolumeClaim) bool { return claim.Name == name }
+	return ptr.Deref(lookup.Find(claims, hasName), corev1.PersistentVolumeClaim{})
 }
 
 // immutablePart returns the spec as the API server stores it, without the fields that an update may change.

@@ -11,6 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -107,7 +108,9 @@ func judgeInCluster(ctx context.Context, c *plugin.Cluster, change change) (prop
 		}
 	}
 	p.etcd = report.New(c.Flags, change.live, observed.Observed).Health.String()
+	p.blameNoUnreachedMember(observed.Snapshot)
 	p.excuseOldHooks(ctx, change)
+	p.judgeServices(ctx, change, observed.PodObjects)
 	p.recall(c.Flags, observed.Observed)
 	p.warnOfLivePolicies(ctx, c, change, observed.PodObjects)
 	if p.Unguarded {
@@ -129,6 +132,17 @@ func (c change) liveForecast(observed *observe.Observation) roll.Forecast {
 		forecast.Verdict = forecast.Verdict.Only(guard.ForAdopt.Gates(guard.ReadsPods)...)
 	}
 	return forecast
+}
+
+// blameNoUnreachedMember keeps the finding, because the change was not judged in full. It is of no gate, because the
+// function may well reach the members.
+func (p *proposal) blameNoUnreachedMember(s guard.Snapshot) {
+	why := reach.WhyNone(s)
+	for i, f := range p.Findings {
+		if f.Gate == guard.MembersReachable && why != "" {
+			p.Findings[i] = finding{Code: f.Code, Key: f.Key, What: why, Remedy: reach.Remedy, Setting: f.Setting}
+		}
+	}
 }
 
 // excuseMissingAccess is for a StatefulSet that is not adopted, and so has no config.yaml yet. If etcdroll cannot reach

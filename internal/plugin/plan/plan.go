@@ -10,11 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -63,6 +65,11 @@ type Plan struct {
 
 	answer   answer
 	progress string
+
+	// unreached says why this command reaches no member; "" if it reaches one.
+	unreached string
+	// functionIsBlind says that the gates which this command has checked are not those of the function.
+	functionIsBlind bool
 }
 
 // nextStep is the next step of the rollout, and why.
@@ -174,6 +181,10 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 		return plugin.WithRemedy("observe "+cluster.Namespace+"/"+set.Name, err)
 	}
 	decision, aboutRights := withRightsOfFunction(ctx, cluster, observed.Observed, decision)
+	if functionIsBlind(observed.Observed) {
+		reported := observed.Status
+		decision = roll.Decision{Outcome: roll.Blocked, Rule: "the function reaches no member", Reason: reported.Reason, Message: reported.Message, Pod: -1}
+	}
 	s := report.New(cluster.Flags, set, observed.Observed)
 	s.Diagnose(set, observed.Observed, report.ReadEvidence(ctx, cluster, set, observed.PodObjects))
 	p := newPlan(observed, decision, s, c.Wide())
@@ -187,10 +198,26 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 	if err := c.Print(p, p.Lines(c.Style(), c.Wide())); err != nil {
 		return err
 	}
-	if reason := p.blockingReason(); reason != "" {
+	switch reason := p.blockingReason(); {
+	case reason == "":
+		return nil
+	case p.restsOnSilence():
+		return plugin.Fail(plugin.ExitStop, "this command cannot tell whether the rollout of %s/%s continues: %s", p.Namespace, p.Name, reason)
+	default:
 		return plugin.Fail(plugin.ExitStop, "the rollout of %s/%s cannot continue: %s", p.Namespace, p.Name, reason)
 	}
-	return nil
+}
+
+// functionIsBlind says that the function is blocked because it reaches no member, while this command reaches one. The
+// step that this command would take is then not the next one.
+func functionIsBlind(o roll.Observed) bool {
+	return o.Blocked() && plugin.BlindFunction(o) != "" && diagnosis.AnyAnswers(o.Snapshot)
+}
+
+// restsOnSilence says that the next step is only what a function would decide that reaches no member either.
+func (p Plan) restsOnSilence() bool {
+	ofSilence := []roll.Reason{roll.ReasonNoMemberAnswers, roll.ReasonMemberUnreachable, roll.ReasonNotHealthy, roll.ReasonForming}
+	return p.unreached != "" && slices.Contains(ofSilence, roll.Reason(p.Next.Reason))
 }
 
 // newPlan describes the decision that roll-fn would make now, and the rest of the rollout.
@@ -200,6 +227,7 @@ func newPlan(observed *observe.Observation, decision roll.Decision, s report.Sta
 		progress: s.Progress(), WaitsFor: s.WaitsFor, Health: s.Health, Cause: s.Cause, Advice: s.Advice, LastResort: s.LastResort,
 		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []observe.ExplainedSetting{},
 	}
+	p.unreached, p.functionIsBlind = reach.WhyNone(observed.Snapshot), functionIsBlind(observed.Observed)
 	record := cmp.Or(decision.Write, &roll.Write{Record: observed.Record}).Record
 	offer := s.Rejudge(roll.Status{Reason: decision.Reason, Message: p.Next.Message}, record)
 	p.Next.Message, p.Next.Remedy = s.Flags.InMessage(offer.Message), s.Flags.Advice(p.Next.advice)

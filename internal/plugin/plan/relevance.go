@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -19,12 +20,16 @@ func (p *proposal) demoteOldWarnings(unchanged proposal) {
 	})
 }
 
-// weighFindings keeps those that are proven, and that are a reason against this change.
+// weighFindings keeps those that are proven, and that are a reason against this change. What the change
+// introduces comes first, because the short output has only one cause.
 func (p *proposal) weighFindings(unchanged proposal, observed offline.Observation) {
-	found := p.Findings
+	isOnBothSides := func(f finding) bool {
+		return slices.ContainsFunc(unchanged.Findings, func(old finding) bool { return old.Key == f.Key && old.What == f.What })
+	}
+	found := append(slices.DeleteFunc(slices.Clone(p.Findings), isOnBothSides), lookup.Where(p.Findings, isOnBothSides)...)
 	p.Findings = nil
 	for _, f := range found {
-		isOld := slices.ContainsFunc(unchanged.Findings, func(old finding) bool { return old.Key == f.Key && old.What == f.What })
+		isOld := isOnBothSides(f)
 		isIntroduced := !isOld && p.basis == olderFiles
 		switch {
 		case p.isStranger && isAboutAccess(f) && !p.comparedNothing:

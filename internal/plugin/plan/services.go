@@ -1,41 +1,143 @@
 package plan
 
 import (
+	"cmp"
+	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
-// judgeServices is for a change of the Service itself. That takes effect at once, so no gate could hold it back. The
-// error is for a Service of the members that can no longer be applied.
-func (s sides) judgeServices(p *proposal, one pair) error {
-	exposure := func(set *appsv1.StatefulSet) podspec.Exposure {
-		return podspec.MemberOf(set, 0, podspec.NoConfigMaps).Exposure()
+// This file judges a change of a Service itself. That takes effect at once, so no gate could hold it back.
+
+// endpoint is a running pod as a Service sees it.
+type endpoint struct {
+	podspec.Exposure
+	name string
+	// nextLabels are those of the pod that replaces it.
+	nextLabels map[string]string
+}
+
+func (c change) endpoints(pods []*corev1.Pod) (list []endpoint) {
+	for i, pod := range pods {
+		if pod == nil {
+			continue
+		}
+		// Whoever has labelled the running pod will label the next one too.
+		next := map[string]string{}
+		maps.Copy(next, pod.Labels)
+		for key := range c.live.Spec.Template.Labels {
+			delete(next, key)
+		}
+		maps.Copy(next, c.proposed.Spec.Template.Labels)
+		member := podspec.MemberOf(podspec.AsTemplate(c.live, pod), i, podspec.NoConfigMaps)
+		list = append(list, endpoint{member.Exposure(), pod.Name, next})
 	}
-	oldPod, newPod := exposure(one.older), exposure(one.newer)
-	older, _ := s.older.Services(one.older.Namespace)
-	newer, faults := s.newer.Services(one.newer.Namespace)
-	for _, before := range older {
-		after := lookup.Find(newer, func(other *corev1.Service) bool { return other.Name == before.Name })
-		namesThePods := before.Name == one.newer.Spec.ServiceName && before.Spec.ClusterIP == corev1.ClusterIPNone
+	return list
+}
+
+// presentServices is empty if they cannot be read. Each Service of the files then counts as new.
+func (c change) presentServices(ctx context.Context) map[string]*corev1.Service {
+	byName := map[string]*corev1.Service{}
+	if services, ok := c.present.(observe.ServiceReader); ok {
+		_ = services.EachService(ctx, c.live.Namespace, func(s *corev1.Service) { byName[s.Name] = s.DeepCopy() })
+	}
+	return byName
+}
+
+func (p *proposal) judgeServices(ctx context.Context, c change, running []*corev1.Pod) {
+	proposed, _ := c.files.Services(c.live.Namespace)
+	pods := c.endpoints(running)
+	if len(proposed) == 0 || len(pods) == 0 {
+		return
+	}
+	present := c.presentServices(ctx)
+	for _, after := range proposed {
+		before, namesThePods := present[after.Name], after.Name == c.proposed.Spec.ServiceName
+		if namesThePods && selectsNoPodAnyMore(before, after, pods) {
+			p.refuseService(after.Name)
+		} else if before != nil {
+			p.warnOfService(before, after, pods, namesThePods)
+		}
+	}
+}
+
+// selectsNoPodAnyMore is false if the members have done without the Service so far. before is nil for a new one.
+func selectsNoPodAnyMore(before, after *corev1.Service, pods []endpoint) bool {
+	keeps := func(e endpoint) bool { return podspec.Selects(after, e.Labels) || podspec.Selects(after, e.nextLabels) }
+	switch {
+	case slices.ContainsFunc(pods, keeps):
+		return false
+	case before == nil:
+		return podspec.HasSelector(after)
+	}
+	return slices.ContainsFunc(pods, func(e endpoint) bool { return podspec.Selects(before, e.Labels) })
+}
+
+func keyOfService(name string) string { return string(guard.CodeServiceLosesPod) + "/" + name }
+
+// refuseService replaces the finding of the gate, which speaks only of the new pods.
+func (p *proposal) refuseService(name string) {
+	p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool { return f.Key == keyOfService(name) })
+	p.Findings = append(p.Findings, finding{
+		Code: guard.CodeServiceLosesPod, Key: keyOfService(name),
+		What:   "Service " + name + " would select neither the running pods nor the new ones, so all members would lose their DNS names at once",
+		Remedy: "give its selector only labels that the running pods and the new ones have",
+	})
+}
+
+func (p *proposal) warnOfService(before, after *corev1.Service, pods []endpoint, namesThePods bool) {
+	var lostAtOnce, lostLater []string
+	for _, pod := range pods {
 		switch {
-		case !namesThePods && !oldPod.IsServedBy(before):
-		case !s.newer.Creates("Service", before.Namespace, before.Name):
-			p.warn(fmt.Sprintf("Service %s leads to the members, and only --against has it. Make sure that your tool does not prune it while it is in use", before.Name))
-		case after == nil:
-			return manifest.Refusal(faults[before.Name])
-		case namesThePods && (*after).Spec.ClusterIP != corev1.ClusterIPNone:
-			p.warn(fmt.Sprintf("Service %s gives the pods their DNS names only with clusterIP: None. Keep that field", before.Name))
-		case oldPod.IsServedBy(before) && !oldPod.IsServedBy(*after) && !newPod.IsServedBy(*after):
-			p.warn(fmt.Sprintf("Service %s would lead to no member as soon as it is applied. Check its selector and its ports", before.Name))
-		case namesThePods && before.Spec.PublishNotReadyAddresses && !(*after).Spec.PublishNotReadyAddresses:
-			p.warn(fmt.Sprintf("Service %s would give a pod its DNS name only once it is Ready, but a member may need that name to become Ready. "+
-				"Keep publishNotReadyAddresses: true", before.Name))
+		case !podspec.Selects(before, pod.Labels):
+		case !podspec.Selects(after, pod.Labels), pod.IsServedBy(before) && !pod.IsServedBy(after):
+			lostAtOnce = append(lostAtOnce, pod.name)
+		case !podspec.Selects(after, pod.nextLabels):
+			lostLater = append(lostLater, pod.name)
+		}
+	}
+	isRefused := slices.ContainsFunc(p.Findings, func(f finding) bool { return f.Key == keyOfService(after.Name) })
+	gaveNames := namesThePods && podspec.IsHeadless(before)
+	switch {
+	case gaveNames && !podspec.IsHeadless(after):
+		p.warn(fmt.Sprintf("Service %s gives the pods their DNS names only with clusterIP: None. Keep that field", after.Name))
+	case len(lostAtOnce) > 0:
+		p.warn(fmt.Sprintf("Service %s would lose the running %s as soon as it is applied. "+
+			"Give it a selector and ports that fit both the running pods and the new ones", after.Name, strings.Join(lostAtOnce, ", ")))
+	case len(lostLater) > 0 && !isRefused:
+		p.warn(fmt.Sprintf("Service %s would not select the new %s. Check its selector", after.Name, strings.Join(lostLater, ", ")))
+	case gaveNames && before.Spec.PublishNotReadyAddresses && !after.Spec.PublishNotReadyAddresses:
+		p.warn(fmt.Sprintf("Service %s would give a pod its DNS name only once it is Ready, but a member may need that name to become Ready. "+
+			"Keep publishNotReadyAddresses: true", after.Name))
+	}
+}
+
+// judgeDroppedServices is for those that lead to the members, and that only the older files have in a usable form. The
+// error is for one that can no longer be applied.
+func (s sides) judgeDroppedServices(p *proposal, one pair) error {
+	pod := podspec.MemberOf(one.older, 0, podspec.NoConfigMaps).Exposure()
+	older, _ := s.older.Services(p.Namespace)
+	_, faults := s.newer.Services(p.Namespace)
+	leadsToMembers := func(service *corev1.Service) bool {
+		return pod.IsServedBy(service) || service.Name == one.newer.Spec.ServiceName && podspec.IsHeadless(service)
+	}
+	for _, service := range lookup.Where(older, leadsToMembers) {
+		if fault := faults[service.Name]; fault != nil {
+			return manifest.Refusal(fault)
+		}
+		if !s.newer.Creates("Service", p.Namespace, service.Name) {
+			p.warn(cmp.Or(s.newer.WhySkipped("Service", p.Namespace, service.Name), "Service "+service.Name+
+				" leads to the members, and only --against has it. Make sure that your tool does not prune it while it is in use"))
 		}
 	}
 	return nil

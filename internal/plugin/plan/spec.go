@@ -63,8 +63,8 @@ func lastApplied(live *appsv1.StatefulSet) (applied appsv1.StatefulSet) {
 // judgeSpec reports what is wrong outside of the pod template. No gate sees this, because Kubernetes acts on it at once.
 func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snapshot) {
 	p.judgeImmutableFields(live, proposed)
-	if why := selectorFault(cmp.Or(proposed.Spec.Selector, live.Spec.Selector), proposed); why != "" {
-		p.find(codeSelectorMismatch, "give the pod template each label of spec.selector", "%s", why)
+	if why, remedy := selectorFault(cmp.Or(proposed.Spec.Selector, live.Spec.Selector), proposed); why != "" {
+		p.find(codeSelectorMismatch, remedy, "%s", why)
 	}
 	before, after := plugin.ReadSet(live), plugin.ReadSet(proposed)
 	if proposed.Spec.Replicas != nil && before.Replicas != after.Replicas {
@@ -82,15 +82,16 @@ func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snaps
 }
 
 // selectorFault says why the API server refuses the StatefulSet with this selector, or returns "".
-func selectorFault(wanted *metav1.LabelSelector, set *appsv1.StatefulSet) string {
+func selectorFault(wanted *metav1.LabelSelector, set *appsv1.StatefulSet) (why, remedy string) {
 	if wanted == nil {
-		return "the API server refuses a StatefulSet without a selector"
+		return "the API server refuses a StatefulSet without a selector", "add spec.selector.matchLabels, with labels of the pod template"
 	}
 	selector, err := metav1.LabelSelectorAsSelector(wanted)
 	if err == nil && !selector.Matches(labels.Set(set.Spec.Template.Labels)) {
-		return "the API server refuses a pod template whose labels do not match the selector " + selector.String()
+		return "the API server refuses a pod template whose labels do not match the selector " + selector.String(),
+			"give the pod template each label of spec.selector"
 	}
-	return ""
+	return "", ""
 }
 
 // judgeReplicas objects only where the quorum is certain to be lost.

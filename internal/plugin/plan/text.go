@@ -32,7 +32,7 @@ func (p Plan) Lines(style terminal.Style, all bool) []string {
 	if len(p.PodsToReplace) > 0 {
 		add("still to replace", stepsToCome(p.PodsToReplace, p.MovesToCome))
 	}
-	if len(p.Jobs) > 0 {
+	if len(p.Jobs) > 0 && !p.functionIsBlind {
 		add("Jobs", strings.Join(p.Jobs, "; "))
 	}
 	if len(p.NotChecked) > 0 {
@@ -75,11 +75,13 @@ func (p Plan) answerLines(style terminal.Style) (lines []string) {
 
 // gateLines shows how many gates pass, and a line for each that does not or has a note. If all is true, each gate gets a line.
 func (p Plan) gateLines(style terminal.Style, all bool) []string {
-	if len(p.Gates) == 0 && p.Problem != nil {
+	switch {
+	case len(p.Gates) == 0 && p.Problem != nil:
 		return []string{"  gates: not checked, because etcdroll asks no member until this is corrected"}
-	}
-	if len(p.Gates) == 0 {
+	case len(p.Gates) == 0, p.functionIsBlind && !all:
 		return nil
+	case p.unreached != "" && !all:
+		return style.Wrap("  gates: ", "    ", terminal.OneLine(p.unreached))
 	}
 	var lines []string
 	passed, folded := 0, 0

@@ -44,10 +44,18 @@ func (s sides) warnOfUnknownVersion(p *proposal, one pair) {
 	labelled := func(set *appsv1.StatefulSet) string {
 		return safetext.OneLine(cmp.Or(set.Spec.Template.Labels[label], set.Labels[label]), 63)
 	}
-	if from, to := labelled(one.older), labelled(one.newer); from != to && from != "" && to != "" {
-		text += fmt.Sprintf(", and the label %s goes from %s to %s", label, from, to)
+	from, to := labelled(one.older), labelled(one.newer)
+	keepsItsTag := old.Image().Repository == next.Image().Repository && old.Image().Tag == next.Image().Tag
+	switch {
+	case from == "" || to == "":
+		p.warn(text)
+	case from != to:
+		p.warn(fmt.Sprintf("%s, and the label %s goes from %s to %s", text, label, from, to))
+	case keepsItsTag:
+		p.Notes = append(p.Notes, fmt.Sprintf("not checked: the version behind the new digest. The label %s stays %s", label, from))
+	default:
+		p.warn(text)
 	}
-	p.warn(text)
 }
 
 // warnOfAbsentObjects only warns, because the files need not be complete, and not every tool prunes.
@@ -57,8 +65,10 @@ func (s sides) warnOfAbsentObjects(p *proposal, one pair) {
 	for _, object := range neededObjects(one.newer) {
 		name := object.Kind + " " + safetext.OneLine(object.Name, 253)
 		isTold := slices.ContainsFunc(p.Warnings, func(text string) bool { return strings.Contains(text, name) })
-		switch {
+		switch whySkipped := s.newer.WhySkipped(object.Kind, p.Namespace, object.Name); {
 		case s.newer.Creates(object.Kind, p.Namespace, object.Name):
+		case whySkipped != "":
+			p.warn(whySkipped)
 		case s.older.Creates(object.Kind, p.Namespace, object.Name):
 			dropped = append(dropped, name)
 		case !slices.Contains(neededBefore, object) && !isTold:

@@ -99,7 +99,8 @@ func (c *connector) withDial(e etcd.Endpoint) etcd.Endpoint {
 	}
 	e.Dial = func(ctx context.Context) (net.Conn, error) {
 		if _, unreachable := c.unreachable.Load(e.Address); unreachable || c.via == viaPortForward {
-			return c.forward(ctx, e.PodName, port)
+			conn, err := c.forward(ctx, e.PodName, port)
+			return conn, asDialError(err)
 		}
 		return c.dialAuto(ctx, e, port)
 	}
@@ -123,8 +124,16 @@ func (c *connector) dialAuto(ctx context.Context, e etcd.Endpoint, port int) (ne
 	}
 	conn, forwardErr := c.forward(ctx, e.PodName, port)
 	if forwardErr != nil {
-		return nil, fmt.Errorf("%w; and through the API server: %w", err, forwardErr)
+		return nil, asDialError(fmt.Errorf("%w; and through the API server: %w", err, forwardErr))
 	}
 	c.unreachable.Store(e.Address, true)
 	return conn, nil
+}
+
+// asDialError makes the probe quote the whole error, as a failure to connect.
+func asDialError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &net.OpError{Op: "dial", Err: err}
 }

@@ -155,3 +155,16 @@ func TestThePluginMovesNoLeader(t *testing.T) {
 		t.Error("no error")
 	}
 }
+
+func TestAMemberThatCannotBeAskedHasTheErrorOfThePortForward(t *testing.T) {
+	forbid := func(context.Context, string, int) (net.Conn, error) {
+		return nil, errors.New("pods/portforward is forbidden")
+	}
+	for _, via := range []string{ViaAuto, viaPortForward} {
+		endpoints := []etcd.Endpoint{{Address: unreachable, PodName: "etcd-0"}}
+		m := NewConnector(via, forbid).Members(guard.DefaultLimits()).Probe(t.Context(), endpoints, etcd.Credentials{}).Members[0]
+		if m.Problem != guard.Unreachable || !strings.Contains(m.Detail, "is forbidden") || strings.Contains(m.Detail, "TLS") {
+			t.Errorf("%s: %+v", via, m)
+		}
+	}
+}

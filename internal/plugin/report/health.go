@@ -2,9 +2,9 @@ package report
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -22,7 +22,6 @@ func (s *Status) addHealth(observed roll.Observed) {
 		}
 		return
 	}
-	isReachable := anyAnswers(observed)
 	for i := range observed.Set.PodCount() {
 		if why := diagnosis.WhyDown(observed.Snapshot, i); why != "" {
 			s.Down = append(s.Down, terminal.OneLine(observed.Set.PodName(i)+" "+why))
@@ -31,12 +30,10 @@ func (s *Status) addHealth(observed roll.Observed) {
 	if s.Converged && observed.OutOfSpace() { // the function does not look at a converged StatefulSet
 		s.Remedy = "etcd has the alarm NOSPACE, and refuses writes. " + s.Flags.Advice(spaceAdvice(observed))
 	}
-	saysWhy := slices.ContainsFunc(observed.Members, func(m guard.Member) bool { return m.OutdatedCA })
-	isAtRest, allAreSilent := s.Converged || !observed.Set.Managed, len(observed.Members) > 0 && !isReachable && !saysWhy
-	if isAtRest && len(s.Down) == 0 && allAreSilent {
-		s.Notes = append(s.Notes, "all pods are Ready, but no member answers this command, so their health is not known")
+	if why := reach.WhyNone(observed.Snapshot); why != "" {
+		s.Notes = append(s.Notes, terminal.OneLine(why))
 	}
-	s.Healthy = isReachable && len(s.Down) == 0 && len(observed.Alarms) == 0
+	s.Healthy = anyAnswers(observed) && len(s.Down) == 0 && len(observed.Alarms) == 0
 }
 
 func spaceAdvice(observed roll.Observed) guard.Advice {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -64,7 +65,9 @@ func (m *memberStatus) addAnswer(s guard.Snapshot, i int) {
 	answer := s.Member(i)
 	if !answer.Reached {
 		m.Role = "silent"
-		m.Detail = cmp.Or(m.Detail, answer.Detail)
+		if isInNote := reach.WhyNone(s) != "" && s.Pod(i).Usable(); !isInNote {
+			m.Detail = cmp.Or(m.Detail, answer.Detail)
+		}
 		return
 	}
 	m.Role, m.Version, m.ID, m.leaderless = "follower", answer.Version, answer.ID.String(), answer.Leader == 0
