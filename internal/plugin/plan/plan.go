@@ -217,7 +217,7 @@ func functionIsBlind(o roll.Observed) bool {
 // restsOnSilence says that the next step is only what a function would decide that reaches no member either.
 func (p Plan) restsOnSilence() bool {
 	ofSilence := []roll.Reason{roll.ReasonNoMemberAnswers, roll.ReasonMemberUnreachable, roll.ReasonNotHealthy, roll.ReasonForming}
-	return p.unreached != "" && slices.Contains(ofSilence, roll.Reason(p.Next.Reason))
+	return p.unreached != "" && p.Phase != roll.PhaseHalted && slices.Contains(ofSilence, roll.Reason(p.Next.Reason))
 }
 
 // newPlan describes the decision that roll-fn would make now, and the rest of the rollout.
