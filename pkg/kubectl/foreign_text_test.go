@@ -69,6 +69,9 @@ func TestAGateCopiesNoPasswordIntoTheMessage(t *testing.T) {
 		"a value without its flag": func(c *corev1.Container) {
 			c.Command, c.Args = []string{"etcd"}, append(c.Args, "--discovery-user=me", password)
 		},
+		"two flags in one word": func(c *corev1.Container) {
+			c.Args = append(c.Args, "--quota-backend-bytes=8589934592 --discovery-password="+password)
+		},
 		"a probe in one word": func(c *corev1.Container) {
 			c.Image = "quay.io/coreos/etcd:v3.6.16"
 			c.LivenessProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{"check " + password}}}}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -64,6 +65,10 @@ func parseFlags(words []string) map[string]string {
 		value, isGiven := a.Value()
 		if !isGiven {
 			value = "true"
+		}
+		// Messages quote the settings of etcd, and a second flag in the same word may have a password.
+		if strings.Contains(value, " --") {
+			value = safetext.Value("", value)
 		}
 		// A name with a space has its value in it. etcd has no such setting, and no message may name it.
 		if name := a.Flag(); name != "" && !strings.ContainsFunc(name, unicode.IsSpace) {

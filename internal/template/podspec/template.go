@@ -53,7 +53,7 @@ func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 			t.DataDetail = "container " + other.Container.Name + " also runs etcd: " + t.DataDetail
 		}
 	}
-	t.DataDetail = safetext.OneLine(safetext.Value("", t.DataDetail), 300) // it may come from a ConfigMap
+	t.DataDetail = safetext.OneLine(t.DataDetail, 300) // it may come from a ConfigMap
 	return t
 }
 
