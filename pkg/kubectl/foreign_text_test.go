@@ -127,3 +127,15 @@ func TestTheFilterKeepsTheWordThatDecides(t *testing.T) {
 		}
 	}
 }
+
+// The stored message is about the earlier ConfigMap, and the function has not yet seen the person's edit.
+func TestTheNameOfTheSettingsStaysText(t *testing.T) {
+	c := newTestCluster(append(withPods(newStatefulSet(markConverged, changeTemplate, withConfigMap), oldRevision), configMap("cooldown: x"))...)
+	functionChecks(t, c, 3)
+	set := c.getStatefulSet(t)
+	set.Annotations[events.AnnotationConfig] = "$(NAME)-etcdroll"
+	c.updateStatefulSet(t, set)
+	if out := outputOf(t, c, "status", "etcd"); strings.Contains(out, "edit configmap $(NAME)") || !strings.Contains(out, "ConfigInvalid") {
+		t.Error(out)
+	}
+}

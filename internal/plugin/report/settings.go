@@ -63,6 +63,9 @@ func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser bool)
 func isInSettingsFile(problem string) bool { return strings.HasPrefix(problem, settings.ConfigKey+":") }
 
 func editSettings(set *appsv1.StatefulSet) guard.Advice {
-	command := "kubectl edit configmap " + set.Annotations[events.AnnotationConfig] + " -n " + set.Namespace
-	return guard.Say("").Run("To correct the settings", command)
+	name := set.Annotations[events.AnnotationConfig]
+	if !guard.IsPlainName(name) {
+		return guard.Say("Correct the name of the ConfigMap in the annotation " + events.AnnotationConfig + ".")
+	}
+	return guard.Say("").Run("To correct the settings", "kubectl edit configmap "+name+" -n "+set.Namespace)
 }
