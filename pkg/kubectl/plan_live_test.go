@@ -134,6 +134,28 @@ func TestARestartOfEtcdrollExcusesNoOtherFault(t *testing.T) {
 	}
 }
 
+func TestAnApplyLeavesTheVariablesOfAnotherToolInTheirPlaces(t *testing.T) {
+	const fields = `{"f:spec":{"f:template":{"f:spec":{"f:containers":{"k:{\"name\":\"etcd\"}":{"f:env":{
+		"k:{\"name\":\"X\"}":{".":{},"f:name":{}}, "k:{\"name\":\"Y\"}":{".":{},"f:name":{}}}}}}}}}`
+	withVariables := func(names ...string) func(*appsv1.StatefulSet) {
+		return withEtcd(func(c *corev1.Container) {
+			for _, name := range names {
+				c.Env = append(c.Env, corev1.EnvVar{Name: name})
+			}
+		})
+	}
+	live := newStatefulSet(markConverged, withVariables("A", "Y", "X", "B"))
+	live.ManagedFields = []metav1.ManagedFieldsEntry{{
+		Manager: "kubectl-set", Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: "apps/v1",
+		FieldsType: "FieldsV1", FieldsV1: metav1.NewFieldsV1(fields),
+	}}
+	for manifest, pods := range map[string]int{asManifest(withVariables("A", "B")): 0, asManifest(withVariables("B", "A")): 3} {
+		if p, _ := propose(t, newTestCluster(withPods(live, oldRevision)...), manifest); len(p.PodsToReplace) != pods {
+			t.Errorf("want %d pods: %+v", pods, p)
+		}
+	}
+}
+
 func TestAnApplyKeepsWhatAnotherToolHasAdded(t *testing.T) {
 	const fields = `{"f:spec":{"f:template":{"f:metadata":{"f:annotations":{"f:reloaded":{}}},
 		"f:spec":{"f:containers":{"k:{\"name\":\"etcd\"}":{"f:env":{"k:{\"name\":\"HASH\"}":{".":{},"f:name":{},"f:value":{}}}}}}}}}`

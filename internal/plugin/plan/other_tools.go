@@ -101,7 +101,7 @@ func (p place) keep(owned fieldSet, written any) any {
 			continue
 		}
 		if kept := p.at(key).keep(owned[key], child); kept != nil {
-			written = withChild(written, key, kept)
+			written = p.withChild(written, key, kept)
 		}
 	}
 	return written
@@ -126,7 +126,7 @@ func childOf(tree any, key string) any {
 	return nil
 }
 
-func withChild(tree any, key string, child any) any {
+func (p place) withChild(tree any, key string, child any) any {
 	if name, isField := strings.CutPrefix(key, "f:"); isField {
 		fields, exists := tree.(map[string]any)
 		if !exists {
@@ -139,7 +139,20 @@ func withChild(tree any, key string, child any) any {
 	if i := indexOf(items, key); i >= 0 {
 		return slices.Replace(items, i, i+1, child)
 	}
-	return append(items, child)
+	return slices.Insert(items, p.positionAmong(items, key), child)
+}
+
+// positionAmong keeps an item of another tool before those that follow it now, because another order is a new template.
+func (p place) positionAmong(items []any, key string) int {
+	live, _ := p.live.([]any)
+	later := live[indexOf(live, key)+1:]
+	for i, item := range items {
+		hasItsName := func(other any) bool { return childOf(other, "name") == childOf(item, "name") }
+		if slices.ContainsFunc(later, hasItsName) {
+			return i
+		}
+	}
+	return len(items)
 }
 
 func indexOf(items []any, key string) int {
