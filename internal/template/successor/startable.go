@@ -43,7 +43,6 @@ func (c *comparison) startable() {
 		c.conflict(guard.CodeFlagsInvalid, "advertise-client-urls", "etcd would not start in the new %s: --listen-client-urls needs --advertise-client-urls", c.pod())
 	}
 	c.probes(old)
-	c.strayFlags()
 	c.result.Probation = probation(old, c.next, c.PodObjects)
 }
 

@@ -1,11 +1,16 @@
 package successor
 
-import "github.com/etcdroll/etcdroll/internal/template/podspec"
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
 
 // strayFlags warns of a script's line that begins with a flag. After exec, the shell never gets there, so nothing fails
-// and the setting is silently lost. A refusal may be about that loss, and then gives this advice itself.
+// and the setting is silently lost. If that loss is refused, the root of the conflicts gives this advice.
 func (c *comparison) strayFlags() {
-	if len(c.result.Conflicts) > 0 {
+	if slices.ContainsFunc(c.result.Conflicts, func(f guard.Conflict) bool { return f.Root != "" }) {
 		return
 	}
 	for _, container := range c.next.Containers() {

@@ -217,6 +217,7 @@ func (c *comparison) remarks() {
 		c.missingVolumes()
 		c.ignoredSettings()
 		c.overruledSettings()
+		c.strayFlags()
 		c.snapshotBeforeUpgrade()
 	}
 }
