@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
@@ -142,6 +143,48 @@ func TestNoCommandDeletesAPodBeforeTheVolumeOfItsDeletedClaimIsRetained(t *testi
 			}
 		}
 		wantOutput(t, "status-claims-"+strings.ToLower(string(policy)), outputOf(t, c, "status", "etcd"))
+	}
+}
+
+// The next claim of that name would get an empty volume.
+// Case SS-50 in test/cases.
+func TestARebindIsOfferedOnlyForAVolumeThatCanBeBound(t *testing.T) {
+	size := func(text string) corev1.ResourceList { return corev1.ResourceList{"storage": resource.MustParse(text)} }
+	for name, test := range map[string]struct {
+		change    func(*corev1.PersistentVolumeClaim, *corev1.PersistentVolume)
+		isOffered bool
+	}{
+		"it is still bound to the deleted claim": {func(_ *corev1.PersistentVolumeClaim, v *corev1.PersistentVolume) {
+			v.Spec.ClaimRef = &corev1.ObjectReference{Namespace: "db", Name: "data-" + strings.TrimPrefix(v.Name, "pv-"), UID: "old"}
+		}, true},
+		"it is being deleted too": {func(_ *corev1.PersistentVolumeClaim, v *corev1.PersistentVolume) {
+			v.DeletionTimestamp, v.Finalizers = &metav1.Time{Time: noon}, []string{"kubernetes.io/pv-protection"}
+		}, false},
+		"the claim template has grown": {func(template *corev1.PersistentVolumeClaim, v *corev1.PersistentVolume) {
+			template.Spec.Resources.Requests, v.Spec.Capacity = size("20Gi"), size("8Gi")
+		}, false},
+		"the claim template has another access mode": {func(template *corev1.PersistentVolumeClaim, _ *corev1.PersistentVolume) {
+			template.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOncePod}
+		}, false},
+	} {
+		for state, changePod := range map[string]func(*corev1.Pod){"up": func(*corev1.Pod) {}, "down": crashing(1, "out of memory")} {
+			set := newStatefulSet(markConverged)
+			objects := []runtime.Object{set}
+			for i := range 3 {
+				pod := newPod(i, oldRevision, mountsItsClaim, changePod)
+				both := deletedClaim(pod.Name, "Retain")
+				test.change(&set.Spec.VolumeClaimTemplates[0], both[1].(*corev1.PersistentVolume))
+				objects = append(append(objects, pod), both...)
+			}
+			c := newTestCluster(objects...)
+			if state == "down" {
+				clear(c.members)
+			}
+			out := outputOf(t, c, "status", "etcd")
+			if strings.Contains(out, "delete pod") != test.isOffered || strings.Contains(out, "would not bind") == test.isOffered {
+				t.Errorf("%s, and the members are %s:\n%s", name, state, out)
+			}
+		}
 	}
 }
 

@@ -184,23 +184,44 @@ func TestNoDrainTakesASecondVoterWhileAHealthyOneIsRemoved(t *testing.T) {
 	})
 }
 
+// findsNoNode blocks the rollout at the rehearsal for etcd-2.
+func (w *dataWorld) findsNoNode(selected string) {
+	w.hasTwoTemplates(asItIs, wantsNode(selected))
+	w.editRecord(func(r *roll.Record) { r.Done, r.Target, r.Base, r.Jobs.NoNode = false, newRevision, oldRevision, true })
+	w.edit(func(set *appsv1.StatefulSet) {
+		set.Annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
+		set.Annotations[events.AnnotationReason] = string(roll.ReasonRehearsalFailed)
+		set.Annotations[events.AnnotationMessage] = "0/3 nodes are available"
+	})
+}
+
 func TestStatusOffersAMoveOnlyIfTheVolumeIsInTheWay(t *testing.T) {
 	for node, offers := range map[string]bool{"node-0": true, "node-1": false, "a-typo": false} {
 		inWorld(t, 3, nil, func(w *dataWorld) {
 			w.hasRoom()
 			w.volumes["data-etcd-2"] = "old"
-			w.hasTwoTemplates(asItIs, wantsNode(node))
-			w.editRecord(func(r *roll.Record) { r.Done, r.Target, r.Base, r.Jobs.NoNode = false, newRevision, oldRevision, true })
-			w.edit(func(set *appsv1.StatefulSet) {
-				set.Annotations[events.AnnotationPhase] = string(roll.PhaseBlocked)
-				set.Annotations[events.AnnotationReason] = string(roll.ReasonRehearsalFailed)
-				set.Annotations[events.AnnotationMessage] = "0/3 nodes are available"
-			})
+			w.findsNoNode(node)
 			if _, text := w.types("status etcd"); strings.Contains(text, "etcd-2 --healthy") != offers {
 				w.t.Errorf("%s:\n%s", node, text)
 			}
 		})
 	}
+}
+
+func TestAZoneWithoutANodeCostsNoVolume(t *testing.T) {
+	inWorld(t, 3, nil, func(w *dataWorld) {
+		w.hasRoom()
+		zonal := freeVolume("zonal", "east-1b")
+		zonal.Spec.NodeAffinity.Required.NodeSelectorTerms[0].MatchExpressions[0].Key = corev1.LabelTopologyZone
+		w.create(zonal)
+		w.volumes["data-etcd-2"] = "zonal"
+		w.findsNoNode("node-0")
+		_, text := w.types("status etcd")
+		text = strings.Join(strings.Fields(text), " ")
+		if strings.Contains(text, "replace-member") || !strings.Contains(text, "add one with topology.kubernetes.io/zone in (east-1b)") {
+			w.t.Error(text)
+		}
+	})
 }
 
 func TestAFollowerChangesTheMembersOnlyIfTheLeaderMissesAPeer(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -130,9 +131,9 @@ func TestStatusNamesTheAddedVoterThatCostsTheQuorum(t *testing.T) {
 	c.members = c.members[:1]
 	only := &c.members[0]
 	only.Leader, only.Read, only.Peers = 0, guard.No, append(peers(1), guard.Peer{ID: 7, URLs: peerURL(1)})
-	c.statusSays(t, "added at http://etcd-1.etcd:2380, and has never started", "kubectl scale")
+	c.statusSays(t, "added at http://etcd-1.etcd:2380, and has never started", "lowered the replicas")
 	only.Peers[1].Name = "etcd-1"
-	c.statusSays(t, "kubectl scale", "never started")
+	c.statusSays(t, "lowered the replicas", "never started")
 }
 
 func TestStatusNamesAMemberThatWasAddedWithAWrongURL(t *testing.T) {
@@ -169,4 +170,120 @@ func TestStatusNamesEachOfThreeClustersAndNoCommandChoosesOne(t *testing.T) {
 	if code, text := runCLI(t.Context(), c.cli(), strings.Fields(replaceSecond)...); code != 2 || !strings.Contains(text, "Save each copy") {
 		t.Errorf("exit code %d: %s", code, text)
 	}
+}
+
+// shrunkToOne has one pod left, whose member lists three voters and has no leader.
+func shrunkToOne(changes ...func(*appsv1.StatefulSet)) *testCluster {
+	shrink := func(set *appsv1.StatefulSet) {
+		set.Spec.Replicas, set.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(1)), new(int32(1))
+		set.Status.Replicas, set.Status.ReadyReplicas = 1, 1
+	}
+	set := newStatefulSet(append([]func(*appsv1.StatefulSet){markConverged, shrink}, changes...)...)
+	c := newTestCluster(set, newPod(0, oldRevision, mountsItsClaim))
+	c.members[0].Leader, c.members[0].Read = 0, guard.No
+	return c
+}
+
+// One apply has brought replicas 1, partition 1 and another template, which the pods above the partition would get.
+func TestNoCommandScalesUpOrDeletesTheLastMember(t *testing.T) {
+	for name, change := range map[string]func(*appsv1.StatefulSet){
+		"a harmless flag":     withArguments("--snapshot-count=5000"),
+		"--force-new-cluster": withArguments("--force-new-cluster"),
+		"a misspelt flag":     withArguments("--snapshot-cuont=5"),
+		"another data-dir":    withEtcd(func(c *corev1.Container) { c.Args[0] = "--data-dir=/var/lib/etcd/dev" }),
+		"a lower version":     withEtcd(func(c *corev1.Container) { c.Image = "registry.example/etcd:v3.5.35" }),
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := shrunkToOne(changeTemplate, change)
+			functionChecks(t, c, 12)
+			if out := everyOutput(t, c) + storedMessage(t, c); strings.Contains(out, "--replicas") || strings.Contains(out, "delete pod") {
+				t.Error(out)
+			}
+		})
+	}
+}
+
+// The claims of the two pods may have been deleted, by hand or under an earlier whenScaled: Delete.
+func TestTheWayBackFromTooFewReplicasBeginsWithTheClaims(t *testing.T) {
+	shrunkToOne().statusSays(t, "what to do: First check that each pod that returns still has its claim. Then undo the whole", "--replicas")
+}
+
+func TestStatusSaysThatAPodMayStillLoadItsDatabase(t *testing.T) {
+	loads := func(restarts int32) func(*corev1.Pod) {
+		return func(p *corev1.Pod) {
+			p.Status.Conditions[0].Status = corev1.ConditionFalse
+			p.Status.ContainerStatuses[0].Ready, p.Status.ContainerStatuses[0].RestartCount = false, restarts
+		}
+	}
+	hasProbe := withEtcd(func(c *corev1.Container) { c.LivenessProbe = c.ReadinessProbe.DeepCopy() })
+	withoutProbe := func(restarts int32) *testCluster {
+		c := newTestCluster(newStatefulSet(markHalted), revision(oldRevision, 1, hasProbe), revision(newRevision, 2),
+			newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, newRevision, loads(restarts)))
+		c.members[0].Leader, c.members[1].Leader, c.members[2] = memberID(0), memberID(0), givesNoAnswer
+		return c
+	}
+	withoutProbe(0).statusSays(t, "wait, and raise readyTimeoutSeconds", "rollout undo")
+	withoutProbe(1).statusSays(t, "rollout undo", "still be starting")
+
+	c := haltedAtFirstPod(withArguments("--snapshot-count=5000"), func(*corev1.Pod) {}, loads(0))
+	c.members[2] = givesNoAnswer
+	c.statusSays(t, "readyTimeoutSeconds. To revert the template", "at fault")
+}
+
+func TestNoRevertLeadsToATemplateOnWhichThePodWasDown(t *testing.T) {
+	c := haltedAtFirstPod(withArguments("--snapshot-count=5000"), func(*corev1.Pod) {}, crashing(1, "panic: odd"))
+	c.members[2] = givesNoAnswer
+	c.statusSays(t, "rollout undo", "Remove the cause")
+	set := c.getStatefulSet(t)
+	set.Annotations[events.AnnotationRollout] = fmt.Sprintf(
+		`{"uid":"uid-set","seq":7,"target":%q,"base":%q,"promotion":{"from":%[2]q,"to":%[1]q,"writes":1}}`, newRevision, oldRevision)
+	c.updateStatefulSet(t, set)
+	c.statusSays(t, "Remove the cause", "rollout undo")
+}
+
+// The StatefulSet was created again with another immutable field, and has adopted the old revision.
+func TestNoRevertIsPrintedThatTheAPIServerWouldRefuse(t *testing.T) {
+	for name, change := range map[string]func(*appsv1.StatefulSet){
+		"the claim template": func(set *appsv1.StatefulSet) {
+			set.Spec.VolumeClaimTemplates[0].Name, set.Spec.Template.Spec.Containers[0].VolumeMounts[0].Name = "data-v2", "data-v2"
+		},
+		"the selector": func(set *appsv1.StatefulSet) {
+			set.Spec.Selector.MatchLabels["tier"], set.Spec.Template.Labels["tier"] = "db", "db"
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			set := newStatefulSet(markHalted, change)
+			labelled := func(p *corev1.Pod) { p.Labels["tier"] = "db" }
+			old := revision(oldRevision, 1)
+			old.Labels = set.Spec.Template.Labels
+			c := newTestCluster(set, old, revision(newRevision, 2, change), newPod(0, oldRevision, labelled),
+				newPod(1, oldRevision, labelled), newPod(2, newRevision, labelled, crashing(1, "panic: odd")))
+			c.members[0].Leader, c.members[1].Leader, c.members[2] = memberID(0), memberID(0), givesNoAnswer
+			c.statusSays(t, "#recreate-the-statefulset", "rollout undo")
+		})
+	}
+}
+
+func TestANewPodThatHasBeenReadyIsInNoPlannedRestart(t *testing.T) {
+	hasBeenReady := func(set *appsv1.StatefulSet) {
+		set.Annotations[events.AnnotationRollout] = strings.Replace(set.Annotations[events.AnnotationRollout], `"step":`,
+			`"pods":{"2":{"began":"2026-11-30T11:59:20Z","ready":"2026-11-30T11:59:40Z"}},"step":`, 1)
+	}
+	turnsUnready := func(p *corev1.Pod) {
+		p.Status.ContainerStatuses[0].State.Running.StartedAt = metav1.NewTime(noon.Add(-30 * time.Second))
+		p.Status.Conditions[0].Status = corev1.ConditionFalse
+	}
+	status := func(set *appsv1.StatefulSet, last ...*corev1.Pod) *testCluster {
+		c := newTestCluster(set, newPod(0, oldRevision), newPod(1, oldRevision))
+		c.add(t, installationIn("db")...)
+		for _, pod := range last {
+			c.add(t, pod)
+		}
+		c.members[0].Leader, c.members[1].Leader, c.members[2] = memberID(0), memberID(0), givesNoAnswer
+		return c
+	}
+	const calm = "no action needed"
+	status(newStatefulSet(rolling(replaceStep))).statusSays(t, calm, "what to do")
+	status(newStatefulSet(rolling(replaceStep), hasBeenReady)).statusSays(t, "etcd-2 does not exist", calm)
+	status(newStatefulSet(rolling(replaceStep)), newPod(2, newRevision, justCreated, turnsUnready)).statusSays(t, "what to do", calm)
 }

@@ -26,15 +26,15 @@ const askStatusFirst = "First ask the plugin's command status, because etcdroll 
 
 func (v *view) deletionFacts(indexes ...int) deletion.Facts {
 	set := v.o.Set
-	answers := slices.ContainsFunc(v.o.Members, func(m guard.Member) bool { return m.Reached })
+	answers := v.o.someMemberAnswers()
 	f := deletion.Facts{
 		Namespace: set.Namespace, Name: set.Name, Replicas: set.Replicas, Surplus: v.surplusPods(),
 		FurtherClaims:     map[string]deletion.Claims{},
 		NobodyAnswers:     !answers,
-		TooFewRun:         !v.o.hasQuorum() && len(v.o.podsWhere(v.o.runs)) < quorum.OfPods(set.Replicas),
+		QuorumIsLost:      v.o.quorumIsLost(),
+		TooFewRun:         v.o.fewerRunThan(quorum.OfPods(set.Replicas)),
 		CurrentIsOutgrown: v.allHaveUpgraded(),
 	}
-	f.QuorumIsLost = f.TooFewRun || answers && !v.o.someMemberKnowsALeader()
 	for _, m := range v.o.Members {
 		f.SurplusMembers = max(f.SurplusMembers, len(m.Peers)-set.Replicas)
 	}
@@ -77,6 +77,23 @@ func (o *Observed) newMember() deletion.Pod {
 
 func (o *Observed) runs(i int) bool { return o.Member(i).Reached || etcdMayRunIn(o.Pod(i)) }
 
+// quorumIsLost needs evidence. That no member serves may only mean that etcdroll reaches none.
+func (o *Observed) quorumIsLost() bool {
+	return o.fewerRunThan(quorum.OfPods(o.Set.Replicas)) || o.someMemberAnswers() && !o.someMemberKnowsALeader()
+}
+
+func (o *Observed) fewerRunThan(needed int) bool {
+	return !o.hasQuorum() && len(o.podsWhere(o.runs)) < needed
+}
+
+func votersListedBy(m guard.Member) int {
+	return len(slices.DeleteFunc(slices.Clone(m.Peers), func(p guard.Peer) bool { return p.Learner }))
+}
+
+func (o *Observed) someMemberAnswers() bool {
+	return slices.ContainsFunc(o.Members, func(m guard.Member) bool { return m.Reached })
+}
+
 func (o *Observed) someMemberKnowsALeader() bool {
 	return slices.ContainsFunc(o.Members, func(m guard.Member) bool { return m.Leader != 0 })
 }
@@ -113,6 +130,7 @@ func (o *Observed) hazards() (standing, accepted string) {
 func (v *view) addVote(pod *deletion.Pod, i int, verdict guard.Verdict) {
 	m := v.o.Member(i)
 	pod.Runs, pod.Serves, pod.HasNoVote = v.o.runs(i), serves(m), v.o.surelyHasNoVote(i)
+	pod.OnlyLacksPeers = v.o.onlyLacksPeers(i)
 	pod.Leads = v.o.namedAsLeader(i) && !m.CannotMoveLeadership()
 	pod.OthersAreQuorum = v.o.quorumWithout(i, func(int) bool { return true })
 	health := append(verdict.For(guard.ForHealth), verdict.Get(guard.QuorumRemains))
@@ -125,14 +143,20 @@ func (v *view) addVote(pod *deletion.Pod, i int, verdict guard.Verdict) {
 	}
 }
 
+// onlyLacksPeers is false for a pod with a fault of its own, for which Kubernetes holds the others back.
+func (o *Observed) onlyLacksPeers(i int) bool {
+	m := o.Member(i)
+	holdsThemBack := o.Pod(i).SidecarFails && i+1 < o.Set.Replicas && o.heldBack(i+1)
+	return m.Reached && !holdsThemBack && o.fewerRunThan(quorum.OfBoth(votersListedBy(m), o.Set.Replicas))
+}
+
 // quorumWithout says that the voters that serve are a majority without this one, if only those count that the caller wants.
 func (o *Observed) quorumWithout(index int, counts func(i int) bool) bool {
 	votes, listed := 0, 0
 	for i, m := range o.Members {
 		staysAndServes := i != index && serves(m) && !o.Pod(i).Missing()
 		if staysAndServes && !m.Learner && counts(i) {
-			voters := slices.DeleteFunc(slices.Clone(m.Peers), func(p guard.Peer) bool { return p.Learner })
-			votes, listed = votes+1, max(listed, cmp.Or(len(voters), o.Set.Replicas))
+			votes, listed = votes+1, max(listed, cmp.Or(votersListedBy(m), o.Set.Replicas))
 		}
 	}
 	return votes >= quorum.OfList(listed)
@@ -164,6 +188,7 @@ func (v *view) addSuccessor(pod *deletion.Pod, i int, verdict guard.Verdict) {
 		pod.DownOnCurrent = v.downOn(set.CurrentRevision)
 	}
 	if pod.NeedsNew = v.o.lacksTarget(i); !pod.NeedsNew {
+		pod.WasDown = v.wasDownOnBase(i)
 		return
 	}
 	if !pod.Serves {
@@ -178,6 +203,24 @@ func (v *view) addSuccessor(pod *deletion.Pod, i int, verdict guard.Verdict) {
 		pod.Flaw = "the new template has not passed its rehearsal"
 	}
 	pod.Hold, pod.DownOnNew, pod.Stranded = v.holdOf(i), v.downOn(v.target()), v.o.isStranded(i)
+}
+
+// wasDownOnBase infers what the record does not store. etcdroll promotes a template only while a pod is not Ready, and
+// takes that pod first. So the answer holds for the only pod that has the new template.
+func (v *view) wasDownOnBase(index int) bool {
+	promotion := v.promotionOfTarget()
+	leftBase := promotion != nil && promotion.Writes > 0 && promotion.From == v.rec.Base
+	wasForAnother := v.o.anyPod(func(i int) bool { return i != index && v.o.state(i) == podServing })
+	// A rollout that was given up may have left the pod on a third template.
+	for _, earlier := range slices.Backward(v.rec.History) {
+		if !earlier.Superseded {
+			break
+		}
+		if _, hasReplacedIt := earlier.Pods[index]; hasReplacedIt || earlier.Restarted {
+			return false
+		}
+	}
+	return leftBase && !wasForAnother
 }
 
 // downOn names a pod that is down on this revision; "" if there is none.

@@ -160,3 +160,44 @@ func TestAFightOverTheCurrentRevisionEndsWithACommand(t *testing.T) {
 		t.Errorf("got %s", d)
 	}
 }
+
+// Nothing could take the template back, because that needs a member that is seen to work.
+func TestABlindFunctionMakesNoUntriedTemplateCurrent(t *testing.T) {
+	o, _ := watched(with(outdated(3), maySetRevision, rehearse, crashing(1), blind), 2*time.Minute)
+	if _, d, waited := drained(o, 1, time.Minute); d.Step != StepEvict {
+		t.Errorf("the pod that crashes stays on its node; after %s: %s", waited, d.Message)
+	}
+	recovers := func(o *Observed) { o.Pods[1] = pod(1, oldRev) }
+	if o, _ = watched(with(o, recovers, blind), 10*time.Minute); o.RecreatesWithNewTemplate() {
+		t.Errorf("all pods are Ready again, and the next that is lost gets a template without a rehearsal: %s", o.Status.Message)
+	}
+}
+
+func TestMembersThatRefuseTheCredentialsHaveNotLostTheirQuorum(t *testing.T) {
+	o, _ := watched(with(outdated(3), maySetRevision, rehearse, crashing(1), cutOffFromAll(guard.Unauthenticated)), 2*time.Minute)
+	if o.RecreatesWithNewTemplate() {
+		t.Error(o.Status.Message)
+	}
+}
+
+func TestTheFactsSayWhetherAFailedPodWasDownOnTheOldTemplateToo(t *testing.T) {
+	failsAgain := func(o Observed) Observed {
+		return afterStep(afterStep(with(afterStep(o), crashing(0), later(pastReadyTimeout))))
+	}
+	afterABadTemplate := func(o *Observed) {
+		o.Record.History = []Summary{{Superseded: true, Pods: map[int]PodRecord{0: {}}}, {Superseded: true}}
+	}
+	for name, c := range map[string]struct {
+		o    Observed
+		pod  string
+		want bool
+	}{
+		"a repair":                   {failsAgain(beingRepaired()), "etcd-0", true},
+		"a repair of a bad template": {with(failsAgain(beingRepaired()), afterABadTemplate), "etcd-0", false},
+		"an ordinary step":           {afterStep(with(onePodReplaced(), crashing(2), later(pastReadyTimeout))), "etcd-2", false},
+	} {
+		if got := c.o.DeletionFacts().Pod(c.pod).WasDown; got != c.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}

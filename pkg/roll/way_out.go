@@ -41,12 +41,12 @@ func (v *view) withWayOut(d Decision) Decision {
 	return v.unlessReported(d)
 }
 
-// withScaleDown offers to delete the pods above the replicas. They still run, so it is always safe to take the scaling back.
+// withScaleDown offers to delete the pods above the replicas.
 func (v *view) withScaleDown(d Decision) Decision {
 	d.Message += "; Kubernetes scales down only while all pods are Ready"
 	offer := v.offerFor(deletion.ScaleDown, noPod)
 	if offer.Answer == deletion.Forbidden {
-		offer.Why += "; set the replicas back, and then see " + runbook.Address + "remove-a-member"
+		offer.Why += "; undo the whole change that lowered the replicas, and then see " + runbook.Address + "remove-a-member"
 	}
 	return v.withOffer(d, offer)
 }
@@ -77,7 +77,9 @@ func (v *view) offerRepair(d Decision, index int) (_ Decision, isAllowed bool) {
 		action = deletion.Delete
 	}
 	offer := v.offerFor(action, index)
-	onlyLacksQuorum := !quorum && v.waitOf(v.next) == noWait && v.flawFor(index) == ""
+	// A blind function could never take a promotion back, because that needs a member that is seen to work.
+	seesQuorumLost := v.o.quorumIsLost() && !v.o.isBlind()
+	onlyLacksQuorum := seesQuorumLost && v.waitOf(v.next) == noWait && v.flawFor(index) == ""
 	switch {
 	case offer.Answer == deletion.Forbidden, !gatesPass && !urgent && !v.o.isStranded(index):
 		return d, false

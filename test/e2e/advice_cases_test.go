@@ -26,6 +26,10 @@ var (
 
 const defragments = "--bootstrap-defrag-threshold-megabytes=1"
 
+func patchesSet(operations string) func(*person) {
+	return typed("kubectl patch statefulset etcd --type=json -p '[" + operations + "]'")
+}
+
 var mishaps = map[string]mishap{
 	"data: emptied": {
 		founds: true, ordered: true, strike: func(p *person) { p.losesData(1) },
@@ -94,7 +98,17 @@ var mishaps = map[string]mishap{
 		cause:  "MemberWithoutPod", actions: []string{"RemoveMember"}, inRollout: true,
 	},
 	"membership: scaled to one": {
-		strike: typed("kubectl scale statefulset etcd --replicas=1"), cause: "TooFewReplicas", actions: []string{"ScaleUp"},
+		strike: typed("kubectl scale statefulset etcd --replicas=1"),
+		needs:  []need{{hintFor(diagnosis.TooFewPods), typed("kubectl scale statefulset etcd --replicas=3")}},
+		cause:  "TooFewReplicas", actions: []string{"ScaleUp"},
+	},
+	"membership: scaled to one, to found a new cluster": {
+		strike: patchesSet(`{"op":"replace","path":"/spec/replicas","value":1},` +
+			`{"op":"replace","path":"/spec/updateStrategy/rollingUpdate/partition","value":1},` +
+			`{"op":"add","path":"/spec/template/spec/containers/0/args/0","value":"--force-new-cluster"}`),
+		needs: []need{{hintFor(diagnosis.TooFewPods), patchesSet(`{"op":"replace","path":"/spec/replicas","value":3},` +
+			`{"op":"remove","path":"/spec/template/spec/containers/0/args/0"}`)}},
+		cause: "TooFewReplicas", actions: []string{"ScaleUp"},
 	},
 	"membership: learner": {
 		strike: func(p *person) { p.replacesByHand(1, "--learner") }, cause: "LearnerNotPromoted", actions: []string{"PromoteLearner"},

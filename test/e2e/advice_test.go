@@ -163,6 +163,24 @@ func TestFollowingTheAdviceKeepsAnOutvotedSurvivor(t *testing.T) {
 	}
 }
 
+// Only its claim keeps a PersistentVolume that is being deleted, so a rebind would make it vanish.
+func TestFollowingTheAdviceKeepsAVolumeThatIsBeingDeleted(t *testing.T) {
+	t.Parallel()
+	s := emptyTestbed(t)
+	s.create(optionsWith(withoutPartition, parallelPods))
+	s.waitReady()
+	p := s.newPerson()
+	volume := p.types("kubectl get pvc data-etcd-1 -o jsonpath={.spec.volumeName}")
+	p.types("kubectl delete pvc data-etcd-1 --wait=false && kubectl delete pv --wait=false " + volume)
+	p.sees("", "Retain the volume")
+	p.pastes(firstChange(p.screen()))
+	p.sees("", "would not bind")
+	if command := firstChange(p.screen()); command != "" {
+		t.Errorf("status offers %s", command)
+	}
+	p.checkContains(p.types("kubectl get pv -o jsonpath={.status.phase} "+volume), "Bound")
+}
+
 func TestEachProcedureIsPasted(t *testing.T) {
 	var followed []string
 	for _, m := range mishaps {

@@ -34,6 +34,8 @@ func (s subject) command() string {
 			patch += " " + claim.Volume
 		}
 		return patch + ` --type=merge -p '{"spec":{"claimRef":{"uid":null}}}' && ` + remove
+	case Release:
+		return kubectl + "patch pod " + s.pod.Name + ` -p '{"metadata":{"finalizers":null}}'`
 	case ScaleDown:
 		return kubectl + "delete pod " + strings.Join(s.Surplus, " ") + " --ignore-not-found"
 	case Accept:

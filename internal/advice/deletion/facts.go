@@ -27,6 +27,7 @@ const (
 	Delete    Action = iota + Replace + 1 // the pod gets whichever template Kubernetes gives it
 	Update                                // the new template becomes the current one first
 	Rebind                                // as Delete, and its next claims get the volumes of those that are being deleted
+	Release                               // the finalizers of a pod that has stopped are removed
 	ScaleDown                             // the pods above the replicas, which Kubernetes keeps while one is not Ready
 )
 
@@ -105,6 +106,9 @@ type Pod struct {
 	GatesPass       bool
 	Busy            string // such as "defragments its database"
 
+	// OnlyLacksPeers says that too few others run. While its member answers, its data can be saved. After a restart without
+	// a quorum, it answers nobody.
+	OnlyLacksPeers bool
 	// OutdatedCA says that it refuses valid certificates until it restarts. It still votes, over its open connections.
 	OutdatedCA bool
 	// KeptOut says that it runs, and cannot join its peers because of their outdated CA.
@@ -112,6 +116,7 @@ type Pod struct {
 
 	// The data.
 	Claim            Claim  // the first that is being deleted. Facts.ClaimsOf has all
+	Rebinds          bool   // its next claims would get the volumes of those that are being deleted
 	OthersKeepClaims bool   // a healthy quorum without it has claims that are not being deleted
 	Fault            string // of its copy, which no new pod cures
 
@@ -120,6 +125,7 @@ type Pod struct {
 	NeedsNew      bool   // it lacks the new template
 	Stranded      bool   // it has no node, and the new template may give it one
 	GetsNew       bool   // without a change of the current revision
+	WasDown       bool   // it got the new template because it was down on that of the last finished rollout
 	IsNext        bool   // in the rollout
 	Refusal       string // of the new template, by a gate
 	Flaw          string // how that has shown that it does not work

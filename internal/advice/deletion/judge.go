@@ -53,6 +53,7 @@ var parts = map[Action][]func(subject) finding{
 	Delete:      ofAPerson,
 	Update:      ofAPerson,
 	Rebind:      ofAPerson,
+	Release:     {subject.claim, subject.creation, subject.refusal, subject.template},
 	ScaleDown:   {subject.surplus},
 	Unlock:      {subject.restarts},
 	NewTemplate: {subject.restarts},
@@ -90,6 +91,8 @@ func (s subject) claim() finding {
 	switch {
 	case s.action == Rebind && (len(claims) == 0 || !claims.Retained()):
 		return forbid("a volume of " + s.pod.Name + " is not known to outlive its claim")
+	case s.action == Rebind && !s.pod.Rebinds:
+		return forbid("Kubernetes would not bind its volume again, which is being deleted too or no longer fits the claim template")
 	case len(claims) == 0, s.action == Rebind:
 		return finding{}
 	}
@@ -140,6 +143,8 @@ func (s subject) othersStay() finding {
 // vote takes a member that does not answer for one that may vote, because the others may serve only thanks to it.
 func (s subject) vote() finding {
 	switch pod := s.pod; {
+	case pod.OnlyLacksPeers:
+		return forbid(pod.Name + " still runs, and only lacks its peers")
 	case pod.HasNoVote:
 	case pod.OutdatedCA && !pod.OthersAreQuorum && s.othersOnlyAwaitRestarts():
 		return lose("writes over connections that are still open can fail until most members have restarted")

@@ -17,7 +17,7 @@ func crashing() Facts {
 func TestEachHazardForbidsOrIsNamed(t *testing.T) {
 	silent := func(p *Pod) { p.HasNoVote, p.GatesPass, p.Runs = false, false, true }
 	doomed := func(_ *Facts, p *Pod) { p.Claim = Claim{Deleted: "data-etcd-1", Volume: "pv-1"} }
-	retained := func(f *Facts, p *Pod) { doomed(f, p); p.Claim.Retained = true }
+	retained := func(f *Facts, p *Pod) { doomed(f, p); p.Claim.Retained, p.Rebinds = true, true }
 	withWAL := func(f *Facts, p *Pod) {
 		retained(f, p)
 		f.FurtherClaims = map[string]Claims{p.Name: {{Deleted: "wal-etcd-1", Volume: "pv-2"}}}
@@ -44,6 +44,11 @@ func TestEachHazardForbidsOrIsNamed(t *testing.T) {
 		"a replacement wants that":    {Replace, doomed, Safe, ""},
 		"rebinding comes too early":   {Rebind, doomed, Forbidden, "outlive"},
 		"rebinding":                   {Rebind, retained, Safe, ""},
+		"rebinding binds nothing":     {Rebind, func(f *Facts, p *Pod) { retained(f, p); p.Rebinds = false }, Forbidden, "not bind"},
+		"a finalizer":                 {Release, func(f *Facts, _ *Pod) { f.Hazard = "preStop" }, Safe, ""},
+		"one that keeps the claim":    {Release, doomed, Forbidden, "data-etcd-1"},
+		"or a refused template away":  {Release, func(_ *Facts, p *Pod) { p.Refusal, p.GetsNew = "DataMoves", true }, Forbidden, "DataMoves"},
+		"it only lacks its peers":     {Update, func(_ *Facts, p *Pod) { p.OnlyLacksPeers = true }, Forbidden, "lacks its peers"},
 		"a stop hook":                 {Delete, func(f *Facts, _ *Pod) { f.Hazard = "preStop" }, Forbidden, "preStop"},
 		"a waived one":                {Delete, func(f *Facts, _ *Pod) { f.AcceptedHazard = "preStop" }, Choice, "preStop"},
 		"the copies differ":           {Update, func(f *Facts, _ *Pod) { f.Doubt = "different" }, Forbidden, "different"},

@@ -75,6 +75,11 @@ const (
 	checkOthers   = "Check that the other members have your data."
 	notKnown      = "The cause is not known."
 	saveEach      = "Restart and delete nothing. Save each copy, and then choose one."
+
+	// undoScaling has no command. The pods would get the latest template unchecked, and without their claims they could
+	// found a cluster with the old IDs, which outvotes the survivor.
+	undoScaling = "First check that each pod that returns still has its claim. " +
+		"Then undo the whole change that lowered the replicas, with all that it did to the template."
 )
 
 // Causes is sorted by code.
@@ -131,7 +136,7 @@ var Causes = []Entry{
 	{BadTemplate, "The only pod with the new template is down, in a way that one of its changes explains.",
 		"Correct the template.", Investigate, "etcdrollrollhalted"},
 	{TooFewPods, "The StatefulSet has too few pods for a quorum of the listed members.",
-		"A quorum needs members that have no pod.", Investigate, "etcd-has-lost-its-quorum"},
+		undoScaling, ScaleUp, "etcd-has-lost-its-quorum"},
 	{VolumeLost, "The volume of a member, or its node, is gone.", "Bring the volume or its node back if you can.", Investigate, lostData},
 	{VolumeOutOfReach, "A pod waits for its volume, or for the node that has it.",
 		"Keep the claim, and supply the node or the volume that it waits for.", SupplyNode, memberDown},

@@ -26,6 +26,9 @@ func (c Cluster) DeletionFacts() deletion.Facts {
 		if cause, _ := c.Judge(r); cause != "" {
 			f.Pods[r.Index].Fault = r.Name + " " + predicates[cause] + ", which a new pod does not cure"
 		}
+		if r.isCutOff() && c.tooFewPods() != nil { // its log may show that, although it answers nobody
+			f.Pods[r.Index].OnlyLacksPeers = true
+		}
 	}
 	return f
 }
@@ -163,7 +166,7 @@ const claimRunbook = runbook.Address + "a-claim-is-being-deleted"
 
 func retain(volumes []string) Remedy {
 	command := "kubectl patch pv " + strings.Join(volumes, " ") + ` -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`
-	advice := guard.Say("Do not restart it. Retain the volume, and status then shows how to bind it again.")
+	advice := guard.Say("Do not restart it. Retain the volume, and status then shows the next step.")
 	return RetainVolume.With(advice.Run("To retain it", command))
 }
 

@@ -41,7 +41,8 @@ type Rollout struct {
 	Revert    guard.Advice // how to bring Base back
 	ByKubectl bool         // no deployment tool would undo a change of the template
 
-	ScalingDeletesClaims bool
+	// CameUp says that the new pod of the step has been Ready, so that its restart is over.
+	CameUp bool
 }
 
 // Signs are what Events and the spec show of a pod.

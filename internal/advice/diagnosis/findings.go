@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -149,11 +150,19 @@ func (c Cluster) strayFindings() (list []Finding) {
 		name := safetext.OneLine(cmp.Or(p.Name, p.URLs), 80)
 		remedy := Stray.hint()
 		if c.wasOfThisSet(p) {
-			remedy = c.removal(p, "If "+name+" should run, raise the replicas.", "If it is gone for good")
+			remedy = c.removal(p, wayBack(p, name), "If it is gone for good")
 		}
 		list = append(list, Finding{name, Stray, "its ID is " + p.ID.String(), remedy})
 	}
 	return list
+}
+
+// wayBack is for a member that should run after all. More replicas alone would start it on the latest template, unchecked.
+func wayBack(p guard.Peer, name string) string {
+	if isUnstarted(p) {
+		return "If " + name + " should run, see " + runbook.Address + "add-members first."
+	}
+	return "If " + name + " should run, check that it still has its claim, and undo the whole change that lowered the replicas."
 }
 
 // wasOfThisSet says that the member has the address of a pod, as the leader has. Any other may serve somewhere else.
@@ -189,7 +198,7 @@ func (c Cluster) tooFewPods() []Finding {
 		}
 		if (c.QuorumLost || missesPods) && voters >= 2*c.Set.Replicas {
 			evidence := fmt.Sprintf("it lists %d voters, and replicas is %d", voters, c.Set.Replicas)
-			return []Finding{{"etcd", TooFewPods, evidence, c.scaleUp(voters)}}
+			return []Finding{{"etcd", TooFewPods, evidence, TooFewPods.hint()}}
 		}
 	}
 	return nil

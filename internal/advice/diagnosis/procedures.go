@@ -16,17 +16,21 @@ func (r Row) restoreLabels() Remedy {
 	return RestoreLabels.With(guard.Say("").Run("To put them back", "kubectl label pod POD --overwrite "+r.Signs.LostLabels))
 }
 
-func uncordon() Remedy {
+// uncordon starts a pod that exists already, and that may have got the latest template without a check.
+func (c Cluster) uncordon(r Row) Remedy {
+	isRefused := slices.ContainsFunc(c.Deletion.Pods, func(p deletion.Pod) bool { return p.Refusal != "" })
+	if isRefused && !c.Set.Outdated(r.Pod) {
+		return seeRunbook("Keep the node cordoned for now: the pod would start on a template that is refused.", memberDown)
+	}
 	return UncordonNode.With(guard.Say("").Run("If the work on that node is over", "kubectl uncordon NODE"))
 }
 
-// removeFinalizer ends a pod that has stopped, and with it any claim that is being deleted.
 func (c Cluster) removeFinalizer(r Row) Remedy {
-	if ruling := c.judgeDeletion(deletion.Restart, r); ruling.Answer == deletion.Forbidden {
-		return ClaimDeleted.hint("Keep the finalizer for now: " + ruling.Why + ".")
+	ruling := c.judgeDeletion(deletion.Release, r)
+	if ruling.Answer == deletion.Forbidden {
+		return seeRunbook("Keep the finalizer for now: "+ruling.Why+".", memberDown)
 	}
-	const command = `kubectl patch pod POD -p '{"metadata":{"finalizers":null}}'`
-	return RemoveFinalizer.With(guard.Say(Held.entry().Hint).Run("If that is gone for good", command))
+	return RemoveFinalizer.With(advise(ruling, Held.entry().Hint, "If that is gone for good"))
 }
 
 func (c Cluster) revert(text string) Remedy {
@@ -90,14 +94,6 @@ func (c Cluster) removal(p guard.Peer, text, purpose string) Remedy {
 func (r Row) updateURL(purpose string) Remedy {
 	command := "etcdctl member update " + r.Entry.ID.String() + " --peer-urls=" + r.Signs.PeerURL
 	return UpdatePeerURL.With(guard.Say("").Run(purpose, command))
-}
-
-// scaleUp needs the volumes of the pods. Empty members could found a cluster with the old IDs, and outvote the survivor.
-func (c Cluster) scaleUp(voters int) Remedy {
-	if c.Rollout.ScalingDeletesClaims || c.Template.Data == guard.Ephemeral {
-		return TooFewPods.hint("Do not scale up yet, because the data of the other pods may have gone with them.")
-	}
-	return ScaleUp.With(guard.Say("").Run("To bring the pods back", fmt.Sprintf("kubectl scale statefulset NAME --replicas=%d", voters)))
 }
 
 // guardedRestart is for a managed StatefulSet, whose rollout passes the gates.

@@ -87,11 +87,10 @@ func TestAProcedureNeedsItsEvidence(t *testing.T) {
 			}
 		}
 	}
-	held := func(f *Facts) { f.Pods[2].Terminating, f.Pods[2].HeldBy = true, "example.com/held" }
-	shrunk := func(f *Facts) {
-		f.Set.Replicas, f.Pods, f.Members, f.QuorumLost = 1, f.Pods[:1], f.Members[:1], true
-		f.Members[0].Leader, f.Members[0].Peers[0].Name = 0, "etcd-0"
+	awaitsItsNode := func(f *Facts) {
+		f.Pods[2].Trouble, f.Claims = guard.Unschedulable, map[string]Claim{"etcd-2": {State: NodeCordoned, Node: "node-2"}}
 	}
+	held := func(f *Facts) { f.Pods[2].Terminating, f.Pods[2].HeldBy = true, "example.com/held" }
 	for name, test := range map[string]struct {
 		fault, doubt func(*Facts)
 		action       Action
@@ -100,7 +99,12 @@ func TestAProcedureNeedsItsEvidence(t *testing.T) {
 		"a claim that would go with the pod": {
 			held, func(f *Facts) { f.Snapshot.Claims.Deleted = []guard.DeletedClaim{2: {Name: "data"}} }, RemoveFinalizer,
 		},
-		"claims that went with their pods": {shrunk, func(f *Facts) { f.Rollout.ScalingDeletesClaims = true }, ScaleUp},
+		"a refused template that the next pod would get": {held, func(f *Facts) {
+			f.Set.Strategy, f.Set.UpdateRevision, f.Template.Flags, f.Template.Version = guard.OnDelete, "new", []string{"enable-v2"}, "3.6.16"
+		}, RemoveFinalizer},
+		"a refused template that the waiting pod has": {awaitsItsNode, func(f *Facts) {
+			f.Set.UpdateRevision, f.Pods[2].Revision, f.Template.Flags, f.Template.Version = "new", "new", []string{"enable-v2"}, "3.6.16"
+		}, UncordonNode},
 	} {
 		f := withSilentMember()
 		remedy := func() Remedy {

@@ -42,7 +42,6 @@ const (
 	PromoteLearner    Action = "PromoteLearner"
 	UpdatePeerURL     Action = "UpdatePeerURL"
 	DisarmAlarm       Action = "DisarmAlarm"
-	ScaleUp           Action = "ScaleUp"
 	RestartPod        Action = "RestartPod"
 	RetainVolume      Action = "RetainVolume"
 	RebindVolume      Action = "RebindVolume"
@@ -60,6 +59,7 @@ const (
 	RestoreSnapshot Action = "RestoreSnapshot"
 	ReplaceByHand   Action = "ReplaceByHand"
 	FoundCluster    Action = "FoundCluster"
+	ScaleUp         Action = "ScaleUp"
 	AllowCreation   Action = "AllowCreation"
 	SupplyNode      Action = "SupplyNode"
 	SupplyVolume    Action = "SupplyVolume"
@@ -80,8 +80,7 @@ var Procedures = map[Action]Risk{
 	RaiseMemory: RestartsMember,
 
 	FinishReplacement: Harmless, DropNote: Harmless, SetJoinFlags: Harmless, UpdatePeerURL: Harmless, DisarmAlarm: Harmless,
-	ScaleUp: Harmless, RetainVolume: Harmless, RemoveFinalizer: Harmless, RestoreLabels: Harmless, UncordonNode: Harmless,
-	LockStatefulSet: Harmless,
+	RetainVolume: Harmless, RemoveFinalizer: Harmless, RestoreLabels: Harmless, UncordonNode: Harmless, LockStatefulSet: Harmless,
 }
 
 // hints has the other remedies. Their risk is that of the runbook to which they lead.
@@ -90,7 +89,7 @@ var hints = map[Action]Risk{
 
 	ChooseCopy: Harmless, AllowCreation: Harmless, SupplyNode: Harmless, SupplyVolume: Harmless, SupplyImage: Harmless,
 	SupplyObject: Harmless, RepairVolume: Harmless, RepairNetwork: Harmless, RepairProbe: Harmless, RepairContainer: Harmless,
-	Investigate: Harmless,
+	ScaleUp: Harmless, Investigate: Harmless,
 }
 
 // With makes a remedy of the advice.

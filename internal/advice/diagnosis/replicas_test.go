@@ -4,7 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 func TestPodsThatNobodyHasAddedDoNotWaitForEachOther(t *testing.T) {
@@ -56,6 +58,20 @@ func TestAColdStartUnderOrderedReadyNamesItsDeadlock(t *testing.T) {
 			if remedy := firstTrouble(f).Remedy; strings.Contains(remedy.Text, "#recreate-the-statefulset") != isOrdered {
 				t.Errorf("%+v, OrderedReady: %t: %s", first, isOrdered, remedy)
 			}
+		}
+	}
+}
+
+// It has restarted without a quorum, so only its log shows the voters.
+func TestTheLastPodOfAScaledDownSetMayNotBeDeleted(t *testing.T) {
+	f := withSilentMember()
+	f.Set.Replicas, f.Pods, f.Members = 1, f.Pods[:1], []guard.Member{{Problem: guard.TimedOut}}
+	f.Deletion = roll.Observed{Snapshot: f.Snapshot}.DeletionFacts()
+	for voters, isForbidden := range map[int]bool{1: false, 3: true} {
+		f.Runs = map[string]Run{"etcd-0": {Joining: true, Voters: voters, PeerError: "lookup etcd-2.etcd.db.svc: no such host"}}
+		ruling := deletion.Judge(deletion.Proposal{Action: deletion.Delete, Pod: "etcd-0"}, Join(f).DeletionFacts())
+		if (ruling.Answer == deletion.Forbidden) != isForbidden {
+			t.Errorf("%d voters: %+v", voters, ruling)
 		}
 	}
 }

@@ -20,7 +20,8 @@ func (c Cluster) IsRestarting(index int) bool {
 	case r.Pod.HeldBy != "":
 		return false
 	case c.Rollout.Replaces == r.Name:
-		return r.Pod.Terminating || !isStuck && !c.policyExplains(r)
+		isOnItsWay := r.Pod.Terminating || !isStuck && !c.policyExplains(r)
+		return isOnItsWay && !c.hasRelapsed(r)
 	case c.Rollout.Halted, c.QuorumLost, r.Pod.NodeSilent:
 		return false
 	}
@@ -30,4 +31,10 @@ func (c Cluster) IsRestarting(index int) bool {
 	}
 	isNew := r.Pod.Owned && c.Now.Sub(r.Pod.Created).Abs() < settleTime
 	return isNew && !isStuck && r.Signs.SetUp == ""
+}
+
+// hasRelapsed says that the new pod has been Ready, and is down again. No plan includes that.
+func (c Cluster) hasRelapsed(r Row) bool {
+	showsIt := !r.Pod.Missing() && WasReady(r.Pod)
+	return !r.Pod.Usable() && (c.Rollout.CameUp || showsIt)
 }

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -102,18 +103,28 @@ func (c Cluster) awaitedBefore(r Row) string {
 	return c.Rows[first].Name
 }
 
+// stillStarting is "" unless etcd runs for the first time, and nothing but its silence speaks against it.
+func (r Row) stillStarting(stage Cause) string {
+	runsUnready := r.Pod.FirstRun && !r.Pod.Ready && !r.Pod.Terminating
+	if stage != NotUp || !runsUnready || serves(r.Member) {
+		return ""
+	}
+	return "It may still be starting: if its log shows progress, wait, and raise readyTimeoutSeconds."
+}
+
 // remedy prefers a procedure for the stage, then the revert of a new template, and otherwise only gives the hint.
 func (c Cluster) remedy(r Row) (Cause, Remedy) {
 	stage := c.stage(r)
+	starting := r.stillStarting(stage)
 	switch {
 	case c.templateFails(r, stage):
-		return BadTemplate, c.revert("")
+		return BadTemplate, c.revert(starting)
 	case stage == Disowned:
 		return stage, r.restoreLabels()
 	case stage == Held:
 		return stage, c.removeFinalizer(r)
 	case stage == VolumeOutOfReach && r.Claim.State == NodeCordoned:
-		return stage, uncordon()
+		return stage, c.uncordon(r)
 	case stage == VolumeOutOfReach && (r.Claim.State == Unbound || r.Claim.State == Lost):
 		return stage, SupplyVolume.With(stage.entry().Advice())
 	case stage == NotCreated && c.awaitedBefore(r) != "":
@@ -131,7 +142,9 @@ func (c Cluster) remedy(r Row) (Cause, Remedy) {
 	case c.policyExplains(r):
 		return stage, RepairNetwork.With(guard.Say(r.Signs.Policy.Remedy))
 	case c.mayBeTemplate(r, stage):
-		return stage, c.revert(stage.entry().Hint + " The new template may be at fault, because no other pod has tried it.")
+		return stage, c.revert(cmp.Or(starting, stage.entry().Hint) + " The new template may be at fault, because no other pod has tried it.")
+	case starting != "":
+		return stage, seeRunbook(starting, memberDown)
 	case stage == CutOff && c.aloneLostItsPeers(r):
 		return stage, c.restart(r, stage)
 	case stage == ProbeFails:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -15,6 +16,7 @@ var (
 	pullField      = regexp.MustCompile(`\]\.image$|\.imagePull|\.serviceAccount`)
 	resourceField  = regexp.MustCompile(`\.resources\.`)
 	probeField     = regexp.MustCompile(`\]\.\w+Probe\.`)
+	killerField    = regexp.MustCompile(`\]\.(liveness|startup)Probe\b`)
 	programField   = regexp.MustCompile(`\]\.(image$|(args|command)(\[|$)|env\[ETCD_)`)
 	objectField    = regexp.MustCompile(`\.(envFrom|valueFrom)\b`)
 	volumeField    = regexp.MustCompile(`\.volumes\[([^\]]+)\]`)
@@ -42,7 +44,10 @@ func (c Cluster) templateFails(r Row, stage Cause) bool {
 func (c Cluster) mayBeTemplate(r Row, stage Cause) bool {
 	// The scheduler and the registry read few fields. If none of those has changed, the cause is elsewhere.
 	isDecided := (stage == NoNode || stage == ImageMissing) && len(c.Changed) > 0
-	if isWithinItsTime := c.Rollout.Replaces == r.Name; isDecided || isWithinItsTime {
+	// A probe that ends containers is not at fault for one that has never ended.
+	changesOnlySuchProbes := len(c.Changed) > 0 && len(lookup.Where(c.Changed, killerField.MatchString)) == len(c.Changed)
+	isCleared := changesOnlySuchProbes && r.stillStarting(stage) != ""
+	if isWithinItsTime := c.Rollout.Replaces == r.Name; isDecided || isCleared || isWithinItsTime {
 		return false
 	}
 	isOfPod := slices.Contains(curable, stage) || stage == CutOff || stage == NotUp
@@ -72,7 +77,9 @@ func (c Cluster) isAloneOnTemplate(r Row) bool {
 		})
 	}
 	isUnproven := r.Pod.Revision == c.Set.UpdateRevision && !worksOn(c.Set.UpdateRevision)
-	hasOwnFault := r.hasLostData() && !c.templateExplains(r)
+	// replace-member promotes a template too, for a fault that says nothing against the old one.
+	wasDownBefore := c.Deletion.Pod(r.Name).WasDown && r.Name != c.Note.Pod
+	hasOwnFault := wasDownBefore || r.hasLostData() && !c.templateExplains(r)
 	return isUnproven && !hasOwnFault && worksOn(c.Rollout.Base)
 }
 

@@ -28,13 +28,12 @@ func (found faults) claimsComeFirst() bool {
 	if !slices.ContainsFunc(found.claims, isKept) {
 		return false
 	}
-	switch first := found.claims[0]; {
-	case first.Remedy.Action == diagnosis.RetainVolume, len(found.ofData)+len(found.troubles) == 0:
+	first := found.claims[0]
+	if first.Remedy.Action == diagnosis.RetainVolume || len(found.ofData)+len(found.troubles) == 0 {
 		return true
-	case first.Remedy.Action == diagnosis.RebindVolume: // a member that is up waits until the others are
-		return slices.ContainsFunc(found.troubles, func(f diagnosis.Finding) bool { return f.Subject == first.Subject })
 	}
-	return false
+	// A member that is up waits until the others are.
+	return slices.ContainsFunc(found.troubles, func(f diagnosis.Finding) bool { return f.Subject == first.Subject })
 }
 
 // savesClaims also names the other faults, because a person who only sees the claims would not know why members are down.

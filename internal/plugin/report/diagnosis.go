@@ -63,7 +63,7 @@ func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) 
 		found.evidence = append(found.evidence, describeClaims(d.faults.claims))
 	}
 	if s.operator == "" {
-		found.lastResort = cmp.Or(found.lastResort, e.moveAdvice(cluster, o.Record.Jobs.NoNode))
+		found = e.withPinnedVolume(found, cluster, o.Record.Jobs.NoNode)
 	}
 	s.setCause(found)
 }

@@ -222,10 +222,10 @@ func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Clus
 	base := cmp.Or(o.Record.Base, note.CurrentRevision, o.Set.CurrentRevision)
 	rollout := diagnosis.Rollout{
 		Base: base, Replaces: restartingPod(o), Halted: IsHalted(o), Paused: o.Paused, ByKubectl: install.ByKubectl(set),
-		Revert: install.Revert(set, cmp.Or(e.templates[base], &revisions.Revision{}).Number),
+		Revert: revertTo(set, e.templates[base]),
 	}
-	if policy := set.Spec.PersistentVolumeClaimRetentionPolicy; policy != nil {
-		rollout.ScalingDeletesClaims = policy.WhenScaled == appsv1.DeletePersistentVolumeClaimRetentionPolicyType
+	if step := o.Record.Step; step != nil && o.Record.Eviction == nil {
+		rollout.CameUp = !o.Record.Pods[step.Index].Ready.IsZero()
 	}
 	if IsRolling(o) && phaseOf(o) == roll.PhaseRolling {
 		rollout.Prepares = slices.Contains([]roll.Reason{roll.ReasonRehearsing, roll.ReasonRunningHook, roll.ReasonCurrentRevisionSet}, o.Status.Reason)

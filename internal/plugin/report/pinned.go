@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
@@ -16,28 +17,37 @@ import (
 // pins finds what would keep the pod of a template from starting, in the objects to which the template ties it.
 type pins struct {
 	// claim is one whose volume keeps a member from the nodes that its template selects.
-	claim func(podspec.Member) string
+	claim func(podspec.Member) diagnosis.Claim
 	// objects looks for those that the pod needs.
 	objects func(podspec.Member) volumes.Needs
+	// rebinds says that its next claims would get the volumes of these.
+	rebinds func(podspec.Member, deletion.Claims) bool
 }
 
 // readPins reads at the first use, and the volume once for each pod.
 func readPins(ctx context.Context, c *plugin.Cluster) pins {
 	var known sync.Map
 	return pins{
-		claim: func(m podspec.Member) string {
-			read, _ := known.LoadOrStore(m.Pod.Meta.Name, sync.OnceValue(func() string { return volumes.Pinning(ctx, c, m) }))
-			return read.(func() string)()
+		claim: func(m podspec.Member) diagnosis.Claim {
+			read, _ := known.LoadOrStore(m.Pod.Meta.Name, sync.OnceValue(func() diagnosis.Claim { return volumes.Pinning(ctx, c, m) }))
+			return read.(func() diagnosis.Claim)()
 		},
+		rebinds: func(m podspec.Member, deleted deletion.Claims) bool { return volumes.Rebinds(ctx, c, m, deleted) },
 		objects: func(m podspec.Member) volumes.Needs { return volumes.NeedsOf(ctx, c, m) },
 	}
 }
 
-// addNeeds costs requests, so it is only for the running pods whose restart a remedy may propose.
+// addNeeds costs requests, so it is only for the pods whose restart a remedy may propose.
 func (e *Evidence) addNeeds(c *diagnosis.Cluster) {
+	if e.pinning.objects == nil {
+		return
+	}
 	for i, pod := range c.Deletion.Pods {
+		if deleted := c.Deletion.ClaimsOf(pod.Name); len(deleted) > 0 && deleted.Retained() {
+			c.Deletion.Pods[i].Rebinds = e.pinning.rebinds(e.memberOn(c.Set.UpdateRevision, i), deleted)
+		}
 		mayBeProposed := pod.Claim.Deleted != "" || e.signs[pod.Name].NewCA.Source != "" || !pod.Serves && c.Snapshot.Member(i).Reached
-		if e.pinning.objects == nil || pod.HasNoVote || !mayBeProposed {
+		if pod.HasNoVote || !mayBeProposed {
 			continue
 		}
 		revision := c.Set.CurrentRevision
@@ -48,11 +58,11 @@ func (e *Evidence) addNeeds(c *diagnosis.Cluster) {
 	}
 }
 
-// moveAdvice is for a member that cannot take its volume to where the new template wants it. No wait ends that. The
-// advice is empty if there is no such member.
-func (e *Evidence) moveAdvice(c diagnosis.Cluster, rehearsalHasNoNode bool) guard.Advice {
+// withPinnedVolume adds the way out for a member that cannot take its volume to where the new template wants it. Only a
+// volume that is tied to a machine must be given up. Any other needs one more node.
+func (e *Evidence) withPinnedVolume(found cause, c diagnosis.Cluster, rehearsalHasNoNode bool) cause {
 	if e.pinning.claim == nil || c.Note.Pod != "" || len(c.Changed) == 0 {
-		return guard.Advice{}
+		return found
 	}
 	for _, r := range c.Rows {
 		pod := c.Deletion.Pod(r.Name)
@@ -61,12 +71,19 @@ func (e *Evidence) moveAdvice(c diagnosis.Cluster, rehearsalHasNoNode bool) guar
 		if !isHeldBack && !isStuck {
 			continue
 		}
-		if claim := e.pinning.claim(e.memberOn(c.Set.UpdateRevision, r.Index)); claim != "" {
-			why := "No node that the new template selects can use the volume of claim " + claim + "."
-			return e.offerMove(c, r, why, "To delete that copy, and move "+r.Name+" to a new volume").For(guard.Subject{Set: c.Set})
+		claim := e.pinning.claim(e.memberOn(c.Set.UpdateRevision, r.Index))
+		why := "No node that the new template selects can use the volume of claim " + claim.Name
+		switch claim.State {
+		case diagnosis.ZoneEmpty:
+			found.advice.Text = strings.TrimSpace(why + ": add one with " + claim.Needs + ". " + found.advice.Text)
+			return found
+		case diagnosis.NodeGone:
+			move := e.offerMove(c, r, why+".", "To delete that copy, and move "+r.Name+" to a new volume")
+			found.lastResort = cmp.Or(found.lastResort, move)
+			return found
 		}
 	}
-	return guard.Advice{}
+	return found
 }
 
 // offerMove prints replace-member --healthy if that command would agree, and otherwise what must come first.

@@ -7,8 +7,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/cluster/claims"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -42,4 +45,24 @@ func readPolicies(ctx context.Context, c *plugin.Cluster, list []guard.DeletedCl
 			list[i].Retained = err == nil && volume.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimRetain
 		}
 	}
+}
+
+// Rebinds says that the next claims of the member would get the volumes of its deleted ones, once those are reserved
+// for them.
+func Rebinds(ctx context.Context, c *plugin.Cluster, m podspec.Member, deleted deletion.Claims) bool {
+	for _, old := range deleted {
+		claim := lookup.Find(m.Set.Spec.VolumeClaimTemplates, func(template corev1.PersistentVolumeClaim) bool {
+			return template.Name+"-"+m.Pod.Meta.Name == old.Deleted
+		}).DeepCopy()
+		volume, err := c.Client.CoreV1().PersistentVolumes().Get(ctx, old.Volume, metav1.GetOptions{})
+		if claim == nil || err != nil {
+			return false
+		}
+		claim.Namespace, claim.Name = m.Set.Namespace, old.Deleted
+		volume.Spec.ClaimRef = &corev1.ObjectReference{Namespace: claim.Namespace, Name: claim.Name}
+		if !wouldBind(claim, *volume) {
+			return false
+		}
+	}
+	return true
 }

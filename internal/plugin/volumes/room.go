@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	storage "k8s.io/component-helpers/storage/volume"
 
+	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -65,22 +66,25 @@ func RoomFor(ctx context.Context, c *plugin.Cluster, m podspec.Member, revision 
 	return room
 }
 
-// Pinning names a claim with data whose volume none of the nodes can use that the template selects, or returns "".
-func Pinning(ctx context.Context, c *plugin.Cluster, m podspec.Member) string {
+// Pinning returns a claim with data whose volume none of the nodes can use that the template selects, or the zero value.
+// Its state is as if the other nodes were gone.
+func Pinning(ctx context.Context, c *plugin.Cluster, m podspec.Member) (found diagnosis.Claim) {
 	nodes, err := c.Client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return ""
+		return found
 	}
 	vacancy := rehearsal.Vacancy{Pod: podOf(m, "")}
 	selected := slices.DeleteFunc(nodes.Items, func(n corev1.Node) bool { return !vacancy.Selects(&n) })
 	claims, _ := WithData(m) // other data cannot be moved
 	for _, claim := range claims {
-		canUse := reaches(volumeOf(ctx, c, claim.Name))
-		if len(selected) > 0 && !slices.ContainsFunc(selected, func(n corev1.Node) bool { return canUse(&n) }) {
-			return claim.Name
+		volume := volumeOf(ctx, c, claim.Name)
+		if len(selected) > 0 && !slices.ContainsFunc(selected, func(n corev1.Node) bool { return rehearsal.CanUse(&n, &volume) }) {
+			_, found = demandOf(&volume)
+			found.Name = claim.Name
+			break
 		}
 	}
-	return ""
+	return found
 }
 
 func podOf(m podspec.Member, revision string) *corev1.Pod {

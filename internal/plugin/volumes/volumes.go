@@ -71,39 +71,51 @@ func OutOfReach(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet,
 // topology.topolvm.io/node. With any other label, a new node may be able to attach the volume.
 var machineLabel = regexp.MustCompile(`(?i)(host|node)[-_]?(name|id)?$`)
 
-// judgeNodes asks the nodes, because the scheduler also names the volume if its node is only full.
-func judgeNodes(ctx context.Context, c *plugin.Cluster, name string) diagnosis.Claim {
-	volume, err := c.Client.CoreV1().PersistentVolumes().Get(ctx, name, metav1.GetOptions{})
-	if err != nil || volume.Spec.NodeAffinity == nil || volume.Spec.NodeAffinity.Required == nil {
-		return diagnosis.Claim{}
+// demandOf has a label selector for each kind of node that can use the volume, and the state of its claim if there is no
+// such node. Both are empty if every node can use it, or if that is not known.
+func demandOf(volume *corev1.PersistentVolume) (selectors []string, withoutNode diagnosis.Claim) {
+	if volume.Spec.NodeAffinity == nil || volume.Spec.NodeAffinity.Required == nil {
+		return nil, diagnosis.Claim{}
 	}
-	var nodes []corev1.Node
-	var needs []string
-	ifNone := diagnosis.NodeGone
+	state := diagnosis.NodeGone
 	for _, term := range volume.Spec.NodeAffinity.Required.NodeSelectorTerms {
 		var labels metav1.LabelSelector
 		namesMachine := false
 		for _, e := range term.MatchExpressions {
-			namesMachine = namesMachine || machineLabel.MatchString(e.Key)
+			namesMachine = namesMachine || e.Operator == corev1.NodeSelectorOpIn && machineLabel.MatchString(e.Key)
 			labels.MatchExpressions = append(labels.MatchExpressions,
 				metav1.LabelSelectorRequirement{Key: e.Key, Operator: metav1.LabelSelectorOperator(e.Operator), Values: e.Values})
 		}
 		if !namesMachine {
-			ifNone = diagnosis.ZoneEmpty
+			state = diagnosis.ZoneEmpty
 		}
 		selector, err := metav1.LabelSelectorAsSelector(&labels)
+		if err != nil || selector.Empty() {
+			return nil, diagnosis.Claim{}
+		}
+		selectors = append(selectors, selector.String())
+	}
+	return selectors, diagnosis.Claim{State: state, Needs: strings.Join(selectors, " or ")}
+}
+
+// judgeNodes asks the nodes, because the scheduler also names the volume if its node is only full.
+func judgeNodes(ctx context.Context, c *plugin.Cluster, name string) diagnosis.Claim {
+	volume, err := c.Client.CoreV1().PersistentVolumes().Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return diagnosis.Claim{}
+	}
+	var nodes []corev1.Node
+	selectors, withoutNode := demandOf(volume)
+	for _, selector := range selectors {
+		list, err := c.Client.CoreV1().Nodes().List(ctx, metav1.ListOptions{LabelSelector: selector})
 		if err != nil {
 			return diagnosis.Claim{}
 		}
-		list, err := c.Client.CoreV1().Nodes().List(ctx, metav1.ListOptions{LabelSelector: selector.String()})
-		if err != nil {
-			return diagnosis.Claim{}
-		}
-		nodes, needs = append(nodes, list.Items...), append(needs, selector.String())
+		nodes = append(nodes, list.Items...)
 	}
 	switch ready := slices.IndexFunc(nodes, isReady); {
 	case len(nodes) == 0:
-		return diagnosis.Claim{State: ifNone, Needs: strings.Join(needs, " or ")}
+		return withoutNode
 	case ready < 0:
 		return diagnosis.Claim{State: diagnosis.NodeNotReady, Node: nodes[0].Name}
 	case !slices.ContainsFunc(nodes, func(n corev1.Node) bool { return isReady(n) && !n.Spec.Unschedulable }):
