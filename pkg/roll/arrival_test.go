@@ -331,3 +331,16 @@ func TestAnEarlyTrialThatIsSkippedAfterItsControlIsNoRefusal(t *testing.T) {
 		t.Errorf("failed, and its retry is skipped: %+v", o.Status)
 	}
 }
+
+// etcd does not start in the early trial. Then the node has no room for the control. Days before the window, a member
+// crashes for a cause of its own.
+func TestASkippedControlDoesNotEraseAFailedTrial(t *testing.T) {
+	failed := jobEnded(arrived(rehearse, windowClosed, maySetRevision), JobUndecided)
+	o := afterStep(afterStep(with(announced(failed), jobIs(JobSkipped, "the member's node does not take the extra pod")), jobIs(JobAbsent, "")))
+	if o, replaced, jobs := withJobs(with(o, crashing(1)), 2*time.Minute, allJobs(JobFailed)); replaced {
+		t.Errorf("etcd-1 gets the template on which etcd did not start, after the Jobs %v: %s", jobs, o.Status.Message)
+	}
+	if o, replaced, _ := withJobs(with(o, crashing(1)), 10*time.Minute, allJobs(JobPassed)); !replaced {
+		t.Errorf("a rehearsal that passes does not end the objection: %s", o.Status.Message)
+	}
+}

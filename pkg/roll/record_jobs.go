@@ -129,7 +129,8 @@ func (j Jobs) resultBlamesTemplate() bool {
 func (j Jobs) maySkipEarlyTrial() bool {
 	if isBetweenJobs := j.Undecided > 0; isBetweenJobs {
 		// A first Job has failed, and the next was to show why. That failure proves nothing: it ran on the member's present
-		// node, which may be the cause, and the rehearsal in the window tries again. So only a finished result counts.
+		// node, which may be the cause, and the rehearsal in the window tries again. So only a finished result blocks. But
+		// Refused stays, so that no repair uses the template before a rehearsal has passed.
 		return !j.resultBlamesTemplate()
 	}
 	return !j.rehearsalRefused()

@@ -238,7 +238,7 @@ func (v *view) earlyTrialEnded(job Job) Decision {
 	d := v.endJob(job, message)
 	jobs := &d.Write.Record.Jobs
 	jobs.Rehearsal, jobs.Trial, jobs.Undecided = nil, Trial{User: status.Trial.User}, 0
-	jobs.Tried, jobs.Untried, jobs.Refused = v.o.Now, whyNone, false
+	jobs.Tried, jobs.Untried = v.o.Now, whyNone
 	if status.State == JobPassed {
 		jobs.Version = status.Version
 		jobs.addNotChecked(status.Words)

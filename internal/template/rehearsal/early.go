@@ -50,6 +50,11 @@ func (f Facts) leavesNode() bool {
 	return !equality.Semantic.DeepEqual(selectors(template), selectors(&f.Pod.Spec))
 }
 
+func (r *reading) isEarly() bool {
+	place := r.template().Annotations[annotationPlace]
+	return place == placeEarly || place == placeEarlyLeaving
+}
+
 var otherArchitecture = regexp.MustCompile(`exec format error`)
 
 // forEarlyTrial gives up where a rehearsal would look for another node. On a node that the member will leave, only a final
@@ -60,7 +65,7 @@ func (r *reading) forEarlyTrial(result Result) Result {
 	isProof := result.Final && !otherArchitecture.MatchString(result.Words)
 	skipped := Result{State: Skipped}
 	switch {
-	case place != placeEarly && place != placeEarlyLeaving:
+	case !r.isEarly():
 		return result
 	case result.State == WaitsForNode, result.place != "":
 		skipped.Words = "the member's node does not take the extra pod"

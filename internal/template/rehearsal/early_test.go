@@ -2,6 +2,7 @@ package rehearsal
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -47,5 +48,26 @@ func TestOnANodeThatTheMemberLeavesOnlyAFinalFailureCounts(t *testing.T) {
 	}
 	if got := verdictAfterControl(t, leaves, "fatal error: malformed GOMEMLIMIT"); got.State != Failed || !got.Final {
 		t.Errorf("etcd's own error: %s: %s", got.State, got.Words)
+	}
+}
+
+// Such a control ends like one that the scheduler turns away.
+func TestAControlWithoutAnAddressKeepsTheFailureOfItsTrial(t *testing.T) {
+	f := early(t, nil)
+	e := evidenceOf(t, jobOf(f), "crash")
+	for _, s := range e.Pods[0].Status.ContainerStatuses {
+		if strings.HasPrefix(s.Name, "scratch-") && s.State.Terminated != nil {
+			s.State.Terminated.Message = "fatal error: malformed GOMEMLIMIT"
+		}
+	}
+	e.Origins = OriginsOf(f.Set, f.Index, f.Pod, f.ConfigMaps)
+	trial := Judge(e)
+	f.Earlier = trial.Trial
+	full := Judge(Evidence{Job: jobOf(f), Pods: unschedulable(t, "0/3 nodes are available: 1 Too many pods"), Earlier: f.Earlier, Member: f.Pod})
+	if trial.State != Undecided || !trial.Flaw || full.State != Failed {
+		t.Fatalf("set-up: %+v, %+v", trial, full)
+	}
+	if control := withoutSandbox(t, f, noAddress, 3); control.State != Failed {
+		t.Errorf("%q is forgotten: %s: %s", trial.Words, control.State, control.Words)
 	}
 }

@@ -174,11 +174,13 @@ func (r *reading) concludeTrial(result Result) Result {
 
 // concludeControl excuses the new template only on evidence: the same check fails for the one that runs.
 func (r *reading) concludeControl(result Result) Result {
+	// The old template must not be judged on a node of the new one, and an early trial has only the member's node.
+	hasNoPlace := result.place == placeMoves || result.place != "" && r.isEarly()
 	switch earlier := r.Earlier; {
 	case result.State == Running:
 		result.Words = earlier.Failure + "; the old template is now tried in the same way"
 		return result
-	case result.State == Undecided && result.place != placeMoves:
+	case result.State == Undecided && !hasNoPlace:
 		return result
 	case result.State == Passed:
 		return refusal(earlier, "")
