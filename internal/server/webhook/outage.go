@@ -12,11 +12,15 @@ type Outage struct {
 	since, last time.Time // the first and the last event without an answer
 }
 
+// longestPause is how long an outage lasts without another event. A tool may pause for a minute after each refusal, and
+// each trigger gets only some of its requests.
+const longestPause = 10 * time.Minute
+
 // noAnswer records an event without a response.
 func (o *Outage) noAnswer(now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if now.Sub(o.last) > time.Minute { // nothing is known about the time in between
+	if now.Sub(o.last) > longestPause { // nothing is known about the time in between
 		o.since = now
 	}
 	o.last = now

@@ -66,3 +66,46 @@ func TestAnEvictionThatPassesDuringAnOutageDoesNotClaimAReview(t *testing.T) {
 		}
 	})
 }
+
+// A user reports that EKS asks 15 times, a minute apart. The chart runs two triggers, and each has its own Outage.
+func TestASilentFunctionHoldsNoDrainThatAsksOnceAMinute(t *testing.T) {
+	for name, c := range map[string]struct {
+		pause    time.Duration
+		triggers int
+	}{
+		"kubectl drain":                          {5 * time.Second, 2},
+		"a minute after each refusal":            {time.Minute, 1},
+		"every minute, at each trigger by turns": {time.Minute - Wait, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, outages, began := silentFunction{}, make([]Outage, c.triggers), time.Now()
+				for n := 0; time.Since(began) < 15*time.Minute; n++ {
+					v := Reviewer{Store: f, Sink: f, Metrics: f, Log: slog.New(slog.DiscardHandler), Outage: &outages[n%c.triggers]}
+					ctx, cancel := context.WithTimeout(t.Context(), Wait)
+					allowed := v.Review(ctx, &admissionv1.AdmissionRequest{UID: "r", Namespace: "db", Name: "etcd-0"}).Allowed
+					if cancel(); allowed {
+						if took := time.Since(began); took < 2*time.Minute || took > 3*time.Minute {
+							t.Errorf("allowed after %s", took)
+						}
+						return
+					}
+					time.Sleep(c.pause)
+				}
+				t.Error("refused for 15 minutes, so the update of the node group fails")
+			})
+		})
+	}
+}
+
+func TestTheAnswerToADrainHasNoTimeOfTheAnnotation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := silentFunction{events.Eviction{Request: "r"}.Refusal("etcd-1 is down (PodsReady) (2026-03-01T12:00:00Z)")}
+		v := Reviewer{Store: f, Sink: f, Metrics: f, Log: slog.New(slog.DiscardHandler), Outage: &Outage{}}
+		ctx, cancel := context.WithTimeout(t.Context(), Wait)
+		defer cancel()
+		if got := v.Review(ctx, &admissionv1.AdmissionRequest{UID: "r", Namespace: "db", Name: "etcd-0"}); got.Result.Message != "etcd-1 is down (PodsReady)" {
+			t.Error(got.Result.Message)
+		}
+	})
+}

@@ -32,6 +32,19 @@ func FormatRefusal(e events.Eviction, r Refusal) string {
 
 var refusalParts = regexp.MustCompile(`^.*?: (.*) \((\S+)\)$`)
 
+// WhyRefused returns the words of the refusal, if it is about this request; otherwise "".
+func WhyRefused(e events.Eviction, annotations map[string]string) string {
+	refusal := annotations[events.AnnotationEvictionRefused]
+	why, isThis := strings.CutPrefix(refusal, e.Refusal(""))
+	if !isThis {
+		return ""
+	}
+	if parts := refusalParts.FindStringSubmatch(refusal); parts != nil {
+		return parts[1]
+	}
+	return why // the first releases have stored no time
+}
+
 // RefusalWithin returns the refusal in the annotations, if it is younger than this age; otherwise nil.
 func RefusalWithin(age time.Duration, annotations map[string]string, now time.Time) *Refusal {
 	parts := refusalParts.FindStringSubmatch(annotations[events.AnnotationEvictionRefused])
