@@ -72,5 +72,5 @@ func BlindFunction(o roll.Observed) string {
 		return ""
 	}
 	return fmt.Sprintf("etcdroll's function cannot connect to any member of %s/%s (noted %s ago), so rollouts stop, and drains go on "+
-		"after two minutes without a check of the members", o.Set.Namespace, o.Set.Name, max(0, o.Now.Sub(checked)).Truncate(time.Second))
+		"without a check of the members", o.Set.Namespace, o.Set.Name, max(0, o.Now.Sub(checked)).Truncate(time.Second))
 }

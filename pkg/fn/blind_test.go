@@ -183,8 +183,8 @@ func (w *blindWorld) checkDrainOfAllNodes() {
 	w.underWay.Wait()
 	slices.Sort(evicted)
 	w.t.Log("evicted after", evicted)
-	if evicted[0] < 2*time.Minute || began.Add(evicted[2]).After(end) {
-		w.t.Error("want the first eviction after two minutes, and the others soon")
+	if evicted[0] > 30*time.Second || evicted[2] > 4*time.Minute {
+		w.t.Error("want the first eviction at once, and the others soon")
 	}
 	if min(evicted[1]-evicted[0], evicted[2]-evicted[1]) < memberJoinsAfter {
 		w.t.Error("two members were down at once")
@@ -214,17 +214,34 @@ func TestTheCommandRestartWaitsForAFunctionThatSees(t *testing.T) {
 	})
 }
 
-// Knative ends the process between two requests of a tool that asks seldom.
-func TestEachNewProcessCountsOnWhileTheFunctionIsBlind(t *testing.T) {
+// A new process may be cut off only because its NetworkPolicies are late.
+// Case SS-52 in test/cases.
+func TestAProcessThatHasJustStartedEvictsNothingBlindly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, allowed := newBlindWorld(t, false), false
-		for range 3 {
-			time.Sleep(3 * time.Minute)
-			w.handler.Started = time.Now()
-			allowed = w.review("etcd-1", "{}").Allowed
+		w := newBlindWorld(t, false)
+		w.handler.Started = time.Now()
+		if got := w.review("etcd-1", "{}"); got.Allowed || !strings.Contains(got.Result.Message, "just started") {
+			t.Fatalf("the first request: %+v", got)
 		}
-		if !allowed {
-			t.Error("the drain is held for ever")
+		if w.review("etcd-2", "{}").Allowed != (time.Since(w.handler.Started) >= 15*time.Second) {
+			t.Errorf("another drain, after %s", time.Since(w.handler.Started))
 		}
 	})
+}
+
+// Knative ends the process between two requests of a tool that asks seldom.
+func TestADrainThatHasAskedBeforeDoesNotWaitForEachNewProcess(t *testing.T) {
+	for pause, passes := range map[time.Duration]bool{time.Minute: true, 10 * time.Minute: true, 24 * time.Hour: false} {
+		synctest.Test(t, func(t *testing.T) {
+			w, allowed := newBlindWorld(t, false), false
+			for range 2 {
+				time.Sleep(pause)
+				w.handler.Started = time.Now()
+				allowed = w.review("etcd-1", "{}").Allowed
+			}
+			if allowed != passes {
+				t.Errorf("after a pause of %s: allowed %t", pause, allowed)
+			}
+		})
+	}
 }

@@ -100,7 +100,7 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	}
 	switch decision.Outcome {
 	case roll.Blocked:
-		if !v.onlyTimesBlindness() {
+		if !v.onlyNotesADrain() {
 			add("Blocked", "Wait", warning)
 		}
 	case roll.Halted:
@@ -115,9 +115,10 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	return texts
 }
 
-// onlyTimesBlindness is true for the writes with which refused evictions begin, measure and end it. They are no news.
-func (v *Reconciliation) onlyTimesBlindness() bool {
-	return v.Observation.Intent.Kind == roll.Evict && v.Decision.Write.Record.Blind != v.Observation.Record.Blind
+// onlyNotesADrain is true for the write with which a refused eviction notes its request, or the function's blindness.
+func (v *Reconciliation) onlyNotesADrain() bool {
+	o, w := v.Observation, v.Decision.Write
+	return o.Intent.Kind == roll.Evict && w.Status == o.Status && w.Record.Mismatch == o.Record.Mismatch
 }
 
 // isRoutineLock is true after each replaced pod, for a new StatefulSet, and after scaling.

@@ -49,11 +49,13 @@ type Purpose uint8
 // The sets of gates.
 const (
 	ForReplace Purpose = 1 << iota // before a pod gets the new template
-	ForEvict                       // before a pod is evicted, and returns with the template that it has
+	ForEvict                       // before the command restart evicts a pod, which returns with the template that it has
 	ForHealth                      // whether the cluster is healthy, whatever the next step is
 	ForAdopt                       // whether a rollout could begin, apart from short waits
+	ForDrain                       // before a drain evicts a pod; unlike the command restart, it has a deadline
 
-	always = ForReplace | ForEvict | ForAdopt
+	unlessDrained = ForReplace | ForEvict | ForAdopt
+	always        = unlessDrained | ForDrain
 )
 
 // Source is what a gate must have read. Each source includes those above it.
@@ -87,16 +89,16 @@ const statusCommand = "kubectl etcdroll status NAME"
 // checks has every gate, in the order in which Judge evaluates them. A user can override a Soft gate that fails,
 // but not a Hard one. Only noAlarms decides itself whether its failure is Soft.
 var checks = []GateInfo{
-	gate(StatusCurrent, Hard, statusCurrent, ReadsPods, ForReplace|ForEvict,
+	gate(StatusCurrent, Hard, statusCurrent, ReadsPods, ForReplace|ForEvict|ForDrain,
 		"Kubernetes has processed the latest change of the StatefulSet",
 		Say("Wait. If this takes minutes, check whether kube-controller-manager runs.")),
-	gate(StatefulSetSupported, Hard, statefulSetSupported, ReadsManifests, always,
+	gate(StatefulSetSupported, Hard, statefulSetSupported, ReadsManifests, unlessDrained,
 		"the StatefulSet has 1 to 9 replicas, is not being scaled down, and uses either OnDelete or RollingUpdate with maxUnavailable 1",
 		Say("Change the StatefulSet, or wait until the scaling has finished.")),
 	gate(PodsReady, Hard, podsReady, ReadsPods, always|ForHealth,
 		"every pod is Ready",
 		Say("Repair each pod that is not Ready.").Run("To see what is wrong", "kubectl describe pod POD")),
-	gate(ReadyLongEnough, Soft, readyLongEnough, ReadsPods, ForReplace|ForEvict,
+	gate(ReadyLongEnough, Soft, readyLongEnough, ReadsPods, ForReplace|ForEvict|ForDrain,
 		"every pod has been Ready for at least cooldownSeconds and minReadySeconds, and one updated pod has outlived a liveness probe that has changed, or whose listener has",
 		Say("Wait.")),
 	gate(MembersReachable, Hard, membersReachable, ReadsMembers, always|ForHealth,
@@ -108,13 +110,13 @@ var checks = []GateInfo{
 	gate(MembershipMatches, Hard, membershipMatches, ReadsMembers, always|ForHealth,
 		"etcd has one member for each pod, and no person has replaced a member during the rollout",
 		Say("etcd needs one member for each pod ("+runbook.Address+"remove-a-member).").Run("For the member at fault", statusCommand)),
-	gate(NoLearners, Hard, noLearners, ReadsMembers, always|ForHealth,
+	gate(NoLearners, Hard, noLearners, ReadsMembers, unlessDrained|ForHealth,
 		"no member is a learner",
 		Say("Let the learner catch up ("+runbook.Address+"add-members).").Run("For the next step", statusCommand)),
 	gate(LeaderAgreed, Hard, leaderAgreed, ReadsMembers, always|ForHealth,
 		"all members agree on the leader",
 		Say("Wait a minute. If this does not end, check the network between the members.")),
-	gate(NoRecentElection, Soft, noRecentElection, ReadsMembers, always,
+	gate(NoRecentElection, Soft, noRecentElection, ReadsMembers, unlessDrained,
 		"the leader has not changed for a minute, except when etcdroll moved it",
 		Say("Wait. If the leader changes again and again, check the disks, the CPU limits and the network of the members.")),
 	gate(CaughtUp, Hard, caughtUp, ReadsMembers, always|ForHealth,
@@ -132,7 +134,7 @@ var checks = []GateInfo{
 	gate(UpgradeSupported, Hard, upgradeSupported, ReadsMembers, ForReplace|ForAdopt,
 		"etcd supports the change to the new version",
 		Say("Roll out one minor version of etcd at a time, from its latest patch version. Before a downgrade, enable it in etcd.")),
-	gate(DatabaseBelowQuota, Soft, databaseBelowQuota, ReadsMembers, always,
+	gate(DatabaseBelowQuota, Soft, databaseBelowQuota, ReadsMembers, unlessDrained,
 		"every database uses less than 95 % of its quota",
 		Say("Compact and defragment etcd, or raise --quota-backend-bytes in the template.")),
 	gate(DisruptionAllowed, Soft, disruptionAllowed, ReadsManifests, always,

@@ -20,6 +20,9 @@ type Successor struct {
 	HigherQuota int64 // of the new pod, in bytes; 0 unless it is higher than the member's
 
 	HigherMinor Answer // the new image has a higher minor version of etcd than the pod's, as far as their names tell
+
+	// MayChangeMinor says that the names of the two images do not show the same minor version. It is false while all members serve.
+	MayChangeMinor bool
 }
 
 // Conflict is one way in which a new pod disagrees with the stored state, or may do so.

@@ -47,6 +47,8 @@ type Member struct {
 	Alert string
 	// OutdatedCA says that the CA file of the member accepts that certificate by now. etcd reads it only at its start.
 	OutdatedCA bool
+	// CertificateExpired says that the member has shown a certificate that is out of date, or whose CA is.
+	CertificateExpired bool
 
 	ID      ID
 	Cluster ID

@@ -127,6 +127,9 @@ type Pod struct {
 	SidecarFails bool // something else keeps the pod unready, and the etcd container has no trouble of its own
 	FirstRun     bool // the running etcd container has never been restarted
 
+	// HasReadinessProbe says that the etcd container has one. Otherwise the pod is Ready before its member has joined.
+	HasReadinessProbe bool
+
 	Trouble Trouble
 	Detail  string // what Kubernetes says about the trouble
 }

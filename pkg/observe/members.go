@@ -206,6 +206,9 @@ func (o *Observer) budget(ctx context.Context, s *Observation) (guard.Budget, er
 	if err != nil {
 		return guard.Budget{}, fmt.Errorf("list poddisruptionbudgets in %s: %w", s.Target.Namespace, err)
 	}
+	if i := slices.IndexFunc(s.Pods, func(p guard.Pod) bool { return p.Exists && p.UID == s.Intent.PodUID }); i >= 0 && s.isForDrain() {
+		return toBudget(list, []labels.Set{s.PodObjects[i].Labels}), nil // as Kubernetes does
+	}
 	return toBudget(list, podLabels(s.Object.Spec.Template.Labels, s.PodObjects)), nil
 }
 

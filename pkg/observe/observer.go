@@ -83,6 +83,8 @@ type Observation struct {
 // Connection is how the members were asked, for the commands with which a person changes etcd.
 func (s *Observation) Connection() members.Connection { return s.connection }
 
+func (s *Observation) isForDrain() bool { return s.Intent.Kind == roll.Evict && !s.Intent.CanWait }
+
 // Decide makes an observation and decides what to do. intent is what the event asked for.
 // Decide begins with the StatefulSet and its pods, and reads more only if roll.Next needs it.
 // So if there is nothing to do, it connects to no member and reads no Secret.
@@ -270,6 +272,11 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 		configured, problem = settings.Configure(s.Object, configYAML, maps)
 		s.settingsUsable, s.configReadable = problem == nil, problem == nil || settings.IsReadable(configYAML)
 		problem = cmp.Or(forbidden, problem) // the missing right may have caused the other problem
+	}
+	if !s.settingsUsable && s.isForDrain() {
+		var stillUnusable *roll.ConfigProblem
+		configured, stillUnusable = settings.Configure(s.Object, settings.ValidKeys(s.Object, configYAML, maps), maps)
+		s.settingsUsable, s.configReadable = stillUnusable == nil, true
 	}
 	if o.Rehearse {
 		configured.RehearseByDefault()

@@ -55,6 +55,7 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 		if s != nil && s.State.Running != nil {
 			p.Started, p.FirstRun = s.State.Running.StartedAt.Time, s.RestartCount == 0
 		}
+		p.HasReadinessProbe = etcd.Container.ReadinessProbe != nil
 		p.SidecarFails = s != nil && !p.Ready && sidecarFails(pod, *s)
 	}
 	if !p.Ready {

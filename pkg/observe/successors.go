@@ -58,7 +58,7 @@ func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, presen
 			s.Returning = s.returning(&c, i)
 		}
 		s.Successors[i] = c.Compare(i, s.Object, s.Set.UpdateRevision)
-		s.Successors[i].HigherMinor = c.HigherMinor(i)
+		s.Successors[i].HigherMinor, s.Successors[i].MayChangeMinor = c.CompareMinor(i)
 		if edited := c.EditedConfigMap(i); edited != "" && i < len(s.Members) && !s.Members[i].Reached { // it may now name another port
 			s.Members[i].Detail += "; " + edited
 		}

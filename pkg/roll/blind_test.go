@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -38,55 +39,98 @@ func drained(o Observed, pod int, every time.Duration) (_ Observed, last Decisio
 	}
 }
 
-// Case SS-52 in test/cases.
-func TestABlindFunctionHoldsADrainForTwoMinutes(t *testing.T) {
-	for name, o := range map[string]Observed{
-		"connections are reset":       with(converged(3), blind),
-		"packets are dropped":         with(converged(5), cutOffFromAll(guard.TimedOut)),
-		"the Secret is not listed":    with(converged(3), cannotAsk(ConfigProblem{Forbidden: true})),
-		"the pod itself is down":      with(converged(3), crashing(0), blind),
-		"two of five pods are down":   with(converged(5), crashing(0), crashing(3), blind),
-		"a rollout is blocked":        afterStep(with(outdated(3), blind)),
-		"no rollout has ever ended":   with(outdated(3), newTemplate(oldRev), blind),
-		"one member, with a downtime": with(converged(1), blind, func(o *Observed) { o.Limits.AllowDowntime = true }),
-	} {
-		after, d, waited := drained(o, 0, 5*time.Second)
-		if waited != 2*time.Minute || d.Step != StepEvict || after.Record.Eviction.AllowedRequest != "request-1" {
-			t.Errorf("%s: after %s: %s", name, waited, d)
-		}
-		if writes := after.Record.Seq - o.Record.Seq; writes > 8 || after.Status != o.Status || after.Set.Unlocked() {
-			t.Errorf("%s: %d writes, and %+v", name, writes, after.Status)
-		}
-		if first := Next(with(o, evict(0))).Message; !strings.Contains(first, "the function") || strings.Contains(first, "did not answer") {
-			t.Errorf("%s: the refusal blames a member: %s", name, first)
-		}
+// rejectsLogin is how etcd before 3.6 answers to a wrong password.
+func rejectsLogin(o *Observed) {
+	for i := range o.Members {
+		o.Members[i].Problem, o.Members[i].Read, o.Members[i].Peers = guard.Unauthenticated, guard.No, nil
+	}
+	o.AlarmsRead, o.ConfigProblem = guard.No, &ConfigProblem{Reason: ReasonCredentialsInvalid, Message: "no member accepts the credentials"}
+}
+
+func underOnDelete(o *Observed) { o.Set.Strategy, o.Set.Partition = guard.OnDelete, 0 }
+
+func withProbes(o *Observed) {
+	for i := range o.Pods {
+		o.Pods[i].HasReadinessProbe = true
 	}
 }
 
 // Case SS-52 in test/cases.
+func TestABlindFunctionHoldsNoDrain(t *testing.T) {
+	waitingTemplate := afterStep(with(outdated(3), windowClosed, underOnDelete))
+	for name, o := range map[string]Observed{
+		"connections are reset":             with(converged(3), blind),
+		"packets are dropped":               with(converged(5), cutOffFromAll(guard.TimedOut)),
+		"a mesh shows its own certificate":  with(converged(3), cutOffFromAll(guard.CertificateRefused)),
+		"the password is rejected":          with(converged(3), cutOffFromAll(guard.Unauthenticated)),
+		"only Status needs no password":     with(converged(3), rejectsLogin),
+		"the Secret is not listed":          with(converged(3), cannotAsk(ConfigProblem{Forbidden: true})),
+		"the Secret is missing":             with(converged(3), cannotAsk(ConfigProblem{})),
+		"the pod itself is down":            with(converged(3), crashing(0), blind),
+		"two of five pods are down":         with(converged(5), crashing(0), crashing(3), blind),
+		"a rollout is blocked":              afterStep(with(outdated(3), blind)),
+		"no rollout has ever ended":         with(outdated(3), newTemplate(oldRev), blind),
+		"one member, with a downtime":       with(converged(1), blind, func(o *Observed) { o.Limits.AllowDowntime = true }),
+		"a template waits under OnDelete":   with(waitingTemplate, blind),
+		"another pod has an untried one":    with(onePodReplaced(), blind, later(time.Hour)),
+		"its minor version already runs":    with(outdated(3), updated(2), underOnDelete, imagesChangeMinor, blind),
+		"a refused template does not reach": with(refusedByTheMembers(), blind),
+	} {
+		after, d, waited := drained(o, 0, 5*time.Second)
+		if waited != 0 || d.Step != StepEvict || after.Record.Eviction.AllowedRequest != "request-1" {
+			t.Errorf("%s: after %s: %s", name, waited, d)
+		}
+		if after.Status != o.Status || after.Set.Unlocked() || after.Record.Blind.Checked.IsZero() {
+			t.Errorf("%s: %+v, %+v", name, after.Status, after.Record.Blind)
+		}
+		if !strings.Contains(d.Message, "the function") || strings.Contains(d.Message, "did not answer") {
+			t.Errorf("%s: the message blames a member: %s", name, d.Message)
+		}
+	}
+}
+
+func imagesChangeMinor(o *Observed) {
+	o.Successors = slices.Repeat([]guard.Successor{{MayChangeMinor: true}}, len(o.Pods))
+}
+
+// refusedByTheMembers has a template whose refusal only the member list shows. The comparison is gone with the members.
+func refusedByTheMembers(changes ...func(*Observed)) Observed {
+	o := with(outdated(3), changes...)
+	o.OverrideDigest = "none"
+	o.Successors = slices.Repeat([]guard.Successor{{Conflicts: []guard.Conflict{{Code: guard.CodePeerURLMismatch, What: "another URL"}}}}, 3)
+	return afterStep(o, func(o *Observed) { o.Successors = nil })
+}
+
+// Case SS-52 in test/cases.
 func TestABlindFunctionStillRefusesWhatItHasEvidenceAgainst(t *testing.T) {
-	onDelete := func(o *Observed) { o.Set.Strategy, o.Set.Partition = guard.OnDelete, 0 }
+	// Each of the function's own checks rewrites the status.
+	blindForAWhile := func(o Observed) Observed { o, _ = watched(with(o, blind), time.Minute); return o }
+	downgrade := afterStep(with(outdated(3), underOnDelete, windowClosed, func(o *Observed) { o.Template.Version = "3.5.30" }))
 	for name, c := range map[string]struct {
 		o    Observed
 		says string
 	}{
-		"a refused certificate":       {with(converged(3), cutOffFromAll(guard.CertificateRefused)), "a-drain-does-not-continue"},
-		"a refused password":          {with(converged(3), blind, func(o *Observed) { o.Members[2].Problem = guard.Unauthenticated }), "a-drain-does-not-continue"},
-		"an expired certificate":      {with(converged(3), cannotAsk(ConfigProblem{})), "a-drain-does-not-continue"},
-		"one member answers":          {with(converged(3), timesOut(0), timesOut(2)), "etcd-2"},
-		"a member defragments":        {with(converged(3), blind, func(o *Observed) { o.Members[2].Defragments = true }), "defragments"},
-		"another pod is unready":      {with(converged(3), down(2), blind), "etcd-2 is not Ready"},
-		"two of five others are down": {with(converged(5), crashing(1), crashing(3), blind), "etcd-1"},
-		"three of five are down":      {with(converged(5), crashing(0), crashing(1), crashing(3), blind), "2 of 5 voters"},
-		"no pod is Ready":             {with(converged(3), down(0), down(1), down(2)), "is not Ready"},
-		"another pod terminates":      {with(converged(5), terminating(2), blind), "etcd-2 is terminating"},
-		"the only member":             {with(converged(1), blind), "allowDowntime"},
-		"one of two members":          {with(converged(2), blind), "allowDowntime"},
-		"the budget is used up":       {with(converged(3), blind, func(o *Observed) { o.Budget.Found, o.Budget.Name = true, "strict" }), "strict allows 0"},
-		"the data is ephemeral":       {with(converged(3), blind, func(o *Observed) { o.Template.Data = guard.Ephemeral }), "TemplateSafe"},
-		"it would get a template":     {with(outdated(3), onDelete, blind), "another template"},
-		"all have left its template":  {with(outdated(3), updated(0, 1, 2), down(0), blind), "another template"},
-		"a new pod is untried":        {with(onePodReplaced(), blind, later(time.Hour)), "etcd-2 runs a template on which etcdroll knows of no healthy member"},
+		"an expired certificate in a Secret": {with(converged(3), cannotAsk(ConfigProblem{Expired: true})), "out of date"},
+		"a member shows an expired one":      {with(converged(3), blind, func(o *Observed) { o.Members[2].CertificateExpired = true }), "out of date"},
+		"a member has loaded an old CA":      {with(converged(3), blind, func(o *Observed) { o.Members[2].OutdatedCA = true }), "out of date"},
+		"one member answers":                 {with(converged(3), timesOut(0), timesOut(2)), "etcd-2"},
+		"only two tell their Status":         {with(converged(3), rejectsLogin, timesOut(2)), "etcd-2"},
+		"a Status shows no leader":           {with(converged(3), rejectsLogin, func(o *Observed) { o.Members[2].Leader = 0 }), "etcd-2"},
+		"a member defragments":               {with(converged(3), blind, func(o *Observed) { o.Members[2].Defragments = true }), "defragments"},
+		"another pod is unready":             {with(converged(3), down(2), blind), "etcd-2 is not Ready"},
+		"two of five others are down":        {with(converged(5), crashing(1), crashing(3), blind), "etcd-1"},
+		"three of five are down":             {with(converged(5), crashing(0), crashing(1), crashing(3), blind), "etcd-1"},
+		"no pod is Ready":                    {with(converged(3), down(0), down(1), down(2)), "is not Ready"},
+		"another pod terminates":             {with(converged(5), terminating(2), blind), "etcd-2 is terminating"},
+		"the only member":                    {with(converged(1), blind), "allowDowntime"},
+		"one of two members":                 {with(converged(2), blind), "allowDowntime"},
+		"the budget is used up":              {with(converged(3), blind, func(o *Observed) { o.Budget.Found, o.Budget.Name = true, "strict" }), "strict allows 0"},
+		"the data is ephemeral":              {with(converged(3), blind, func(o *Observed) { o.Template.Data = guard.Ephemeral }), "TemplateSafe"},
+		"it would get a refused template":    {blindForAWhile(refusedByTheMembers(underOnDelete)), "was refused"},
+		"the same, before a window":          {blindForAWhile(refusedByTheMembers(underOnDelete, windowClosed)), "was refused"},
+		"it would get a refused downgrade":   {blindForAWhile(downgrade), "minor version"},
+		"it would get a new minor version":   {with(outdated(3), underOnDelete, imagesChangeMinor, blind), "minor version"},
+		"all have left its template":         {with(outdated(3), updated(0, 1, 2), down(0), blind), "which no pod runs any more"},
 	} {
 		if _, d, waited := drained(c.o, 0, 30*time.Second); waited < time.Hour || !strings.Contains(d.Message, c.says) {
 			t.Errorf("%s: after %s: %s", name, waited, d)
@@ -116,26 +160,85 @@ func TestABlindFunctionGivesTheLastMemberTimeToJoin(t *testing.T) {
 	if _, d, waited := drained(with(o, recreated(0, 0)), 1, 5*time.Second); waited != time.Minute {
 		t.Errorf("after %s: %s", waited, d)
 	}
+	if _, d, waited := drained(with(o, recreated(0, 0), withProbes), 1, 5*time.Second); waited > 5*time.Second {
+		t.Errorf("with a probe, after %s: %s", waited, d)
+	}
+}
+
+func TestAnyAnswerOfAMemberEndsTheBlindness(t *testing.T) {
+	healthy := converged(3)
+	wasBlind, _, _ := drained(with(healthy, down(2), blind), 0, time.Minute)
+	sees := func(o *Observed) { o.Members, o.Commit, o.AlarmsRead = healthy.Members, healthy.Commit, guard.Yes }
+	if o := afterStep(with(wasBlind, sees)); wasBlind.Record.Blind.Checked.IsZero() || o.Record.Blind != (Blindness{}) {
+		t.Errorf("before: %+v; after: %+v", wasBlind.Record.Blind, o.Record.Blind)
+	}
+}
+
+// One deployment brings a new template and a NetworkPolicy. etcd is healthy throughout.
+// Case SS-52 in test/cases.
+func TestABlindnessThatBeginsDuringAStepBlamesNoMember(t *testing.T) {
+	second := afterStep(afterStep(with(onePodReplaced(), later(2*time.Minute)), updated(1)))
+	for name, seen := range map[string]Observed{"the first step": onePodReplaced(), "the second step": second} {
+		o, _ := watched(with(seen, cutOffFromAll(guard.TimedOut)), 3*time.Minute)
+		if !o.Blocked() || o.Status.Reason != ReasonNoMemberAnswers || strings.Contains(o.Status.Message, "etcd-") {
+			t.Errorf("%s: %+v", name, o.Status)
+		}
+		for pod := range 3 {
+			if _, d, waited := drained(o, pod, 30*time.Second); waited > 0 {
+				t.Errorf("%s, pod %d after %s: %s", name, pod, waited, d)
+			}
+		}
+		seesAgain := func(o *Observed) {
+			o.Members, o.Commit, o.AlarmsRead = slices.Clone(seen.Members), seen.Commit, guard.Yes
+		}
+		if d := Next(with(o, seesAgain)); d.Outcome != Stepped {
+			t.Errorf("%s: the rollout does not go on by itself: %s", name, d)
+		}
+		if hung, _ := watched(with(o, seesAgain, timesOut(1)), time.Minute); !hung.Halted() {
+			t.Errorf("%s: a member that is then seen to hang halts nothing: %+v", name, hung.Status)
+		}
+	}
+}
+
+// The template selects a new pool, and the old one is drained. Plain Kubernetes would create each pod in the new pool.
+// Case SS-52 in test/cases.
+func TestABlindDrainStrandsNoMember(t *testing.T) {
+	for name, cause := range map[string]func(*Observed){"the network": blind, "a permission": cannotAsk(ConfigProblem{Forbidden: true})} {
+		unseen := func(o *Observed) { o.Members = make([]guard.Member, 3); cause(o) }
+		o := afterStep(newPool("old pool", unseen))
+		for _, i := range []int{1, 2, 0} {
+			var d Decision
+			if o, d, _ = drained(o, i, 30*time.Second); d.Step != StepEvict {
+				t.Fatalf("%s: etcd-%d: %s", name, i, d)
+			}
+			o = with(o, ordinaryEvent, func(o *Observed) { o.Members = make([]guard.Member, 3) }, strands(i), unseen)
+			if _, moved, _ := withJobs(o, 10*time.Minute, allJobs(JobFailed)); moved {
+				t.Errorf("%s: etcd-%d gets a template that fails its rehearsal", name, i)
+			}
+			var moved bool
+			if o, moved, _ = withJobs(o, time.Minute, allJobs(JobPassed)); !moved || o.Record.Step.Index != i {
+				t.Fatalf("%s: etcd-%d still waits for the old pool: %s", name, i, o.Status.Message)
+			}
+			o.Pods[i] = pod(i, newRev)
+			o.Pods[i].UID, o.Pods[i].ReadyChanged = "moved-"+o.Pods[i].UID, o.Now
+			var restarts bool
+			if o, restarts, _ = withJobs(o, 2*time.Minute, allJobs(JobPassed)); restarts {
+				t.Fatalf("%s: after etcd-%d, the rollout goes on blindly", name, i)
+			}
+			if len(o.Outdated()) > 0 && o.Set.CurrentRevision != oldRev {
+				t.Errorf("%s: after etcd-%d, a lost pod would get %s", name, i, o.Set.CurrentRevision)
+			}
+		}
+	}
 }
 
 // Case SS-52 in test/cases.
-func TestOnlyABlindnessThatLastsCounts(t *testing.T) {
-	healthy := converged(3)
-	sees := func(o *Observed) { o.Members, o.Commit, o.AlarmsRead = healthy.Members, healthy.Commit, guard.Yes }
-	wasBlind, _, _ := drained(with(healthy, down(2), blind), 0, time.Minute)
-	wasBlind = with(wasBlind, func(o *Observed) { o.Pods[2] = healthy.Pods[2] })
-	rollout := with(wasBlind, newTemplate("etcd-next"), ordinaryEvent, blind)
-	for name, o := range map[string]Observed{
-		"an hour ago":                 with(wasBlind, later(time.Hour)),
-		"a refused eviction has seen": afterStep(with(wasBlind, sees, timesOut(1))),
-		"a blocked rollout has seen":  afterStep(with(afterStep(rollout), sees, timesOut(1))),
-	} {
-		if _, d, waited := drained(with(o, blind), 0, 5*time.Second); waited != 2*time.Minute {
-			t.Errorf("%s: after %s: %s", name, waited, d)
+func TestABlindFunctionGivesAPodWithoutANodeNoDoubtfulTemplate(t *testing.T) {
+	conflicts := func(o *Observed) { o.Template.Data = guard.Ephemeral }
+	for name, change := range map[string]func(*Observed){"a new minor version": imagesChangeMinor, "a gate refuses it": conflicts} {
+		if o, moved, _ := withJobs(newPool("old pool", strands(1), blind, change), 10*time.Minute, allJobs(JobPassed)); moved {
+			t.Errorf("%s: %s", name, o.Status.Message)
 		}
-	}
-	if _, d, waited := drained(with(healthy, blind), 0, 5*time.Minute); waited != 10*time.Minute {
-		t.Errorf("a tool that asks seldom needs three tries; after %s: %s", waited, d)
 	}
 }
 
@@ -148,27 +251,6 @@ func TestABlindDrainBringsInNoNewTemplate(t *testing.T) {
 	}{"the untried pod goes back": {untried, 2}, "an old pod keeps its template": {promoted, 0}} {
 		if o, d, _ := drained(c.o, c.pod, 5*time.Second); d.Step != StepEvict || o.Set.CurrentRevision != oldRev {
 			t.Errorf("%s: the pod gets %s: %s", name, o.Set.CurrentRevision, d)
-		}
-	}
-}
-
-// A new template has reset what the record knew about the steps before.
-func TestUntriedPodsDoNotHoldEachOthersDrain(t *testing.T) {
-	superseded := func(changes ...func(*Observed)) Observed {
-		return with(outdated(3), append(changes, newTemplate("etcd-next"), blind, later(time.Hour))...)
-	}
-	onAThird := func(o *Observed) { o.Pods[1].Revision = "etcd-third" }
-	for name, c := range map[string]struct {
-		o    Observed
-		goes []bool
-	}{
-		"two pods have one template": {superseded(updated(1, 2)), []bool{true, true, true}},
-		"each has its own":           {superseded(updated(2), onAThird), []bool{false, true, true}},
-	} {
-		for pod, goes := range c.goes {
-			if _, d, waited := drained(c.o, pod, 30*time.Second); (d.Step == StepEvict) != goes {
-				t.Errorf("%s: pod %d after %s: %s", name, pod, waited, d)
-			}
 		}
 	}
 }

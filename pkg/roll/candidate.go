@@ -10,11 +10,11 @@ import (
 )
 
 // needsLeaderMove says that the pod at index i may not be taken down yet, because its member
-// leads, or because the leader is unknown. There are two exceptions. In a single replica, no
+// leads, or because the leader is unknown. There are three exceptions. In a single replica, no
 // other member could take over, so the gate QuorumRemains decides whether the service may be
-// interrupted. Before etcd 3.3, a leader hands over by itself when its pod stops.
+// interrupted. A pod without a node runs no leader. Before etcd 3.3, a leader hands over by itself when its pod stops.
 func (v *view) needsLeaderMove(i int) bool {
-	if v.o.Set.Replicas == 1 {
+	if v.o.Set.Replicas == 1 || v.movesBlindly(i) {
 		return false
 	}
 	leader := v.o.LeaderDespite(guard.Plan{Pod: i, PodBroken: true}.Despite(v.o.awaitingRepair(i)...))

@@ -35,7 +35,7 @@
 //   - The cool-down is how long a new pod must have been Ready before the next step. Probation lengthens it for a changed
 //     liveness probe, which kills a container only after a while.
 //   - What is at stake is the part of the annotations whose loss would let a rollout go on that must not.
-//   - The function is blind if Kubernetes calls a pod Ready, and no member says anything to the function.
+//   - The function is blind if Kubernetes calls a pod Ready, and no member tells the function how it is.
 //   - A mismatch is a sign that two members have different data. It is a suspicion until a second reading confirms it.
 //
 // Templates and pods:
@@ -91,8 +91,10 @@
 // (rules_retry.go). All other pods have the cause routine, or space under NOSPACE. Pods that are down go first, if the
 // table lets them, and a stranded one needs no hook unless it may be upgraded. A halt shows as Halted, a pause or a missing
 // approval of the template as Paused, and other waits as Pending, or as Blocked while a pod is not ready. Then the gates
-// must pass (else Blocked), then the check of package deletion, then the Jobs, and a leader hands over. The rehearsal may
-// already run during the cool-down of the step before.
+// must pass (else Blocked), then the check of package deletion. A drain that the last step has held goes first. Then the
+// Jobs run, and a leader hands over. The rehearsal may already run during the cool-down of the step before.
+//
+// An eviction has gates of its own, and a drain only those about the quorum and the data (eviction_gates.go).
 //
 // A wait holds only the restart (rules_arrival.go). The gates about the template run during each one but a halt, and before
 // a window also an early trial, which counts for no member and begins no rollout. An objection shows as Blocked, and so do
@@ -129,7 +131,7 @@
 //     reads the other pods again right before. No other step follows until the new pod is up.
 //   - I2, for guarantee 2. needsLeaderMove puts a hand-over before the step, and who leads is the last thing read
 //     before the write. If the member wins an election before Kubernetes replaces its pod, etcdroll locks again. A
-//     leader before etcd 3.3 hands over by itself.
+//     leader before etcd 3.3 hands over by itself. A drain goes on if the function is blind, or the move keeps failing.
 //   - I3, for guarantee 3. The partition is lowered only to the highest outdated pod. Until etcdroll locks, only a
 //     template change could cost a second pod, and the admission policy prevents that.
 //   - I4, for guarantee 4. A request writes at most once, and each write raises the sequence number. A continue event
@@ -141,8 +143,8 @@
 //     a deadline, or reports what it waits for.
 //   - I6, for guarantee 6. Missing or worse data never turns an objection into a pass, except where package guard says
 //     so. A member that stays silent can be repaired, and one whose probe fails too can be evicted, if the others are a
-//     quorum without it. A blind function (record_blind.go) takes the members of Ready pods on trust for an eviction,
-//     but never for a step of a rollout.
+//     quorum without it. A blind function (blind.go) takes the members of Ready pods on trust for a drain, and for a
+//     pod without a node, but never to restart a member in a rollout.
 //   - I8, for guarantee 7. Only markConverged writes the annotation: locked, healthy, and after the last hook.
 //   - I9, for guarantee 8. The leader moves only away from the next pod, and to one on the new revision if there is one.
 //   - I10, for guarantee 10. alreadyConverged asks no member and writes nothing.

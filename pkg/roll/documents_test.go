@@ -82,9 +82,20 @@ func revisionsTable() string {
 }
 
 // gatesTable has a row for each gate.
+// holdsADrainInPart has the gates that eviction_gates.go narrows for a drain, or adds.
+var holdsADrainInPart = map[guard.Gate]string{
+	guard.PodsReady:         "not for a pod whose member serves",
+	guard.MembershipMatches: "not for a learner or a replaced member",
+	guard.NoAlarms:          "not for NOSPACE",
+	guard.UpgradeSupported:  "if the pod gets another template",
+	guard.TemplateSafe:      "for the template that the pod gets",
+	guard.ChangeSafe:        "for the template that the pod gets",
+	guard.OthersReachable:   "only until its wait is over",
+}
+
 func gatesTable() string {
 	var b strings.Builder
-	b.WriteString("| gate | passes when | if it does not pass | can be overridden |\n|---|---|---|---|\n")
+	b.WriteString("| gate | passes when | if it does not pass | can be overridden | holds a drain |\n|---|---|---|---|---|\n")
 	for _, g := range guard.Gates() {
 		overridden := "no"
 		if g.Kind == guard.Soft {
@@ -93,7 +104,8 @@ func gatesTable() string {
 		if g.Gate == guard.NoAlarms {
 			overridden = "only NOSPACE"
 		}
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", g.Gate, g.Passes, asMarkdown(g.Remedy), overridden)
+		holdsADrain := map[bool]string{true: "yes", false: "no"}[g.Sets&guard.ForDrain != 0]
+		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", g.Gate, g.Passes, asMarkdown(g.Remedy), overridden, cmp.Or(holdsADrainInPart[g.Gate], holdsADrain))
 	}
 	b.WriteString("\n## Findings\n\nTwo gates can fail for several causes. Each one is a finding with its own code.\n\n")
 	b.WriteString("| finding | gate | what it means | the safe way |\n|---|---|---|---|\n")

@@ -84,10 +84,6 @@ func TestAnEvictionIsAllowedOnlyIfTheOthersCanDoWithoutTheMember(t *testing.T) {
 		{"the only member may go with allowDowntime when it is down", with(converged(1), allowDowntime, down(0)), 0, StepEvict},
 		{"the only member stays", converged(1), 0, NoStep},
 		{"the only member may go with allowDowntime", with(converged(1), allowDowntime), 0, StepEvict},
-		{"unknown credentials allow nothing", with(converged(3), func(o *Observed) {
-			o.ConfigProblem = &ConfigProblem{Reason: ReasonCredentialsInvalid, Message: "no such Secret"}
-			o.Members = nil
-		}), 2, NoStep},
 
 		{"before a rollout has begun, a drain comes first", outdated(3), 1, StepEvict},
 		{"a halted rollout does not stop a drain", with(outdated(3), func(o *Observed) {
@@ -358,14 +354,14 @@ func TestAnOldApprovalDoesNotHideAnEvictedPodThatIsDown(t *testing.T) {
 
 // A member reports a new term only after it has applied the first entry of that term.
 // Case ET-20 in test/cases.
-func TestALaggingMemberHidesNoElectionFromItsEviction(t *testing.T) {
+func TestALaggingMemberHidesNoElectionFromItsRestart(t *testing.T) {
 	lags := func(o *Observed) { o.Members[1].Term-- }
 	watched := outdated(3)
 	watched.Record = Record{UID: watched.Set.UID, Seq: 1, Target: newRev, Term: watched.Members[0].Term}
-	if d := Next(with(watched, lags, evict(1))); d.Step != StepEvict {
-		t.Errorf("without an election, a member that lags may leave its node: %s", d)
+	if d := Next(with(watched, lags, restart(1))); d.Step != StepEvict {
+		t.Errorf("without an election, a member that lags may restart: %s", d)
 	}
-	if d := Next(with(watched, elected(2), lags, evict(1))); d.Outcome != Blocked || !strings.Contains(d.Message, string(guard.NoRecentElection)) {
+	if d := Next(with(watched, elected(2), lags, restart(1))); d.Outcome != Blocked || !strings.Contains(d.Message, string(guard.NoRecentElection)) {
 		t.Errorf("right after an election: %s", d)
 	}
 }

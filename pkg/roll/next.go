@@ -49,6 +49,7 @@ var rules = []rule{
 	{"the template keeps changing", changingTemplate},
 	{"a gate fails", failedGates},
 	{"the next pod must not be deleted", forbiddenDeletion},
+	{"a drain goes first", drainGoesFirst},
 	{"a Job must pass first", jobsBeforeMember},
 	{"the next pod leads", moveLeaderFirst},
 	{"the next pod is replaced", replaceNextPod},
@@ -168,6 +169,8 @@ func unsupportedStatefulSet(v *view) (Decision, bool) {
 		return Decision{}, false
 	case v.o.Set.Unlocked():
 		return v.lock(ReasonStatefulSetUnsupported, noPod, f.Measured), true
+	case v.o.Intent.isDrain():
+		return Decision{}, false
 	case v.o.Halted():
 		return v.done(v.o.Status.Reason, "halted as "+v.o.Status.HaltID), true
 	case !v.mayNeedRepair() && !v.o.cannotScaleDown() || !v.o.Set.StatusCurrent():
@@ -192,7 +195,7 @@ func staleStatus(v *view) (Decision, bool) {
 func brokenConfig(v *view) (Decision, bool) {
 	problem, objections := v.o.ConfigProblem, v.templateObjections()
 	switch {
-	case problem == nil:
+	case problem == nil, v.movesBlindly(v.next.pod) && !v.o.hasUnusableSettings():
 		return Decision{}, false
 	case v.hasNewTemplate() && !v.o.Probed && !v.o.OnlyMetadata:
 		return v.readFirst(Members), true

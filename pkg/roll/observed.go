@@ -64,9 +64,11 @@ type Intent struct {
 
 	// For Evict: the pod, and the request for its eviction.
 	PodUID, Request string
-	// CanWait says that no drain depends on the eviction, so a blind function never allows it.
+	// CanWait says that no drain depends on the eviction. It then waits for more gates, and for a function that sees.
 	CanWait bool
 }
+
+func (i Intent) isDrain() bool { return i.Kind == Evict && !i.CanWait }
 
 // ConfigProblem says why the configuration, or a Secret that it names, cannot be used.
 type ConfigProblem struct {
@@ -79,6 +81,8 @@ type ConfigProblem struct {
 	HidesOverrides bool
 	// Forbidden says that the function may not read or use the credentials. Nothing is known to be wrong with them.
 	Forbidden bool
+	// Expired says that a certificate which the pods themselves use, or its CA, is out of date.
+	Expired bool
 }
 
 // SolvedBy names the setting that solves the problem.

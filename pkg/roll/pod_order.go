@@ -9,13 +9,14 @@ import (
 // This file says what the state of one pod means for the others.
 
 // servingPods lists the unready pods that count as up: those that the new template may cure, and all under the alarm
-// NOSPACE, which fails etcd's /health. An eviction cures neither, so it gets no such help.
+// NOSPACE, which fails etcd's /health. The command restart cures neither, so it gets no such help. For a drain, only the
+// vote counts.
 func (o *Observed) servingPods() []int {
 	return o.podsWhere(func(i int) bool {
-		if o.Intent.Kind == Evict || o.state(i) != podServing {
+		if o.Intent.CanWait || o.state(i) != podServing {
 			return false
 		}
-		return o.OutdatedAt(i) || o.OutOfSpace()
+		return o.Intent.isDrain() || o.OutdatedAt(i) || o.OutOfSpace()
 	})
 }
 

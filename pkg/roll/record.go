@@ -252,7 +252,8 @@ type Record struct {
 	Spread   bool     `json:"spread,omitempty"` // see beginsSpread
 	Mismatch Mismatch `json:"mismatch,omitzero"`
 
-	Blind Blindness `json:"blind,omitzero"`
+	Blind  Blindness  `json:"blind,omitzero"`
+	Drains heldDrains `json:"drains,omitzero"`
 
 	Remarks  guard.Remarks `json:"remarks,omitzero"`   // about Target
 	Remarked bool          `json:"remarked,omitempty"` // this rollout has had remarks, so their one Event is written
@@ -281,7 +282,7 @@ func (r Record) blockedByTemplate() bool {
 
 // begin records a step that replaces a pod.
 func (r *Record) begin(step *Step) {
-	r.Step = step
+	r.Step, r.Drains = step, heldDrains{}
 	r.Attempts[step.Index]++
 	r.Pods[step.Index] = PodRecord{Began: step.Started}
 }

@@ -100,7 +100,11 @@ func (r *Record) endMove(s guard.Snapshot, term uint64) {
 		return // the call may still be under way
 	default: // the move has failed, as far as the members show it now
 		r.MoveTries[step.To.String()]++
-		r.forgetWrites(movesLeader)
+		// A failure is no write that something undoes. But a drain counts its first tries there, because the record of an
+		// eviction ends before a slow tool asks again.
+		if r.lastWrite(movesLeader).Times > drainMoveTries {
+			r.forgetWrites(movesLeader)
+		}
 		r.UnconfirmedMove = new(r.openMove())
 	}
 	r.Step = nil

@@ -69,7 +69,7 @@ func (r *Record) lifetimes() []lifetime {
 
 		// What is under way, and must be followed to its end even if the template changes.
 		{freshStart | convergence | sleep | haltChange, edited, []any{&r.Step}},
-		{freshStart | convergence | sleep, plain, []any{&r.UnconfirmedMove}},
+		{freshStart | convergence | sleep, plain, []any{&r.UnconfirmedMove, &r.Drains}},
 		{convergence | sleep, plain, []any{&r.Promotion, &r.Revisions}},
 		{convergence, atStake, []any{&j.Current}},
 		{convergence, plain, []any{&r.FoundUnlockedAt, &r.OldVersion, &r.Asleep, &r.Spread, &r.ScaledFrom}},

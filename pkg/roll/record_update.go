@@ -27,6 +27,7 @@ func (r Record) updated(o Observed) Record {
 		r.Starts, r.OldEntries = o.Starts, o.OldEntries
 	}
 	r.noteUnguardedRestarts(o)
+	r.noteDrain(o)
 	r.endEviction(o)
 	r.noteMissingPod(&o)
 	r.noteSilences(&o)
@@ -230,6 +231,7 @@ func (r *Record) endReplacement(o Observed) {
 		if mayStillStart {
 			return
 		}
+	case pod.Ready && o.anyPod(o.isStranded) && o.isBlind(): // the step could never end, and would keep that pod from its node
 	default: // the pod runs the new revision
 		if !r.healthyForLongEnough(o) {
 			return

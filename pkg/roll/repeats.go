@@ -23,7 +23,7 @@ const (
 	writesRevision writeKind = "currentRevision"
 	// The replacement of a pod, by the partition or by a deletion, halts in outOfAttempts.
 	replacesPod writeKind = "pod"
-	// A leader move halts the rollout, or refuses the eviction.
+	// A leader move halts the rollout, or refuses a restart. A drain goes on without it.
 	movesLeader writeKind = "leader"
 	// A Job counts as failed.
 	createsJob writeKind = "job"

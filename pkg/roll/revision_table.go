@@ -203,7 +203,9 @@ func (v *view) workingRevision() string {
 		candidates = append(candidates, pod.Revision)
 	}
 	for _, revision := range candidates {
-		if revision != v.target() && v.worksOn(revision) {
+		isReadyOnIt := func(p guard.Pod) bool { return p.Revision == revision && p.Usable() }
+		isTrusted := v.o.isBlind() && slices.ContainsFunc(v.o.Pods, isReadyOnIt)
+		if revision != v.target() && (v.worksOn(revision) || isTrusted) {
 			return revision
 		}
 	}

@@ -125,13 +125,18 @@ func replacedPod(v *view) (Decision, bool) {
 		return v.awaitBusyMembers(*step), true
 	case !v.o.Up(step.Index):
 		return v.notReady(*step, pod), true
+	case v.o.isBlind() && v.since(pod.UpSince()) >= v.o.Limits.HealthTimeout:
+		// A halt would blame a member. The step goes on when the members answer, and a problem then counts from its next sight.
+		d := v.report(ReasonNoMemberAnswers, noPod, nil, v.whyBlind())
+		d.Write.Record.Step.ProblemAt = time.Time{}
+		return v.unlessReported(d), true
 	}
 	verdict := v.withoutStaleAlarm(v.judge(guard.HealthOnly.Despite(v.o.awaitingRepair(step.Index)...)))
 	if health := verdict.For(guard.ForHealth); !health.Allows() {
 		return v.unhealthy(*step, health), true
 	}
 	cooldown := verdict.Get(guard.ReadyLongEnough).Measured
-	if step.ProblemAt.IsZero() && v.o.Status.Reason != ReasonMemberBusy {
+	if step.ProblemAt.IsZero() && v.o.Status.Reason != ReasonMemberBusy && v.o.Status.Reason != ReasonNoMemberAnswers {
 		if d, starts := v.rehearseAhead(); starts {
 			return d, true
 		}

@@ -61,6 +61,11 @@ func (o Observed) OutdatedAt(i int) bool { return o.Set.Outdated(o.Pod(i)) }
 // Outdated lists the indexes of the outdated pods, the lowest first.
 func (o Observed) Outdated() []int { return o.podsWhere(o.OutdatedAt) }
 
+// indexOfPod is noPod if no pod has this UID.
+func (o Observed) indexOfPod(uid string) int {
+	return slices.IndexFunc(o.Pods, func(p guard.Pod) bool { return p.UID != "" && p.UID == uid })
+}
+
 func (o Observed) anyPod(match func(i int) bool) bool { return len(o.podsWhere(match)) > 0 }
 
 func (o Observed) podsWhere(match func(i int) bool) (list []int) {

@@ -54,7 +54,7 @@ var table = [...][]wait{
 	space:           {forHalt, forPause, forApproval, forJobs},
 	repair:          {forHalt, forPause, forApproval, forFlaw},
 	upgradingRepair: {forHalt, forPause, forApproval, forFlaw, forWave, forLimit, forLastMember, forWindow},
-	eviction:        {forFailure, forLastMember},
+	eviction:        {forFailure, forFlaw, forLastMember},
 }
 
 // task is a pod that is to get the new template.

@@ -45,13 +45,16 @@ func (v *view) target() string { return v.o.Set.UpdateRevision }
 // judge evaluates the gates that must pass before a pod gets the new template. A plan can leave silent members out, but
 // no refusal is final that their answer could end.
 func (v *view) judge(p guard.Plan) guard.Verdict {
+	if v.movesBlindly(p.Pod) {
+		return v.withUnseenUpgrade(v.withEarlierRefusal(guard.Judge(onTrust(v.o.Snapshot), p).Only(gatesOnTrust...)))
+	}
 	verdict := guard.Judge(v.o.Snapshot, p).For(guard.ForReplace)
 	for i := range verdict {
 		if f := &verdict[i]; f.Final && f.Gate == guard.UpgradeSupported {
 			f.Final = !v.o.downgradeIsInDoubt()
 		}
 	}
-	return verdict
+	return v.withEarlierRefusal(verdict)
 }
 
 // explain describes the gates that block the step.

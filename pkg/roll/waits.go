@@ -88,6 +88,9 @@ func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
 	if !v.isLastMember(index) || v.o.LastMemberApproved == v.target() {
 		return false, time.Time{}
 	}
+	if v.o.hasUnusableSettings() && v.o.waitState().reason == ReasonLastMemberHeld { // the setting may be among the lost ones
+		return v.o.Record.WaitsUntil.IsZero() || v.o.Now.Before(v.o.Record.WaitsUntil), v.o.Record.WaitsUntil
+	}
 	if hold.Approval || hold.After <= 0 {
 		return hold.Approval, time.Time{}
 	}

@@ -76,14 +76,15 @@ func (v *view) electionsChanged() bool {
 }
 
 // evidenceChanged says that the updated record differs from the stored one in something that later decisions rest on,
-// and cannot find out again: the hold of an event, the end of a promotion, the objection of a Job, or since when something
-// lasts.
+// and cannot find out again: the hold of an event, the end of a promotion, the objection of a Job, a drain that has
+// asked, or since when something lasts.
 func (v *view) evidenceChanged() bool {
 	now, stored := &v.rec, &v.o.Record
 	isSame := []bool{
 		now.Hold == stored.Hold,
 		now.Promotion != nil || stored.Promotion == nil,
 		now.Jobs.hasSameObjection(stored.Jobs),
+		!v.o.Intent.isDrain() || slices.Equal(now.Drains.PodUIDs, stored.Drains.PodUIDs),
 		now.MissingSince.Equal(stored.MissingSince),
 		now.InsistedAt.Equal(stored.InsistedAt),
 		now.SilenceChecked.Equal(stored.SilenceChecked),

@@ -56,7 +56,7 @@ var All = []Case{
 	{"SS-49", "A sidecar keeps the pods unready, although their members are healthy.", "etcdroll deletes them one by one, so that a template can cure them. They wait for windows and holds."},
 	{"SS-50", "The deletion of a pod costs data or the quorum, for example because its claim is being deleted.", "One check judges each deletion, also one that etcdroll only advises."},
 	{"SS-51", "The old node pool is drained, and the lock gives the evicted pod its old node selector.", "The pod gets the new template as soon as its rehearsal has passed."},
-	{"SS-52", "etcd is healthy, but the function cannot connect to it, and the nodes are drained.", "After two minutes, one pod at a time may go, even without a budget and a probe. Rollouts still stop."},
+	{"SS-52", "A drain has a deadline, while a rollout runs, the settings have a mistake, or the function cannot connect to etcd.", "One pod at a time may go, unless there is evidence that this costs the quorum or data. Rollouts still stop."},
 	{"ET-01", "Only the leader itself accepts the request to move the leader.", "etcdroll sends this request directly to the leader."},
 	{"ET-02", "An etcd client does not reconnect at once when its address changes.", "etcdroll uses a new client for each request."},
 	{"ET-03", "A leader move fails, or succeeds after the timeout.", "etcdroll checks afterwards which member is the leader. It tries the other members too, and then halts."},

@@ -28,7 +28,7 @@ func withoutProbe(o *etcdset.Options) {
 func TestABlindFunctionHoldsARolloutButNoDrain(t *testing.T) {
 	t.Parallel()
 	if *servingOnly {
-		t.Skip("-serving is set, and this test takes six minutes")
+		t.Skip("-serving is set, and this test takes four minutes")
 	}
 	if !shared.OnNodes() {
 		t.Skip("a test cannot change the network of a pod in this cluster")
@@ -92,7 +92,7 @@ func (s *testbed) evictAllAtOnce() {
 	old, from := s.observer.View().Pods, s.observer.Mark()
 	var drains sync.WaitGroup
 	for i := range old {
-		drains.Go(func() { s.evictAfterTheWait(s.set.PodName(i)) })
+		drains.Go(func() { s.evictOnceAllowed(s.set.PodName(i)) })
 	}
 	drains.Wait()
 	must(s.T, s.observer.Until(s.ctx, startTimeout, "the pods are not back", func(v observer.View) bool {
@@ -114,18 +114,14 @@ func (s *testbed) evictAllAtOnce() {
 	}
 }
 
-// evictAfterTheWait asks as kubectl drain does. An earlier check of the function can count for one of the two minutes.
-func (s *testbed) evictAfterTheWait(pod string) {
+// evictOnceAllowed asks as kubectl drain does.
+func (s *testbed) evictOnceAllowed(pod string) {
 	eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: pod, Namespace: s.namespace}}
-	for began := time.Now(); time.Since(began) < 8*time.Minute; time.Sleep(5 * time.Second) {
+	for began := time.Now(); time.Since(began) < 5*time.Minute; time.Sleep(5 * time.Second) {
 		err := shared.Client.PolicyV1().Evictions(s.namespace).Evict(s.ctx, eviction)
-		if s.Logf("%s after %s: %v", pod, time.Since(began).Round(time.Second), err); err != nil {
-			continue
+		if s.Logf("%s after %s: %v", pod, time.Since(began).Round(time.Second), err); err == nil {
+			return
 		}
-		if time.Since(began) < 30*time.Second {
-			s.Errorf("%s has gone without the wait", pod)
-		}
-		return
 	}
 	s.Errorf("the drain of %s is held", pod)
 }

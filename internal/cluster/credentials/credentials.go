@@ -174,8 +174,10 @@ func (c *Credentials) readTLS(objects objectReader, s settings.Settings, now tim
 		return Invalid("%s and key %s in namespace %s are no usable pair: %s", refs.Cert, refs.Key.Key, objects.set.Namespace, fault)
 	}
 	if leaf := pair.Leaf; leaf != nil && (now.After(leaf.NotAfter) || now.Before(leaf.NotBefore)) {
-		return Invalid("%s in namespace %s: the certificate is valid from %s to %s only", refs.Cert, objects.set.Namespace,
+		problem := Invalid("%s in namespace %s: the certificate is valid from %s to %s only", refs.Cert, objects.set.Namespace,
 			leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339))
+		problem.Expired = s.TLSSecret == "" // otherwise the certificate is etcdroll's own
+		return problem
 	}
 	trusted, ca, err := objects.trustedCAs(refs, s, pair, now)
 	if err != nil {
@@ -250,7 +252,9 @@ func signerProblem(cert, ca podspec.KeyRef, err error, now time.Time) *roll.Conf
 		return Invalid("%s cannot be verified with %s: %s: give tls.caFile in %s, or %s",
 			cert, ca, safetext.Verification(err, now), settings.ConfigKey, remedy).SolvedBy("tls.caFile", "PATH")
 	}
-	return Invalid("%s cannot be verified with %s: %s: %s", cert, ca, safetext.Verification(err, now), remedy)
+	problem := Invalid("%s cannot be verified with %s: %s: %s", cert, ca, safetext.Verification(err, now), remedy)
+	problem.Expired = IsOutOfDate(err)
+	return problem
 }
 
 // findSigner searches for the CA that signed the certificate pair, in the Secret of this

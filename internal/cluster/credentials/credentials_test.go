@@ -79,12 +79,23 @@ func TestInvalidCredentialsNameTheSecretAndTheKey(t *testing.T) {
 			t.Errorf("%s: %v, %v", name, problem, err)
 			continue
 		}
-		if !golden.Matches(t, name, problem.Message) {
+		if !golden.Matches(t, name, problem.Message) || problem.Expired != (name == "expired") {
 			t.Errorf("%s: %s", name, problem.Message)
 		}
 		if strings.Contains(problem.Message, password) || strings.Contains(problem.Message, "BEGIN") || strings.Contains(problem.Message, "old-user") {
 			t.Errorf("%s: the message contains a secret: %s", name, problem.Message)
 		}
+	}
+}
+
+// It says nothing about the members, so it must hold no drain.
+func TestAnExpiredCertificateThatOnlyEtcdrollUsesIsNoneOfThePods(t *testing.T) {
+	cluster := newTLSCluster(t)
+	cert, key := selfsigned.New(t, "ops", observetest.Noon.Add(-time.Minute))
+	cluster.Secrets["own"] = observetest.OwnSecret(map[string][]byte{"tls.crt": cert, "tls.key": key, "ca.crt": cert})
+	_, problem, _ := readConfigured(t, cluster, "tls: {secretName: own}")
+	if problem == nil || !strings.Contains(problem.Message, "is valid from") || problem.Expired {
+		t.Errorf("%#v", problem)
 	}
 }
 

@@ -19,7 +19,7 @@ type Reader struct {
 	MayLead func(index int) bool
 }
 
-// Passes says that all other pods are still up, and that the member of the decision's pod does not lead. Who leads changes
+// Passes says that all other pods are still up, and that the member of the decision's pod has not become the leader. That changes
 // fastest, so it is read last.
 func Passes(observed *roll.Observed, decision roll.Decision, read Reader) bool {
 	if decision.Disruption() < roll.InterruptsMember {
@@ -31,7 +31,10 @@ func Passes(observed *roll.Observed, decision roll.Decision, read Reader) bool {
 	if !othersUp(observed, decision, read) {
 		return false
 	}
-	return EvictsBlindly(decision) || !read.MayLead(decision.Pod)
+	hasNoNode := observed.Pod(decision.Pod).Trouble == guard.Unschedulable
+	// A drain lets the leader go if the leadership does not move.
+	evictsLeader := decision.Step == roll.StepEvict && observed.LeaderIndex() == decision.Pod
+	return hasNoNode || evictsLeader || EvictsBlindly(decision) || !read.MayLead(decision.Pod)
 }
 
 // EvictsBlindly says that the decision allows an eviction, although the function can ask no member.

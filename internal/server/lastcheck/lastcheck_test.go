@@ -79,3 +79,19 @@ func TestOnlyABlindEvictionStopsAMemberThatMayLead(t *testing.T) {
 		}
 	}
 }
+
+func TestNobodyAsksWhoLeadsIfTheDecisionDoesNotRestOnIt(t *testing.T) {
+	other := guard.Pod{Exists: true, Owned: true, Ready: true, UID: "other"}
+	withoutNode, knownLeader := twoPods(other, true), twoPods(other, true)
+	withoutNode.Pods[0].Trouble = guard.Unschedulable
+	knownLeader.Members = []guard.Member{{Reached: true, ID: 1, Leader: 1}, {Reached: true, ID: 2, Leader: 1}}
+	if !Passes(withoutNode, roll.Decision{Step: roll.StepDelete}, reading(other, true)) {
+		t.Error("a pod without a node is kept")
+	}
+	if !Passes(knownLeader, roll.Decision{Step: roll.StepEvict, Write: &roll.Write{}}, reading(other, true)) {
+		t.Error("a drain that has given up the leader move is held")
+	}
+	if Passes(knownLeader, roll.Decision{Step: roll.StepReplace}, reading(other, true)) {
+		t.Error("a rollout stops the leader")
+	}
+}

@@ -99,7 +99,7 @@ func TestANewSecretThatCannotBeReadHoldsTheRolloutAndNoDrain(t *testing.T) {
 	}
 	c.expectEviction("")
 	c.forbid("get secret old")
-	c.expectEviction("no permission to get Secret")
+	c.expectEviction("")
 }
 
 func TestATemplateThatCannotBeUsedHoldsTheRolloutAndNoDrain(t *testing.T) {

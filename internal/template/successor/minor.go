@@ -11,25 +11,28 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// HigherMinor compares the image of the template with that of the pod at this index. Only a repair asks for it, so it is
-// Unknown while all members serve.
-func (c *Cluster) HigherMinor(index int) guard.Answer {
-	if c.Running[index] == nil || guard.JudgeGate(guard.LinearizableRead, c.Snapshot, guard.HealthOnly).Passed {
-		return guard.Unknown
+// CompareMinor compares the image of the template with that of the pod at this index. Only a repair and a blind function ask
+// for it, so it says nothing while all members serve.
+func (c *Cluster) CompareMinor(index int) (isHigher guard.Answer, mayChange bool) {
+	if guard.JudgeGate(guard.LinearizableRead, c.Snapshot, guard.HealthOnly).Passed {
+		return guard.Unknown, false
+	}
+	if c.Running[index] == nil {
+		return guard.Unknown, true
 	}
 	old, next := c.running(index), podspec.MemberOf(c.Template, index, c.Future.ConfigMaps)
 	if old.Etcd.Container == nil || next.Etcd.Container == nil {
-		return guard.Unknown
+		return guard.Unknown, true
 	}
 	from, to := guard.ParseVersion(old.Version()), guard.ParseVersion(next.Version())
 	from.Patch, to.Patch = 0, 0
 	switch bothKnown := from.Known() && to.Known(); {
 	case bothKnown && from.Before(to):
-		return guard.Yes
+		return guard.Yes, true
 	case bothKnown, sameBuild(old.Image(), next.Image()):
-		return guard.No
+		return guard.No, bothKnown && from != to
 	}
-	return guard.Unknown
+	return guard.Unknown, true
 }
 
 // Admission may give a pod another registry than its template has, or add a digest to its tag.

@@ -15,19 +15,24 @@ func TestTheNamesOfTwoImagesMayTellWhetherTheMinorVersionRises(t *testing.T) {
 		set.Spec.Template.Spec.Containers[0].Image = image
 		return set
 	}
-	for images, want := range map[[2]string]guard.Answer{
-		{"etcd:v3.6.16", "etcd:v3.6.17"}:            guard.No,
-		{"etcd:v3.6.16", "etcd:v3.7.0"}:             guard.Yes,
-		{"etcd:v3.7.3", "etcd:v3.6.16"}:             guard.No,
-		{"etcd:v3.6.16", "etcd@sha256:aa"}:          guard.Unknown,
-		{"etcd@sha256:aa", "etcd@sha256:bb"}:        guard.Unknown,
-		{"mirror/etcd@sha256:aa", "etcd@sha256:aa"}: guard.No,
-		{"mirror/etcd:ours@sha256:aa", "etcd:ours"}: guard.No,
-		{"etcd:ours", "etcd:ours-2"}:                guard.Unknown,
+	type comparison struct {
+		isHigher  guard.Answer
+		mayChange bool
+	}
+	for images, want := range map[[2]string]comparison{
+		{"etcd:v3.6.16", "etcd:v3.6.17"}:            {guard.No, false},
+		{"etcd:v3.6.16", "etcd:v3.7.0"}:             {guard.Yes, true},
+		{"etcd:v3.7.3", "etcd:v3.6.16"}:             {guard.No, true},
+		{"etcd:v3.6.16", "etcd@sha256:aa"}:          {guard.Unknown, true},
+		{"etcd@sha256:aa", "etcd@sha256:bb"}:        {guard.Unknown, true},
+		{"mirror/etcd@sha256:aa", "etcd@sha256:aa"}: {guard.No, false},
+		{"mirror/etcd:ours@sha256:aa", "etcd:ours"}: {guard.No, false},
+		{"etcd:ours", "etcd:ours-2"}:                {guard.Unknown, true},
 	} {
 		c := Cluster{Running: []*appsv1.StatefulSet{withImage(images[0])}, Template: withImage(images[1])}
-		if got := c.HigherMinor(0); got != want {
-			t.Errorf("%q: %d, want %d", images, got, want)
+		var got comparison
+		if got.isHigher, got.mayChange = c.CompareMinor(0); got != want {
+			t.Errorf("%q: %v, want %v", images, got, want)
 		}
 	}
 }

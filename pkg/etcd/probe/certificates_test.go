@@ -75,6 +75,9 @@ func TestCertificateProblemsAreExplained(t *testing.T) {
 			if (m.Alert == "expired certificate") != (name == "client expired") {
 				t.Errorf("alert %q", m.Alert)
 			}
+			if m.CertificateExpired != (name == "member expired" || name == "member not yet valid") {
+				t.Errorf("expired: %t", m.CertificateExpired)
+			}
 			for _, part := range c.detail {
 				if !strings.Contains(m.Detail, part) {
 					t.Errorf("%q is not in %q", part, m.Detail)

@@ -37,6 +37,12 @@ func (f *Failure) Error() string { return f.Call + ": " + f.Text }
 // Unwrap returns the underlying error.
 func (f *Failure) Unwrap() error { return f.cause }
 
+// isAboutExpiry says that the certificate of the member, or its CA, is out of date.
+func (f *Failure) isAboutExpiry() bool {
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](f.cause)
+	return isInvalid && invalid.Reason == x509.Expired
+}
+
 // credentialErrors are etcd's errors for wrong or missing credentials.
 var credentialErrors = []error{
 	rpctypes.ErrAuthFailed, rpctypes.ErrUserEmpty, rpctypes.ErrUserNotFound, rpctypes.ErrInvalidAuthToken,

@@ -197,7 +197,7 @@ func minorVersion(version string) string {
 func (s *session) result() guard.Member {
 	if f := cmp.Or(s.loginFailure, s.statusFailure, s.lastStatusFailure, s.readFailure, s.peersFailure, s.alarmFailure); f != nil {
 		s.member.Problem, s.member.Detail, s.member.Setting = f.Problem, f.Error(), f.Setting
-		s.member.Alert = f.alert
+		s.member.Alert, s.member.CertificateExpired = f.alert, f.isAboutExpiry()
 	}
 	return s.member
 }

@@ -1,0 +1,154 @@
+package roll
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// The function is blind if Kubernetes calls a pod Ready, and no member tells the function how it is. A NetworkPolicy, a
+// service mesh, a missing permission or a wrong password does that to a healthy etcd, so it is no evidence against a member.
+//
+// A rollout has no deadline, and stops. But for a drain, and for a pod that it has left without a node, each Ready pod
+// counts as a healthy member. What the function has seen before still counts against them.
+
+// Blindness says that the function was blind at its last check. The plugin shows this to people.
+type Blindness struct {
+	// Seconds is no longer written or read. Earlier releases have counted in it how long the blindness had lasted.
+	Seconds int       `json:"seconds,omitempty"`
+	Checked time.Time `json:"checked"`
+}
+
+// noteBlindnessEvery keeps Blindness.Checked recent at the cost of few writes.
+const noteBlindnessEvery = 2 * time.Minute
+
+func (o *Observed) isBlind() bool {
+	// A drain asks the members with whatever is valid in the settings. Nothing else does, so nothing else has tried to see.
+	hasNotTried := o.hasUnusableSettings() && len(o.Members) == 0 && !o.Intent.isDrain()
+	isReady := func(i int) bool { return o.Pod(i).Ready }
+	switch {
+	case !o.Probed, hasNotTried, !o.anyPod(isReady):
+		return false
+	case !o.anyPod(o.hasShownLife):
+		return true
+	}
+	// Before 3.6, etcd tells its Status to anybody, and then rejects the credentials. That says as little as no answer,
+	// unless another Ready pod does not even do that.
+	differs := func(i int) bool { return isReady(i) && !onlyRejectsLogin(o.Member(i)) }
+	return !o.hasQuorum() && !o.anyPod(differs)
+}
+
+func (o *Observed) hasUnusableSettings() bool {
+	return o.ConfigProblem != nil && o.ConfigProblem.Reason == ReasonConfigInvalid
+}
+
+func (o *Observed) hasShownLife(i int) bool { return o.Member(i).Reached || o.Busy(i) != "" }
+
+func onlyRejectsLogin(m guard.Member) bool {
+	rejects := m.Problem == guard.Unauthenticated || m.Problem == guard.PermissionDenied
+	return rejects && m.Reached && m.Leader != 0
+}
+
+func (r *Record) noteBlindness(o *Observed) {
+	switch blind := o.isBlind(); {
+	case blind && o.Now.Sub(r.Blind.Checked) >= noteBlindnessEvery:
+		r.Blind = Blindness{Checked: o.Now.UTC().Truncate(time.Second)}
+	case !blind && o.anyPod(o.hasShownLife):
+		r.Blind = Blindness{}
+	}
+}
+
+// blindnessChanged asks for a write of the record. A rollout notes its blindness when it reports the block, but a refused
+// eviction has no write of its own.
+func (v *view) blindnessChanged() bool {
+	if !v.o.Probed || !v.o.Set.StatusCurrent() || v.rec.Blind == v.o.Record.Blind {
+		return false
+	}
+	return v.o.Intent.Kind == Evict || v.rec.Blind == Blindness{}
+}
+
+// movesBlindly says that the pod may get the new template although the function is blind. A pod without a node runs no
+// member, so this restarts none. Otherwise a blind drain of the old pool would leave it there.
+func (v *view) movesBlindly(index int) bool { return v.o.isStranded(index) && v.o.isBlind() }
+
+// onTrust returns the snapshot in which each Ready pod is a healthy member.
+//
+// A pod without a readiness probe is Ready before its member has joined, for which a rollout allows HealthTimeout. Nothing
+// else keeps two blind evictions apart, so no override shortens this wait.
+func onTrust(s guard.Snapshot) guard.Snapshot {
+	s.Members = make([]guard.Member, len(s.Pods))
+	for i, pod := range s.Pods {
+		if pod.Ready {
+			s.Members[i] = guard.Member{Reached: true, Read: guard.Yes}
+		}
+	}
+	if slices.ContainsFunc(s.Pods, func(p guard.Pod) bool { return p.Ready && !p.HasReadinessProbe }) {
+		s.Limits.Cooldown = max(s.Limits.Cooldown, s.Limits.HealthTimeout)
+		s.Overrides = slices.DeleteFunc(slices.Clone(s.Overrides), func(o guard.Override) bool { return o.Gate == guard.ReadyLongEnough })
+	}
+	return s
+}
+
+// gatesOnTrust can judge such a snapshot. The others need what only the members know.
+var gatesOnTrust = append(guard.ForReplace.Gates(guard.ReadsPods), guard.QuorumRemains, guard.OthersReachable)
+
+// withEarlierRefusal keeps a refusal of the new template that a blind function cannot find again, such as a peer URL that
+// the member list lacks. It ends like any other: with another template, an override, or the answers of the members.
+func (v *view) withEarlierRefusal(verdict guard.Verdict) guard.Verdict {
+	wasRefused := v.o.storedVerdict() == verdictRefused && v.o.Record.blockedByTemplate()
+	if !wasRefused || isFinal(verdict) || !v.o.isBlind() {
+		return verdict
+	}
+	return append(verdict, guard.Finding{
+		Gate: guard.ChangeSafe, Code: guard.Code(guard.ChangeSafe), Kind: guard.Soft, Final: true,
+		Measured: "the new template was refused when the members last answered", Threshold: "another template",
+	})
+}
+
+// withUnseenUpgrade stands in for the gate UpgradeSupported. Without the members, nothing shows whether etcd supports
+// another minor version, and there may be no way back from it.
+func (v *view) withUnseenUpgrade(verdict guard.Verdict) guard.Verdict {
+	if !v.bringsNewMinor() {
+		return verdict
+	}
+	return append(verdict, guard.Finding{
+		Gate: guard.UpgradeSupported, Code: guard.Code(guard.UpgradeSupported), Threshold: "the answers of the members",
+		Measured: "the new template may have a minor version of etcd that no pod runs yet, and the function can ask no member",
+	})
+}
+
+func (v *view) bringsNewMinor() bool {
+	if v.o.anyPod(v.hasNewPod) {
+		return false
+	}
+	target, seen := v.o.TargetVersion(), v.rec.OldVersion
+	differsFromSeen := target.Known() && seen != "" && target.MajorMinor() != seen
+	keepsMinor := func(s guard.Successor) bool { return !s.MayChangeMinor }
+	imagesDiffer := len(v.o.Successors) > 0 && !slices.ContainsFunc(v.o.Successors, keepsMinor)
+	return differsFromSeen || imagesDiffer
+}
+
+// doubtBesideBlindness is what a blind function has seen against the members themselves; "" if nothing. Kubernetes shows
+// neither a member that hangs in a Ready pod, nor that its peers would turn a new connection away.
+func (v *view) doubtBesideBlindness() string {
+	hasExpired := func(m guard.Member) bool { return m.CertificateExpired || m.OutdatedCA }
+	switch problem := v.o.ConfigProblem; {
+	case v.o.Halted() && v.o.Status.Reason == ReasonNotHealthy:
+		return "the rollout has halted because a member was not healthy, and etcdroll cannot see whether it has recovered"
+	case problem != nil && problem.Expired, slices.ContainsFunc(v.o.Members, hasExpired):
+		return "a certificate of etcd is out of date, so the new pod may not be able to join"
+	}
+	return ""
+}
+
+// whyBlind blames the function and no member. It may end with a command.
+func (v *view) whyBlind() string {
+	member := v.o.Member(slices.IndexFunc(v.o.Pods, func(p guard.Pod) bool { return p.Ready }))
+	if problem := v.o.ConfigProblem; problem != nil && !givesNoAnswer(member) {
+		return "the function can ask no member: " + problem.Message
+	}
+	return fmt.Sprintf("the function can connect to no member (%s); to find the cause, run: kubectl etcdroll doctor -n %s",
+		member.Detail, v.o.Set.Namespace)
+}

@@ -1,0 +1,214 @@
+package roll
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// restart asks for the eviction of pod i as the command restart does.
+func restart(i int) func(*Observed) {
+	return func(o *Observed) {
+		evict(i)(o)
+		o.Intent.CanWait = true
+	}
+}
+
+func listsAlso(peer guard.Peer) func(*Observed) {
+	return func(o *Observed) {
+		for i := range o.Members {
+			o.Members[i].Peers = append(slices.Clone(o.Members[i].Peers), peer)
+		}
+	}
+}
+
+func becomesLearner(learner int) func(*Observed) {
+	return func(o *Observed) {
+		o.Members[learner].Learner = true
+		for i := range o.Members {
+			o.Members[i].Peers = slices.Clone(o.Members[i].Peers)
+			o.Members[i].Peers[learner].Learner = true
+		}
+	}
+}
+
+// servesUnready is a pod whose member has served for an hour, while a sidecar or an alarm keeps it unready.
+func servesUnready(indexes ...int) func(*Observed) {
+	return func(o *Observed) {
+		for _, i := range indexes {
+			o.Pods[i].Ready, o.Pods[i].SidecarFails = false, true
+		}
+	}
+}
+
+// Case SS-52 in test/cases.
+func TestWhatCostsNeitherAVoteNorDataHoldsARestartAndNoDrain(t *testing.T) {
+	inParallel := func(o *Observed) { o.Set.Management = guard.Parallel }
+	cooledDown := with(onePodReplaced(), later(time.Minute))
+	wrongName := func(o *Observed) { o.DNS.Names = []guard.Name{{Current: guard.No, Address: "10.0.0.9"}, {}, {}} }
+	for name, o := range map[string]Observed{
+		"a learner that has never started": with(converged(3), listsAlso(guard.Peer{ID: 9, Learner: true})),
+		"a learner that runs elsewhere":    with(converged(3), listsAlso(guard.Peer{ID: 9, Name: "other", Learner: true})),
+		"a full database":                  with(converged(3), databasesFull),
+		"the alarm NOSPACE":                with(converged(3), databasesFull, outOfSpace),
+		"NOSPACE fails each probe":         with(converged(3), databasesFull, outOfSpace, servesUnready(0, 1, 2), inParallel),
+		"a sidecar of a higher pod":        with(converged(3), servesUnready(2)),
+		"alarms that may not be read":      with(converged(3), func(o *Observed) { o.AlarmsRead = guard.No }),
+		"a recent election":                with(cooledDown, elected(2)),
+		"maxUnavailable 2":                 with(converged(3), func(o *Observed) { o.Set.MaxUnavailable = 2 }),
+		"a short grace period":             with(converged(3), func(o *Observed) { o.Template.Grace = time.Second }),
+		"a name that stays wrong":          with(converged(3), wrongName),
+		"a member that was replaced":       with(cooledDown, func(o *Observed) { o.Record.Members = map[int]guard.ID{0: 9, 1: 101, 2: 102} }),
+		"a step that an alarm keeps open":  with(cooledDown, outOfSpace),
+	} {
+		if d := Next(with(o, evict(1))); d.Step != StepEvict {
+			t.Errorf("%s, a drain: %s", name, d)
+		}
+		if d := Next(with(o, restart(1))); d.Disruption() != InterruptsNothing {
+			t.Errorf("%s, a restart: %s", name, d)
+		}
+	}
+}
+
+// Case SS-52 in test/cases.
+func TestEvidenceAboutTheQuorumOrTheDataHoldsADrain(t *testing.T) {
+	corrupt := func(o *Observed) {
+		o.Alarms = append(o.Alarms, guard.Alarm{Member: 100, Kind: guard.AlarmCorrupt, Text: "CORRUPT"})
+	}
+	failedRehearsal := jobEnded(with(outdated(3), underOnDelete, rehearse), JobFailed)
+	for name, c := range map[string]struct {
+		o    Observed
+		says string
+	}{
+		"a learner in place of a voter":   {with(converged(5), becomesLearner(4)), "4 voters"},
+		"a voter that has never started":  {with(converged(3), listsAlso(guard.Peer{ID: 9})), "never started"},
+		"CORRUPT beside NOSPACE":          {with(converged(3), outOfSpace, corrupt), "CORRUPT"},
+		"the pod would not be created":    {with(converged(3), servesUnready(0)), "would not create it again while etcd-0"},
+		"a budget beside an unready pod":  {with(converged(3), servesUnready(2), func(o *Observed) { o.Budget.Found, o.Budget.Name = true, "strict" }), "strict allows 0"},
+		"it would get a refused template": {with(outdated(3), underOnDelete, func(o *Observed) { o.Template.Grace = time.Second }), "terminationGracePeriodSeconds 1"},
+		"it would get a failed template":  {failedRehearsal, "failed its rehearsal"},
+	} {
+		if _, d, waited := drained(c.o, 1, time.Minute); waited < time.Hour || !strings.Contains(d.Message, c.says) {
+			t.Errorf("%s: after %s: %s", name, waited, d)
+		}
+	}
+}
+
+// Case SS-52 in test/cases.
+func TestUnusableSettingsEndNoHoldOfTheLastMember(t *testing.T) {
+	lostSettings := func(o *Observed) {
+		o.Schedule, o.ConfigProblem = Schedule{}, &ConfigProblem{Reason: ReasonConfigInvalid}
+	}
+	held := func(hold LastMemberHold) Observed {
+		return afterStep(with(outdated(3), updated(1, 2), underOnDelete, ledBy(2), func(o *Observed) { o.Schedule.LastMember = hold }), lostSettings)
+	}
+	untilApproval := held(LastMemberHold{Approval: true})
+	if _, d, waited := drained(untilApproval, 0, time.Minute); waited < time.Hour || d.Reason != ReasonLastMemberHeld {
+		t.Errorf("after %s: %s", waited, d)
+	}
+	if d := Next(with(untilApproval, evict(0), func(o *Observed) { o.LastMemberApproved = newRev })); d.Step != StepEvict {
+		t.Errorf("after the approval: %s", d)
+	}
+	if _, d, waited := drained(held(LastMemberHold{After: 90 * time.Minute}), 0, time.Minute); waited != 30*time.Minute {
+		t.Errorf("the others have run for an hour; after %s: %s", waited, d)
+	}
+}
+
+// etcdroll's user of etcd may lack the permission to move the leadership, for example.
+// Case SS-52 in test/cases.
+func TestALeaderMoveThatFailsHoldsADrainOnlyIfNobodyCouldLead(t *testing.T) {
+	if _, d, waited := drained(converged(3), 0, 5*time.Second); d.Step != StepEvict || waited < 10*time.Second || waited > 30*time.Second {
+		t.Errorf("after %s: %s", waited, d)
+	}
+	slow := converged(3)
+	for range 2 {
+		slow, _ = watched(afterStep(with(slow, evict(0)), ordinaryEvent), time.Minute)
+	}
+	if d := Next(with(slow, evict(0))); d.Step != StepEvict {
+		t.Errorf("the third request of a tool that asks once a minute: %s", d)
+	}
+	tried := afterStep(afterStep(with(converged(3), evict(0)), later(10*time.Second)), later(10*time.Second))
+	apart := func(o *Observed) {
+		o.Members[1].ActivePeers, o.Members[2].ActivePeers = []guard.ID{100}, []guard.ID{100}
+	}
+	if d := Next(with(tried, apart)); d.Disruption() != InterruptsNothing {
+		t.Errorf("the followers are not connected: %s", d)
+	}
+	if d := Next(with(tried, restart(0))); d.Disruption() == InterruptsMember {
+		t.Errorf("a restart: %s", d)
+	}
+}
+
+// heldInFirstStep is a rollout whose first step has refused the eviction of these pods. etcd-2 has just become Ready, and leads.
+func heldInFirstStep(t *testing.T, request func(int) func(*Observed), pods ...int) Observed {
+	t.Helper()
+	o := with(onePodReplaced(), ledBy(2))
+	for _, i := range pods {
+		if d := Next(with(o, request(i))); d.Outcome != Blocked {
+			t.Fatalf("set-up: %s", d)
+		}
+		o = afterStep(with(o, request(i)), ordinaryEvent)
+	}
+	return o
+}
+
+// Case SS-52 in test/cases.
+func TestADrainThatAStepHasHeldGoesBeforeTheNextMember(t *testing.T) {
+	// The tool was last refused just before the cool-down ended, and pauses for a minute.
+	o, stepped := watched(heldInFirstStep(t, evict, 0), 100*time.Second)
+	if d := Next(with(o, evict(0))); stepped || d.Step != StepEvict || o.Status.Phase != PhaseRolling {
+		t.Fatalf("%+v: %s", o.Status, d)
+	}
+	o = afterStep(with(o, evict(0)), ordinaryEvent, later(10*time.Second), recreated(0, 0))
+	if o, stepped = watched(o, time.Minute); !stepped {
+		t.Errorf("after the drain: %+v", o.Status)
+	}
+}
+
+func TestEachDrainThatAStepHasHeldGetsItsTime(t *testing.T) {
+	o := afterStep(afterStep(with(outdated(5), ledBy(4), updated(4))), updated(3))
+	o = afterStep(o, recreated(3, 0))
+	o = afterStep(with(afterStep(with(o, evict(0))), evict(1)), ordinaryEvent)
+	for i := range 2 {
+		var stepped bool
+		if o, stepped = watched(o, 100*time.Second); stepped {
+			t.Fatalf("the rollout goes before the drain of etcd-%d", i)
+		}
+		o = afterStep(with(o, evict(i)), ordinaryEvent, later(10*time.Second), recreated(i, 0))
+	}
+}
+
+func TestARolloutWaitsOnlyOnceForADrainThatDoesNotEvict(t *testing.T) {
+	o := heldInFirstStep(t, evict, 0)
+	for minute := 0; o.Record.Attempts[1] == 0; minute++ {
+		if minute == 3 {
+			t.Fatalf("%+v", o.Status)
+		}
+		o, _ = watched(afterStep(with(o, evict(0)), ordinaryEvent), time.Minute)
+	}
+	if o, stepped := watched(with(o, updated(1), recreated(1, 0)), time.Minute); !stepped {
+		t.Errorf("the next step still waits for it: %+v", o.Status)
+	}
+}
+
+func TestARolloutWaitsForNoDrainThatItWouldNotHelp(t *testing.T) {
+	movesToNewPool := func(o *Observed) {
+		o.Record.Placements, o.Template.Placement = map[string]string{oldRev: "old pool"}, "new pool"
+	}
+	for name, o := range map[string]Observed{
+		"it replaces that very pod next": heldInFirstStep(t, evict, 1),
+		"the next pod is down":           with(heldInFirstStep(t, evict, 0), later(time.Minute), crashing(1), maySetRevision),
+		"the placement changes":          with(heldInFirstStep(t, evict, 0), movesToNewPool),
+		"the command restart has asked":  heldInFirstStep(t, restart, 0),
+	} {
+		if o.Pods[1].Trouble != guard.NoTrouble {
+			o.Record.Step = nil
+		}
+		if o, stepped := watched(o, 40*time.Second); !stepped {
+			t.Errorf("%s: %+v", name, o.Status)
+		}
+	}
+}

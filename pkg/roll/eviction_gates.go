@@ -1,0 +1,114 @@
+package roll
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// This file says which gates an eviction must pass. The command restart can wait, and has all that protect a member. A drain
+// has a deadline, after which the node is gone anyway. So it waits only for evidence that it would cost the quorum or data,
+// and for the short waits that spare clients and a new template.
+
+// judgeEviction evaluates the gates for an eviction, against the template with which the pod will come back. The plan calls
+// the pod broken, so that only the other members must be healthy. Each branch leaves out the gates that would protect
+// nothing, or adds one:
+//
+//   - A member that is no voter takes nothing from the others, so they need only be a quorum that has caught up.
+//   - A pod that is down, and comes back with the same template, cannot be worse off.
+//   - A pod that comes back with another template may change its version of etcd, which is judged too.
+//   - One or two members that have lost their quorum through this pod have none left to lose.
+func (v *view) judgeEviction(index int) guard.Verdict {
+	s, revision := v.afterEviction(index)
+	pod, blind := s.Pod(index), v.o.isBlind()
+	getsTarget := revision == v.target() && revision != pod.Revision
+	gates := guard.ForEvict
+	if !v.o.Intent.CanWait {
+		s, gates = withoutHarmless(s, getsTarget), guard.ForDrain
+	}
+	if blind {
+		s = onTrust(s)
+	}
+	plan := guard.Plan{Pod: index, PodBroken: true, Evicts: true}
+	takesNothing := v.o.isNoVoter(index) && guard.JudgeGate(guard.QuorumRemains, s, plan).Passed
+	if takesNothing {
+		plan = plan.Despite(v.o.podsWhere(func(i int) bool { return i != index && !serves(s.Member(i)) })...)
+	}
+	verdict := guard.Judge(s, plan).For(gates)
+	if blind {
+		verdict = verdict.Only(gatesOnTrust...)
+	}
+	switch {
+	case revision == pod.Revision && !pod.Ready && !s.Member(index).Reached: // the same pod cannot be worse off on another node
+		verdict = verdict.Without(guard.ChangeSafe)
+	case blind && getsTarget:
+		verdict = v.withUnseenUpgrade(v.withEarlierRefusal(verdict))
+	case !blind && revision != "" && revision != pod.Revision:
+		// The member's own version counts: while it is the last old one, the others can still go back.
+		s.Set.UpdateRevision, plan.PodBroken = revision, !s.Member(index).Reached
+		verdict = append(verdict, guard.JudgeGate(guard.UpgradeSupported, s, plan))
+	}
+	if v.alreadyInterrupted(index) { // there is no quorum left to lose; only the data and the other pod must be safe
+		return verdict.Only(guard.PodsReady, guard.TemplateSafe, guard.ChangeSafe)
+	}
+	if takesNothing {
+		verdict = verdict.Only(guard.StatusCurrent, guard.QuorumRemains, guard.LeaderAgreed, guard.CaughtUp, guard.UpgradeSupported, guard.TemplateSafe, guard.ChangeSafe)
+	}
+	if !v.o.Intent.CanWait && !verdict.Get(guard.OthersReachable).Temporary {
+		// Its short wait is over. If followers stay apart, none of them takes over from a leader, which then stays.
+		verdict = verdict.Without(guard.OthersReachable)
+	}
+	return v.withBudget(verdict, index)
+}
+
+// withoutHarmless removes from the snapshot what the gates of a drain would object to, although it costs neither a vote nor data.
+func withoutHarmless(s guard.Snapshot, getsTarget bool) guard.Snapshot {
+	// A learner has no vote. One that stands in for a voter leaves fewer voters than pods, which MembershipMatches finds.
+	s.Members = slices.Clone(s.Members)
+	for i, m := range s.Members {
+		s.Members[i].Peers = slices.DeleteFunc(slices.Clone(m.Peers), func(p guard.Peer) bool { return p.Learner && p.ID != m.ID })
+	}
+	// A member that a person has replaced during a rollout votes like any other.
+	s.Baseline.Members = nil
+	// Only an alarm that was read can put the data in doubt, and a full database does not.
+	s.AlarmsRead = guard.Yes
+	s.Alarms = slices.DeleteFunc(slices.Clone(s.Alarms), func(a guard.Alarm) bool { return a.Kind == guard.AlarmNoSpace })
+	// etcd survives being killed. But a new template with too short a grace period is refused, and stays so.
+	if !getsTarget {
+		s.Limits.MinGrace = 0
+	}
+	return s
+}
+
+// withBudget asks the PodDisruptionBudget, which only the eviction of a Ready pod uses up. Kubernetes would refuse the
+// eviction itself, but only after the leadership has moved in vain.
+func (v *view) withBudget(verdict guard.Verdict, index int) guard.Verdict {
+	if !v.o.Pod(index).Ready {
+		return verdict
+	}
+	s := v.o.Snapshot
+	s.Serving = nil // a budget counts Ready pods
+	return append(verdict.Without(guard.DisruptionAllowed), guard.JudgeGate(guard.DisruptionAllowed, s, guard.Plan{Pod: index}))
+}
+
+// afterEviction returns the snapshot with the template that the evicted pod will get, and its revision; "" if it was not read.
+func (v *view) afterEviction(index int) (s guard.Snapshot, revision string) {
+	s = v.o.Snapshot
+	switch r := v.o.Returning; {
+	case v.o.RecreatesWithNewTemplate() || v.wouldGetUnusedRevision(): // for the second, allowEviction unlocks the StatefulSet
+		return s, v.target()
+	case r != nil && r.Index == index:
+		s.Template, s.Successors = r.Template, make([]guard.Successor, index+1)
+		s.Successors[index] = r.Successor
+		return s, s.Set.CurrentRevision
+	}
+	return s, ""
+}
+
+// alreadyInterrupted says that one or two members have no quorum because only the member at index
+// is down, and that the user accepts interruptions. Then there is no leader, and no member can
+// confirm anything. Only a new pod can end the interruption.
+func (v *view) alreadyInterrupted(index int) bool {
+	silent := v.o.podsWhere(func(i int) bool { return !v.o.Member(i).Reached })
+	return slices.Equal(silent, []int{index}) && !v.o.Pod(index).Ready && v.o.Set.Replicas <= 2 && v.o.Limits.AllowDowntime
+}
