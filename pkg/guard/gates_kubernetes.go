@@ -154,7 +154,7 @@ func ReadyFor(s Snapshot, i int) time.Duration {
 func disruptionAllowed(s Snapshot, p Plan) Finding {
 	const threshold = "allows 1 disruption"
 	b := s.Budget
-	measured := fmt.Sprintf("%s allows %d", b.Name, b.Allowed)
+	measured := fmt.Sprintf("PodDisruptionBudget %s allows %d", b.Name, b.Allowed)
 	switch {
 	case b.Read != Yes:
 		f := pass("not readable", threshold)

@@ -95,8 +95,6 @@ func (v *view) whyRefused(verdict guard.Verdict) string {
 		switch {
 		case f.Gate == guard.ReadyLongEnough:
 			f.Measured += ", and must be " + f.Threshold
-		case f.Gate == guard.DisruptionAllowed:
-			f.Measured = "PodDisruptionBudget " + f.Measured
 		case f.Gate == guard.QuorumRemains && v.o.Set.Replicas <= 2:
 			f.Measured += "; to accept an interruption, set allowDowntime"
 		}
