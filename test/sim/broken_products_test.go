@@ -36,11 +36,11 @@ func changeDecision(change func(roll.Observed, *roll.Decision)) product {
 	}}
 }
 
-// changeObservation makes a product that changes what pkg/roll sees. It also skips the last question to
-// the pod to replace, which would notice some of these changes.
+// changeObservation makes a product that changes what pkg/roll sees. It also skips the last check,
+// which would notice some of these changes.
 func changeObservation(change func(roll.Observed) roll.Observed) product {
 	decide := func(o roll.Observed) roll.Decision { return roll.Next(change(o)) }
-	return product{nextDecision: decide, skipsLeaderCheck: true}
+	return product{nextDecision: decide, skipsLastCheck: true}
 }
 
 // writeInstead replaces a decision by a write to the StatefulSet. The write starts with the present

@@ -74,7 +74,7 @@
 // The invariants hold only if etcdroll's function makes its requests as in this simulation:
 //
 //   - It reads the StatefulSet before the pods.
-//   - Right before the write, it asks the pod to replace whether it is the leader.
+//   - Right before the write, it runs the check of package lastcheck, which the simulation shares.
 //   - It writes and moves the leader only within the call window, which begins when it has
 //     read the StatefulSet.
 //   - Its calls for a Job arrive at least a second before the end of the call window, or never.

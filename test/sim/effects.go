@@ -30,7 +30,7 @@ func (w *world) write(f *rollFn) {
 	}
 	switch d.Effect.Kind {
 	case roll.DeletePod:
-		f.phase = checkNotLeader // again, right before the delete
+		f.phase = checkingLast // again, right before the delete
 	case roll.MoveLeader, roll.CreateJob, roll.DeleteJob:
 		f.phase = callingEffect
 	default:

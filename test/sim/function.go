@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -18,7 +19,7 @@ const (
 	askOtherMembers // the second half of the members, a bit later
 	readJob
 	tryJob
-	checkNotLeader
+	checkingLast
 	readPodAgain
 	writing
 	callingEffect
@@ -116,8 +117,8 @@ func (w *world) runPhase(f *rollFn) {
 		w.readJob(f)
 	case tryJob:
 		w.tryJob(f)
-	case checkNotLeader:
-		w.checkNotLeader(f)
+	case checkingLast:
+		w.runLastCheck(f)
 	case readPodAgain:
 		w.readPodAgain(f)
 	case writing:
@@ -167,7 +168,7 @@ func (w *world) finishDecision(f *rollFn) {
 	case d.Write == nil && d.Effect.Kind == roll.NoEffect:
 		f.phase = answering
 	case d.Disruption() == roll.InterruptsMember:
-		f.phase = checkNotLeader
+		f.phase = checkingLast
 	case d.LocksBeforeReplacement():
 		f.phase = readPodAgain
 	case d.Write == nil:
@@ -180,28 +181,35 @@ func (w *world) finishDecision(f *rollFn) {
 	}
 }
 
-// checkNotLeader asks the member of the pod to replace whether it is the leader, right before
-// etcdroll takes the pod down. If it is, etcdroll starts again. A delete is announced by a write to
-// the StatefulSet, so etcdroll asks before the write and again before the delete.
-func (w *world) checkNotLeader(f *rollFn) {
-	pod := f.decision.Pod
+// runLastCheck runs the function's own last check, right before etcdroll takes a pod down. If it fails, etcdroll starts
+// again. A delete is announced by a write to the StatefulSet, so etcdroll checks before the write and again before the delete.
+func (w *world) runLastCheck(f *rollFn) {
 	f.phase = writing
 	if f.announced || f.decision.Write == nil {
 		f.phase = callingEffect
 	}
-	silent := !w.members[pod].up() || w.happens(loseMemberAnswer)
-	if silent && !f.observed.Member(pod).Reached {
-		return // the member was down already when pkg/roll decided
-	}
-	if w.replicas == 1 || w.skipsLeaderCheck {
-		return
-	}
-	f.asked[pod], f.wasLeader[pod] = true, w.leader == pod
-	if f.wasLeader[pod] || silent {
-		w.log("the pod to replace is the leader or does not answer, so the function does nothing")
+	read := lastcheck.Reader{Pods: w.presentPods, MayLead: func(i int) bool { return w.mayLead(f, i) }}
+	if !w.skipsLastCheck && !lastcheck.Passes(&f.observed, f.decision, read) {
+		w.log("another pod is down, or the pod to replace may lead, so the function does nothing")
 		f.phase = idle
 		w.send(roll.Intent{}, 4)
 	}
+}
+
+func (w *world) presentPods(indexes []int) (pods []guard.Pod) {
+	for _, i := range indexes {
+		pods = append(pods, w.observedPod(&w.pods[i]))
+	}
+	return pods
+}
+
+// mayLead asks the member again. One that does not answer may lead, unless it was silent when pkg/roll decided.
+func (w *world) mayLead(f *rollFn, i int) bool {
+	if !w.members[i].up() || w.happens(loseMemberAnswer) {
+		return f.observed.Member(i).Reached
+	}
+	f.asked[i], f.wasLeader[i] = true, w.leader == i
+	return f.wasLeader[i]
 }
 
 // readPodAgain is the last look before etcdroll locks the StatefulSet because Kubernetes has not

@@ -69,7 +69,7 @@ type world struct {
 type product struct {
 	nextDecision       func(roll.Observed) roll.Decision
 	ignoresConflicts   bool            // writes even if the StatefulSet has changed
-	skipsLeaderCheck   bool            // does not ask the pod to replace whether it is the leader
+	skipsLastCheck     bool            // reads neither the other pods nor the leader again before it takes a pod down
 	skipsPodCheck      bool            // does not read the pod again before it locks the StatefulSet
 	movesAfterConflict bool            // moves the leader although another write was faster than the announcement
 	ignoresCallWindow  bool            // deletes pods and moves the leader at any time

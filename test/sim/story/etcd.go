@@ -25,6 +25,11 @@ func (w *world) votes(i int) bool {
 	return w.runs(i) && !w.lacksPeers(i) && w.templateOf(i).flaw != neverJoins
 }
 
+// answers says that the function can ask the member.
+func (w *world) answers(i int) bool {
+	return w.runs(i) && w.templateOf(i).flaw != neverJoins && !w.during(w.slots[i].mute)
+}
+
 func (w *world) serves(i int) bool { return w.quorum && w.votes(i) }
 
 func (w *world) hasQuorumWithout(without int) bool {

@@ -115,8 +115,7 @@ var Exceptions = []Exception{
 			"Ready pod has no vote, and the twin lets the pod go too.",
 		func(w *world, i int) bool {
 			for j := range w.replicas {
-				answers := w.runs(j) && w.templateOf(j).flaw != neverJoins && !w.during(w.slots[j].mute)
-				if answers || j != i && !w.slots[j].ready {
+				if w.answers(j) || j != i && !w.slots[j].ready {
 					return false
 				}
 			}

@@ -3,6 +3,8 @@ package story
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -19,7 +21,7 @@ func (w *world) function(intent roll.Intent) roll.Decision {
 		w.read(&o, &d)
 		d = roll.Next(o)
 	}
-	declined := d.Disruption() == roll.InterruptsMember && !w.safeToReplace(&d)
+	declined := !w.passesLastCheck(&o, d)
 	w.transcript.decision(w, &d, declined)
 	if declined {
 		return roll.Decision{}
@@ -37,14 +39,17 @@ func (w *world) function(intent roll.Intent) roll.Decision {
 	return d
 }
 
-// safeToReplace is the last check of the function before it interrupts a member.
-func (w *world) safeToReplace(d *roll.Decision) bool {
-	for i := range w.replicas {
-		if i != d.Pod && !w.slots[i].ready && !slices.Contains(d.Unready, i) {
-			return false
-		}
-	}
-	return d.Pod == nobody || w.leader != d.Pod
+// passesLastCheck runs the function's own last check. An event takes no time, so the pods are still as it has read them.
+func (w *world) passesLastCheck(o *roll.Observed, d roll.Decision) bool {
+	return lastcheck.Passes(o, d, lastcheck.Reader{
+		Pods: func(indexes []int) (pods []guard.Pod) {
+			for _, i := range indexes {
+				pods = append(pods, o.Pod(i))
+			}
+			return pods
+		},
+		MayLead: func(i int) bool { return w.answers(i) && w.leader == i },
+	})
 }
 
 func (w *world) write(write *roll.Write) {
