@@ -1,6 +1,9 @@
 package story
 
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // action is a fault, or something that a person does. It happens to both worlds at the same moment.
 type action struct {
@@ -16,7 +19,7 @@ func awake(w *world) bool   { return w.replicas > 0 }
 func asleep(w *world) bool  { return w.replicas == 0 }
 func hasRoom(w *world) bool { return w.newest < maxTemplates }
 
-var actions = append(listActions(), passingFaults()...)
+var actions = slices.Concat(listActions(), passingFaults(), blindnessActions(), drainerActions())
 
 func listActions() (list []action) {
 	add := func(name string, possible func(*world) bool, do func(w *world)) {
@@ -55,9 +58,9 @@ func listActions() (list []action) {
 		n := "-" + strconv.Itoa(i)
 		alive := func(w *world) bool { return w.alive(i) && i < w.replicas }
 		runs := func(w *world) bool { return alive(w) && w.votes(i) }
-		drains := func(w *world) bool { return alive(w) && w.drain.next == 0 }
+		drains := func(w *world) bool { return alive(w) && !w.isDrained() }
 		add("delete"+n, alive, func(w *world) { w.stop(i, byOthers) })
-		add("drain"+n, drains, func(w *world) { w.startDrain(i, 0) })
+		add("drain"+n, drains, func(w *world) { w.startBriefDrain(i, 0) })
 		fault("node-gone"+n, runs, func(w, ours *world) {
 			w.slots[i].fitsFrom = ours.templateOf(i).placement + 1
 			w.stop(i, byOthers)
@@ -146,11 +149,6 @@ func (w *world) wake(newTemplate, restore bool) {
 	if restore {
 		w.restore()
 	}
-}
-
-func (w *world) startDrain(i int, noNode seconds) {
-	w.drain = drain{index: i, uid: w.slots[i].uid, gap: 6, noNode: noNode}
-	w.tryEviction()
 }
 
 func (w *world) breakSidecar(i int, ours *world, crashes bool) {

@@ -52,7 +52,7 @@ type config struct {
 	features                 feature
 
 	startTime, rehearsalTime seconds // how long each takes; 0 is the usual time
-	punctual                 bool    // the trigger polls as often as the real one, for stories in which seconds count
+	punctual                 bool    // the trigger and the webhook keep their real pace, for stories in which seconds count
 }
 
 func (c config) startTakes() seconds     { return cmp.Or(c.startTime, 5) }

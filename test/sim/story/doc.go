@@ -5,16 +5,16 @@
 //
 // # The properties
 //
-// README.md words the properties P1 to P11. oracle.go, oracle_repairs.go, oracle_arrival.go and ending.go judge them,
-// and [Exceptions] lists where they cannot hold. drains_test.go tries P7, and pool_test.go tells the stories of P10 in
-// the node pool of pool.go.
+// README.md words the properties P1 to P14. The files oracle*.go and ending.go judge them, and [Exceptions] lists where
+// they cannot hold. drains_test.go tries P7, and pool_test.go tells the stories of P10 in the node pool of pool.go.
 //
 // # Which stories are told
 //
-// actions.go and passing.go list what can happen, and config.go the installations. The enumeration tells every pair of
-// the main actions, every three of the core actions, and every action, with each duration, after each kind of template.
-// Such a story ends early when it reaches a state that another has been in (key.go), so its counts of failures are lower
-// bounds. Walks are long random stories of all actions. Most of them end with their faults healed.
+// actions.go, passing.go, blind.go and drainers.go list what can happen, and config.go the installations. The enumeration
+// tells every pair of the main actions, every three of the core actions, and every action, with each duration, after each
+// kind of template. Such a story ends early when it reaches a state that another has been in (key.go), so its counts of
+// failures are lower bounds. Walks are long random stories of all actions. Most of them end with their faults healed. Those
+// of walk_drains.go each have a drain, and keep the real pace.
 //
 // # How to run it
 //
@@ -28,6 +28,6 @@
 //	STORY='rolling parallel window: apply-minor settle drain-20s-2' go test ./test/sim/story -run TestReplay -v
 //
 // Between two actions, +20s lets time pass, and settle waits until nothing changes any more. In the
-// configuration, start=30s and rehearsal=20s say how long these take, and punctual gives the trigger its real pace.
-// POOL_START is the seconds of a start in the stories of the pool, and POOL_SHARE=0.1 tells a tenth of them.
+// configuration, start=30s and rehearsal=20s say how long these take, and punctual gives the trigger and the webhook their
+// real pace. POOL_START is the seconds of a start in the stories of the pool, and POOL_SHARE=0.1 tells a tenth of them.
 package story

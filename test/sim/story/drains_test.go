@@ -39,7 +39,7 @@ func drainOf(w world, index int) (refusal string, waited bool) {
 
 // mayRefuse has the exceptions of P7.
 func (w *world) mayRefuse(index int) bool {
-	gets := pick(w.onDelete || index >= w.partition, w.update, w.current)
+	gets := w.nextRevision(index)
 	cannotComeBack := w.templates[gets].objection == conflicts || w.templates[gets].minor < w.clusterMinor
 	return cannotComeBack || gets == w.update && (w.heldAsLast(index) || w.status.HaltID != "")
 }
@@ -80,4 +80,16 @@ func TestAChangeThatWaitsHoldsNoDrain(t *testing.T) {
 	if t.Logf("%d evictions stay allowed, %d are excused", compared, excused); compared < 10*excused || excused == 0 {
 		t.Error("the stories do not show the property")
 	}
+}
+
+// The log has the figures for the manual.
+func TestRandomDrainsOfAHealthyEtcdHoldTheProperties(t *testing.T) {
+	r := walkAll(t, pick(testing.Short(), 150, 4000), func(seed uint64, r *report) { drainWalk(seed, false, r) })
+	if r.blindEvictions == 0 || r.twinAtDeadline == 0 {
+		t.Error("the stories reach no blind eviction, or no deadline that matters")
+	}
+}
+
+func TestRandomDrainsAmongFaultsHoldTheProperties(t *testing.T) {
+	walkAll(t, pick(testing.Short(), 100, 4000), func(seed uint64, r *report) { drainWalk(seed, true, r) })
 }

@@ -16,6 +16,7 @@ var mostWorkAtFirst = work{writes: 1800, jobs: 400, backups: 1, restarts: 3, pha
 // end judges a story that has settled. goOn is as for settle, once all waits have ended.
 func (s *story) end(goOn func() bool) {
 	w := &s.ours
+	w.punctual = false // from here on, days count
 	w.judgeWayOut()
 	w.watchForADay()
 	w.judgeArrival()

@@ -25,10 +25,12 @@ func (w *world) votes(i int) bool {
 	return w.runs(i) && !w.lacksPeers(i) && w.templateOf(i).flaw != neverJoins
 }
 
-// answers says that the function can ask the member.
-func (w *world) answers(i int) bool {
+// listens says that the member answers a function that is not blind.
+func (w *world) listens(i int) bool {
 	return w.runs(i) && w.templateOf(i).flaw != neverJoins && !w.during(w.slots[i].mute)
 }
+
+func (w *world) answers(i int) bool { return w.listens(i) && !w.blind() }
 
 func (w *world) serves(i int) bool { return w.quorum && w.votes(i) }
 

@@ -48,7 +48,10 @@ func (w *world) passesLastCheck(o *roll.Observed, d roll.Decision) bool {
 			}
 			return pods
 		},
-		MayLead: func(i int) bool { return w.answers(i) && w.leader == i },
+		MayLead: func(i int) bool {
+			neverAsked := w.blind() && w.barred == byPermission
+			return neverAsked || w.answers(i) && w.leader == i
+		},
 	})
 }
 
@@ -90,7 +93,7 @@ func (w *world) call(e roll.Effect) {
 
 func (w *world) askWebhook(i int) (allowed bool) {
 	uid := uidName(w.slots[i].uid)
-	w.function(roll.Intent{Kind: roll.Evict, PodUID: uid, Request: "request"})
+	w.refusedAs = w.function(roll.Intent{Kind: roll.Evict, PodUID: uid, Request: "request"}).Reason
 	e := w.record.Eviction
 	return e != nil && e.PodUID == uid && e.AllowedRequest != "" && secondsAt(e.At) == w.now
 }

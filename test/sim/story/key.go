@@ -80,8 +80,14 @@ func (h *hasher) world(w *world) {
 		h.add(int(t.flaw), t.minor, t.quota, t.placement, int(t.worksFor), pick(t.byDigest, 1, 0))
 	}
 	h.add(w.update, w.previous, w.current, w.replicas, w.partition, w.cluster, w.clusterMinor, w.fullQuota)
-	h.flags(w.alarm, w.alarmUnready, w.drain.next > 0)
-	h.add(w.drain.index, int(w.drain.noNode))
+	h.flags(w.alarm, w.alarmUnready)
+	h.remaining(w.blindness.until)
+	h.add(int(w.barred))
+	for _, d := range w.drains {
+		if h.add(int(d.noNode)); d.by != nil {
+			h.text(d.by.name)
+		}
+	}
 	for i := range w.slots {
 		p := &w.slots[i]
 		h.flags(p.exists, p.ready, p.cutOff, p.hasRun, p.gone > 0, p.member, p.sidecarCrashes)

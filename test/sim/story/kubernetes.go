@@ -44,7 +44,7 @@ func (w *world) kubelet(i int) {
 		w.podStatusChanged()
 	case w.alive(i) && (w.now == p.nodeAway.until || w.now == w.crashesAt(i)):
 		w.podStatusChanged()
-	case w.now == p.mute.until, w.now == p.partitioned.until:
+	case w.now == p.mute.until, w.now == p.partitioned.until, w.now == w.blindness.until:
 		w.unwatchedChange()
 	}
 }
@@ -176,35 +176,3 @@ func (w *world) stop(i int, by cause) {
 		w.changed()
 	}
 }
-
-// drain is a tool that asks for the eviction of one pod until it succeeds or times out.
-type drain struct {
-	index, uid        int
-	next, gap, noNode seconds
-}
-
-func (w *world) tryEviction() {
-	d := w.drain
-	w.drain = drain{}
-	p := &w.slots[d.index]
-	if p.uid != d.uid || !w.alive(d.index) {
-		return
-	}
-	if w.mayEvict(d.index) {
-		p.noNodeUntil = w.now + d.noNode
-		w.evict(d.index)
-	} else if d.gap < 2*minute {
-		d.next, d.gap = w.now+d.gap, 2*d.gap
-		w.drain = d
-	}
-	w.kubernetes()
-}
-
-// mayEvict asks the webhook, and then the PodDisruptionBudget, which has maxUnavailable 1. An unready pod may leave if it
-// is the only one.
-func (w *world) mayEvict(i int) bool {
-	allowed := !w.has(webhook) || w.askWebhook(i)
-	return allowed && w.readyPods() >= w.replicas-pick(w.slots[i].ready, 0, 1)
-}
-
-func (w *world) evict(i int) { w.stop(i, pick(w.has(webhook), byEviction, byOthers)) }

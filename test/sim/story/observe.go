@@ -70,7 +70,7 @@ func (w *world) observe(intent roll.Intent) roll.Observed {
 			seen.NodeSilent = w.during(p.nodeAway)
 			seen.CouldStart = pick(w.now < p.scheduled, p.created, max(p.scheduled, p.restarted)).time()
 			seen.SidecarFails = w.sidecarFails(i) && p.hasRun && !w.cannotRun(i)
-			seen.NodeDrained = intent.Kind == roll.Evict && seen.UID == intent.PodUID
+			seen.NodeDrained = intent.Kind == roll.Evict && (seen.UID == intent.PodUID || w.drains[i].uid == p.uid)
 		}
 	}
 	o.Limits.AutoResume, o.Limits.Rehearse = w.has(autoResume), w.has(rehearsal)
@@ -123,6 +123,10 @@ func (w *world) askMembers(o *roll.Observed) {
 	const index = 1000 // nobody writes, so nobody lags
 	o.Probed, o.Auth, o.AlarmsRead, o.Members = true, guard.No, guard.Unknown, make([]guard.Member, w.replicas)
 	o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "etcd", Allowed: pick(w.readyPods() == w.replicas, 1, 0)}
+	if w.blind() {
+		w.askInVain(o)
+		return
+	}
 	peers, voting := make([]guard.Peer, 0, maxPods), make([]guard.ID, 0, maxPods)
 	for i := range w.slots {
 		if w.slots[i].member {

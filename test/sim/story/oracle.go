@@ -21,6 +21,9 @@ const (
 	revertHelps      = "P9"
 	outlivesPool     = "P10"
 	judgedOnArrival  = "P11"
+	waitsForEvidence = "P12"
+	drainGoesFirst   = "P13"
+	blindIsCareful   = "P14"
 )
 
 // timeToAct is how long etcdroll may take to react to something that it can see.
@@ -48,6 +51,9 @@ func (c cause) String() string {
 type oracle struct {
 	overlaps int // rehearsals that began while a new pod was in its cool-down
 
+	blindEvictions int
+	refusedAs      roll.Reason // of the last answer to the webhook
+
 	fates   [maxPods]fate
 	records [maxTemplates + 1]trackRecord
 
@@ -61,14 +67,15 @@ type oracle struct {
 	wokeWith          int     // the template at the last wake from 0 replicas
 	scaledAt          seconds
 
-	healed     bool // all lasting faults have ended, and the last template works
-	hadItsTurn bool // all pods have got a template, and its rollout has not converged since
-	lostQuorum bool
-	lostAt     seconds
-	lostBeside string // what etcdroll had to do with the first loss
-	judged     printed
-	work       work
-	violations []string // each begins with its property, and is the same for stories that fail in the same way
+	healed         bool // all lasting faults have ended, and the last template works
+	hadItsTurn     bool // all pods have got a template, and its rollout has not converged since
+	lostQuorum     bool
+	lostAt         seconds
+	lostAtDeadline bool
+	lostBeside     string // what etcdroll had to do with the first loss
+	judged         printed
+	work           work
+	violations     []string // each begins with its property, and is the same for stories that fail in the same way
 }
 
 // fate is what the next pod at one index is judged by.
@@ -193,8 +200,14 @@ func (w *world) judgeStop(i int, by cause) {
 	if by >= byEviction && w.serves(i) && !w.hasQuorumWithout(i) {
 		w.violate(keepsQuorum, i, by.String()+" costs the quorum")
 	}
-	getsUpdate := w.onDelete || w.current == w.update || i >= w.partition
-	if by >= byUnlock && getsUpdate {
+	if by == byEviction {
+		w.judgeEviction(i)
+	}
+	if by >= byUnlock {
+		w.judgeOrder(i)
+		w.judgeBlindStep(i)
+	}
+	if by >= byUnlock && w.nextRevision(i) == w.update {
 		w.judgeRepair(i, w.slots[i].revision)
 	}
 	f := &w.fates[i]
@@ -293,6 +306,7 @@ func (w *world) watchTemplates() {
 }
 
 func (w *world) judgeWrite(write *roll.Write) {
+	w.judgeBlame(write.Status)
 	w.work.writes++
 	w.work.phases += pick(write.Status.Phase != w.status.Phase, 1, 0)
 	outdated := func(p slot) bool { return p.exists && p.revision != w.update }

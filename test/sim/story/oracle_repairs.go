@@ -13,7 +13,7 @@ func (w *world) judgeRepair(i, revision int) {
 	if w.records[w.update].refused {
 		w.violate(harmlessRepair, i, "a pod gets a template whose flaw has failed a rehearsal")
 	}
-	if hasNode := w.alive(i) && w.now >= w.slots[i].scheduled; hasNode && w.records[w.update].foundNoNode {
+	if w.hasNode(i) && w.records[w.update].foundNoNode {
 		w.violate(harmlessRepair, i, "a pod leaves its node for a template whose rehearsal has found none")
 	}
 	if !w.upgrades(revision) {

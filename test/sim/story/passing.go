@@ -32,12 +32,14 @@ const (
 	losesAll
 )
 
-// durations lie on both sides of each time that etcdroll waits for a pod or a member by default: 8 to 15 seconds,
-// 30 seconds to a minute, and five minutes.
-var durations = []struct {
+type duration struct {
 	name  string
 	lasts seconds
-}{{"3s", 3}, {"20s", 20}, {"90s", 90}, {"10m", 10 * minute}}
+}
+
+// durations lie on both sides of each time that etcdroll waits for a pod or a member by default: 8 to 15 seconds,
+// 30 seconds to a minute, and five minutes.
+var durations = []duration{{"3s", 3}, {"20s", 20}, {"90s", 90}, {"10m", 10 * minute}}
 
 // passingFaults has each fault with each duration, at each index.
 func passingFaults() (list []action) {
@@ -48,10 +50,10 @@ func passingFaults() (list []action) {
 		index := "-" + strconv.Itoa(i)
 		alive := func(w *world) bool { return w.alive(i) && i < w.replicas }
 		runs := func(w *world) bool { return alive(w) && w.votes(i) }
-		drains := func(w *world) bool { return alive(w) && w.drain.next == 0 }
+		drains := func(w *world) bool { return alive(w) && !w.isDrained() }
 		for _, d := range durations {
 			n := "-" + d.name + index
-			add("drain"+n, drains, func(w *world) { w.startDrain(i, d.lasts) })
+			add("drain"+n, drains, func(w *world) { w.startBriefDrain(i, d.lasts) })
 			add("hiccup"+n, runs, func(w *world) { w.restart(i, w.now, d.lasts) })
 			add("reboot"+n, runs, func(w *world) { w.reboot(i, d.lasts) })
 			add("partition"+n, runs, func(w *world) { w.extend(&w.slots[i].partitioned, d.lasts); w.unwatchedChange() })

@@ -15,9 +15,6 @@ const (
 	longestLead           = minute // by which the drain comes before the apply
 )
 
-// leaders are the words that make each member the leader, long before the rollout.
-var leaders = []string{"election election settle", "", "election settle"}
-
 // poolConfigs has each policy, with and without the webhook, without rehearsals and with quick and slow ones.
 func poolConfigs(start seconds) (list []config) {
 	for _, rehearsalTime := range []seconds{20, 5, 0} {
@@ -70,10 +67,10 @@ func eachDrain(c config, share float64, seed uint64, visit func(story)) {
 // outlivePool runs a story until its pool is gone, or all members have left it and are Ready.
 func outlivePool(s *story) (took seconds) {
 	w := &s.ours
-	for !w.healthy() && w.step(w.pool.ends) {
+	for !w.healthy() && w.step(w.poolEnds) {
 	}
-	took = pick(w.healthy(), w.now-(w.pool.ends-poolLasts), never)
-	s.twin.runUntil(w.pool.ends)
+	took = pick(w.healthy(), w.now-(w.poolEnds-poolLasts), never)
+	s.twin.runUntil(w.poolEnds)
 	return took
 }
 
@@ -93,7 +90,7 @@ func TestAPoolThatIsDrainedAtAnyMomentCostsNoQuorum(t *testing.T) {
 		r := newReport()
 		eachDrain(list[i], share, uint64(i), func(s story) {
 			slowest[i] = max(slowest[i], outlivePool(&s))
-			if s.ours.lostQuorum && s.ours.lostAt < s.ours.pool.ends {
+			if s.ours.lostQuorum && s.ours.lostAt < s.ours.poolEnds {
 				s.ours.violate(outlivesPool, nobody, "two members are down before the pool ends")
 			} else if s.ours.lostQuorum && !s.twin.lostQuorum {
 				s.ours.violate(outlivesPool, nobody, "the quorum is lost with the pool, and the twin keeps it")
@@ -186,7 +183,7 @@ func TestNoDrainHastensATemplateThatIsHeldBackOrRefused(t *testing.T) {
 				s := continued(newStory(c), "%s %s +%ds %s", leaders[random.IntN(3)],
 					pick(gap < 0, drain, held.words), max(gap, -gap), pick(gap < 0, held.words, drain))
 				w := &s.ours
-				until := w.pool.ends - poolLasts + pick(held.forEver, 3*readyTimeout, readyTimeout-1)
+				until := w.poolEnds - poolLasts + pick(held.forEver, 3*readyTimeout, readyTimeout-1)
 				hasIt := func(p slot) bool { return p.revision == w.update }
 				for !slices.ContainsFunc(w.slots[:], hasIt) && w.step(until) {
 				}
@@ -209,7 +206,7 @@ func TestAHoldThatBeginsDuringADrainKeepsTheTemplateFromThePodsOnThePool(t *test
 			s := continued(newStory(c), "await-window apply-placement +25s drain-pool-%d +%ds %s +%ds",
 				random.IntN(3), age, pick(random.IntN(2) == 0, "pause", "close-window"), timeToAct)
 			before, w := s.ours, &s.ours
-			w.runUntil(w.pool.ends - 1)
+			w.runUntil(w.poolEnds - 1)
 			for i := range w.replicas {
 				if before.onOldPool(i) && w.slots[i].revision == w.update {
 					t.Errorf("pod %d gets the template in STORY='%s'", i, &s)

@@ -17,6 +17,10 @@ type report struct {
 	demanded             int                // stories to whose end P1 has applied
 	onlyOurs             map[string]failure // the losses of the quorum that the twin did not have, by their circumstances
 	failures             map[string]failure
+
+	// These count stories too.
+	blindEvictions             int
+	atDeadline, twinAtDeadline int // the first loss of the quorum was a drainer's kill
 }
 
 // failure is one kind of violation.
@@ -35,6 +39,9 @@ func (r *report) add(line string, s *story) {
 	r.lostQuorum += pick(s.ours.lostQuorum, 1, 0)
 	r.twinLost += pick(s.twin.lostQuorum, 1, 0)
 	r.demanded += pick(s.demanded, 1, 0)
+	r.blindEvictions += min(s.ours.blindEvictions, 1)
+	r.atDeadline += pick(s.ours.lostAtDeadline, 1, 0)
+	r.twinAtDeadline += pick(s.twin.lostAtDeadline, 1, 0)
 	if s.ours.lostQuorum && !s.twin.lostQuorum {
 		addFailure(r.onlyOurs, s.ours.lostBeside, failure{1, line, s.length})
 	}
@@ -71,6 +78,8 @@ func inParallel(n int, part func(i int) *report) *report {
 					addFailure(sum.onlyOurs, kind, f)
 				}
 				sum.demanded += r.demanded
+				sum.blindEvictions += r.blindEvictions
+				sum.atDeadline, sum.twinAtDeadline = sum.atDeadline+r.atDeadline, sum.twinAtDeadline+r.twinAtDeadline
 				mu.Unlock()
 			}
 		})
@@ -99,6 +108,8 @@ func (r *report) String() string {
 		}
 		fmt.Fprintf(&b, "%d stories; P1 applied to %d; the quorum was lost in %d with etcdroll, in %d without, and in %d only with it\n",
 			r.stories, r.demanded, r.lostQuorum, r.twinLost, onlyOurs)
+		fmt.Fprintf(&b, "at a drainer's deadline, it was lost in %d with etcdroll and in %d without; %d stories had a blind eviction\n",
+			r.atDeadline, r.twinAtDeadline, r.blindEvictions)
 		list(r.onlyOurs)
 	}
 	fmt.Fprintf(&b, "%d kinds of failure\n", len(r.failures))

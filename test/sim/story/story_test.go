@@ -58,16 +58,23 @@ func TestEveryActionAfterEachTemplateHoldsTheProperties(t *testing.T) {
 	judge(t, inParallel(len(list), func(i int) *report { return afterEachTemplate(list[i]) }))
 }
 
-func TestLongRandomStoriesHoldTheProperties(t *testing.T) {
-	walks, err := strconv.Atoi(os.Getenv("STORY_WALKS"))
-	if err != nil {
-		walks = pick(testing.Short(), 400, 20000)
+// walkAll tells this many random stories, or STORY_WALKS.
+func walkAll(t *testing.T, walks int, walk func(seed uint64, r *report)) *report {
+	t.Helper()
+	if n, err := strconv.Atoi(os.Getenv("STORY_WALKS")); err == nil {
+		walks = n
 	}
-	judge(t, inParallel(walks, func(seed int) *report {
+	sum := inParallel(walks, func(seed int) *report {
 		r := newReport()
 		walk(uint64(seed), r)
 		return r
-	}))
+	})
+	judge(t, sum)
+	return sum
+}
+
+func TestLongRandomStoriesHoldTheProperties(t *testing.T) {
+	walkAll(t, pick(testing.Short(), 400, 20000), walk)
 }
 
 func TestStoriesThatOnceFailedHoldTheProperties(t *testing.T) {

@@ -73,6 +73,7 @@ func (w *world) describe() string {
 	add(!w.quorum, "NO-QUORUM")
 	add(w.alarm, "NOSPACE")
 	add(w.clusterMinor > 0, "cluster-3.7")
+	add(w.blind(), "%s", barredNames[w.barred])
 	add(w.paused, "paused")
 	add(w.now < w.opens, "window-closed")
 	add(w.otherFirst, "other-first")

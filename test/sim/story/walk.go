@@ -37,7 +37,7 @@ func (s *story) wander(random *rand.Rand, length int) {
 		a := &actions[random.IntN(len(actions))]
 		if s.length == length-1 && hasRoom(&s.ours) && random.IntN(2) == 0 {
 			a = &actions[0]
-		} else if !a.possible(&s.ours) || a.name == heal.name || random.IntN(a.rarity()) > 0 {
+		} else if !s.picks(random, a) {
 			continue
 		}
 		s.do(a)
@@ -50,6 +50,11 @@ func (s *story) wander(random *rand.Rand, length int) {
 			s.settle(nil)
 		}
 	}
+}
+
+// picks says whether a random story takes the action that it has drawn.
+func (s *story) picks(random *rand.Rand, a *action) bool {
+	return a.possible(&s.ours) && a.name != heal.name && random.IntN(a.rarity()) == 0
 }
 
 // rarity keeps the faults of one pod, which exist for each index and duration, from crowding out all other actions.

@@ -115,12 +115,17 @@ type world struct {
 
 	noPods span // admission refuses every pod
 
+	blindness span
+	barred    barred
+
 	opens              seconds // the window is open from then on
 	otherFirst         bool    // another StatefulSet comes first
 	jobsFail, jobsSlow bool
 	job                job
-	drain              drain
-	pool               pool
+
+	drains       [maxPods]drain
+	firstDrained int     // the pod whose request arrives first
+	poolEnds     seconds // when the old node pool goes away; 0 unless it is drained
 
 	annotations
 	trigger
@@ -178,9 +183,9 @@ func (w *world) nextTimer() seconds {
 			consider(p.scheduled, p.starts, p.readyChanged+w.minReady(), w.crashesAt(i))
 		}
 		p := &w.slots[i].passing
-		consider(p.nodeAway.until, p.partitioned.until, p.mute.until, p.sidecarAway.until)
+		consider(p.nodeAway.until, p.partitioned.until, p.mute.until, p.sidecarAway.until, w.drains[i].next)
 	}
-	consider(w.job.ends, w.drain.next, w.pool.next, w.noPods.until)
+	consider(w.job.ends, w.noPods.until, w.blindness.until)
 	return next
 }
 
@@ -195,12 +200,7 @@ func (w *world) step(end seconds) bool {
 		w.endJob()
 	}
 	w.kubernetes()
-	if at == w.drain.next {
-		w.tryEviction()
-	}
-	if at == w.pool.next {
-		w.drainPool()
-	}
+	w.runDrainers()
 	if w.due <= at {
 		w.runTrigger()
 	}

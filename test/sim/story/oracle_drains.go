@@ -1,0 +1,187 @@
+package story
+
+import (
+	"slices"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// This file judges P12, P13 and P14, and says why a deadline has cost the quorum.
+
+const (
+	// coolDown is the default of cooldownSeconds, for which a drain may wait after a member has come back.
+	coolDown seconds = 30
+	// moveTakes covers a move of the leadership and the pause after it. A tool that asks seldom needs a further request.
+	moveTakes       seconds = 20
+	requestsForMove         = 2
+)
+
+// patience is what the properties remember about one drain.
+type patience struct {
+	// These count the refusals in a row for which the world shows no reason.
+	needless      int
+	needlessSince seconds
+
+	heldByStep bool // a step has held it, and nothing else has since
+	overtaken  bool // a step has begun while it waited, so it has had its one chance
+}
+
+// isSettled says that the member has served in a Ready pod for a cool-down, and that a function that sees can know it.
+func (w *world) isSettled(i int) bool {
+	p := &w.slots[i]
+	since := max(p.readyChanged, p.starts, p.partitioned.until, p.mute.until)
+	return p.ready && w.serves(i) && w.now-since >= coolDown
+}
+
+// nextRevision is the one from which Kubernetes would create the pod again.
+func (w *world) nextRevision(i int) int {
+	return pick(w.onDelete || i >= w.partition, w.update, w.current)
+}
+
+// mayHoldDrain says that the world has one of the reasons for which an eviction may wait, other than the leader move.
+func (w *world) mayHoldDrain(index int) bool {
+	for i, p := range w.slots {
+		switch {
+		case i >= w.replicas:
+			if p.exists || p.member {
+				return true
+			}
+		case i == index && !w.votes(i) && !p.ready: // a member that is down costs no vote
+		case !w.isSettled(i):
+			return true
+		}
+	}
+	mayStillBeUnhealthy := w.blind() && w.haltedAsUnhealthy()
+	return !w.budgetAllows(index) || mayStillBeUnhealthy || w.templateHoldsDrain(index)
+}
+
+func (w *world) haltedAsUnhealthy() bool {
+	return w.status.HaltID != "" && w.status.Reason == roll.ReasonNotHealthy
+}
+
+// templateHoldsDrain says that the pod would not come back, or would get a template that it must not get yet.
+func (w *world) templateHoldsDrain(i int) bool {
+	next := w.nextRevision(i)
+	t := w.templates[next]
+	switch {
+	case t.objection == conflicts, t.minor < w.clusterMinor:
+		return true
+	case next == w.slots[i].revision:
+		return false
+	case w.flawed(next), w.blind() && w.bringsNewMinor(next):
+		return true
+	}
+	return next == w.update && (w.heldAsLast(i) || w.status.HaltID != "")
+}
+
+func (w *world) bringsNewMinor(revision int) bool {
+	hasIt := func(p slot) bool { return p.exists && w.templates[p.revision].minor >= w.templates[revision].minor }
+	return !slices.ContainsFunc(w.slots[:], hasIt)
+}
+
+// stepIsUnderWay says that etcdroll has stopped a pod whose successor has not settled yet.
+func (w *world) stepIsUnderWay() bool {
+	for i, f := range w.fates[:w.replicas] {
+		isNew := f.startedByUs && w.now < w.slots[i].starts+coolDown
+		if isNew || f.by >= byUnlock {
+			return true
+		}
+	}
+	return false
+}
+
+// judgeRefusal is P12.
+func (w *world) judgeRefusal(i int) {
+	d := &w.drains[i]
+	if w.mayHoldDrain(i) {
+		d.needless, d.heldByStep = 0, w.stepIsUnderWay()
+		return
+	}
+	if d.needless++; d.needless == 1 {
+		d.needlessSince = w.now
+	}
+	if d.needless > requestsForMove && w.now-d.needlessSince > moveTakes {
+		w.violate(waitsForEvidence, i, pick(w.blind(), "a blind", "the")+" function holds a drain without a cause, as "+string(w.refusedAs))
+	}
+}
+
+// judgeOrder is P13. A step stops the pod at this index. Only punctual stories have the seconds that this is about.
+func (w *world) judgeOrder(index int) {
+	isExempt := w.drains[index].by != nil || !w.isSettled(index) || w.movesPod(index)
+	for i := range w.replicas {
+		d := &w.drains[i]
+		stillWaits := d.heldByStep && w.alive(i) && w.slots[i].uid == d.uid
+		if !stillWaits || d.overtaken || isExempt {
+			continue
+		}
+		d.overtaken = true
+		if w.punctual && d.by.longestPause <= minute && !w.mayHoldDrain(i) {
+			w.violate(drainGoesFirst, i, "the next step goes ahead of a drain that the last one has held")
+		}
+	}
+}
+
+// judgeEviction is the half of P12 and P14 about what the pod gets.
+func (w *world) judgeEviction(i int) {
+	for j := range w.drains {
+		w.drains[j].heldByStep = false // the rollout waits once, and not for each drain
+	}
+	w.blindEvictions += pick(w.blind(), 1, 0)
+	next := w.nextRevision(i)
+	if next == w.slots[i].revision || !w.serves(i) || !w.slots[i].ready {
+		return
+	}
+	if w.records[next].refused {
+		w.violate(waitsForEvidence, i, "an eviction gives a healthy member a template whose flaw has failed a rehearsal")
+	}
+	if w.blind() && w.bringsNewMinor(next) {
+		w.violate(blindIsCareful, i, "a blind eviction brings a minor version that no pod runs")
+	}
+}
+
+// judgeBlindStep is P14 for rollouts. Kubernetes may still act on an unlock from before the blindness.
+func (w *world) judgeBlindStep(i int) {
+	if w.blind() && w.now-w.blindness.from > timeToAct && w.serves(i) {
+		w.violate(blindIsCareful, i, "a blind function stops a member that serves")
+	}
+}
+
+// judgeBlame is P14 for a write.
+func (w *world) judgeBlame(status roll.Status) {
+	blames := status.HaltID != w.status.HaltID && status.HaltID != "" && status.Reason == roll.ReasonNotHealthy
+	if !blames || !w.blind() {
+		return
+	}
+	for i := range w.replicas {
+		if !w.serves(i) {
+			return
+		}
+	}
+	w.violate(blindIsCareful, nobody, "a blind function halts about a member, and all are healthy")
+}
+
+// noteKill is called before a drainer kills the pod at its deadline.
+func (w *world) noteKill(i int, by *drainer) {
+	if w.lostQuorum || !w.quorum || w.hasQuorumWithout(i) {
+		return
+	}
+	w.noteLostQuorum()
+	w.lostAtDeadline = true
+	w.lostBeside = "at a deadline, " + w.whyAnotherIsDown(i) + " (" + by.name + pick(w.blind(), ", blind)", ")")
+}
+
+func (w *world) whyAnotherIsDown(killed int) string {
+	why := "evictions have used up the time"
+	for i := range w.replicas {
+		switch f := w.fates[i]; {
+		case i == killed, w.votes(i):
+		case w.alive(i) && !w.hasNode(i):
+			return "a pod has no node" + pick(w.stranded(i) && w.barrier(i) != "", ", and its template waits for "+w.barrier(i), "")
+		case f.by >= byUnlock, f.startedByUs && !w.slots[i].hasRun:
+			why = "a step has stopped another member"
+		case w.alive(i) && w.slots[i].hasRun:
+			return "another member has a fault"
+		}
+	}
+	return why
+}

@@ -1,0 +1,76 @@
+package story
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// drainWalk tells one random story about drains, with the webhook and at the real pace. Unless it has faults, etcd is healthy
+// and each template works, so only a drainer can cost the quorum.
+func drainWalk(seed uint64, withFaults bool, r *report) {
+	random := rand.New(rand.NewPCG(seed, 1))
+	c := randomConfig(random)
+	c.features |= webhook
+	c.punctual, c.startTime = true, oneOf[seconds](random, 5, 15, 30, 45)
+	s := newStory(c)
+	tell := func(words string) {
+		if err := s.tell(words); err != nil {
+			panic(err) // a mistake in this file
+		}
+	}
+	tell(oneOf(random, leaders...))
+	for _, event := range eventsAroundADrain(random, s.ours.replicas, withFaults) {
+		for event == anyAction {
+			if a := &actions[random.IntN(len(actions))]; s.picks(random, a) {
+				event = a.name
+			}
+		}
+		tell(fmt.Sprintf("%s +%ds", event, random.IntN(oneOf(random, 10, 60, 150))))
+	}
+	line := s.String()
+	s.settle(nil)
+	if withFaults {
+		s.end(nil)
+	}
+	r.add(line, &s)
+}
+
+// leaders are the words that make each of three members the leader, long before anything else happens.
+var leaders = []string{"election election settle", "", "election settle"}
+
+const (
+	anyAction = "?"
+	noAction  = ""
+)
+
+// eventsAroundADrain has one or two drains, and often a new template or a blind function, in any order.
+func eventsAroundADrain(random *rand.Rand, replicas int, withFaults bool) []string {
+	drainOf := func(names string) string {
+		return fmt.Sprintf("%s-%d", oneOf(random, strings.Fields(names)...), random.IntN(replicas))
+	}
+	const ofOneNode = "kubectl karpenter autoscaler eks-update spot spot"
+	var events []string
+	switch random.IntN(4) {
+	case 0: // the new template selects another pool, and comes within a minute of the drain
+		pair := []string{"apply-placement", drainOf("drain-pool eks-deletion-pool")}
+		first := random.IntN(2)
+		events = append(events, fmt.Sprintf("%s +%ds %s", pair[first], random.IntN(int(minute)), pair[1-first]))
+	case 1:
+		events = append(events, drainOf("eks-deletion"), oneOf(random, noAction, "apply-good"))
+	default:
+		events = append(events, drainOf(ofOneNode), oneOf(random, noAction, drainOf(ofOneNode)))
+		events = append(events, oneOf(random, noAction, "apply-good", "apply-good", "apply-minor"))
+	}
+	if random.IntN(3) == 0 {
+		events = append(events, oneOf(random, barredNames...)+"-"+oneOf(random, "90s", "30m", "30m"))
+	}
+	if withFaults {
+		events = append(events, anyAction, anyAction)
+	}
+	random.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
+	return slices.DeleteFunc(events, func(event string) bool { return event == noAction })
+}
+
+func oneOf[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
