@@ -111,8 +111,8 @@ var Exceptions = []Exception{
 	},
 	{
 		"the function is blind", keepsQuorum,
-		"After two minutes without any answer, a drain may take one pod at a time. Nothing shows that the member of another " +
-			"Ready pod has no vote, and the twin lets the pod go too.",
+		"If no member answers, a drain may take one pod at a time. Nothing shows that the member of another Ready pod has no " +
+			"vote, and the twin lets the pod go too. Not after a halt about an unhealthy member.",
 		func(w *world, i int) bool {
 			for j := range w.replicas {
 				if w.answers(j) || j != i && !w.slots[j].ready {
@@ -120,7 +120,7 @@ var Exceptions = []Exception{
 				}
 			}
 			e := w.record.Eviction
-			return e != nil && e.Index == i
+			return e != nil && e.Index == i && !w.haltedAsUnhealthy()
 		},
 	},
 }

@@ -60,7 +60,7 @@ func (w *world) observe(intent roll.Intent) roll.Observed {
 	o.OnlyMetadata, o.Intent, o.Template = false, intent, w.observeTemplate(w.update)
 	for i := range o.Pods {
 		if p, seen := &w.slots[i], &o.Pods[i]; p.exists {
-			seen.Ready, seen.Trouble = p.ready, w.trouble(i)
+			seen.Ready, seen.Trouble, seen.HasReadinessProbe = p.ready, w.trouble(i), true
 			seen.Created, seen.ReadyChanged = p.created.time(), p.readyChanged.time()
 			if restarted := p.restarted > 0 && w.now >= p.restarted; restarted && !w.cannotRun(i) {
 				seen.Started = p.restarted.time()
@@ -178,6 +178,8 @@ func (w *world) compareSuccessors(o *roll.Observed) {
 	for i, p := range o.Pods {
 		o.Successors[i] = successor(i, w.update)
 		o.Successors[i].HigherMinor = w.compareImages(i)
+		sameMinor := o.Successors[i].HigherMinor == guard.No && w.templateOf(i).minor == w.templates[w.update].minor
+		o.Successors[i].MayChangeMinor = !sameMinor
 		evicted := p.UID == o.Intent.PodUID || o.Record.Eviction != nil && p.UID == o.Record.Eviction.PodUID
 		if p.Exists && evicted && runsCurrent && !o.RecreatesWithNewTemplate() {
 			o.Returning = &roll.Returning{Index: i, Template: w.observeTemplate(w.current), Successor: successor(i, w.current)}
