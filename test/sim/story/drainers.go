@@ -109,13 +109,17 @@ func (w *world) runDrainers() {
 	}
 }
 
-// askForEviction asks the webhook, and then the budget. Only a punctual webhook holds the request.
+// askForEviction asks the webhook, and then the budget. Unless it is punctual, the webhook holds a request only once the
+// function has begun to prepare the eviction.
 func (w *world) askForEviction(i int) {
 	d := &w.drains[i]
 	if d.requestEnds == 0 {
 		d.requestEnds = w.now + pick(w.punctual, webhookWaits, 0)
 	}
 	permitted := !w.has(webhook) || w.askWebhook(i)
+	if w.answer.prepares && d.requestEnds == w.now {
+		d.requestEnds += webhookWaits
+	}
 	switch {
 	case permitted && w.budgetAllows(i):
 		w.slots[i].noNodeUntil = w.now + d.noNode

@@ -91,9 +91,16 @@ func (w *world) call(e roll.Effect) {
 	}
 }
 
+// answer is the function's last one to the webhook.
+type answer struct {
+	reason   roll.Reason
+	prepares bool // it has taken a step, such as a leader move
+}
+
 func (w *world) askWebhook(i int) (allowed bool) {
 	uid := uidName(w.slots[i].uid)
-	w.refusedAs = w.function(roll.Intent{Kind: roll.Evict, PodUID: uid, Request: "request"}).Reason
+	d := w.function(roll.Intent{Kind: roll.Evict, PodUID: uid, Request: "request"})
+	w.answer = answer{reason: d.Reason, prepares: d.Outcome == roll.Stepped}
 	e := w.record.Eviction
 	return e != nil && e.PodUID == uid && e.AllowedRequest != "" && secondsAt(e.At) == w.now
 }

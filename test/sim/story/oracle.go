@@ -52,7 +52,6 @@ type oracle struct {
 	overlaps int // rehearsals that began while a new pod was in its cool-down
 
 	blindEvictions int
-	refusedAs      roll.Reason // of the last answer to the webhook
 
 	fates   [maxPods]fate
 	records [maxTemplates + 1]trackRecord

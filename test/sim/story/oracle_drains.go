@@ -1,6 +1,7 @@
 package story
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -101,7 +102,7 @@ func (w *world) judgeRefusal(i int) {
 		d.needlessSince = w.now
 	}
 	if d.needless > requestsForMove && w.now-d.needlessSince > moveTakes {
-		w.violate(waitsForEvidence, i, pick(w.blind(), "a blind", "the")+" function holds a drain without a cause, as "+string(w.refusedAs))
+		w.violate(waitsForEvidence, i, pick(w.blind(), "a blind", "the")+" function holds a drain without a cause, as "+string(w.answer.reason))
 	}
 }
 
@@ -167,21 +168,33 @@ func (w *world) noteKill(i int, by *drainer) {
 	}
 	w.noteLostQuorum()
 	w.lostAtDeadline = true
-	w.lostBeside = "at a deadline, " + w.whyAnotherIsDown(i) + " (" + by.name + pick(w.blind(), ", blind)", ")")
+	w.lostBeside = "at a deadline: " + w.whyAnotherIsDown(i, by)
 }
 
-func (w *world) whyAnotherIsDown(killed int) string {
-	why := "evictions have used up the time"
+func (w *world) whyAnotherIsDown(killed int, by *drainer) string {
+	why := fmt.Sprintf("earlier evictions have used up the time of %s for %d members", by.name, w.replicas)
 	for i := range w.replicas {
 		switch f := w.fates[i]; {
 		case i == killed, w.votes(i):
 		case w.alive(i) && !w.hasNode(i):
-			return "a pod has no node" + pick(w.stranded(i) && w.barrier(i) != "", ", and its template waits for "+w.barrier(i), "")
+			return "a pod has no node" + w.whyStillStranded(i)
 		case f.by >= byUnlock, f.startedByUs && !w.slots[i].hasRun:
-			why = "a step has stopped another member"
+			why = "a step has stopped another member during the drain of " + by.name
 		case w.alive(i) && w.slots[i].hasRun:
 			return "another member has a fault"
 		}
 	}
 	return why
+}
+
+func (w *world) whyStillStranded(i int) string {
+	switch {
+	case !w.stranded(i):
+		return ""
+	case w.rights == noRights:
+		return ", and etcdroll lacks the permissions to give it the new template"
+	case w.barrier(i) != "":
+		return ", and the new template waits for " + w.barrier(i)
+	}
+	return ""
 }

@@ -124,6 +124,7 @@ type world struct {
 	job                job
 
 	drains       [maxPods]drain
+	answer       answer
 	firstDrained int     // the pod whose request arrives first
 	poolEnds     seconds // when the old node pool goes away; 0 unless it is drained
 
