@@ -12,6 +12,8 @@ import (
 const (
 	// coolDown is the default of cooldownSeconds, for which a drain may wait after a member has come back.
 	coolDown seconds = 30
+	// clientsReturnWithin covers DNS caches and the longest backoff of a client whose member was down.
+	clientsReturnWithin = 3 * minute
 	// moveTakes covers a move of the leadership and the pause after it. A tool that asks seldom needs a further request.
 	moveTakes       seconds = 20
 	requestsForMove         = 2
@@ -53,7 +55,17 @@ func (w *world) mayHoldDrain(index int) bool {
 		}
 	}
 	mayStillBeUnhealthy := w.blind() && w.haltedAsUnhealthy()
-	return !w.budgetAllows(index) || mayStillBeUnhealthy || w.templateHoldsDrain(index)
+	return mayStillBeUnhealthy || w.allOthersAreNew(index) || w.templateHoldsDrain(index)
+}
+
+// allOthersAreNew says that a client may not have found any member that stays.
+func (w *world) allOthersAreNew(index int) bool {
+	for i, p := range w.slots[:w.replicas] {
+		if i != index && w.now-max(p.readyChanged, p.starts) >= clientsReturnWithin {
+			return false
+		}
+	}
+	return true
 }
 
 func (w *world) haltedAsUnhealthy() bool {
@@ -72,7 +84,17 @@ func (w *world) templateHoldsDrain(i int) bool {
 	case w.flawed(next), w.blind() && w.bringsNewMinor(next):
 		return true
 	}
-	return next == w.update && (w.heldAsLast(i) || w.status.HaltID != "")
+	return next == w.update && (w.heldAsLast(i) || w.keepsWayBack(i) || w.status.HaltID != "")
+}
+
+// keepsWayBack is the last member's hold after the template has changed again: only this pod has the one from before.
+func (w *world) keepsWayBack(index int) bool {
+	for i := range w.replicas {
+		if hasIt := w.slots[i].revision == w.finished; hasIt != (i == index) {
+			return false
+		}
+	}
+	return w.has(holdTime|holdApproval) && w.lastApproved != w.update
 }
 
 func (w *world) bringsNewMinor(revision int) bool {
@@ -112,7 +134,7 @@ func (w *world) judgeOrder(index int) {
 	for i := range w.replicas {
 		d := &w.drains[i]
 		stillWaits := d.heldByStep && w.alive(i) && w.slots[i].uid == d.uid
-		if !stillWaits || d.overtaken || isExempt {
+		if !stillWaits || d.overtaken || isExempt || w.movesPod(i) {
 			continue
 		}
 		d.overtaken = true
