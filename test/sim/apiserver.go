@@ -37,6 +37,7 @@ func (w *world) acceptWrite(f *rollFn, d roll.Decision) bool {
 	}
 	if d.Effect.Kind == roll.MoveLeader {
 		w.invariants.announcedMoves++
+		w.invariants.movesFrom = append(w.invariants.movesFrom, f.pods[d.Effect.Index].uid)
 	}
 	w.invariants.writes++
 	if d.Outcome == roll.Halted && !record.Done {

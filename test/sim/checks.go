@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -89,7 +90,12 @@ func (w *world) checkUnlock(f *rollFn, wasUnlocked bool) {
 // When etcdroll asked the members, this one was not the leader, and all others were healthy. etcdroll
 // cannot notice later changes, so they are only counted.
 func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
-	if w.replicas > 1 && (!f.observed.Probed || f.wasLeader[pod]) {
+	if f.evictsBlindly() {
+		w.checkOthersWereReady(f, pod)
+		return
+	}
+	hasTriedToMove := f.intent.Kind == roll.Evict && w.movesAwayFrom(f.pods[pod].uid) >= movesBeforeEviction
+	if w.replicas > 1 && (!f.observed.Probed || f.wasLeader[pod] && !hasTriedToMove) {
 		w.violated(leaderStaysUp, "%s is taken down, but its member was the leader or was not asked", podName(pod))
 	}
 	// Nobody can tell a healthy member from one that is down if its pod is not Ready and it serves no read.
@@ -115,10 +121,50 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 		switch {
 		case i == pod, evictsNoVoter && healthy > w.replicas/2:
 		case costsNoVoter && f.sawDown(i) && healthy > w.replicas/2: // neither pod is Ready, and a quorum of members is healthy
+		case f.sawServeUnderAlarm(i):
+			w.members[i].downBecause = notDown // it votes again, and only its probe is late
 		case !f.asked[i] || !f.wasHealthy[i] || !f.pods[i].usable():
 			w.violated(othersWereHealthy, "%s is taken down although %s was not healthy", podName(pod), podName(i))
 		case !w.healthy(i):
 			w.countSituation("I1: another member failed between the read and the write")
+		}
+	}
+}
+
+// sawServeUnderAlarm says that a drain has found a healthy member in an unready pod, under the alarm NOSPACE. That alarm can
+// fail the probe, so only the member's answer counts.
+func (f *rollFn) sawServeUnderAlarm(i int) bool {
+	p := &f.pods[i]
+	runsUnready := p.running && !p.terminating && !p.usable()
+	hasAlarm := slices.ContainsFunc(f.observed.Alarms, func(a guard.Alarm) bool { return a.Kind == guard.AlarmNoSpace })
+	servesUnready := runsUnready && f.wasHealthy[i]
+	return f.intent.Kind == roll.Evict && hasAlarm && servesUnready
+}
+
+func (w *world) movesAwayFrom(uid int) (moves int) {
+	for _, from := range w.invariants.movesFrom {
+		if from == uid {
+			moves++
+		}
+	}
+	return moves
+}
+
+// evictsBlindly says that the function allows the eviction of a Ready pod, although every answer was lost.
+func (f *rollFn) evictsBlindly() bool {
+	answered := slices.ContainsFunc(f.observed.Members, func(m guard.Member) bool { return m.Reached })
+	askedInVain := f.observed.Probed && !answered
+	return f.intent.Kind == roll.Evict && askedInVain && f.pods[f.decision.Pod].usable()
+}
+
+// checkOthersWereReady is all that can be demanded of a blind eviction.
+func (w *world) checkOthersWereReady(f *rollFn, pod int) {
+	w.countSituation("a pod was evicted although no member had answered")
+	w.drains[pod].ofNoVoter = false
+	w.checkNamesWereSettled(f, pod)
+	for i := range w.replicas {
+		if i != pod && !f.pods[i].usable() {
+			w.violated(othersWereHealthy, "%s is evicted blindly although %s was not Ready", podName(pod), podName(i))
 		}
 	}
 }

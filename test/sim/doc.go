@@ -40,7 +40,8 @@
 // them against the true state of its world, and never asks etcdroll. This is peculiar to its checks:
 //
 //   - I1 and I2 count what the members answered when etcdroll asked them. If etcdroll notices
-//     that a pod that Kubernetes can replace has become the leader, it must lock at once.
+//     that a pod that Kubernetes can replace has become the leader, it must lock at once. A drain may take the leader
+//     after two attempts to move it. If no member has answered, the other pods need only be Ready.
 //   - I3 also forbids a lock while the pod is being replaced.
 //   - I4 has no check of its own: all walks run with lost and repeated events.
 //   - I5 limits the ticks, writes and events after the last fault. If the rollout has stopped, the

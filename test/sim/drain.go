@@ -2,6 +2,7 @@ package sim
 
 import (
 	"strconv"
+	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -12,6 +13,13 @@ import (
 const (
 	reviewLength = 12
 	retryPause   = 8
+)
+
+const (
+	// awaitsDrainFor is how long a rollout may wait, once, for a drain that no longer asks. No limit of the walks shortens it.
+	awaitsDrainFor = 80 * time.Second
+	// movesBeforeEviction is how often etcdroll must have tried to move the leadership before a drain may take the leader.
+	movesBeforeEviction = 2
 )
 
 // drain is a tool that drains the node of one pod, such as kubectl drain.

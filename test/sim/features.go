@@ -92,5 +92,10 @@ func (w *world) allowance() allowance {
 		}
 	}
 	// A Job is written when it is announced, seen, running, over and gone. A wait is written at its start and its end.
-	return allowance{ticks: 30*jobs + 60*waits, writes: 5*jobs + 2*waits, reconciliations: 50 * (jobs + waits)}
+	a := allowance{ticks: 30*jobs + 60*waits, writes: 5*jobs + 2*waits, reconciliations: 50 * (jobs + waits)}
+	if w.evictionRequests > 0 { // up to eight sequences of events poll once a second meanwhile
+		a.ticks, a.writes = a.ticks+ticksOf(awaitsDrainFor), a.writes+2
+		a.reconciliations += 8 * int(awaitsDrainFor.Seconds())
+	}
+	return a
 }

@@ -45,6 +45,8 @@ type invariantState struct {
 	writes         int
 	halts          []roll.Reason // of all rollouts since a tool has last deleted the annotations
 
+	movesFrom []int // for each announced move, the UID of the leader's pod
+
 	waits    waitState
 	restarts [maxMembers]restart
 

@@ -98,7 +98,8 @@ func (s *stabilityWatch) isStable() bool {
 		s.reconciliations = s.world.reconciliations - s.reconciliationsAtStart
 	}
 	unchangedFor := s.tick - s.lastChange
-	if unchangedFor <= s.timeouts {
+	awaitsDrain := s.set.status.Reason == roll.ReasonEvicting && unchangedFor <= ticksOf(awaitsDrainFor)
+	if unchangedFor <= s.timeouts || awaitsDrain {
 		s.decisionsInTime = s.decisionsMade()
 	}
 	idleDecisions := s.decisionsMade() - s.decisionsInTime

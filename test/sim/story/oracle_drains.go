@@ -134,7 +134,8 @@ func (w *world) judgeOrder(index int) {
 	for i := range w.replicas {
 		d := &w.drains[i]
 		stillWaits := d.heldByStep && w.alive(i) && w.slots[i].uid == d.uid
-		if !stillWaits || d.overtaken || isExempt || w.movesPod(i) {
+		hasItsChance := stillWaits && !d.overtaken
+		if !hasItsChance || isExempt || w.movesPod(i) {
 			continue
 		}
 		d.overtaken = true
