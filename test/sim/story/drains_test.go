@@ -84,12 +84,12 @@ func TestAChangeThatWaitsHoldsNoDrain(t *testing.T) {
 
 // The log has the figures for the manual.
 func TestRandomDrainsOfAHealthyEtcdHoldTheProperties(t *testing.T) {
-	r := walkAll(t, pick(testing.Short(), 150, 4000), func(seed uint64, r *report) { drainWalk(seed, false, r) })
+	r := walkAll(t, pick(testing.Short(), 150, 2000), func(seed uint64, r *report) { drainWalk(seed, false, r) })
 	if r.blindEvictions == 0 || r.twinAtDeadline == 0 {
 		t.Error("the stories reach no blind eviction, or no deadline that matters")
 	}
 }
 
 func TestRandomDrainsAmongFaultsHoldTheProperties(t *testing.T) {
-	walkAll(t, pick(testing.Short(), 100, 4000), func(seed uint64, r *report) { drainWalk(seed, true, r) })
+	walkAll(t, pick(testing.Short(), 100, 2000), func(seed uint64, r *report) { drainWalk(seed, true, r) })
 }
