@@ -21,9 +21,9 @@ type Need struct {
 	By string // the field of the container, such as livenessProbe, or a flag of etcd
 }
 
-// Containers lists the init containers too.
-func (m Member) Containers() (all []*corev1.Container) {
-	for _, list := range [][]corev1.Container{m.Spec().Containers, m.Spec().InitContainers} {
+// ContainersOf lists the containers of a pod, and then its init containers.
+func ContainersOf(spec *corev1.PodSpec) (all []*corev1.Container) {
+	for _, list := range [][]corev1.Container{spec.Containers, spec.InitContainers} {
 		for i := range list {
 			all = append(all, &list[i])
 		}
@@ -31,11 +31,17 @@ func (m Member) Containers() (all []*corev1.Container) {
 	return all
 }
 
-// Container returns the container or init container with this name, or nil.
-func (m Member) Container(name string) *corev1.Container {
+// ContainerNamed returns the container or init container with this name, or nil.
+func ContainerNamed(spec *corev1.PodSpec, name string) *corev1.Container {
 	isIt := func(c corev1.Container) bool { return c.Name == name }
-	return cmp.Or(lookup.Find(m.Spec().Containers, isIt), lookup.Find(m.Spec().InitContainers, isIt))
+	return cmp.Or(lookup.Find(spec.Containers, isIt), lookup.Find(spec.InitContainers, isIt))
 }
+
+// Containers lists the init containers too.
+func (m Member) Containers() []*corev1.Container { return ContainersOf(m.Spec()) }
+
+// Container is ContainerNamed for the pod of the member.
+func (m Member) Container(name string) *corev1.Container { return ContainerNamed(m.Spec(), name) }
 
 // Line is a command line that the kubelet runs in a container.
 type Line struct {

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // This file makes the pod fit wherever one more member would.
@@ -78,7 +79,7 @@ func (b *builder) noteRequests(reserved corev1.ResourceList) {
 }
 
 func (b *builder) container(name string) *corev1.Container {
-	return lookup.Find(b.pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == name })
+	return podspec.ContainerNamed(&b.pod.Spec, name)
 }
 
 // startsEtcd does not ask the checks of the trial, which a control may have lost.
@@ -88,7 +89,7 @@ func (b *builder) startsEtcd() bool { return b.main != b.flags }
 func (b *builder) declareOnce() (helpers []string) {
 	ofTemplate := slices.Concat(b.successor.Containers, b.successor.InitContainers)
 	for _, c := range b.pod.Spec.Containers {
-		isOfTemplate := slices.ContainsFunc(ofTemplate, func(other corev1.Container) bool { return other.Name == c.Name })
+		isOfTemplate := podspec.ContainerNamed(b.successor, c.Name) != nil
 		if c.Name != b.main && !isOfTemplate {
 			helpers = append(helpers, c.Name)
 		}

@@ -8,6 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // This file reads what has become of a pod that fit.go has made.
@@ -77,7 +79,7 @@ var (
 
 // mayHaveStarved is false for a program that has named its error and ended.
 func (r *reading) mayHaveStarved(container string, failed *check) bool {
-	ended := statusOf(r.pod, container).State.Terminated
+	ended := podspec.StatusOf(r.pod, container).State.Terminated
 	switch {
 	case container == "":
 		return false

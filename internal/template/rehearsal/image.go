@@ -33,14 +33,13 @@ func (r *reading) withUser(result Result) Result {
 	isAsked := false
 	for _, c := range r.pod.Spec.Containers {
 		// Admission may have led the image to a mirror, or chosen a user, as it will for the member.
-		hasImage := slices.ContainsFunc(r.template().Spec.Containers, func(asked corev1.Container) bool {
-			return asked.Name == c.Name && asked.Image == image
-		})
+		asked := podspec.ContainerNamed(&r.template().Spec, c.Name)
+		hasImage := asked != nil && asked.Image == image
 		if !hasImage || hasUser(r.pod, &c) {
 			continue
 		}
 		isAsked = true
-		if user := ptr.Deref(statusOf(r.pod, c.Name).User, corev1.ContainerUser{}).Linux; user != nil {
+		if user := ptr.Deref(podspec.StatusOf(r.pod, c.Name).User, corev1.ContainerUser{}).Linux; user != nil {
 			result.Trial.User = strconv.FormatInt(user.UID, 10)
 			return result
 		}
@@ -93,10 +92,8 @@ func withDigest(image, imageID string) string {
 
 // doubtAboutTag is for a control that has failed this check.
 func (r *reading) doubtAboutTag(failed *check) string {
-	for _, c := range r.template().Spec.Containers {
-		if c.Name == failed.Container && !strings.Contains(c.Image, "@") {
-			return "; it was tried by its tag, which may no longer name the image that runs"
-		}
+	if c := podspec.ContainerNamed(&r.template().Spec, failed.Container); c != nil && !strings.Contains(c.Image, "@") {
+		return "; it was tried by its tag, which may no longer name the image that runs"
 	}
 	return ""
 }

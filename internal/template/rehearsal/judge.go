@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -186,7 +187,7 @@ func (r *reading) judgePod() Result {
 
 // judgeCreation is for a pod that has only the trial. It says whether the kubelet has got as far as the program.
 func (r *reading) judgeCreation(container string) Result {
-	state := statusOf(r.pod, container).State
+	state := podspec.StatusOf(r.pod, container).State
 	isLost := state.Terminated != nil && state.Terminated.Reason == "ContainerStatusUnknown"
 	if end := r.endOf(container); isLost || state.Running == nil && (end.State == Running || end.State == Stuck) {
 		return end
@@ -200,7 +201,7 @@ const doesNotStart = "etcd does not start: "
 
 // judgeContainer is for those that pull an image or run etcd --version.
 func (r *reading) judgeContainer(c *corev1.Container) Result {
-	state, end := statusOf(r.pod, c.Name).State, r.endOf(c.Name)
+	state, end := podspec.StatusOf(r.pod, c.Name).State, r.endOf(c.Name)
 	badFlag := state.Terminated != nil && flagError.MatchString(errorIn(state.Terminated.Message))
 	switch {
 	case end.State != Failed, end.Final:
@@ -219,7 +220,7 @@ const killed, terminated = 137, 143
 
 // endOf says how a container has ended, whatever it runs.
 func (r *reading) endOf(container string) Result {
-	s := statusOf(r.pod, container).State
+	s := podspec.StatusOf(r.pod, container).State
 	if ended := s.Terminated; ended != nil {
 		code := fmt.Sprintf("%s, exit code %d", ended.Reason, ended.ExitCode)
 		switch bySignal := ended.ExitCode == killed || ended.ExitCode == terminated; {
@@ -245,9 +246,8 @@ func (r *reading) endOf(container string) Result {
 
 // nameInTemplate names etcd's container for those that run etcd. People do not know the containers of a rehearsal.
 func (r *reading) nameInTemplate(container string) string {
-	runsEtcd := slices.ContainsFunc(r.template().Spec.Containers, func(c corev1.Container) bool {
-		return c.Name == container && len(c.Command) > 0 && path.Base(c.Command[0]) == "etcd"
-	})
+	c := podspec.ContainerNamed(&r.template().Spec, container)
+	runsEtcd := c != nil && len(c.Command) > 0 && path.Base(c.Command[0]) == "etcd"
 	if !runsEtcd {
 		return container
 	}
@@ -280,11 +280,6 @@ func (r *reading) judgeSandbox() Result {
 
 func podOf(job *batchv1.Job, pods []corev1.Pod) *corev1.Pod {
 	return lookup.Find(pods, func(p corev1.Pod) bool { return metav1.IsControlledBy(&p, job) })
-}
-
-func statusOf(pod *corev1.Pod, container string) *corev1.ContainerStatus {
-	found := lookup.Find(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == container })
-	return cmp.Or(found, &corev1.ContainerStatus{})
 }
 
 func condition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // The function may not read LimitRanges. It takes their defaults from the member's pod, and their rules from a refusal,
@@ -136,9 +137,8 @@ var defaulted = regexp.MustCompile(`[:;] ([^:;]+) (request|limit) for (?:init )?
 // withNamespaceDefaults returns the template with the defaults that the member's present pod has got.
 func withNamespaceDefaults(template *corev1.PodSpec, member *corev1.Pod) *corev1.PodSpec {
 	requests, limits := corev1.ResourceList{}, corev1.ResourceList{}
-	running := slices.Concat(member.Spec.Containers, member.Spec.InitContainers)
 	for _, parts := range defaulted.FindAllStringSubmatch(member.Annotations["kubernetes.io/limit-ranger"], -1) {
-		c := lookup.Find(running, func(c corev1.Container) bool { return c.Name == parts[3] })
+		c := podspec.ContainerNamed(&member.Spec, parts[3])
 		for text := range strings.SplitSeq(parts[1], ", ") {
 			switch name := corev1.ResourceName(text); {
 			case c == nil:
@@ -150,11 +150,9 @@ func withNamespaceDefaults(template *corev1.PodSpec, member *corev1.Pod) *corev1
 		}
 	}
 	spec := template.DeepCopy()
-	for _, containers := range [][]corev1.Container{spec.Containers, spec.InitContainers} {
-		for i := range containers {
-			r := &containers[i].Resources
-			r.Requests, r.Limits = merged(requests, withDefaults(*r)), merged(limits, r.Limits)
-		}
+	for _, c := range podspec.ContainersOf(spec) {
+		r := &c.Resources
+		r.Requests, r.Limits = merged(requests, withDefaults(*r)), merged(limits, r.Limits)
 	}
 	return spec
 }

@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/utils/ptr"
 
-	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
@@ -64,14 +63,9 @@ func forPodSecurity(of *corev1.SecurityContext) *corev1.SecurityContext {
 	return s
 }
 
-func (b *builder) present(container string) *corev1.Container {
-	all := slices.Concat(b.Pod.Spec.Containers, b.Pod.Spec.InitContainers)
-	return lookup.Find(all, func(c corev1.Container) bool { return c.Name == container })
-}
-
 // runsAlready says that the node on which the member stays has created this very container, and need not pull it again.
 func (b *builder) runsAlready(c *corev1.Container) bool {
-	old, pod := b.present(c.Name), b.Pod
+	old, pod := podspec.ContainerNamed(&b.Pod.Spec, c.Name), b.Pod
 	waits := func(s corev1.ContainerStatus) bool { return s.Name == c.Name && s.State.Waiting != nil }
 	switch {
 	case old == nil, triesNewNode(b.pod.Annotations[annotationPlace]):
@@ -96,7 +90,7 @@ func (b *builder) resourcesAreProven(c *corev1.Container) bool {
 	}
 	own, etcd := b.asInSuccessor(c.Name), b.asInSuccessor(b.member.Etcd.Container.Name)
 	isKnown := len(own.Requests) == 0
-	if old := b.present(c.Name); old != nil {
+	if old := podspec.ContainerNamed(&b.Pod.Spec, c.Name); old != nil {
 		isKnown = equality.Semantic.DeepEqual(own.Requests, withDefaults(old.Resources)) &&
 			equality.Semantic.DeepEqual(own.Limits, old.Resources.Limits)
 	}

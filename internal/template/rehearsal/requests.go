@@ -7,15 +7,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	resources "k8s.io/component-helpers/resource"
+
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // requestsOf returns what the scheduler reserves for a pod or a template, without the overhead of its runtime.
 func requestsOf(spec *corev1.PodSpec) corev1.ResourceList {
 	pod := &corev1.Pod{Spec: *spec.DeepCopy()}
-	for _, containers := range [][]corev1.Container{pod.Spec.Containers, pod.Spec.InitContainers} {
-		for i := range containers {
-			containers[i].Resources.Requests = withDefaults(containers[i].Resources)
-		}
+	for _, c := range podspec.ContainersOf(&pod.Spec) {
+		c.Resources.Requests = withDefaults(c.Resources)
 	}
 	return resources.PodRequests(pod, resources.PodResourcesOptions{ExcludeOverhead: true})
 }

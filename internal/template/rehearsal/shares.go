@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // This file divides one resource among the containers, within the bounds that refusals have shown. Each container gets
@@ -118,8 +118,7 @@ func (b *builder) newDivision(name corev1.ResourceName, bounds amounts, helpers 
 }
 
 func (b *builder) asInSuccessor(container string) corev1.ResourceRequirements {
-	all := slices.Concat(b.successor.Containers, b.successor.InitContainers)
-	return lookup.Find(all, func(c corev1.Container) bool { return c.Name == container }).Resources
+	return podspec.ContainerNamed(b.successor, container).Resources
 }
 
 // helperShare keeps the 0 unless a LimitRange forbids it.

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -68,7 +69,7 @@ func (r *reading) hasTimedOut(ended *corev1.ContainerStateTerminated) bool {
 }
 
 func (r *reading) judgeStart(c check) Result {
-	status := statusOf(r.pod, c.Container)
+	status := podspec.StatusOf(r.pod, c.Container)
 	ended := ptr.Deref(status.State.Terminated, corev1.ContainerStateTerminated{})
 	hasRun, timedOut := hasStarted(&ended), r.hasTimedOut(&ended)
 	outOfMemory := ended.Reason == "OOMKilled"
@@ -102,9 +103,9 @@ func (r *reading) judgeProbe(c check) Result {
 		return result
 	}
 	const lastProbe = 5 * time.Second
-	late := r.Now.Sub(statusOf(r.pod, start.Container).State.Running.StartedAt.Time) >= r.patience()+lastProbe
+	late := r.Now.Sub(podspec.StatusOf(r.pod, start.Container).State.Running.StartedAt.Time) >= r.patience()+lastProbe
 	probe, answer := "the "+c.Name+" ("+c.Detail+")", r.probeError(c.Container)
-	switch status := statusOf(r.pod, c.Container); {
+	switch status := podspec.StatusOf(r.pod, c.Container); {
 	case status.Ready:
 		return Result{State: Passed}
 	case status.State.Terminated != nil:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -53,7 +54,7 @@ func versionIn(c *corev1.Container, s corev1.ContainerState) string {
 func Version(job *batchv1.Job, pods []corev1.Pod) (version string) {
 	if pod := podOf(job, pods); pod != nil {
 		for _, c := range job.Spec.Template.Spec.Containers {
-			version += versionIn(&c, statusOf(pod, c.Name).State)
+			version += versionIn(&c, podspec.StatusOf(pod, c.Name).State)
 		}
 	}
 	return version
