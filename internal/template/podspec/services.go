@@ -9,6 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	kubelabels "k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // Exposure is all that decides whether a Service leads to the etcd of one pod.
@@ -99,4 +101,28 @@ func (m Member) SidecarMayServe(port int) bool {
 		declares := slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return int(p.ContainerPort) == port })
 		return c != m.Etcd.Container && (declares || strings.Contains(strings.Join(commandLine(c), " "), strconv.Itoa(port)))
 	})
+}
+
+// UndeclaredPort is the number of a port whose name the container does not have.
+const UndeclaredPort = -1
+
+// AddressOf returns where the kubelet sends a probe. The host is "" for the address of the pod, and the number is 0 for
+// a command.
+func AddressOf(c *corev1.Container, p *corev1.Probe) (host string, number int) {
+	var port intstr.IntOrString
+	switch {
+	case p.HTTPGet != nil:
+		host, port = p.HTTPGet.Host, p.HTTPGet.Port
+	case p.TCPSocket != nil:
+		host, port = p.TCPSocket.Host, p.TCPSocket.Port
+	case p.GRPC != nil:
+		port = intstr.FromInt32(p.GRPC.Port)
+	}
+	if named := lookup.Find(c.Ports, func(p corev1.ContainerPort) bool { return p.Name != "" && p.Name == port.StrVal }); named != nil {
+		return host, int(named.ContainerPort)
+	}
+	if port.StrVal != "" && port.IntValue() == 0 {
+		return host, UndeclaredPort
+	}
+	return host, port.IntValue()
 }

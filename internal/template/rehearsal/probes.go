@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
@@ -31,7 +30,7 @@ func probesOf(c *corev1.Container) []namedProbe {
 // container has only one, so each after the first gets an idle container. They all share the pod's address.
 func (b *builder) tryProbes(pod *corev1.PodTemplateSpec, s *scratch) {
 	for _, p := range probesOf(s.etcd) {
-		handler, detail, whyNot := s.aim(p.ProbeHandler)
+		handler, detail, whyNot := s.aim(p.Probe)
 		if whyNot != "" {
 			b.skip("the " + p.name + " (" + whyNot + ")")
 			continue
@@ -48,42 +47,32 @@ func (b *builder) tryProbes(pod *corev1.PodTemplateSpec, s *scratch) {
 }
 
 // aim points a probe at the scratch etcd, or says why its answer there would mean nothing.
-func (s *scratch) aim(of corev1.ProbeHandler) (aimed corev1.ProbeHandler, detail, whyNot string) {
-	var port int
-	var host string
+func (s *scratch) aim(of *corev1.Probe) (aimed corev1.ProbeHandler, detail, whyNot string) {
+	host, port := podspec.AddressOf(s.etcd, of)
+	moved, isEtcd := s.listeners[port]
+	movedPort := intstr.FromInt(moved.port)
 	switch {
 	case of.HTTPGet != nil:
-		port, host = s.portNumber(of.HTTPGet.Port), of.HTTPGet.Host
 		aimed.HTTPGet, detail = of.HTTPGet.DeepCopy(), "GET "+of.HTTPGet.Path
-		aimed.HTTPGet.Port = intstr.FromInt(s.listeners[port].port)
+		aimed.HTTPGet.Port = movedPort
 	case of.TCPSocket != nil:
-		port, host = s.portNumber(of.TCPSocket.Port), of.TCPSocket.Host
-		aimed.TCPSocket, detail = &corev1.TCPSocketAction{Port: intstr.FromInt(s.listeners[port].port)}, "TCP"
+		aimed.TCPSocket, detail = &corev1.TCPSocketAction{Port: movedPort}, "TCP"
 	case of.GRPC != nil:
-		port = int(of.GRPC.Port)
 		aimed.GRPC, detail = of.GRPC.DeepCopy(), "gRPC"
-		aimed.GRPC.Port = intstr.FromInt(s.listeners[port].port).IntVal
+		aimed.GRPC.Port = movedPort.IntVal
 	default:
 		return aimed, "", "it runs a command"
 	}
-	switch l, isEtcd := s.listeners[port]; {
+
+	switch {
 	case host != "":
 		whyNot = "it names a host"
 	case !isEtcd:
 		whyNot = "its port is not known to be etcd's"
-	case l.tls && aimed.TCPSocket == nil && s.Settings["cipher-suites"] != "":
+	case moved.tls && aimed.TCPSocket == nil && s.Settings["cipher-suites"] != "":
 		whyNot = "the cipher suites may need the real key"
 	}
 	return aimed, fmt.Sprintf("%s on port %d", detail, port), whyNot
-}
-
-// portNumber is 0 for a name that etcd's container does not have.
-func (s *scratch) portNumber(port intstr.IntOrString) int {
-	isNamed := func(p corev1.ContainerPort) bool { return port.Type == intstr.String && p.Name == port.StrVal }
-	if named := lookup.Find(s.etcd.Ports, isNamed); named != nil {
-		return int(named.ContainerPort)
-	}
-	return port.IntValue()
 }
 
 // shell is also in the admission policy.
@@ -92,7 +81,12 @@ var shell = regexp.MustCompile(`^(/[a-z/]*/)?(ba|a|da)?sh$`)
 // tryShells runs each shell that a container needs, without its script.
 func (b *builder) tryShells(pod *corev1.PodTemplateSpec) {
 	for _, of := range slices.Concat(b.template.Containers, b.template.InitContainers) {
-		for _, program := range programsOf(&of) {
+		for _, line := range podspec.LinesOf(&of) {
+			isForEntryPoint := line.Field == "command" && len(of.Command) == 0
+			if isForEntryPoint || line.MayFail() {
+				continue
+			}
+			program := line.Words[0]
 			name := program + " of container " + of.Name
 			if !shell.MatchString(program) || podspec.MayLieOnVolume(&of, program) || b.trial.named(name) != nil {
 				continue
@@ -103,21 +97,4 @@ func (b *builder) tryShells(pod *corev1.PodTemplateSpec) {
 			b.trial.Checks = append(b.trial.Checks, check{Kind: checkShell, Name: name, Container: c.Name, Detail: of.Image})
 		}
 	}
-}
-
-// programsOf leaves out the preStop hook, without which a container still works.
-func programsOf(c *corev1.Container) (programs []string) {
-	add := func(exec *corev1.ExecAction) {
-		if exec != nil && len(exec.Command) > 0 {
-			programs = append(programs, exec.Command[0])
-		}
-	}
-	add(&corev1.ExecAction{Command: c.Command})
-	for _, p := range probesOf(c) {
-		add(p.Exec)
-	}
-	if c.Lifecycle != nil && c.Lifecycle.PostStart != nil {
-		add(c.Lifecycle.PostStart.Exec)
-	}
-	return programs
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -64,7 +63,7 @@ func probeFlaws(m podspec.Member, hasInjected bool) (flaws []flaw) {
 		port, scheme := targetOf(c, probes[name])
 		serving := slices.DeleteFunc(slices.Clone(all), func(l listener) bool { return l.Port != port || l.Loopback })
 		switch p := probes[name]; {
-		case port == undeclared && name != "livenessProbe": // the kubelet only logs an error for that one
+		case port == podspec.UndeclaredPort && name != "livenessProbe": // the kubelet only logs an error for that one
 			flaws = append(flaws, flaw{name, "the container has no port with the name that it uses"})
 		case port <= 0 || len(all) == 0:
 		case len(serving) == 0 && !hasInjected && m.RunsOnlyEtcd():
@@ -102,38 +101,14 @@ func answers(l listener, p *corev1.Probe, all []listener) bool {
 	return (p.GRPC == nil || l.From == clientFlag) && (p.HTTPGet == nil || !onlyGRPC || l.UsesTLS()) // with TLS, the kubelet may speak HTTP/2
 }
 
-// undeclared is the number of a port whose name the container does not have.
-const undeclared = -1
-
 // targetOf returns the port of a probe, or 0 if it has a host or no port. Only a probe by HTTP has a scheme.
 func targetOf(c *corev1.Container, p *corev1.Probe) (number int, scheme string) {
-	host, number := addressOf(c, p)
+	host, number := podspec.AddressOf(c, p)
 	if host != "" {
 		return 0, ""
 	}
-	if p != nil && p.HTTPGet != nil {
+	if p.HTTPGet != nil {
 		scheme = strings.ToLower(string(cmp.Or(p.HTTPGet.Scheme, corev1.URISchemeHTTP)))
 	}
 	return number, scheme
-}
-
-// addressOf returns where the kubelet sends a probe. The host is "" for the address of the pod.
-func addressOf(c *corev1.Container, p *corev1.Probe) (host string, number int) {
-	var port intstr.IntOrString
-	switch {
-	case p == nil:
-	case p.HTTPGet != nil:
-		host, port = p.HTTPGet.Host, p.HTTPGet.Port
-	case p.TCPSocket != nil:
-		host, port = p.TCPSocket.Host, p.TCPSocket.Port
-	case p.GRPC != nil:
-		port = intstr.FromInt32(p.GRPC.Port)
-	}
-	if named := lookup.Find(c.Ports, func(p corev1.ContainerPort) bool { return p.Name != "" && p.Name == port.StrVal }); named != nil {
-		return host, int(named.ContainerPort)
-	}
-	if port.StrVal != "" && port.IntValue() == 0 {
-		return host, undeclared
-	}
-	return host, port.IntValue()
 }

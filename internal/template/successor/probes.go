@@ -2,6 +2,7 @@ package successor
 
 import (
 	"fmt"
+	"maps"
 	"net"
 	"path"
 	"regexp"
@@ -42,8 +43,11 @@ func (c *comparison) probes(old podspec.Member) {
 	}
 }
 
+// probesOf has the probes of the container by the names of their fields.
 func probesOf(c *corev1.Container) map[string]*corev1.Probe {
-	return map[string]*corev1.Probe{"livenessProbe": c.LivenessProbe, "readinessProbe": c.ReadinessProbe, "startupProbe": c.StartupProbe}
+	probes := map[string]*corev1.Probe{"livenessProbe": c.LivenessProbe, "readinessProbe": c.ReadinessProbe, "startupProbe": c.StartupProbe}
+	maps.DeleteFunc(probes, func(_ string, p *corev1.Probe) bool { return p == nil })
+	return probes
 }
 
 // requestFlaws judges what the probes ask, which needs no complete list of listeners.
@@ -52,9 +56,6 @@ func requestFlaws(m podspec.Member) (flaws []probeFlaw) {
 		probes := probesOf(c)
 		for _, name := range lookup.SortedKeys(probes) {
 			p := probes[name]
-			if p == nil {
-				continue
-			}
 			add := func(what, safeWay string) {
 				if what != "" {
 					flaws = append(flaws, probeFlaw{name, what, safeWay})
@@ -70,7 +71,7 @@ func requestFlaws(m podspec.Member) (flaws []probeFlaw) {
 
 // missesPod knows that the kubelet sends a probe from the network of its node.
 func missesPod(m podspec.Member, c *corev1.Container, p *corev1.Probe) string {
-	host, port := addressOf(c, p)
+	host, port := podspec.AddressOf(c, p)
 	isLoopback := host == "localhost" || net.ParseIP(host).IsLoopback()
 	isForwarded := slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return int(p.HostPort) == port })
 	if !isLoopback || m.Spec().HostNetwork || isForwarded {
