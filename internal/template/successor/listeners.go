@@ -48,7 +48,7 @@ func listenerFlaws(m podspec.Member) (flaws []flaw) {
 		for _, a := range all[:i] {
 			shared := a == b || a.From == b.From && a.Host == b.Host && strings.Contains(string(a.From), "client") // for both schemes
 			if a.Port == b.Port && !shared && (a.Host == b.Host || isAny(a) || isAny(b)) {
-				flaws = append(flaws, flaw{string(b.From), fmt.Sprintf("--%s and --%s would both bind port %d", a.From, b.From, a.Port)})
+				flaws = append(flaws, flaw{kind: string(b.From), what: fmt.Sprintf("--%s and --%s would both bind port %d", a.From, b.From, a.Port)})
 			}
 		}
 	}
@@ -64,16 +64,16 @@ func probeFlaws(m podspec.Member, hasInjected bool) (flaws []flaw) {
 		serving := slices.DeleteFunc(slices.Clone(all), func(l listener) bool { return l.Port != port || l.Loopback })
 		switch p := probes[name]; {
 		case port == podspec.UndeclaredPort && name != "livenessProbe": // the kubelet only logs an error for that one
-			flaws = append(flaws, flaw{name, "the container has no port with the name that it uses"})
+			flaws = append(flaws, flaw{kind: name, what: "the container has no port with the name that it uses"})
 		case port <= 0 || len(all) == 0:
 		case len(serving) == 0 && !hasInjected && m.RunsOnlyEtcd():
-			flaws = append(flaws, flaw{name, fmt.Sprintf("nothing listens on port %d of the pod's address", port)})
+			flaws = append(flaws, flaw{kind: name, what: fmt.Sprintf("nothing listens on port %d of the pod's address", port)})
 		case len(serving) > 0 && scheme != "" && !slices.ContainsFunc(serving, func(l listener) bool { return l.Scheme == scheme }):
-			flaws = append(flaws, flaw{name, fmt.Sprintf("it uses %s, and etcd serves %s on port %d", scheme, serving[0].Scheme, port)})
+			flaws = append(flaws, flaw{kind: name, what: fmt.Sprintf("it uses %s, and etcd serves %s on port %d", scheme, serving[0].Scheme, port)})
 		case len(serving) > 0 && !slices.ContainsFunc(serving, func(l listener) bool { return answers(l, p, all) }):
-			flaws = append(flaws, flaw{name, fmt.Sprintf("port %d belongs to --%s, which does not speak its protocol", port, serving[0].From)})
+			flaws = append(flaws, flaw{kind: name, what: fmt.Sprintf("port %d belongs to --%s, which does not speak its protocol", port, serving[0].From)})
 		case len(serving) > 0 && scheme == "https" && wantsCertificate(m, serving[0]):
-			flaws = append(flaws, flaw{name, fmt.Sprintf("etcd demands a client certificate on port %d, and the kubelet has none; "+
+			flaws = append(flaws, flaw{kind: name, what: fmt.Sprintf("etcd demands a client certificate on port %d, and the kubelet has none; "+
 				"probe an http:// port of --listen-metrics-urls instead", port)})
 		}
 	}

@@ -17,27 +17,18 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// probeFlaw has a safe way if the general one, to correct the probe, says too little.
-type probeFlaw struct{ probe, what, safeWay string }
-
 // probes reports those that could not pass. Charts often give all three the same check, and so the same mistake.
 func (c *comparison) probes(old podspec.Member) {
-	flawsOf := func(m podspec.Member) []probeFlaw {
-		flaws := requestFlaws(m)
-		for _, f := range probeFlaws(m, c.HasInjected) {
-			flaws = append(flaws, probeFlaw{probe: f.kind, what: f.what})
-		}
-		return flaws
-	}
+	flawsOf := func(m podspec.Member) []flaw { return append(requestFlaws(m), probeFlaws(m, c.HasInjected)...) }
 	found := newFlaws(flawsOf(c.next), flawsOf(old))
 	for _, f := range found {
 		var alike []string
 		for _, other := range found {
 			if other.what == f.what {
-				alike = append(alike, "the "+other.probe)
+				alike = append(alike, "the "+other.kind)
 			}
 		}
-		c.conflict(guard.CodeProbeCannotPass, f.probe, "the %s of the new %s could not pass: %s", f.probe, c.pod(), f.what)
+		c.conflict(guard.CodeProbeCannotPass, f.kind, "the %s of the new %s could not pass: %s", f.kind, c.pod(), f.what)
 		list := strings.Replace(strings.Join(alike, " and "), " and ", ", ", len(alike)-2)
 		c.latest().SafeWay, c.latest().Root = f.safeWay, list+" have the same mistake"
 	}
@@ -51,14 +42,14 @@ func probesOf(c *corev1.Container) map[string]*corev1.Probe {
 }
 
 // requestFlaws judges what the probes ask, which needs no complete list of listeners.
-func requestFlaws(m podspec.Member) (flaws []probeFlaw) {
+func requestFlaws(m podspec.Member) (flaws []flaw) {
 	for _, c := range m.Containers() {
 		probes := probesOf(c)
 		for _, name := range lookup.SortedKeys(probes) {
 			p := probes[name]
 			add := func(what, safeWay string) {
 				if what != "" {
-					flaws = append(flaws, probeFlaw{name, what, safeWay})
+					flaws = append(flaws, flaw{kind: name, what: what, safeWay: safeWay})
 				}
 			}
 			add(missesPod(m, c, p), "remove the field host, so that the kubelet asks the address of the pod")

@@ -15,7 +15,12 @@ import (
 )
 
 // flaw is a reason why a pod cannot start, or cannot become Ready.
-type flaw struct{ kind, what string }
+type flaw struct {
+	kind, what string
+
+	// safeWay is empty if the general remedy for the code of the conflict says it all.
+	safeWay string
+}
 
 // startable reports the flaws that the new pod has and the running one has not. One that both have is evidently none.
 func (c *comparison) startable() {
@@ -27,7 +32,7 @@ func (c *comparison) startable() {
 	for _, f := range newFlaws(settingFlaws(c.next, table), settingFlaws(old, oldTable)) {
 		if covers {
 			c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
-			c.latest().SafeWay = c.correctionOf(f, table)
+			c.latest().SafeWay = cmp.Or(f.safeWay, c.correctionOf(f.kind, table))
 		} else {
 			c.unreadable(false, "", "", "whether this version of etcd accepts --"+f.kind)
 		}
@@ -40,18 +45,15 @@ func (c *comparison) startable() {
 		c.latest().SafeWay = "give etcd --" + flag + " again"
 	}
 	if dropsAdvertisedURLs(old, c.next) {
-		c.conflict(guard.CodeFlagsInvalid, "advertise-client-urls", "etcd would not start in the new %s: --listen-client-urls needs --advertise-client-urls", c.pod())
+		c.conflict(guard.CodeFlagsInvalid, advertiseClientFlag, "etcd would not start in the new %s: --listen-client-urls needs --advertise-client-urls", c.pod())
 	}
 	c.probes(old)
 	c.result.Probation = probation(old, c.next, c.PodObjects)
 }
 
 // correctionOf is "" if the general remedy for an invalid flag says it all.
-func (c *comparison) correctionOf(f flaw, table etcdflags.Table) string {
-	flag := f.kind
+func (c *comparison) correctionOf(flag string, table etcdflags.Table) string {
 	switch meant := lookup.Closest(flag, table.Flags()); {
-	case f == spaceAfter(flag):
-		return "write an equals sign after --" + flag + ", in place of the space"
 	case meant != "" && !table.Has(flag):
 		return "remove that argument, or write --" + meant + " if you have meant that"
 	case c.next.Value(flag).Text != c.next.WithoutConfigMaps().Value(flag).Text:
@@ -62,28 +64,23 @@ func (c *comparison) correctionOf(f flaw, table etcdflags.Table) string {
 
 // dropsAdvertisedURLs asks the old pod too, because an image or a script may supply the setting.
 func dropsAdvertisedURLs(old, next podspec.Member) bool {
-	const flag = "advertise-client-urls"
-	if old.Value(flag).Text == "" || next.Value(flag) != (podspec.Value{Known: true}) {
+	if old.Value(advertiseClientFlag).Text == "" || next.Value(advertiseClientFlag) != (podspec.Value{Known: true}) {
 		return false
 	}
 	line := strings.Join(slices.Concat(next.Etcd.Container.Command, next.Etcd.Container.Args), " ")
 	return strings.Contains(line, "-listen-client-urls") && !strings.Contains(line, "-config-file")
 }
 
-func newFlaws[F comparable](next, old []F) []F {
-	return slices.DeleteFunc(next, func(f F) bool { return slices.Contains(old, f) })
-}
-
-func spaceAfter(flag string) flaw {
-	return flaw{flag, "the argument that begins with --" + flag + " has a space, and no shell splits it"}
+func newFlaws(next, old []flaw) []flaw {
+	return slices.DeleteFunc(next, func(f flaw) bool { return slices.Contains(old, f) })
 }
 
 // strayWord shows the word only if it is a flag without its dashes. Any other may be a value, such as a password.
 func strayWord(word, flagBefore string) flaw {
 	if name := safetext.Name(word); etcdflags.AnyHas(name) {
-		return flaw{name, "the argument " + name + " lacks its dashes"}
+		return flaw{kind: name, what: "the argument " + name + " lacks its dashes"}
 	}
-	return flaw{"", "an argument after --" + flagBefore + " is no flag"}
+	return flaw{kind: "", what: "an argument after --" + flagBefore + " is no flag"}
 }
 
 // settingFlaws reads the arguments as Go's package flag does, and then the variables. It leaves a quota to the check of
@@ -91,7 +88,7 @@ func strayWord(word, flagBefore string) flaw {
 func settingFlaws(m podspec.Member, table etcdflags.Table) (flaws []flaw) {
 	add := func(flag, setting, expected string) {
 		if expected != "" && flag != quotaFlag {
-			flaws = append(flaws, flaw{flag, setting + " must be " + expected})
+			flaws = append(flaws, flaw{kind: flag, what: setting + " must be " + expected})
 		}
 	}
 	command := m.Command(&corev1.Pod{})
@@ -110,18 +107,19 @@ arguments:
 			break arguments // such as a subcommand
 		case guard.Version{Major: table.Major, Minor: table.Minor}.HasRemoved(flag):
 		case !table.Has(name):
-			flaws = append(flaws, flaw{name, "it has no flag --" + name})
+			flaws = append(flaws, flaw{kind: name, what: "it has no flag --" + name})
 		case strings.HasPrefix(flag, name+" "):
-			flaws = append(flaws, spaceAfter(name))
+			flaws = append(flaws, flaw{kind: name, what: "the argument that begins with --" + name + " has a space, and no shell splits it",
+				safeWay: "write an equals sign after --" + name + ", in place of the space"})
 		case name != flag:
-			flaws = append(flaws, flaw{name, "the flag --" + name + " has white space beside its name"})
+			flaws = append(flaws, flaw{kind: name, what: "the flag --" + name + " has white space beside its name"})
 		case table.IsBool(flag) && len(a) > 1:
-			flaws = append(flaws, flaw{flag, "--" + flag + " takes a value only after an equals sign"})
+			flaws = append(flaws, flaw{kind: flag, what: "--" + flag + " takes a value only after an equals sign"})
 		case hasValue:
 			add(flag, "--"+flag, table.Wants(flag, value))
 		case table.IsBool(flag):
 		case i == len(command.Flags)-1 && strings.HasSuffix(strings.TrimSpace(line), a[0]):
-			flaws = append(flaws, flaw{flag, "--" + flag + " needs a value"})
+			flaws = append(flaws, flaw{kind: flag, what: "--" + flag + " needs a value"})
 		default:
 			break arguments // the next word is its value, whatever it looks like
 		}
