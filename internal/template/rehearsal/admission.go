@@ -30,23 +30,24 @@ var (
 )
 
 func (b *builder) addStandIn(pod *corev1.PodTemplateSpec) {
-	baseline, restricted := b.forbiddenFields()
-	if len(baseline)+len(restricted) == 0 || len(pod.Spec.Containers) == 0 {
+	fields, level := b.forbiddenFields()
+	if len(fields) == 0 || len(pod.Spec.Containers) == 0 {
 		return
 	}
+
+	pod.Annotations[annotationStandsFor] = strings.Join(fields, ", ")
 	c := &pod.Spec.Containers[0]
 	c.SecurityContext = cmp.Or(c.SecurityContext.DeepCopy(), &corev1.SecurityContext{})
-	if len(baseline) > 0 {
+	if level == "baseline" {
 		c.SecurityContext.SeccompProfile = &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeUnconfined}
-		pod.Annotations[annotationStandsFor] = strings.Join(baseline, ", ")
 	} else {
 		c.SecurityContext.AllowPrivilegeEscalation = new(true)
-		pod.Annotations[annotationStandsFor] = strings.Join(restricted, ", ")
 	}
 }
 
-// forbiddenFields lists what the pod leaves out, by the lowest level of Pod Security that forbids it.
-func (b *builder) forbiddenFields() (baseline, restricted []string) {
+// forbiddenFields finds the lowest level of Pod Security that forbids fields which the pod leaves out, and lists them.
+func (b *builder) forbiddenFields() (fields []string, level string) {
+	var baseline, restricted []string
 	t := b.template
 	if t.HostNetwork || t.HostPID || t.HostIPC {
 		baseline = append(baseline, "host namespaces")
@@ -65,7 +66,10 @@ func (b *builder) forbiddenFields() (baseline, restricted []string) {
 			restricted = append(restricted, "the type of volume "+v.Name)
 		}
 	}
-	return baseline, restricted
+	if len(baseline) > 0 {
+		return baseline, "baseline"
+	}
+	return restricted, "restricted"
 }
 
 // PolicyMayRefuse says that the rollout goes on if a policy or a quota refuses the Job or its pod, because this may be due
@@ -106,17 +110,9 @@ func judgeRefusal(pod *corev1.PodTemplateSpec, refusal string) Result {
 
 // isComparableWith is false if a policy could tell the two pods apart by more than their templates.
 func (b *builder) isComparableWith(old *builder) bool {
-	kindOfStandIn := func(of *builder) int {
-		baseline, restricted := of.forbiddenFields()
-		switch {
-		case len(baseline) > 0:
-			return 1
-		case len(restricted) > 0:
-			return 2
-		}
-		return 0
-	}
-	hasNewStandIn := kindOfStandIn(b) != 0 && kindOfStandIn(b) != kindOfStandIn(old)
+	fields, level := b.forbiddenFields()
+	oldFields, oldLevel := old.forbiddenFields()
+	hasNewStandIn := len(fields) > 0 && (len(oldFields) == 0 || level != oldLevel)
 	return len(old.pod.Spec.Containers) > 0 && b.startsEtcd() == old.startsEtcd() && !hasNewStandIn
 }
 

@@ -63,16 +63,14 @@ func (r *reading) forEarlyTrial(result Result) Result {
 	place := r.template().Annotations[annotationPlace]
 	fails := result.State == Stuck || result.State == Failed
 	isProof := result.Final && !otherArchitecture.MatchString(result.Words)
-	skipped := Result{State: Skipped}
 	switch {
 	case !r.isEarly():
 		return result
 	case result.State == WaitsForNode, result.place != "":
-		skipped.Words = "the member's node does not take the extra pod"
+		return Result{State: Skipped, Words: "the member's node does not take the extra pod"}
 	case place == placeEarlyLeaving && fails && !isProof:
-		skipped.Words = "it does not pass on the member's present node, which the new template leaves (" + cmp.Or(result.Words, "no reason given") + ")"
-	default:
-		return result
+		why := cmp.Or(result.Words, "no reason given")
+		return Result{State: Skipped, Words: "it does not pass on the member's present node, which the new template leaves (" + why + ")"}
 	}
-	return skipped
+	return result
 }

@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -160,7 +161,10 @@ func (b *builder) remove(name string) {
 func resourceFields(pod *corev1.PodSpec) (fields []*corev1.ResourceFieldSelector) {
 	var files []corev1.DownwardAPIVolumeFile
 	for _, v := range pod.Volumes {
-		for _, source := range projectionsOf(v) {
+		if v.DownwardAPI != nil {
+			files = append(files, v.DownwardAPI.Items...)
+		}
+		for _, source := range ptr.Deref(v.Projected, corev1.ProjectedVolumeSource{}).Sources {
 			if source.DownwardAPI != nil {
 				files = append(files, source.DownwardAPI.Items...)
 			}

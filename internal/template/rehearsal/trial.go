@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -200,13 +199,10 @@ func withRoomForData(etcd corev1.ResourceRequirements, pod *corev1.PodTemplateSp
 	isLimited := func(c corev1.Container) bool { return !c.Resources.Limits.StorageEphemeral().IsZero() }
 	r := *etcd.DeepCopy()
 	if slices.ContainsFunc(pod.Spec.Containers, isLimited) {
-		limit := resource.MustParse("256Mi") // etcd allocates two WAL files of 64 MB
+		limit := leastForEtcd[corev1.ResourceEphemeralStorage].DeepCopy()
 		limit.Add(*r.Limits.StorageEphemeral())
 		limit.Add(*r.Requests.StorageEphemeral())
-		if r.Limits == nil {
-			r.Limits = corev1.ResourceList{}
-		}
-		r.Limits[corev1.ResourceEphemeralStorage] = limit
+		put(&r.Limits, corev1.ResourceEphemeralStorage, limit)
 	}
 	return r
 }

@@ -31,17 +31,6 @@ func showsObjects(v corev1.Volume) bool {
 	return v.Secret != nil || v.ConfigMap != nil || v.DownwardAPI != nil || v.Projected != nil || v.Image != nil
 }
 
-// projectionsOf gives each kind of volume that shows objects the form of a projected one.
-func projectionsOf(v corev1.Volume) []corev1.VolumeProjection {
-	switch {
-	case v.Projected != nil:
-		return v.Projected.Sources
-	case v.DownwardAPI != nil:
-		return []corev1.VolumeProjection{{DownwardAPI: &corev1.DownwardAPIProjection{Items: v.DownwardAPI.Items}}}
-	}
-	return nil
-}
-
 // Claims names the claims that the successor needs, and that Kubernetes does not create.
 func (f Facts) Claims() (names []string) {
 	for _, v := range podspec.WithoutClaimTemplates(f.Set, f.Set.Spec.Template.Spec.Volumes) {
