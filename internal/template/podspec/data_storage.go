@@ -49,6 +49,18 @@ func (p Process) dataDirSetting() string {
 	return cmp.Or(p.settings["name"].value, "default") + ".etcd"
 }
 
+// placesOfData lists where the database and the WAL are, for each data directory that etcd may use.
+func (p Process) placesOfData() (places []placeOfData) {
+	for _, dir := range append([]string{p.dataDirSetting()}, p.otherDataDirs...) {
+		if dir != "" {
+			places = append(places, placeOfData{dir + "/member/snap", cmp.Or(p.settings["wal-dir"].value, dir+"/member/wal")})
+		}
+	}
+	return places
+}
+
+type placeOfData struct{ database, wal string }
+
 // storageOf returns the kind of storage that holds a file or directory of the etcd
 // container. The second result says where the file is, for messages. If the storage is not
 // persistent, it also says why.

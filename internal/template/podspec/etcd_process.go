@@ -112,8 +112,7 @@ func (p Process) memberSigns() int {
 // mentionsEtcd reports whether the image or a variable of the container is for etcd.
 func mentionsEtcd(c *corev1.Container) bool {
 	return strings.Contains(c.Image, "etcd") || slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool {
-		flag, forEtcd := flagOfVariable(e.Name)
-		return forEtcd && script.IsEtcdFlag("--"+flag)
+		return script.IsEtcdFlag("--" + FlagOf(e.Name))
 	})
 }
 
@@ -220,17 +219,19 @@ func (p Process) add(name, value string, from Origin) {
 // addVariables adds the settings in variables such as ETCD_DATA_DIR.
 func (p Process) addVariables(env map[string]string) {
 	for name, value := range env {
-		if flag, forEtcd := flagOfVariable(name); forEtcd {
-			p.add(flag, value, FromVariable(name))
+		if strings.HasPrefix(name, "ETCD_") {
+			p.add(FlagOf(name), value, FromVariable(name))
 		}
 	}
 }
 
-// flagOfVariable returns the flag for which etcd also accepts the variable: data-dir for
-// ETCD_DATA_DIR.
-func flagOfVariable(variable string) (flag string, forEtcd bool) {
-	flag, forEtcd = strings.CutPrefix(variable, "ETCD_")
-	return strings.ToLower(strings.ReplaceAll(flag, "_", "-")), forEtcd
+// FlagOf returns the flag for which etcd also accepts the variable, such as data-dir for ETCD_DATA_DIR; "" if its name
+// is not for etcd.
+func FlagOf(variable string) string {
+	if flag, forEtcd := strings.CutPrefix(variable, "ETCD_"); forEtcd {
+		return strings.ToLower(strings.ReplaceAll(flag, "_", "-"))
+	}
+	return ""
 }
 
 // whyVariablesUnknown says which Secret or missing ConfigMap may set variables of etcd that etcdroll

@@ -70,11 +70,3 @@ func (m Member) launchByImage() Launch {
 
 // MayLieOnVolume reports whether a volume of the container may hold this file, or this program of the usual PATH.
 func MayLieOnVolume(c *corev1.Container, file string) bool { return mayLieOnVolume(c, file, "") }
-
-// FlagOf returns the flag for which etcd accepts a variable; "" if its name is not for etcd.
-func FlagOf(variable string) string {
-	if flag, forEtcd := flagOfVariable(variable); forEtcd {
-		return flag
-	}
-	return ""
-}

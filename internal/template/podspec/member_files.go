@@ -29,18 +29,13 @@ func (m Member) Files() Files {
 	}
 	storage, _ := dataStorage(m.Set, m.Etcd)
 	f := Files{Known: true, Ephemeral: storage == guard.Ephemeral}
-	dir := m.Etcd.dataDirSetting()
-	if dir == "" {
+	if m.Etcd.dataDirSetting() == "" {
 		f.Where, f.Known = "a directory that etcdroll cannot see, with "+m.mountsThatKeepData(), false
 		return f
 	}
-	wal, _ := m.Etcd.Setting("wal-dir")
 	var places []string
-	for _, dir := range append([]string{dir}, m.Etcd.otherDataDirs...) {
-		if dir == "" {
-			continue
-		}
-		data, log := m.place(&f, dir+"/member/snap"), m.place(&f, cmp.Or(wal, dir+"/member/wal"))
+	for _, dirs := range m.Etcd.placesOfData() {
+		data, log := m.place(&f, dirs.database), m.place(&f, dirs.wal)
 		if strings.Replace(data, "/member/snap", "/member/wal", 1) != log {
 			places = append(places, log+" for the WAL")
 		}

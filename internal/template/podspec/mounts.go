@@ -89,8 +89,7 @@ func projections(v *corev1.Volume) []usedObject {
 
 // preferring returns the preferred elements and then the others, each in their order.
 func preferring[T any](list []T, isPreferred func(T) bool) []T {
-	preferred := slices.DeleteFunc(slices.Clone(list), func(one T) bool { return !isPreferred(one) })
-	return append(preferred, slices.DeleteFunc(slices.Clone(list), isPreferred)...)
+	return append(lookup.Where(list, isPreferred), slices.DeleteFunc(slices.Clone(list), isPreferred)...)
 }
 
 // Mounts reports whether the container mounts the volume.

@@ -49,10 +49,11 @@ func BlameChange(t *guard.Template, set *appsv1.StatefulSet, pods []*corev1.Pod,
 
 // isLike counts all risks at a stop as one, because a pod that has any of them must not be replaced by a rolling update.
 func isLike(r, other guard.Risk) bool {
-	return isAtStop(r) && isAtStop(other) || r.Kind == other.Kind && r.Script == other.Script
+	return HappensAtStop(r) && HappensAtStop(other) || r.Kind == other.Kind && r.Script == other.Script
 }
 
-func isAtStop(r guard.Risk) bool {
+// HappensAtStop says that a new template does not end the risk, because the running pods still have to stop.
+func HappensAtStop(r guard.Risk) bool {
 	return r.Kind == kindStop || r.Script != "" && r.Code != guard.CodeScriptUnreadable
 }
 
@@ -60,7 +61,7 @@ func remedyOfNewRisk(r guard.Risk) string {
 	switch {
 	case r.Kind == kindStop:
 		return dropChange
-	case isAtStop(r):
+	case HappensAtStop(r):
 		return "find out what it does. If it removes the member or deletes its data, " + dropChange
 	}
 	return dropChange + ", or " + r.Remedy

@@ -5,14 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
 // This file says what a pod does around etcd, as far as advice depends on it. No gate does.
-
-// HappensAtStop says that a new template does not end the risk, because the running pods still have to stop.
-func HappensAtStop(r guard.Risk) bool { return isAtStop(r) }
 
 // MayAddItself says that a start script has a command that adds a member to the cluster.
 func (m Member) MayAddItself() bool {

@@ -19,8 +19,8 @@ import (
 
 // Template returns what the gates, the checks before each step, need to know about the pod
 // template.
-func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
-	pods := typicalPods(set, maps)
+func Template(set *appsv1.StatefulSet, configMaps ConfigMaps) guard.Template {
+	pods := typicalPods(set, configMaps)
 	firstPod := pods[0]
 	grace := ptr.Deref(firstPod.spec.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
 	t := guard.Template{Grace: time.Duration(grace) * time.Second}
@@ -38,9 +38,11 @@ func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 		return t
 	}
 	t.Flags = etcd.flags
-	t.Editable = len(UsedObjects("ConfigMap", firstPod.spec)) > 0 && (len(t.Risks) > 0 || !standsWithoutConfigMaps(set, etcd))
-	if t.Editable {
-		t.OwnFlags = MemberOf(set, 0, NoConfigMaps).Etcd.flags
+	if len(UsedObjects("ConfigMap", firstPod.spec)) > 0 {
+		alone := MemberOf(set, 0, NoConfigMaps).Etcd
+		if len(t.Risks) > 0 || !maps.Equal(alone.Values(), etcd.Values()) {
+			t.Editable, t.OwnFlags = true, alone.flags
+		}
 	}
 	t.Version = imageVersion(etcd.Container.Image)
 	t.QuotaBytes, _ = ParseQuota(etcd.settings["quota-backend-bytes"].value)
@@ -55,10 +57,6 @@ func Template(set *appsv1.StatefulSet, maps ConfigMaps) guard.Template {
 	}
 	t.DataDetail = safetext.OneLine(t.DataDetail, 300) // it may come from a ConfigMap
 	return t
-}
-
-func standsWithoutConfigMaps(set *appsv1.StatefulSet, etcd Process) bool {
-	return maps.Equal(MemberOf(set, 0, NoConfigMaps).Etcd.Values(), etcd.Values())
 }
 
 // imageVersion is "" if the image names no version of etcd.
