@@ -195,18 +195,17 @@ const readKey = "etcdroll"
 // read makes one linearizable read, which succeeds only with a quorum. After a login, the
 // error "permission denied" proves a quorum too, because etcd checks permissions last. Without
 // a login, this error can also mean that the name in the client certificate is not an etcd
-// user. Then isUser decides.
-func (c *memberClient) read(ctx context.Context) (guard.Answer, *Failure) {
+// user. Then read asks for the list of users, for which only a user gets "permission denied".
+func (c *memberClient) read(ctx context.Context) *Failure {
+	isDenied := func(f *Failure) bool { return f != nil && f.Problem == guard.PermissionDenied }
 	_, failure := c.count(ctx, readKey)
-	switch {
-	case failure == nil:
-		return guard.Yes, nil
-	case failure.Problem == guard.PermissionDenied && c.token == "":
-		return c.isUser(ctx)
-	case failure.Problem == guard.PermissionDenied:
-		return guard.Yes, nil
+	if isDenied(failure) && c.token == "" {
+		_, failure = call(ctx, c, "UserList", etcdAPI.UserList)
 	}
-	return guard.No, failure
+	if isDenied(failure) {
+		return nil
+	}
+	return failure
 }
 
 // count is answered from the member's index in memory. Reading the keys would end a member that cannot decode one.
@@ -218,16 +217,6 @@ func (c *memberClient) count(ctx context.Context, key string, options ...clientv
 		return 0, failure
 	}
 	return answer.Count, nil
-}
-
-// isUser says whether a denied read was made by an etcd user, because only then does it prove a quorum. It asks
-// for the list of users: the error "permission denied" means that the name in our client certificate is a user.
-func (c *memberClient) isUser(ctx context.Context) (guard.Answer, *Failure) {
-	_, failure := call(ctx, c, "UserList", etcdAPI.UserList)
-	if failure == nil || failure.Problem == guard.PermissionDenied {
-		return guard.Yes, nil
-	}
-	return guard.No, failure
 }
 
 // alarms returns the alarms of the whole cluster.

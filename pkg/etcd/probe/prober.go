@@ -148,15 +148,14 @@ func readAlarms(ctx context.Context, answering []*session) (guard.Answer, []guar
 		}
 		failures[i] = failure
 	}
-	answer := guard.Unknown
-	otherFailure := slices.ContainsFunc(failures, func(f *Failure) bool { return !credentialsRefused(f) })
-	if len(answering) > 0 && !otherFailure {
-		answer = guard.No
-	}
 	for i, s := range answering {
 		s.alarmFailure = failures[i]
 	}
-	return answer, nil
+	otherFailure := slices.ContainsFunc(failures, func(f *Failure) bool { return !credentialsRefused(f) })
+	if len(answering) > 0 && !otherFailure {
+		return guard.No, nil
+	}
+	return guard.Unknown, nil
 }
 
 // readAuth says whether authentication is enabled in etcd. It asks only if the logins have not shown it. Among these,

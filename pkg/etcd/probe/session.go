@@ -98,12 +98,14 @@ func credentialsRefused(f *Failure) bool {
 // checkRead makes a linearizable read, which succeeds only with a quorum. After a failed login, it reports No without
 // a read. With a valid client certificate, the read could succeed and hide the wrong password.
 func (s *session) checkRead(ctx context.Context) {
+	s.member.Read = guard.No
 	if s.loginFailure != nil {
-		s.member.Read = guard.No
 		return
 	}
 	start := time.Now()
-	s.member.Read, s.readFailure = s.client.read(ctx)
+	if s.readFailure = s.client.read(ctx); s.readFailure == nil {
+		s.member.Read = guard.Yes
+	}
 	s.member.ReadTook = time.Since(start)
 }
 
