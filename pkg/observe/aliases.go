@@ -51,7 +51,7 @@ func ForeignSecret(secret *corev1.Secret, set *appsv1.StatefulSet) *roll.ConfigP
 
 // IsSignedBy reports whether one of the CAs signed the certificate.
 func IsSignedBy(pair tls.Certificate, cas *x509.CertPool, now time.Time) bool {
-	return credentials.IsSignedBy(pair, cas, now)
+	return credentials.Verify(pair, cas, now) == nil
 }
 
 // OwnedFields returns the fields that a field manager owns.

@@ -7,11 +7,6 @@ import (
 	"time"
 )
 
-// IsSignedBy reports whether Verify passes.
-func IsSignedBy(pair tls.Certificate, cas *x509.CertPool, now time.Time) bool {
-	return Verify(pair, cas, now) == nil
-}
-
 // Verify checks that one of the CAs signed the certificate, directly or through intermediate certificates, and that all
 // of them are valid. safetext.Verification puts the error into words.
 func Verify(pair tls.Certificate, cas *x509.CertPool, now time.Time) error {
