@@ -95,8 +95,7 @@ func (c *comparison) usesVariable(flag string) bool {
 // overruledSettings warns of a flag or a variable that changes beside a configuration file, unless the file agrees. A
 // file that cannot be read may be made from them.
 func (c *comparison) overruledSettings() {
-	isRefusedForIt := slices.ContainsFunc(c.result.Conflicts, func(f guard.Conflict) bool { return f.Root != "" })
-	if !c.next.IsExact() || isRefusedForIt {
+	if !c.next.IsExact() {
 		return
 	}
 	_, target := c.versions()

@@ -1,18 +1,12 @@
 package successor
 
 import (
-	"slices"
-
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // strayFlags warns of a script's line that begins with a flag. After exec, the shell never gets there, so nothing fails
-// and the setting is silently lost. If that loss is refused, the root of the conflicts gives this advice.
+// and the setting is silently lost.
 func (c *comparison) strayFlags() {
-	if slices.ContainsFunc(c.result.Conflicts, func(f guard.Conflict) bool { return f.Root != "" }) {
-		return
-	}
 	for _, container := range c.next.Containers() {
 		for _, line := range podspec.LinesOf(container) {
 			for _, flag := range c.next.StrayFlags(container, line) {

@@ -216,8 +216,11 @@ func (c *comparison) remarks() {
 		c.goMemoryLimit()
 		c.missingVolumes()
 		c.ignoredSettings()
-		c.overruledSettings()
-		c.strayFlags()
+		// If the loss of a setting is refused, the root of the conflicts gives the same advice.
+		if !slices.ContainsFunc(c.result.Conflicts, func(f guard.Conflict) bool { return f.Root != "" }) {
+			c.overruledSettings()
+			c.strayFlags()
+		}
 		c.snapshotBeforeUpgrade()
 	}
 }
