@@ -44,7 +44,7 @@ func memoryFlaws(m podspec.Member) (flaws []flaw) {
 		switch {
 		case limit.IsZero():
 		case limit.Value() < least:
-			flaws = append(flaws, flaw{kind: "", what: fmt.Sprintf("container %s has a memory limit of %s", c.Name, limit)})
+			flaws = append(flaws, flaw{what: fmt.Sprintf("container %s has a memory limit of %s", c.Name, limit)})
 		case request.Cmp(*limit) > 0:
 			flaws = append(flaws, flaw{kind: "request", what: fmt.Sprintf("container %s requests %s of memory, above the limit of %s", c.Name, request, limit)})
 		}

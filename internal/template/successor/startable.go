@@ -80,7 +80,7 @@ func strayWord(word, flagBefore string) flaw {
 	if name := safetext.Name(word); etcdflags.AnyHas(name) {
 		return flaw{kind: name, what: "the argument " + name + " lacks its dashes"}
 	}
-	return flaw{kind: "", what: "an argument after --" + flagBefore + " is no flag"}
+	return flaw{what: "an argument after --" + flagBefore + " is no flag"}
 }
 
 // settingFlaws reads the arguments as Go's package flag does, and then the variables. It leaves a quota to the check of

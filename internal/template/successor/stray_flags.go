@@ -1,8 +1,6 @@
 package successor
 
-import (
-	"github.com/etcdroll/etcdroll/internal/template/podspec"
-)
+import "github.com/etcdroll/etcdroll/internal/template/podspec"
 
 // strayFlags warns of a script's line that begins with a flag. After exec, the shell never gets there, so nothing fails
 // and the setting is silently lost.
