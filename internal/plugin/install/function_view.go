@@ -1,6 +1,7 @@
 package install
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -11,34 +12,31 @@ import (
 
 // FunctionView says which Secrets the function may read and what its defaults are, so that a command judges as the function will.
 type FunctionView struct {
-	find func() (*Installation, error)
+	find func() *Installation
 
 	Notes  []string // where the permissions have mattered
 	Denied bool     // a Secret was hidden
 }
 
-// NewFunctionView looks for the installation only when it is asked.
+// NewFunctionView looks for the installation only when it is asked. If that fails, all about it is unknown.
 func NewFunctionView(ctx context.Context, c *plugin.Cluster) *FunctionView {
-	return &FunctionView{find: sync.OnceValues(func() (*Installation, error) { return Find(ctx, c, nil) })}
+	return &FunctionView{find: sync.OnceValue(func() *Installation {
+		in, _ := Find(ctx, c, nil)
+		return cmp.Or(in, &Installation{Found: guard.Unknown, cluster: c})
+	})}
 }
 
 // Rehearses says that rehearse is known to be the default.
-func (v *FunctionView) Rehearses() bool {
-	in, err := v.find()
-	return err == nil && in.rehearses()
-}
+func (v *FunctionView) Rehearses() bool { return v.find().rehearses() }
 
 // MayRead is false only if the API server says so.
 func (v *FunctionView) MayRead(ctx context.Context, secret string) bool {
-	allowed := guard.Unknown
-	in, err := v.find()
-	if err == nil {
-		allowed = in.may(ctx, Right{Verb: "get", Resource: "secrets", Name: secret})
-	}
+	in := v.find()
+	allowed := in.may(ctx, Right{Verb: "get", Resource: "secrets", Name: secret})
 	note := ""
 	if allowed == guard.No {
 		v.Denied, note = true, "etcdroll may not read Secret "+secret+". To allow it, "+in.Change("add it to secrets", "list it in the component secrets")
-	} else if allowed == guard.Unknown && (err != nil || in.Found != guard.No) {
+	} else if allowed == guard.Unknown && in.Found != guard.No {
 		note = "this command cannot check whether etcdroll may read Secret " + secret + " (chart value secrets), and assumes it"
 	}
 	if note != "" && !slices.Contains(v.Notes, note) {
@@ -49,15 +47,10 @@ func (v *FunctionView) MayRead(ctx context.Context, secret string) bool {
 
 // MayListServices is false only if the API server says so.
 func (v *FunctionView) MayListServices(ctx context.Context) bool {
-	in, err := v.find()
-	return err != nil || in.may(ctx, listServices) != guard.No
+	return v.find().may(ctx, listServices) != guard.No
 }
 
 // MayReadClaims says whether the function would see that a claim is being deleted.
 func (v *FunctionView) MayReadClaims(ctx context.Context) guard.Answer {
-	in, err := v.find()
-	if err != nil {
-		return guard.Unknown
-	}
-	return in.may(ctx, Right{Verb: "get", Resource: "persistentvolumeclaims"})
+	return v.find().may(ctx, Right{Verb: "get", Resource: "persistentvolumeclaims"})
 }

@@ -87,8 +87,8 @@ func Find(ctx context.Context, c *plugin.Cluster, rights []Right) (*Installation
 	case in.Found == guard.No:
 		in.findRemains(ctx)
 	default:
-		for i := range in.Rights {
-			if err := in.checkRight(ctx, &in.Rights[i]); err != nil {
+		for i, r := range in.Rights {
+			if in.Rights[i].Allowed, err = in.review(ctx, c.Namespace, r); err != nil {
 				return nil, err
 			}
 		}
@@ -151,10 +151,10 @@ func (in *Installation) findParts(ctx context.Context) error {
 	default:
 		return plugin.WithRemedy("look for etcdroll in namespace "+in.Namespace, err)
 	}
-	if in.Settings, err = readSettings(ctx, in.cluster, in, TriggerName); err != nil {
+	if in.Settings, err = in.readSettings(ctx, TriggerName); err != nil {
 		return err
 	}
-	in.functionSettings, err = readSettings(ctx, in.cluster, in, FunctionName)
+	in.functionSettings, err = in.readSettings(ctx, FunctionName)
 	return err
 }
 
@@ -202,43 +202,40 @@ func (in *Installation) readDeployment(ctx context.Context, name string) error {
 	return nil
 }
 
-// MayIn says whether the installation has all these rights in another namespace.
+// MayIn says whether the installation has all these rights in the namespace.
 func (in *Installation) MayIn(ctx context.Context, namespace string, rights []Right) (guard.Answer, error) {
-	there := Installation{Namespace: in.Namespace, cluster: in.cluster.In(namespace)}
 	for _, r := range rights {
-		if err := there.checkRight(ctx, &r); err != nil || r.Allowed != guard.Yes {
-			return r.Allowed, err
+		if allowed, err := in.review(ctx, namespace, r); allowed != guard.Yes {
+			return allowed, err
 		}
 	}
 	return guard.Yes, nil
 }
 
-// checkRight asks the API server whether the ServiceAccount has the right, and records the answer in
-// r.allowed.
-func (in *Installation) checkRight(ctx context.Context, r *Right) error {
+// review asks the API server whether the ServiceAccount has the right. The answer is Unknown if the user may not ask.
+func (in *Installation) review(ctx context.Context, namespace string, r Right) (guard.Answer, error) {
 	account := fmt.Sprintf("system:serviceaccount:%s:%s", in.Namespace, cmp.Or(r.Account, FunctionName))
 	// Kubernetes puts every ServiceAccount into these groups, and a RoleBinding can name a group.
 	groups := []string{"system:serviceaccounts", "system:serviceaccounts:" + in.Namespace, "system:authenticated"}
-	review, err := in.cluster.Client.AuthorizationV1().LocalSubjectAccessReviews(in.cluster.Namespace).Create(ctx, &authorizationv1.LocalSubjectAccessReview{
-		ObjectMeta: metav1.ObjectMeta{Namespace: in.cluster.Namespace},
+	review, err := in.cluster.Client.AuthorizationV1().LocalSubjectAccessReviews(namespace).Create(ctx, &authorizationv1.LocalSubjectAccessReview{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace},
 		Spec: authorizationv1.SubjectAccessReviewSpec{
 			User: account, Groups: groups,
 			ResourceAttributes: &authorizationv1.ResourceAttributes{
-				Namespace: in.cluster.Namespace, Verb: r.Verb, Group: r.Group, Resource: r.Resource, Subresource: r.Subresource, Name: r.Name,
+				Namespace: namespace, Verb: r.Verb, Group: r.Group, Resource: r.Resource, Subresource: r.Subresource, Name: r.Name,
 			},
 		},
 	}, metav1.CreateOptions{})
 	switch {
-	case apierrors.IsForbidden(err): // the user may not ask, so r.allowed stays Unknown
+	case apierrors.IsForbidden(err):
+		return guard.Unknown, nil
 	case err != nil:
-		return plugin.WithRemedy("check the permissions of "+account, err)
+		return guard.Unknown, plugin.WithRemedy("check the permissions of "+account, err)
 	case review.Status.Allowed:
-		r.Allowed = guard.Yes
+		return guard.Yes, nil
 	case r.Group == eventsv1.GroupName: // the function then uses the core group
 		r.Group = ""
-		return in.checkRight(ctx, r)
-	default:
-		r.Allowed = guard.No
+		return in.review(ctx, namespace, r)
 	}
-	return nil
+	return guard.No, nil
 }

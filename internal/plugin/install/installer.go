@@ -56,6 +56,9 @@ func installerOf(o metav1.Object) installer {
 	return installer{}
 }
 
+// ByKubectl says that no known deployment tool would undo a change of the object.
+func ByKubectl(object metav1.Object) bool { return installerOf(object).tool <= otherTool }
+
 // record notes that the object belongs to the installation.
 func (in *Installation) record(o metav1.Object) {
 	in.HasObjects = true

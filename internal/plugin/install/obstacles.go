@@ -48,14 +48,10 @@ func Obstacle(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, n
 	}
 	// People run status often, and an audit log notices each impersonation. So the command tries a write as the function
 	// only on suspicion.
-	if need != Overdue && !ChangesOwnWrite(ctx, c, set) {
+	if need != Overdue && !changesOwnWrite(ctx, c, set) {
 		return nil
 	}
-	in, err := view.find()
-	if err != nil {
-		return nil
-	}
-	trial, possible := in.WriteTrial(ctx)
+	trial, possible := view.find().WriteTrial(ctx)
 	if !possible {
 		return nil
 	}
@@ -68,10 +64,7 @@ func Obstacle(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, n
 // Stopped says why etcdroll takes no step in the namespace, or returns nil. The programs may run outside the cluster or
 // under other names. So missing objects count only if a step is overdue, or if a tool has left others of them behind.
 func (v *FunctionView) Stopped(ctx context.Context, isOverdue bool) *check.Finding {
-	in, err := v.find()
-	if err != nil {
-		return nil
-	}
+	in := v.find()
 	namespace, why := in.cluster.Namespace, ""
 	switch stopped := in.NotRunning(); {
 	case in.Found == guard.No && !isOverdue && in.ByHand():

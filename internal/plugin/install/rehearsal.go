@@ -7,7 +7,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -27,7 +26,7 @@ const AdmitRehearsals = "for a quota or full nodes, leave room for one more memb
 
 // RehearsalNotes says what the namespace would leave of the next rehearsal. It makes dry runs as the user.
 func (in *Installation) RehearsalNotes(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, s settings.Settings) []check.Finding {
-	if in == nil || in.Found == guard.No {
+	if in.Found == guard.No {
 		return nil
 	}
 	optional := !s.IsConfigured("rehearse")
@@ -91,8 +90,7 @@ func tryJobAndPod(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 
 // refusalIn tells an answer of admission from an error, such as a permission that the user lacks.
 func refusalIn(err error) (string, error) {
-	isRefusal := apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
-	if !isRefusal || strings.Contains(err.Error(), "cannot create resource") {
+	if !isRefusal(err) || strings.Contains(err.Error(), "cannot create resource") {
 		return "", err
 	}
 	return err.Error(), nil

@@ -30,10 +30,11 @@ var (
 )
 
 func (in *Installation) may(ctx context.Context, r Right) guard.Answer {
-	if in.KnowsAccount() {
-		_ = in.checkRight(ctx, &r)
+	if !in.KnowsAccount() {
+		return guard.Unknown
 	}
-	return r.Allowed
+	allowed, _ := in.review(ctx, in.cluster.Namespace, r)
+	return allowed
 }
 
 // RepairRights says whether the function may delete pods, and whether it may patch statefulsets/status.

@@ -22,11 +22,11 @@ type Settings map[string]string
 const Unreadable = "?"
 
 // readSettings reads the settings of the trigger or the function from its pod template.
-func readSettings(ctx context.Context, c *plugin.Cluster, in *Installation, program string) (Settings, error) {
+func (in *Installation) readSettings(ctx context.Context, program string) (Settings, error) {
 	s := Settings{}
 	for _, container := range in.Pods[program].Containers {
 		for _, variable := range container.Env {
-			value, err := readVariable(ctx, c, in.Namespace, variable)
+			value, err := readVariable(ctx, in.cluster, in.Namespace, variable)
 			if err != nil {
 				return nil, err
 			}

@@ -22,7 +22,7 @@ func TestOnlyAListThatWasReadProvesThatTheFunctionRefusesANamespace(t *testing.T
 	} {
 		in := &Installation{Namespace: "home", Pods: map[string]corev1.PodSpec{FunctionName: {Containers: []corev1.Container{c.function}}}}
 		var err error
-		if in.functionSettings, err = readSettings(t.Context(), nil, in, FunctionName); err != nil {
+		if in.functionSettings, err = in.readSettings(t.Context(), FunctionName); err != nil {
 			t.Fatal(err)
 		}
 		if got := in.FunctionRefuses("db"); got != c.want || in.FunctionRefuses("home") && name == "no list" {

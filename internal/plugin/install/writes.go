@@ -43,8 +43,8 @@ func (in *Installation) WriteTrial(ctx context.Context) (trial WriteTrial, possi
 	return WriteTrial{client: client, function: function, mayImpersonate: in.mayImpersonateFunction(ctx)}, true
 }
 
-// ChangesOwnWrite says that an admission rule changes an empty write of the user. It is false if the user may not write.
-func ChangesOwnWrite(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) bool {
+// changesOwnWrite says that an admission rule changes an empty write of the user. It is false if the user may not write.
+func changesOwnWrite(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) bool {
 	trial := WriteTrial{client: admissionClient(c)}
 	if trial.client == nil {
 		return false
