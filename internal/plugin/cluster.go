@@ -87,13 +87,28 @@ func (c *Cluster) Observer(api observe.API) *observe.Observer {
 
 // ConfigMapsOf reads the ConfigMaps of the pod template. It leaves out those that it cannot read.
 func (c *Cluster) ConfigMapsOf(ctx context.Context, set *appsv1.StatefulSet) podspec.ConfigMaps {
+	return ConfigMapsOf(set, func(namespace, name string) (*corev1.ConfigMap, error) { return c.API.ConfigMap(ctx, namespace, name) })
+}
+
+// ConfigMapsOf is Cluster.ConfigMapsOf for any source, such as files.
+func ConfigMapsOf(set *appsv1.StatefulSet, read func(namespace, name string) (*corev1.ConfigMap, error)) podspec.ConfigMaps {
 	found := podspec.ConfigMaps{}
 	for _, name := range podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec) {
-		if m, err := c.API.ConfigMap(ctx, set.Namespace, name); err == nil {
+		if m, err := read(set.Namespace, name); err == nil {
 			found[name] = m.Data
 		}
 	}
 	return found
+}
+
+// ServicesIn returns none if it cannot read all.
+func ServicesIn(ctx context.Context, api observe.API, namespace string) map[string]*corev1.Service {
+	byName := map[string]*corev1.Service{}
+	reader, canRead := api.(observe.ServiceReader)
+	if !canRead || reader.EachService(ctx, namespace, func(s *corev1.Service) { byName[s.Name] = s.DeepCopy() }) != nil {
+		return nil
+	}
+	return byName
 }
 
 func (c *Cluster) StatefulSet(ctx context.Context, name string) (*appsv1.StatefulSet, error) {

@@ -38,7 +38,8 @@ type adoptFacts struct {
 	notes          []check.Finding // about the cluster; they never change the answer
 	chart          chart
 	member         podspec.Member
-	services       []corev1.Service
+	// services only make the advice more exact.
+	services map[string]*corev1.Service
 	usedObjects
 
 	memberCertificate, trustedCA []byte // of etcd; only for a manifest
@@ -84,7 +85,7 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 	return adoptFacts{
 		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, change: change, notes: notes, usedObjects: api.usedObjects,
 		options: o, flags: o.ClusterFlags(), configMap: configMap, configText: configText, configIsChosen: o.configMap != "" || o.configFile != "",
-		member: podspec.MemberOf(set, 0, api.configMaps), services: readServices(ctx, c.API, set.Namespace),
+		member: podspec.MemberOf(set, 0, api.configMaps), services: plugin.ServicesIn(ctx, c.API, set.Namespace),
 	}, nil
 }
 

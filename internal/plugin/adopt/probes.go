@@ -70,7 +70,7 @@ func (f adoptFacts) addReadinessProbe() string {
 	}
 	add := f.afterAdoption("add to the container: " + f.probeWithoutQuorum("readinessProbe"))
 	const why = ", or a pod may never become Ready; "
-	switch service := f.governingService(); {
+	switch service := f.services[f.set.Spec.ServiceName]; {
 	case f.set.Spec.ServiceName == "":
 	case service == nil:
 		return "Service " + f.set.Spec.ServiceName + " needs `publishNotReadyAddresses: true`" + why + add

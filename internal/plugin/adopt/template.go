@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -82,6 +84,13 @@ func checkPreStop(facts adoptFacts) []check.Finding {
 	}
 	return []check.Finding{{Severity: check.Note, Code: "NoPreStopSleep", Remedy: facts.afterAdoption(remedy),
 		What: fmt.Sprintf("clients of a ClusterIP Service can wait a second at each restart, because container %s has no preStop sleep", etcd.Name)}}
+}
+
+// mayHaveClusterIP takes the Services for incomplete if they lack the one that gives the pods their DNS names.
+func (f adoptFacts) mayHaveClusterIP() bool {
+	pod := f.member.Exposure()
+	leadsToEtcd := func(s *corev1.Service) bool { return !podspec.IsHeadless(s) && pod.IsServedBy(s) }
+	return f.services[f.set.Spec.ServiceName] == nil || slices.ContainsFunc(slices.Collect(maps.Values(f.services)), leadsToEtcd)
 }
 
 // bitnamiImage matches images such as docker.io/bitnami/etcd:3.5. In 2025, Docker Hub moved all their

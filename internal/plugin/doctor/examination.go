@@ -11,6 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -36,6 +37,20 @@ func (e *examination) exists(err error) guard.Answer {
 		e.err = cmp.Or(e.err, plugin.WithRemedy("check the installation", err))
 	}
 	return guard.Unknown
+}
+
+// settingsOf leaves it to the check of the settings to say why they are not known.
+func (e *examination) settingsOf(ctx context.Context, set *appsv1.StatefulSet) (s settings.Settings, isKnown bool) {
+	text := ""
+	if name := set.Annotations[events.AnnotationConfig]; name != "" {
+		config, err := e.API.ConfigMap(ctx, set.Namespace, name)
+		if err != nil {
+			return s, false
+		}
+		text = config.Data[settings.ConfigKey]
+	}
+	s, problem := settings.Configure(set, text, e.ConfigMapsOf(ctx, set))
+	return s, problem == nil
 }
 
 // neededByEveryStatefulSet lists the rights that the trigger and the function need in each namespace

@@ -16,8 +16,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
-	"github.com/etcdroll/etcdroll/internal/state/settings"
-	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -52,7 +50,7 @@ func (e *examination) checkNetwork(ctx context.Context) (list []check.Finding) {
 
 // checkWayToMembers reports the first member that the function may not reach.
 func (e *examination) checkWayToMembers(ctx context.Context, function, member netpolicy.Party, set *appsv1.StatefulSet) []check.Finding {
-	port, isKnown := e.clientPort(ctx, set)
+	configured, isKnown := e.settingsOf(ctx, set)
 	if !isKnown {
 		return nil
 	}
@@ -63,7 +61,7 @@ func (e *examination) checkWayToMembers(ctx context.Context, function, member ne
 			continue
 		}
 		member.Pod = *pod
-		way := netpolicy.Connection{From: function, To: member, Port: port}
+		way := netpolicy.Connection{From: function, To: member, Port: int32(configured.Port)}
 		if found := findingsOf(way, "the function", "pod "+pod.Name); found != nil {
 			return found
 		}
@@ -136,17 +134,4 @@ func (e *examination) readProgram(ctx context.Context, p netpolicy.Party, name s
 	}
 	p.Pod.Labels, p.PodIsUnknown = own, true
 	return p
-}
-
-func (e *examination) clientPort(ctx context.Context, set *appsv1.StatefulSet) (port int32, isKnown bool) {
-	text := ""
-	if name := set.Annotations[events.AnnotationConfig]; name != "" {
-		config, err := e.API.ConfigMap(ctx, set.Namespace, name)
-		if err != nil {
-			return 0, false
-		}
-		text = config.Data[settings.ConfigKey]
-	}
-	s, problem := settings.Configure(set, text, e.ConfigMapsOf(ctx, set))
-	return int32(s.Port), problem == nil
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -18,19 +17,11 @@ import (
 // checkRehearsal reports what the next rehearsal would lack, and what the last one has lacked. A dry run does not show
 // every cause, such as full nodes.
 func (e *examination) checkRehearsal(ctx context.Context, set *appsv1.StatefulSet) []check.Finding {
-	c, text := e.In(set.Namespace), ""
-	if name := set.Annotations[events.AnnotationConfig]; name != "" {
-		config, err := c.API.ConfigMap(ctx, set.Namespace, name)
-		if err != nil { // the check of the settings reports this
-			return lastRehearsal(set)
-		}
-		text = config.Data[settings.ConfigKey]
-	}
-	s, problem := settings.Configure(set, text, c.ConfigMapsOf(ctx, set))
-	if problem != nil {
+	s, isKnown := e.settingsOf(ctx, set)
+	if !isKnown {
 		return lastRehearsal(set)
 	}
-	return append(e.installations[set.Namespace].RehearsalNotes(ctx, c, set, s), lastRehearsal(set)...)
+	return append(e.installations[set.Namespace].RehearsalNotes(ctx, e.In(set.Namespace), set, s), lastRehearsal(set)...)
 }
 
 // lastRehearsal reports that the latest rollout with Jobs has gone on without its rehearsal, or without its trial.

@@ -7,6 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
@@ -34,11 +35,5 @@ func (o Objects) IsForEtcdroll(set *appsv1.StatefulSet) bool {
 
 // ConfigMapsOf leaves out the ConfigMaps of the pod that the files lack, or that are faulty.
 func (o Objects) ConfigMapsOf(set *appsv1.StatefulSet) podspec.ConfigMaps {
-	maps := podspec.ConfigMaps{}
-	for _, name := range podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec) {
-		if m, err := o.ConfigMap(set.Namespace, name); err == nil {
-			maps[name] = m.Data
-		}
-	}
-	return maps
+	return plugin.ConfigMapsOf(set, o.ConfigMap)
 }

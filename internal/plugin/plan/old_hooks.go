@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -66,13 +67,10 @@ func (p *proposal) excuseRemovalUnderOnDelete(c change) {
 }
 
 func risksOf(ctx context.Context, cluster observe.API, set *appsv1.StatefulSet) []guard.Risk {
-	maps := podspec.ConfigMaps{}
-	for _, name := range podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec) {
-		if m, err := cluster.ConfigMap(ctx, set.Namespace, name); err == nil {
-			maps[name] = m.Data
-		}
+	read := func(namespace, name string) (*corev1.ConfigMap, error) {
+		return cluster.ConfigMap(ctx, namespace, name)
 	}
-	return podspec.Template(set, maps).Risks
+	return podspec.Template(set, plugin.ConfigMapsOf(set, read)).Risks
 }
 
 // unreadHooks leaves out proven harm, which has no digest, and start scripts, which have another code.

@@ -11,10 +11,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // This file judges a change of a Service itself. That takes effect at once, so no gate could hold it back.
@@ -45,22 +45,14 @@ func (c change) endpoints(pods []*corev1.Pod) (list []endpoint) {
 	return list
 }
 
-// presentServices is empty if they cannot be read. Each Service of the files then counts as new.
-func (c change) presentServices(ctx context.Context) map[string]*corev1.Service {
-	byName := map[string]*corev1.Service{}
-	if services, ok := c.present.(observe.ServiceReader); ok {
-		_ = services.EachService(ctx, c.live.Namespace, func(s *corev1.Service) { byName[s.Name] = s.DeepCopy() })
-	}
-	return byName
-}
-
 func (p *proposal) judgeServices(ctx context.Context, c change, running []*corev1.Pod) {
 	proposed, _ := c.files.Services(c.live.Namespace)
 	pods := c.endpoints(running)
 	if len(proposed) == 0 || len(pods) == 0 {
 		return
 	}
-	present := c.presentServices(ctx)
+	// If they cannot be read, each Service of the files counts as new.
+	present := plugin.ServicesIn(ctx, c.present, c.live.Namespace)
 	for _, after := range proposed {
 		before, namesThePods := present[after.Name], after.Name == c.proposed.Spec.ServiceName
 		if namesThePods && selectsNoPodAnyMore(before, after, pods) {
