@@ -6,15 +6,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
-	"github.com/etcdroll/etcdroll/internal/state/ownership"
+	"github.com/etcdroll/etcdroll/internal/plugin/report"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -22,7 +24,7 @@ import (
 // runChecks returns the result of each check, in the order in which a person solves
 // the problems. So it names missing parts before pods that do not start without them.
 func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err error) {
-	report := func(name string, found []check.Finding, ifNone string) {
+	add := func(name string, found []check.Finding, ifNone string) {
 		if len(found) == 0 && ifNone != "" {
 			found = []check.Finding{{Severity: check.Passed, Code: "Passed", What: ifNone}}
 		}
@@ -33,48 +35,49 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 	}
 	in := e.installation
 	installed := in.Found == guard.Yes || in.ForOthers
-	report("Installed", e.checkInstalled(), "both programs of etcdroll, the trigger and the function, are installed in namespace "+in.Namespace)
+	add("Installed", e.checkInstalled(), "both programs of etcdroll, the trigger and the function, are installed in namespace "+in.Namespace)
 	// The RoleBinding names the ServiceAccounts, but the user may not look into their namespace.
 	if in.Found == guard.Unknown && in.Namespace != e.Namespace {
-		report("Accounts", e.checkRights(), "the trigger and the function have their permissions in namespace "+e.Namespace)
+		add("Accounts", e.checkRights(), "the trigger and the function have their permissions in namespace "+e.Namespace)
 	}
 	if installed {
-		report("Accounts", e.checkAccounts(ctx), "both have their ServiceAccount and their permissions")
-		report("Namespaces", e.checkOtherNamespaces(ctx), "")
-		report("Versions", e.checkVersions(), "both run version "+e.version(install.TriggerName))
-		report("Sink", e.checkSink(ctx), "the trigger sends its events to the function")
+		add("Accounts", e.checkAccounts(ctx), "both have their ServiceAccount and their permissions")
+		add("Namespaces", e.checkOtherNamespaces(ctx), "")
+		add("Versions", e.checkVersions(), "both run version "+e.version(install.TriggerName))
+		add("Sink", e.checkSink(ctx), "the trigger sends its events to the function")
 		pods := "the pods of both are available, and none runs an old version"
 		if in.Knative != nil {
 			pods = "the pods of the trigger are available and up to date, and the Knative Service is Ready, which needs no pod"
 		}
-		report("Pods", e.checkPods(), pods)
+		add("Pods", e.checkPods(), pods)
 	}
 	if installed && in.Settings.ElectsLeader() {
-		report("Lease", e.checkLease(ctx), "the trigger watches the StatefulSets")
+		add("Lease", e.checkLease(ctx), "the trigger watches the StatefulSets")
 	}
-	report("Served", e.checkServed(), "each StatefulSet with the label "+events.LabelManaged+" has an installation of etcdroll")
-	report("Forgotten", e.checkForgotten(), "no StatefulSet is locked without reason")
+	add("Served", e.checkServed(), "each StatefulSet with the label "+events.LabelManaged+" has an installation of etcdroll")
+	add("Forgotten", e.checkForgotten(), "no StatefulSet is locked without reason")
 	// The dry run needs only permissions in the namespace of the StatefulSets, so the user need not see the trigger.
 	if in.Found == guard.Unknown || installed && in.Settings.ReviewsEvictions() {
-		report("Evictions", e.checkEvictions(ctx), "the API server asks the trigger before it evicts a pod")
+		add("Evictions", e.checkEvictions(ctx), "the API server asks the trigger before it evicts a pod")
 	}
-	report("Writes", e.checkWrites(ctx), "")
-	report("Loops", e.checkLoops(), "")
-	report("Network", e.checkNetwork(ctx), "")
-	report("Drains", e.checkDrains(), "")
+	add("Writes", e.checkWrites(ctx), "")
+	add("Loops", e.checkLoops(), "")
+	add("Network", e.checkNetwork(ctx), "")
+	add("Drains", e.checkDrains(), "")
 	if slices.ContainsFunc(e.managed, func(set *appsv1.StatefulSet) bool { return plugin.IsAppliedByFlux(set) }) {
-		report("Flux", e.checkFlux(), "Flux leaves the labels and annotations of etcdroll alone")
+		add("Flux", e.checkFlux(), "Flux leaves the labels and annotations of etcdroll alone")
 	}
 	for _, set := range e.managed {
-		report("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
-		report("Rehearsal", e.checkRehearsal(ctx, set), "")
-		report("Nodes", e.checkNodes(ctx, set), "")
-		report("Claims", e.checkClaims(ctx, set), "")
+		add("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
+		add("Rehearsal", e.checkRehearsal(ctx, set), "")
+		// These two never count as unknown, because that would change the exit code for a user who may not list pods.
+		add("Nodes", report.CheckNodesOf(ctx, e.In(set.Namespace), set), "")
+		add("Claims", e.checkClaims(ctx, set), "")
 	}
 	if in.Found != guard.No {
-		report("Repair", in.RepairNotes(ctx), "etcdroll may give a new template to a broken member")
-		report("Lock", in.LockNotes(ctx), "an admission policy protects the lock")
-		report("Off", in.OffNotes(ctx), "")
+		add("Repair", in.RepairNotes(ctx), "etcdroll may give a new template to a broken member")
+		add("Lock", in.LockNotes(ctx), "an admission policy protects the lock")
+		add("Off", in.OffNotes(ctx), "")
 	}
 	return list, e.err
 }
@@ -183,10 +186,7 @@ func (e *examination) checkRights() (list []check.Finding) {
 // version returns the tag of the program's image, or "" if the image does not name a version.
 func (e *examination) version(program string) string {
 	for _, container := range e.installation.Pods[program].Containers {
-		image, _, _ := strings.Cut(container.Image, "@")    // without the digest
-		image = image[strings.LastIndexByte(image, '/')+1:] // without the registry, which may have a port
-		_, tag, _ := strings.Cut(image, ":")
-		if tag != "latest" {
+		if tag := podspec.ImageOf(&container).Tag; tag != "latest" {
 			return tag
 		}
 	}
@@ -207,88 +207,29 @@ func (e *examination) checkVersions() []check.Finding {
 	return nil
 }
 
-// wasManaged reports whether etcdroll has ever written to the StatefulSet. If not, the lock is its owner's, and
-// remove would let the next template restart the members unguarded.
-func wasManaged(set *appsv1.StatefulSet) bool {
-	return set.Annotations[events.AnnotationPhase] != "" || set.Annotations[events.AnnotationRollout] != ""
-}
+const (
+	// longestHandover gives a waiting trigger two tries to take a Lease that another has given back.
+	longestHandover = 10 * time.Second
+	readLeaseEvery  = 500 * time.Millisecond
+)
 
-// checkServed reports StatefulSets that have the label of etcdroll, although no installation manages
-// them.
-func (e *examination) checkServed() []check.Finding {
-	var list []check.Finding
-	for _, set := range e.managed {
-		name, in := set.Namespace+"/"+set.Name, e.installations[set.Namespace]
-		watched := in.Settings.Watches(set.Namespace)
-		found := check.Finding{Severity: check.Stop, Code: "NamespaceNotServed",
-			What: "changes of the template of " + name + " do not reach its pods, because etcdroll is not installed for its namespace"}
-		switch {
-		case in.Found == guard.Yes && watched == guard.Yes:
-			continue
-		case in.Found != guard.Unknown && watched == guard.No:
-			found.Remedy = in.AddNamespace(set.Namespace)
-		case in.Found != guard.No:
-			found = e.noRight("see whether etcdroll is installed for " + name)
-		case set.Namespace == e.Namespace: // checkInstalled has the remedy
-			found = check.Finding{Severity: check.Stop, Code: "NotInstalled", What: name + " waits for this installation", Remedy: "install etcdroll as shown above"}
-		case wasManaged(set) && !in.HasObjects: // etcdroll was uninstalled
-			found.Remedy = "let Kubernetes update the StatefulSet by itself, with the command. Or install etcdroll for the namespace: " + install.SeveralNamespaces
-			found.Commands = []string{e.Flags.PluginCommand("remove", set.Namespace, set.Name)}
-		default:
-			found.Remedy = "to see how to install or repair it, run: " + e.Flags.DoctorCommand(set.Namespace)
+// checkLease reports if no trigger works. Of several triggers, only the one that holds the Lease sends
+// events, and it renews the Lease as long as it runs. Between two holders, the check waits for the second.
+func (e *examination) checkLease(ctx context.Context) []check.Finding {
+	for start := time.Now(); time.Since(start) < longestHandover; time.Sleep(readLeaseEvery) {
+		lease, err := e.Client.CoordinationV1().Leases(e.installation.Namespace).Get(ctx, install.TriggerName, metav1.GetOptions{})
+		exists := e.exists(err)
+		if exists == guard.Unknown {
+			return []check.Finding{e.noRight("see Lease " + install.TriggerName)}
 		}
-		list = append(list, found)
+		if exists == guard.No || !install.IsRenewed(lease.Spec, e.Clock()) {
+			break
+		}
+		if ptr.Deref(lease.Spec.HolderIdentity, "") != "" {
+			return nil
+		}
 	}
-	return list
-}
-
-// checkForgotten reports StatefulSets that are locked without the label of etcdroll: the partition prevents
-// Kubernetes from replacing any pod. It also reports those that have lost both.
-func (e *examination) checkForgotten() []check.Finding {
-	var list []check.Finding
-	for _, set := range e.sets {
-		s := plugin.ReadSet(set)
-		runsEtcd := slices.ContainsFunc(set.Spec.Template.Spec.Containers, func(c corev1.Container) bool { return strings.Contains(c.Image, "etcd") })
-		forEtcdroll := plugin.IsMarked(set) || runsEtcd // a StatefulSet of another program may have a partition for its own reasons
-		adopt := e.Flags.PluginCommand("adopt", s.Namespace, s.Name)
-		if ownership.LostLabel(set) && !s.LockedByPartition() {
-			list = append(list, check.Finding{Severity: check.Warn, Code: "LabelLost", Commands: []string{adopt},
-				What:   fmt.Sprintf("%s/%s has lost the label %s, so Kubernetes replaces its pods without the gates", s.Namespace, s.Name, events.LabelManaged),
-				Remedy: "if you want that, run: " + e.Flags.PluginCommand("remove", s.Namespace, s.Name) + ". Otherwise put the label into the manifest, and run the command"})
-		}
-		if !s.LockedByPartition() || !forEtcdroll || s.Managed {
-			continue
-		}
-		found := check.Finding{Severity: check.Stop, Code: "LockedButUnmanaged",
-			What:     fmt.Sprintf("changes of the template of %s/%s do not reach its pods, because its partition locks it, and etcdroll does not manage it", s.Namespace, s.Name),
-			Remedy:   "if another tool lowers the partition for its rollouts, retire that tool first. Then let etcdroll manage the StatefulSet, with the command",
-			Commands: []string{adopt}}
-		if wasManaged(set) {
-			found.Remedy = "if it has lost its label by mistake, run: " + adopt + ". Otherwise let Kubernetes update it by itself, with the command"
-			found.Commands = []string{e.Flags.PluginCommand("remove", s.Namespace, s.Name)}
-		}
-		list = append(list, found)
-	}
-	return list
-}
-
-// checkFlux reports labels and annotations of etcdroll that Flux removes with its next apply.
-func (e *examination) checkFlux() []check.Finding {
-	var list []check.Finding
-	for _, set := range e.managed {
-		keys := plugin.KeysThatFluxRemoves(set)
-		if len(keys) == 0 || !plugin.IsAppliedByFlux(set) {
-			continue
-		}
-		verb := "adopt"
-		if events.IsPaused(set.Annotations) { // adopt would advise to end the pause
-			verb = "pause"
-		}
-		list = append(list, check.Finding{Severity: check.Stop, Code: "OldFieldManager",
-			What: fmt.Sprintf("Flux removes %s from %s/%s unless Git has them, because the name of their field manager begins with \"kubectl\"",
-				strings.Join(keys, ", "), set.Namespace, set.Name),
-			Remedy:   "move them to the field manager " + plugin.FieldManager + " with the command",
-			Commands: []string{e.Flags.PluginCommand(verb, set.Namespace, set.Name)}})
-	}
-	return list
+	return []check.Finding{{Severity: check.Stop, Code: "NoLeaseHolder",
+		What:   "no trigger watches the StatefulSets, so no rollout begins. The Lease " + install.TriggerName + " has no holder",
+		Remedy: "look for the reason in the log of the trigger, and run: " + e.triggerLog()}}
 }

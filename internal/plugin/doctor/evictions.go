@@ -2,9 +2,7 @@ package doctor
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"time"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -82,18 +80,6 @@ func (e *examination) checkEvictions(ctx context.Context) []check.Finding {
 				"and NetworkPolicies. If it can, " + readLog}
 	}
 	return []check.Finding{found}
-}
-
-// checkDrains only warns, because a refusal is the installation at work.
-func (e *examination) checkDrains() (list []check.Finding) {
-	for _, set := range e.managed {
-		if r := plugin.RefusedDrain(set, e.Clock()); r != nil {
-			list = append(list, check.Finding{Severity: check.Warn, Code: "DrainRefused",
-				What:   fmt.Sprintf("a drain was refused for %s/%s %s ago: %s", set.Namespace, set.Name, max(0, e.Clock().Sub(r.At)).Truncate(time.Second), r.Why),
-				Remedy: "if this does not end, look at the members: " + e.Flags.PluginCommand("status", set.Namespace, set.Name)})
-		}
-	}
-	return list
 }
 
 func lacksCertificate(w admissionv1.ValidatingWebhook) bool { return len(w.ClientConfig.CABundle) == 0 }
