@@ -141,13 +141,10 @@ func (t WriteTrial) try(ctx context.Context, set *appsv1.StatefulSet, user strin
 
 func changedFields(before, after *appsv1.StatefulSet) string {
 	after.Spec.UpdateStrategy = before.Spec.UpdateStrategy // our own lock policy corrects the partition
-	var fields []string
-	for _, change := range slices.Concat(
+	changes := slices.Concat(
 		revisions.Differences("metadata.labels", before.Labels, after.Labels),
 		revisions.Differences("metadata.annotations", before.Annotations, after.Annotations),
 		revisions.Differences("spec", before.Spec, after.Spec),
-	) {
-		fields = append(fields, change.Field)
-	}
-	return strings.Join(fields, ", ")
+	)
+	return strings.Join(revisions.Fields(changes), ", ")
 }

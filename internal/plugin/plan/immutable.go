@@ -28,11 +28,11 @@ func (p *proposal) judgeImmutableFields(live, proposed *appsv1.StatefulSet) {
 	if equality.Semantic.DeepEqual(before, after) {
 		return
 	}
-	changes := revisions.Differences("spec", withNamedClaims(before), withNamedClaims(after))
+	changes := revisions.Differences("spec", before, after)
 	p.Changes = append(p.Changes, changes...)
 	remedy := "keep the old value. A tool that replaces the StatefulSet for it, as Pulumi does, stops all members. " +
 		wayToRecreate(live, proposed)
-	p.find(codeImmutableField, remedy, "the API server refuses a change of %s", fieldsIn(changes))
+	p.find(codeImmutableField, remedy, "the API server refuses a change of %s", fieldsText(revisions.Fields(changes)))
 }
 
 // excuseMarksOfAdmission removes from the live claim templates the labels and annotations that no known manifest has. A
@@ -86,28 +86,8 @@ func immutablePart(set *appsv1.StatefulSet) appsv1.StatefulSetSpec {
 	return spec
 }
 
-// withNamedClaims lets a difference name its claim template, as it names a container.
-func withNamedClaims(spec appsv1.StatefulSetSpec) any {
-	type namedClaim struct {
-		Name string `json:"name"`
-		corev1.PersistentVolumeClaim
-	}
-	named := struct {
-		appsv1.StatefulSetSpec
-		Claims []namedClaim `json:"volumeClaimTemplates"`
-	}{StatefulSetSpec: spec}
-	for _, claim := range spec.VolumeClaimTemplates {
-		named.Claims = append(named.Claims, namedClaim{claim.Name, claim})
-	}
-	return named
-}
-
-func fieldsIn(changes []revisions.Change) string {
+func fieldsText(fields []string) string {
 	const named = 3
-	var fields []string
-	for _, c := range changes {
-		fields = append(fields, c.Field)
-	}
 	switch {
 	case len(fields) == 0:
 		return "spec.volumeClaimTemplates or spec.selector, even if only an order or an empty value differs"

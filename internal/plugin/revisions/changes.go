@@ -38,6 +38,14 @@ func (c Change) showsAValue() bool {
 	return isShown(c.From) || isShown(c.To)
 }
 
+// Fields returns the path of each change.
+func Fields(changes []Change) (fields []string) {
+	for _, c := range changes {
+		fields = append(fields, c.Field)
+	}
+	return fields
+}
+
 const maxLength = 200
 
 // Differences lists how an object of a manifest differs from that of the cluster, in words that may reach the log of a

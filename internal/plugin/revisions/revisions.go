@@ -40,12 +40,7 @@ func Read(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (List
 }
 
 // ChangedFields returns the paths of the fields that differ. It knows none if a revision is gone.
-func (l List) ChangedFields(from, to string) (fields []string) {
-	for _, c := range l.changes(from, to) {
-		fields = append(fields, c.Field)
-	}
-	return fields
-}
+func (l List) ChangedFields(from, to string) []string { return Fields(l.changes(from, to)) }
 
 func (l List) changes(from, to string) []Change {
 	if l[from] == nil || l[to] == nil {

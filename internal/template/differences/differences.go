@@ -7,12 +7,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"unicode"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 )
@@ -71,7 +71,7 @@ var keptByApply = []string{".imagePullPolicy", ".serviceAccount", ".kubectl.kube
 
 func compare(path string, from, to any) []Difference {
 	var found []Difference
-	switch shapeOf(from, to).(type) {
+	switch cmp.Or(from, to).(type) {
 	case []any:
 		return compareLists(path, from, to)
 	case map[string]any:
@@ -83,13 +83,6 @@ func compare(path string, from, to any) []Difference {
 		return []Difference{whole}
 	}
 	return found
-}
-
-func shapeOf(from, to any) any {
-	if from == nil {
-		return to
-	}
-	return from
 }
 
 func valueOf(tree any) Value {
@@ -143,11 +136,7 @@ func compareLists(path string, from, to any) (found []Difference) {
 	return found
 }
 
-func keysOfBoth(a, b map[string]any) []string {
-	keys := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
-	slices.Sort(keys)
-	return slices.Compact(keys)
-}
+func keysOfBoth(a, b map[string]any) []string { return sets.List(sets.KeySet(a).Union(sets.KeySet(b))) }
 
 // elementsOf names an element by its name, or a flag by the flag, so that an insertion changes one field. The others
 // get numbers.
@@ -158,7 +147,8 @@ func elementsOf(tree any) (order []string, byName map[string]any) {
 		name := ""
 		switch v := element.(type) {
 		case map[string]any:
-			name, _ = v["name"].(string)
+			metadata, _ := v["metadata"].(map[string]any)
+			name, _ = cmp.Or(v["name"], metadata["name"]).(string)
 		case string:
 			wordBefore, _ := list[max(0, i-1)].(string)
 			name, element = readWord(v, wordBefore)
