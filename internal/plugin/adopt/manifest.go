@@ -42,7 +42,7 @@ func (o *adoptOptions) judgeManifests(ctx context.Context) error {
 			others = append(others, set.Namespace+"/"+set.Name)
 			continue
 		}
-		if err := manifest.Refusal(api.Faults()...); err != nil {
+		if err := manifest.Refusal(api.Faults...); err != nil {
 			return err
 		}
 		reports = append(reports, newManifestReport(facts))

@@ -23,24 +23,19 @@ type API struct {
 	Set     *appsv1.StatefulSet
 	Objects manifest.Objects
 
-	pods []*corev1.Pod // none, unless Running has made them
+	// Pods are those that Running has made.
+	Pods []*corev1.Pod
+	// Faults are those of the objects that were asked for. Read them only after an observation.
+	Faults []error
 
 	// Several objects are read at once.
-	mu     sync.Mutex
-	faults []error
+	mu sync.Mutex
 }
 
 // Cluster returns a cluster that has only this API, and in which no member answers.
 func (a *API) Cluster() *plugin.Cluster {
 	members := func(guard.Limits) observe.EtcdAPI { return noMembers{} }
 	return &plugin.Cluster{Namespace: a.Set.Namespace, API: a, Clock: time.Now, Members: members}
-}
-
-// Faults returns those of the objects that were asked for.
-func (a *API) Faults() []error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return slices.Clone(a.faults)
 }
 
 // asMissing records the fault of an object, and lets the object count as missing. Only later is it known whether
@@ -51,8 +46,8 @@ func (a *API) asMissing(err error) error {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !slices.Contains(a.faults, err) {
-		a.faults = append(a.faults, err)
+	if !slices.Contains(a.Faults, err) {
+		a.Faults = append(a.Faults, err)
 	}
 	return apierrors.NewNotFound(corev1.Resource("objects"), "")
 }
@@ -62,7 +57,7 @@ func (a *API) GetStatefulSet(context.Context, string, string) (*appsv1.StatefulS
 }
 
 func (a *API) Pod(_ context.Context, _, name string) (*corev1.Pod, error) {
-	for _, pod := range a.pods {
+	for _, pod := range a.Pods {
 		if pod.Name == name {
 			return pod, nil
 		}

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -25,29 +27,23 @@ type gaps struct {
 	isGenerated func(secret string) bool
 
 	// Several objects are read at once.
-	mu   sync.Mutex
-	list []gap
-}
-
-type gap struct {
-	podspec.KeyRef
-	isGenerated bool
+	mu sync.Mutex
+	// These have entries such as "Secret tls".
+	missing, generated sets.Set[string]
 }
 
 var errNotInFiles = errors.New("the files do not show it")
 
 // add returns the error for an object that etcdroll may not read. The rules take that for neither present nor absent.
-func (g *gaps) add(kind, name string, isGenerated bool) error {
+func (g *gaps) add(list sets.Set[string], kind, name string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if one := (gap{podspec.KeyRef{Kind: kind, Name: name}, isGenerated}); !slices.Contains(g.list, one) {
-		g.list = append(g.list, one)
-	}
+	list.Insert(kind + " " + name)
 	return apierrors.NewForbidden(corev1.Resource(kind), name, errNotInFiles)
 }
 
 func (g *gaps) has(kind string) bool {
-	return slices.ContainsFunc(g.list, func(one gap) bool { return one.Kind == kind })
+	return slices.ContainsFunc(sets.List(g.missing.Union(g.generated)), func(object string) bool { return strings.HasPrefix(object, kind+" ") })
 }
 
 // withGaps answers that an object cannot be read if the files lack it, because the cluster may well have it.
@@ -65,7 +61,7 @@ func (w withGaps) ConfigMap(ctx context.Context, namespace, name string) (*corev
 	if !apierrors.IsNotFound(err) {
 		return m, err
 	}
-	if unreadable := w.add("ConfigMap", name, false); !w.reportsMissingConfigMaps {
+	if unreadable := w.add(w.missing, "ConfigMap", name); !w.reportsMissingConfigMaps {
 		return nil, unreadable
 	}
 	return nil, err
@@ -75,9 +71,9 @@ func (w withGaps) Secret(ctx context.Context, namespace, name string) (*corev1.S
 	secret, err := w.Objects.Secret(ctx, namespace, name)
 	switch {
 	case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
-		return nil, w.add("Secret", name, false)
+		return nil, w.add(w.missing, "Secret", name)
 	case err == nil && w.isGenerated(name):
-		return nil, w.add("Secret", name, true)
+		return nil, w.add(w.generated, "Secret", name)
 	}
 	return secret, err
 }
@@ -85,7 +81,7 @@ func (w withGaps) Secret(ctx context.Context, namespace, name string) (*corev1.S
 func (w withGaps) ServiceAccount(ctx context.Context, namespace, name string) (*corev1.ServiceAccount, error) {
 	account, err := w.Objects.ServiceAccount(ctx, namespace, name)
 	if apierrors.IsNotFound(err) {
-		return nil, w.add("ServiceAccount", name, false)
+		return nil, w.add(w.missing, "ServiceAccount", name)
 	}
 	return account, err
 }

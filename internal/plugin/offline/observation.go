@@ -7,6 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
@@ -28,9 +29,8 @@ type Observation struct {
 // Observe reads the cluster of a as the function would. after shows that cluster once the files are applied, and set
 // is the StatefulSet that it has. Observe may change set.
 func (a *API) Observe(ctx context.Context, after Objects, set *appsv1.StatefulSet, files manifest.Objects) (Observation, error) {
-	o := Observation{gaps: &gaps{isGenerated: func(secret string) bool {
-		return hasGeneratedCertificates(a.Objects, files, set.Namespace, secret)
-	}}}
+	isGenerated := func(secret string) bool { return hasGeneratedCertificates(a.Objects, files, set.Namespace, secret) }
+	o := Observation{gaps: &gaps{isGenerated: isGenerated, missing: sets.New[string](), generated: sets.New[string]()}}
 	if name := set.Annotations[events.AnnotationConfig]; len(validation.IsDNS1123Subdomain(name)) == 0 {
 		if _, err := after.ConfigMap(ctx, set.Namespace, name); apierrors.IsNotFound(err) {
 			o.missingSettings = name
@@ -63,17 +63,7 @@ func (o Observation) Gates() []guard.Gate {
 
 // NotChecked names the objects whose content the files do not show.
 func (o Observation) NotChecked() (texts []string) {
-	var missing, generated []string
-	for _, one := range o.gaps.list {
-		if name := one.Kind + " " + one.Name; one.isGenerated {
-			generated = append(generated, name)
-		} else {
-			missing = append(missing, name)
-		}
-	}
-	// The order of the requests differs from run to run.
-	slices.Sort(missing)
-	slices.Sort(generated)
+	missing, generated := sets.List(o.gaps.missing), sets.List(o.gaps.generated)
 	if o.missingSettings != "" {
 		texts = append(texts, "the settings of etcdroll, because neither side has ConfigMap "+o.missingSettings)
 	}

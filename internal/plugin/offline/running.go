@@ -3,7 +3,6 @@ package offline
 import (
 	"cmp"
 	"encoding/json"
-	"path"
 	"strconv"
 	"strings"
 	"time"
@@ -40,13 +39,10 @@ func Unstarted(set *appsv1.StatefulSet, files manifest.Objects) *API {
 func Running(set *appsv1.StatefulSet, files manifest.Objects) *API {
 	a := Unstarted(set, files)
 	for i := range plugin.ReadSet(a.Set).PodCount() {
-		a.pods = append(a.pods, readyPod(a.Set, i))
+		a.Pods = append(a.Pods, readyPod(a.Set, i))
 	}
 	return a
 }
-
-// Pods returns those that Running has made.
-func (a *API) Pods() []*corev1.Pod { return a.pods }
 
 // asApplied returns the StatefulSet as a cluster would have it. If the file comes from kubectl get, it drops the state
 // of that moment, such as a halted rollout.
@@ -78,10 +74,8 @@ func addDerivedDefaults(spec *corev1.PodSpec) {
 	spec.DeprecatedServiceAccount = cmp.Or(spec.ServiceAccountName, spec.DeprecatedServiceAccount)
 	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
 		for i, c := range containers {
-			name, digest, _ := strings.Cut(c.Image, "@")
-			_, tag, _ := strings.Cut(path.Base(name), ":")
-			policy := corev1.PullIfNotPresent
-			if tag == "latest" || tag+digest == "" {
+			image, policy := podspec.ImageOf(&c), corev1.PullIfNotPresent
+			if image.Tag == "latest" || image.Tag+image.Digest == "" {
 				policy = corev1.PullAlways
 			}
 			containers[i].ImagePullPolicy = cmp.Or(c.ImagePullPolicy, policy)
@@ -110,8 +104,8 @@ func readyPod(set *appsv1.StatefulSet, index int) *corev1.Pod {
 func (a *API) members() etcd.Reading {
 	const leader = 1
 	reading, maps := etcd.Reading{AlarmsRead: guard.Yes}, a.Objects.ConfigMapsOf(a.Set)
-	list := make([]guard.Peer, len(a.pods))
-	for i := range a.pods {
+	list := make([]guard.Peer, len(a.Pods))
+	for i := range a.Pods {
 		id := guard.ID(leader + i)
 		member := guard.Member{Reached: true, Read: guard.Yes, ID: id, Cluster: 1, Leader: leader, Term: 1, Peers: list, DBSize: emptyDatabase}
 		list[i].ID = id

@@ -173,7 +173,7 @@ func (s sides) compare(ctx context.Context, flags plugin.ClusterFlags, one pair)
 	if err != nil {
 		return comparison{}, err
 	}
-	if err := s.against.Refusal(cluster.Faults()...); err != nil {
+	if err := s.against.Refusal(cluster.Faults...); err != nil {
 		return comparison{}, err
 	}
 	if s.waives { // a waiver is for one conflict, and must not take along those that have the same root

@@ -52,7 +52,7 @@ func (s sides) warnOfPolicies(p *proposal, one pair) {
 		return
 	}
 	c := change{live: cmp.Or(one.older, one.newer), proposed: one.newer}
-	pods := offline.Running(c.live, s.older).Pods()
+	pods := offline.Running(c.live, s.older).Pods
 	if gap := p.gapIn(netpolicy.Party{Policies: withApplied(older, newer)}, c, pods); gap != nil {
 		p.warnOfGap(gap, c, ifNoOtherAllows)
 	} else if gap := p.gapIn(netpolicy.Party{Policies: newer}, c, pods); gap != nil {
