@@ -22,11 +22,12 @@ import (
 )
 
 const (
-	kindStatefulSet = "StatefulSet"
-	kindConfigMap   = "ConfigMap"
-	kindSecret      = "Secret"
-	kindService     = "Service"
-	kindBudget      = "PodDisruptionBudget"
+	kindStatefulSet   = "StatefulSet"
+	kindConfigMap     = "ConfigMap"
+	kindSecret        = "Secret"
+	kindService       = "Service"
+	kindBudget        = "PodDisruptionBudget"
+	kindNetworkPolicy = "NetworkPolicy"
 )
 
 // kinds are those that etcdroll reads.

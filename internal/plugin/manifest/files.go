@@ -34,23 +34,13 @@ type file struct {
 	inFolder bool // the user did not name the file itself
 }
 
-// loader reads what the arguments of -f name.
-type loader struct {
-	stdin     io.Reader
-	command   string
-	otherFlag string
-	loaded    []file
-	note      func(format string, args ...any)
-	size      int
-	seen      map[string]bool // real paths, because links can form a circle
-}
-
-func (l *loader) load(name string) error {
+// load reads what one argument of -f names.
+func (in *Input) load(name string, stdin io.Reader) error {
 	switch {
 	case name == "-":
-		return l.add(file{name: "standard input"}, l.stdin)
+		return in.add(file{name: "standard input"}, stdin)
 	case strings.HasPrefix(name, "http://"), strings.HasPrefix(name, "https://"):
-		return l.download(name)
+		return in.download(name)
 	}
 	paths := []string{name}
 	if _, err := os.Stat(name); err != nil {
@@ -59,28 +49,28 @@ func (l *loader) load(name string) error {
 		}
 	}
 	for _, path := range paths {
-		if err := l.loadPath(path, false); err != nil {
+		if err := in.loadPath(path, false); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (l *loader) add(f file, from io.Reader) (err error) {
-	f.content, err = io.ReadAll(io.LimitReader(from, int64(maxInputBytes-l.size+1)))
+func (in *Input) add(f file, from io.Reader) (err error) {
+	f.content, err = io.ReadAll(io.LimitReader(from, int64(maxInputBytes-in.size+1)))
 	switch {
 	case err != nil:
 		return fileError(f.name, err)
-	case l.size+len(f.content) > maxInputBytes:
+	case in.size+len(f.content) > maxInputBytes:
 		return fmt.Errorf("%s: the input is larger than the limit of %d MiB: pass only the manifests of etcd", f.name, maxInputBytes>>20)
-	case len(l.loaded) == maxFiles:
+	case len(in.files) == maxFiles:
 		return fmt.Errorf("%s: the input has more than the limit of %d files: pass only the manifests of etcd", f.name, maxFiles)
 	}
-	l.loaded, l.size = append(l.loaded, f), l.size+len(f.content)
+	in.files, in.size = append(in.files, f), in.size+len(f.content)
 	return nil
 }
 
-func (l *loader) download(address string) error {
+func (in *Input) download(address string) error {
 	parsed, err := url.Parse(address)
 	if err != nil {
 		return fmt.Errorf("the URL is not valid: %w", errors.Unwrap(err))
@@ -93,10 +83,10 @@ func (l *loader) download(address string) error {
 	if answer.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s: the server answers %s", parsed.Redacted(), answer.Status)
 	}
-	return l.add(file{name: parsed.Redacted()}, answer.Body)
+	return in.add(file{name: parsed.Redacted()}, answer.Body)
 }
 
-func (l *loader) loadPath(path string, inFolder bool) error {
+func (in *Input) loadPath(path string, inFolder bool) error {
 	info, err := os.Stat(path)
 	hasManifestName := slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(path)))
 	switch {
@@ -105,34 +95,34 @@ func (l *loader) loadPath(path string, inFolder bool) error {
 	case err != nil:
 		return fileError(path, err)
 	case isKustomization(path) && !inFolder:
-		return l.kustomizationError(path)
+		return in.kustomizationError(path)
 	case inFolder && !info.IsDir() && (!hasManifestName || !info.Mode().IsRegular()):
 		return nil
 	}
 	resolved, _ := filepath.EvalSymlinks(path) // fails for a pipe, such as /dev/fd/63
 	resolved = cmp.Or(resolved, path)
-	if l.seen[resolved] {
+	if in.seen[resolved] {
 		return nil
 	}
-	l.seen[resolved] = true
+	in.seen[resolved] = true
 	if info.IsDir() {
-		return l.loadFolder(path)
+		return in.loadFolder(path)
 	}
 	f, err := os.Open(path)
 	if err != nil {
 		return fileError(path, err)
 	}
 	defer f.Close()
-	return l.add(file{name: path, inFolder: inFolder}, f)
+	return in.add(file{name: path, inFolder: inFolder}, f)
 }
 
-func (l *loader) loadFolder(folder string) error {
+func (in *Input) loadFolder(folder string) error {
 	entries, err := os.ReadDir(folder)
 	if err != nil {
 		return fileError(folder, err)
 	}
 	if i := slices.IndexFunc(entries, func(e fs.DirEntry) bool { return isKustomization(e.Name()) }); i >= 0 {
-		if err := l.skipKustomization(filepath.Join(folder, entries[i].Name())); err != nil { // before those of the subfolders
+		if err := in.skipKustomization(filepath.Join(folder, entries[i].Name())); err != nil { // before those of the subfolders
 			return err
 		}
 	}
@@ -140,7 +130,7 @@ func (l *loader) loadFolder(folder string) error {
 		if entry.Name() == ".git" {
 			continue
 		}
-		if err := l.loadPath(filepath.Join(folder, entry.Name()), true); err != nil {
+		if err := in.loadPath(filepath.Join(folder, entry.Name()), true); err != nil {
 			return err
 		}
 	}
@@ -153,9 +143,9 @@ func isKustomization(path string) bool {
 
 // skipKustomization lets adopt read the plain files, except the patches, which look like second copies of their objects.
 // plan compares with what runs, so it needs the result of the kustomization.
-func (l *loader) skipKustomization(path string) error {
-	if l.command != "adopt" {
-		return l.kustomizationError(path)
+func (in *Input) skipKustomization(path string) error {
+	if in.source.command == "plan" {
+		return in.kustomizationError(path)
 	}
 	var kustomization struct {
 		Patches               []struct{ Path string }
@@ -171,17 +161,17 @@ func (l *loader) skipKustomization(path string) error {
 	}
 	for _, name := range skipped {
 		resolved, _ := filepath.EvalSymlinks(filepath.Join(filepath.Dir(path), name))
-		l.seen[resolved] = true
+		in.seen[resolved] = true
 	}
-	l.note("only the plain files were read, because %v", l.kustomizationError(path))
+	in.notes = append(in.notes, noteText("only the plain files were read, because %v", in.kustomizationError(path)))
 	return nil
 }
 
-func (l *loader) kustomizationError(path string) error {
+func (in *Input) kustomizationError(path string) error {
 	build := "kubectl kustomize " + plugin.ShellQuoted(filepath.Dir(path))
-	how := build + " | kubectl etcdroll " + l.command + " -f -"
-	if l.otherFlag != "" {
-		how = l.otherFlag + " <(" + build + ")"
+	how := build + " | kubectl etcdroll " + cmp.Or(in.source.command, "adopt") + " -f -"
+	if in.source.otherFlag != "" {
+		how = in.source.otherFlag + " <(" + build + ")"
 	}
 	return fmt.Errorf("%s is a kustomization, which can change the manifests: pass its result, with %s", path, how)
 }

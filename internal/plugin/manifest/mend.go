@@ -13,7 +13,7 @@ import (
 
 // ObjectsBefore is Objects for the older side of a change. A value that the API server refuses has never run, and must
 // not fail the change that repairs it. So it counts as the value that the newer side has in its place.
-func (in Input) ObjectsBefore(newer Objects, namespace string) (Objects, error) {
+func (in *Input) ObjectsBefore(newer Objects, namespace string) (Objects, error) {
 	return in.objects(namespace, newer.byID)
 }
 

@@ -5,6 +5,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -66,7 +67,7 @@ func (o Objects) ConfigMap(namespace, name string) (*corev1.ConfigMap, error) {
 	return e.object.(*corev1.ConfigMap), nil
 }
 
-// Services returns the Services of the namespace, and by name the faults of those that cannot be used.
+// Services returns those of the namespace, and by name the faults of those that cannot be used.
 func (o Objects) Services(namespace string) (list []*corev1.Service, faults map[string]error) {
 	faults = map[string]error{}
 	for _, e := range o.entries {
@@ -79,6 +80,21 @@ func (o Objects) Services(namespace string) (list []*corev1.Service, faults map[
 		}
 	}
 	return list, faults
+}
+
+// NetworkPolicies returns those of the namespace. It fails if one is faulty, which may be the one that allows a
+// connection.
+func (o Objects) NetworkPolicies(namespace string) (list []networkingv1.NetworkPolicy, fault error) {
+	for _, e := range o.entries {
+		switch {
+		case e.kind != kindNetworkPolicy || e.namespace != namespace:
+		case e.fault != nil:
+			return nil, e.fault
+		default:
+			list = append(list, *e.object.(*networkingv1.NetworkPolicy))
+		}
+	}
+	return list, nil
 }
 
 // Budgets returns the PodDisruptionBudgets of the namespace. Manifests have no status, so

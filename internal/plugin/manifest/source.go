@@ -50,28 +50,30 @@ type Input struct {
 	files    []file
 	notes    []string
 	problems []error
+
+	size int
+	// seen has real paths, because links can form a circle.
+	seen map[string]bool
 }
 
 // Load reads the files. Objects reports what has failed.
-func (s Source) Load(stdin io.Reader) Input {
-	var noted Objects
-	files := loader{stdin: stdin, command: cmp.Or(s.command, "adopt"), otherFlag: s.otherFlag, note: noted.note, seen: map[string]bool{}}
-	var problems []error
+func (s Source) Load(stdin io.Reader) *Input {
+	in := &Input{source: s, seen: map[string]bool{}}
 	for _, name := range s.Files {
-		problems = append(problems, files.load(name))
+		in.problems = append(in.problems, in.load(name, stdin))
 	}
-	return Input{source: s, files: files.loaded, notes: noted.notes, problems: problems}
+	return in
 }
 
 // Objects gives this namespace to the objects without one.
 //
 // A faulty object must not stop the work on another. So Objects fails only for a StatefulSet that may run etcd, and
 // for a budget that may select its pods. A faulty ConfigMap or Secret fails when it is asked for.
-func (in Input) Objects(namespace string) (Objects, error) { return in.objects(namespace, nil) }
+func (in *Input) Objects(namespace string) (Objects, error) { return in.objects(namespace, nil) }
 
-func (in Input) objects(namespace string, newer map[id]*entry) (Objects, error) {
+func (in *Input) objects(namespace string, newer map[id]*entry) (Objects, error) {
 	objects := Objects{
-		newer: newer, notes: slices.Clone(in.notes),
+		newer: newer, notes: slices.Clone(in.notes[:min(len(in.notes), maxListed)]),
 		byID: map[id]*entry{}, filledLater: map[id]bool{}, lookalikes: map[id]string{},
 	}
 	problems := slices.Clone(in.problems)
