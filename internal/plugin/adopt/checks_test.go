@@ -3,7 +3,10 @@ package adopt
 import (
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // A cluster of one or two members can only be rolled with downtime. To allow it, adopt prints a command that
@@ -34,9 +37,15 @@ func TestAShellRunsOnlyTheWordAfterItsFlag(t *testing.T) {
 	}{
 		{[]string{"sh", "-ec", "ETCDCTL_API=3 etcdctl get foo"}, true},
 		{[]string{"sh", "-ec", "ETCDCTL_API=3", "etcdctl", "get", "foo"}, false}, // this only sets the variable
+		{[]string{"/opt/bitnami/scripts/etcd/healthcheck.sh"}, true},
+		{[]string{"sh", "-c", "$CLIENT endpoint health | grep -q true"}, true},
+		{[]string{"bash", "-c", `if [ -z "$(etcdctl endpoint health)" ]; then exit 1; fi`}, true},
+		{[]string{"sh", "-c", "# not endpoint health\netcdctl endpoint status"}, false},
 	} {
 		probe := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: c.command}}}
-		if got := needsQuorum(probe); got != c.want {
+		var set appsv1.StatefulSet
+		set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "etcd", LivenessProbe: probe}}
+		if got := needsQuorum(podspec.MemberOf(&set, 0, podspec.NoConfigMaps), probe); got != c.want {
 			t.Errorf("%q needs a quorum: %t", c.command, got)
 		}
 	}

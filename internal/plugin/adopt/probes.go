@@ -29,13 +29,10 @@ func checkProbes(facts adoptFacts) (list []check.Finding) {
 	if isItsOwnQuorum := facts.observed.Set.Replicas < 2; isItsOwnQuorum {
 		return list
 	}
-	failsWithoutQuorum := func(p *corev1.Probe) bool {
-		return needsQuorum(p) || slices.ContainsFunc(facts.member.Pod.ProbeCommands(etcd, p), quorumCommand.MatchString)
-	}
 	replaceCheck := func(probe string) string {
 		return facts.afterAdoption("keep the probe's times, and replace its check: " + facts.probeWithoutQuorum(probe))
 	}
-	readyOnlyWithQuorum := failsWithoutQuorum(etcd.ReadinessProbe) ||
+	readyOnlyWithQuorum := needsQuorum(facts.member, etcd.ReadinessProbe) ||
 		asksClientPort(etcd, etcd.ReadinessProbe, facts.observed.Settings.Port)
 	if readyOnlyWithQuorum && facts.observed.Set.Management == guard.OrderedReady {
 		remedy := replaceCheck("readinessProbe")
@@ -47,7 +44,7 @@ func checkProbes(facts adoptFacts) (list []check.Finding) {
 			What: "if all pods stop, Kubernetes starts only the first one again, because the readinessProbe of container " +
 				etcd.Name + " needs a quorum, and podManagementPolicy is OrderedReady"})
 	}
-	if failsWithoutQuorum(etcd.LivenessProbe) {
+	if needsQuorum(facts.member, etcd.LivenessProbe) {
 		list = append(list, check.Finding{Severity: check.Warn, Code: "LivenessNeedsQuorum",
 			What: "if etcd loses its quorum, Kubernetes restarts the healthy members too, because the livenessProbe of " +
 				"container " + etcd.Name + " needs a quorum",
@@ -139,28 +136,11 @@ var quorumCommand = regexp.MustCompile(`\bendpoint\s+health\b|\bcluster-health\b
 
 // needsQuorum reports whether the probe of an etcd container fails while etcd has no quorum. Kubernetes
 // could then restart the healthy members, or not start the missing ones.
-func needsQuorum(p *corev1.Probe) bool {
-	switch {
-	case p == nil:
-		return false
-	case p.HTTPGet != nil:
-		path, query, _ := strings.Cut(p.HTTPGet.Path, "?")
-		path = strings.Trim(path, "/")
-		return path == "readyz" || path == "health" && !strings.Contains(query, "serializable=true")
-	case p.Exec != nil:
-		return quorumCommand.MatchString(commandText(p.Exec.Command))
+func needsQuorum(m podspec.Member, p *corev1.Probe) bool {
+	if p == nil || p.HTTPGet == nil {
+		return slices.ContainsFunc(m.Pod.ProbeCommands(m.Etcd.Container, p), quorumCommand.MatchString)
 	}
-	return false
-}
-
-// scriptFlag matches the flag of a shell that comes before the script, such as -c or -ec.
-var scriptFlag = regexp.MustCompile(`^-[a-z]*c$`)
-
-// commandText returns what the command of a probe really runs, so that quorumCommand can match it. A
-// shell runs only the word after -c, and not the words that follow.
-func commandText(command []string) string {
-	if i := slices.IndexFunc(command, scriptFlag.MatchString); i > 0 && i+1 < len(command) {
-		return command[i+1]
-	}
-	return strings.Join(command, " ")
+	path, query, _ := strings.Cut(p.HTTPGet.Path, "?")
+	path = strings.Trim(path, "/")
+	return path == "readyz" || path == "health" && !strings.Contains(query, "serializable=true")
 }
