@@ -27,8 +27,7 @@ type adoption struct {
 	claimed []check.Finding
 	// configMapInCluster is the name of the ConfigMap for --config-file, once it exists. It stays even if the adoption fails.
 	configMapInCluster string
-	// facts and answer belong to the last attempt that has finished its checks. Until then, answer is nil.
-	facts  adoptFacts
+	// answer belongs to the last attempt that has finished its checks. Until then, it is nil.
 	answer *adoptReport
 }
 
@@ -52,7 +51,7 @@ func (a *adoption) attempt(ctx context.Context) error {
 		answer.leftBehind = "ConfigMap " + a.configMapInCluster + " stays in the cluster."
 		answer.Result = stopped + " " + answer.leftBehind
 	}
-	a.facts, a.answer = facts, &answer
+	a.answer = &answer
 	return notAdopted
 }
 
@@ -83,7 +82,8 @@ func (a *adoption) look(ctx context.Context) (adoptFacts, error) {
 func (a *adoption) print() error {
 	answer := *a.answer
 	if answer.Result == adopted && !a.Wide() {
-		return a.Print(answer, answer.onOneScreen(a.Style(), a.facts.pluginCommand("adopt")+" --dry-run=client -o wide"))
+		forTheRest := a.cluster.Flags.PluginCommand("adopt", answer.Namespace, answer.Name) + " --dry-run=client -o wide"
+		return a.Print(answer, answer.onOneScreen(a.Style(), forTheRest))
 	}
 	return a.Print(answer, answer.lines(a.Style()))
 }

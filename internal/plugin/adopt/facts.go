@@ -65,12 +65,13 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 	api := &adoptedAPI{API: c.API, change: change, set: set, usedObjects: usedObjects{configMaps: podspec.ConfigMaps{}}}
 	observer := c.Observer(api)
 	observer.Optional = c.API // the function needs no permission for these
-	if len(o.source.Files) > 0 {
+	fromManifest := len(o.source.Files) > 0
+	if fromManifest {
 		observer.Assumed = &etcd.Reading{}
 	}
 	observed, _, err := observer.Measure(ctx, target)
 	var notes []check.Finding
-	if err == nil && len(o.source.Files) == 0 && len(observed.Outdated()) > 0 {
+	if err == nil && !fromManifest && len(observed.Outdated()) > 0 {
 		notes, err = addViewOfFunction(ctx, c, observer, observed, slices.Clone(api.secrets))
 	}
 	if err != nil {
@@ -85,7 +86,7 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 	return adoptFacts{
 		set: set, beforeAdopt: plugin.ReadSet(set), observed: observed, change: change, notes: notes, usedObjects: api.usedObjects,
 		options: o, flags: o.ClusterFlags(), configMap: configMap, configText: configText, configIsChosen: o.configMap != "" || o.configFile != "",
-		member: podspec.MemberOf(set, 0, api.configMaps), services: plugin.ServicesIn(ctx, c.API, set.Namespace),
+		fromManifest: fromManifest, member: podspec.MemberOf(set, 0, api.configMaps), services: plugin.ServicesIn(ctx, c.API, set.Namespace),
 	}, nil
 }
 
@@ -136,40 +137,37 @@ func (a *adoptedAPI) ConfigMap(ctx context.Context, namespace, name string) (*co
 		return toCreate.DeepCopy(), nil
 	}
 	m, err := a.API.ConfigMap(ctx, namespace, name)
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	if apierrors.IsNotFound(err) {
-		a.addMissing("ConfigMap " + name)
+		a.missing = appendNew(a.missing, "ConfigMap "+name)
 	} else if err == nil {
-		a.mu.Lock()
-		defer a.mu.Unlock()
 		a.configMaps[name] = m.Data
 	}
 	return m, err
 }
 
-func (a *adoptedAPI) addMissing(object string) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if !slices.Contains(a.missing, object) {
-		a.missing = append(a.missing, object)
+func appendNew(list []string, entry string) []string {
+	if slices.Contains(list, entry) {
+		return list
 	}
+	return append(list, entry)
 }
 
 // Secret reads a Secret with which etcdroll will connect to the members, and notes what adopt must
 // report about it.
 func (a *adoptedAPI) Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
 	secret, err := a.API.Secret(ctx, namespace, name)
-	if apierrors.IsNotFound(err) {
-		a.addMissing("Secret " + name)
-		return secret, err
-	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if apierrors.IsForbidden(err) {
-		a.denied = append(a.denied, name)
-		return secret, err
-	}
-	if !slices.Contains(a.secrets, name) { // several settings may use the same Secret
-		a.secrets = append(a.secrets, name)
+	// Several settings may use the same Secret.
+	switch {
+	case apierrors.IsNotFound(err):
+		a.missing = appendNew(a.missing, "Secret "+name)
+	case apierrors.IsForbidden(err):
+		a.denied = appendNew(a.denied, name)
+	default:
+		a.secrets = appendNew(a.secrets, name)
 	}
 	if err != nil {
 		return secret, err

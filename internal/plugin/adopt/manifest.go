@@ -77,7 +77,6 @@ func (o *adoptOptions) manifestFacts(ctx context.Context, api *offline.API) (ado
 	if err != nil {
 		return facts, err
 	}
-	facts.fromManifest = true
 	facts.memberCertificate = facts.observed.EtcdFile(ctx, api, "cert-file")
 	facts.trustedCA = facts.observed.EtcdFile(ctx, api, "trusted-ca-file")
 	facts.chart.prefix, facts.chart.known = api.Objects.ValuesPrefix(api.Set)

@@ -44,10 +44,6 @@ func (f adoptFacts) underTheLock() string {
 		"restarts before the adoption", f.beforeAdopt.Replicas)
 }
 
-func (f adoptFacts) hasRiskAtStop() bool {
-	return slices.ContainsFunc(f.observed.Template.Risks, podspec.HappensAtStop)
-}
-
 // risksWithSteps returns the risks of the template, with the advice that fits it in place of the general remedy.
 func (f adoptFacts) risksWithSteps() []guard.Risk {
 	risks := slices.Clone(f.observed.Template.Risks)

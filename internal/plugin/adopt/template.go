@@ -52,7 +52,8 @@ const preStopSleep = 5 * time.Second
 // that has just closed its connection. It is refused, and gRPC waits a second before it dials again.
 func checkPreStop(facts adoptFacts) []check.Finding {
 	etcd := facts.observed.EtcdContainer()
-	if etcd == nil || facts.observed.Set.Replicas < 3 || facts.hasRiskAtStop() {
+	hasRiskAtStop := slices.ContainsFunc(facts.observed.Template.Risks, podspec.HappensAtStop)
+	if etcd == nil || facts.observed.Set.Replicas < 3 || hasRiskAtStop {
 		return nil
 	}
 	// The sleep uses up a part of the grace period.
