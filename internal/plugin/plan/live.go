@@ -141,6 +141,7 @@ func (p *proposal) blameNoUnreachedMember(s guard.Snapshot) {
 	for i, f := range p.Findings {
 		if f.Gate == guard.MembersReachable && why != "" {
 			p.Findings[i] = finding{Code: f.Code, Key: f.Key, What: why, Remedy: reach.Remedy, Setting: f.Setting}
+			p.reachesNoMember = true
 		}
 	}
 }

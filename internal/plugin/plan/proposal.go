@@ -48,6 +48,10 @@ type proposal struct {
 	ofInput []string
 	// doubt is a warning that the first line must not hide.
 	doubt string
+	// oldFindings are those of the older files themselves.
+	oldFindings []finding
+	// reachesNoMember says that one of the findings is only about this command.
+	reachesNoMember bool
 	// etcd is its state, if the members were asked.
 	etcd string
 }
@@ -95,7 +99,10 @@ func printProposals(c *plugin.CLI, proposals []proposal) error {
 	var blocked []string
 	for i := range proposals {
 		p := &proposals[i]
-		p.Findings = append([]finding{}, findings.FinalFirst(p.Findings)...)
+		// What the change introduces comes first, because the short output has only one cause.
+		sorted := findings.FinalFirst(p.Findings)
+		introduced := slices.DeleteFunc(append([]finding{}, sorted...), p.isOld)
+		p.Findings = append(introduced, lookup.Where(sorted, p.isOld)...)
 		if p.Blocked = len(p.Findings) > 0; p.Blocked {
 			blocked = append(blocked, p.Namespace+"/"+p.Name)
 		}
@@ -103,9 +110,11 @@ func printProposals(c *plugin.CLI, proposals []proposal) error {
 	if err := c.Print(proposals, linesOfAll(proposals, c.Style(), c.Wide())); err != nil || len(blocked) == 0 {
 		return err
 	}
-	if !c.Structured() {
-		// The first line of the text is the verdict already.
+	switch {
+	case !c.Structured(): // the first line of the text is the verdict already
 		return plugin.Fail(plugin.ExitStop, "")
+	case !slices.ContainsFunc(proposals, proposal.isRefused):
+		return plugin.Fail(plugin.ExitStop, "%s: %s", strings.Join(blocked, ", "), notCheckedInFull)
 	}
 	return plugin.Fail(plugin.ExitStop, "do not apply these manifests: the rollout of %s would not be safe, or would be blocked", strings.Join(blocked, ", "))
 }

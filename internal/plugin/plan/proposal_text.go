@@ -28,6 +28,8 @@ func linesOfAll(proposals []proposal, style terminal.Style, wide bool) (lines []
 func (p proposal) gravity() int {
 	switch {
 	case p.Blocked && p.basis == noSuccessor:
+		return 5
+	case p.isRefused():
 		return 4
 	case p.Blocked:
 		return 3
@@ -192,13 +194,22 @@ func (p proposal) onlyMembersFail() bool {
 	return p.basis == liveMembers && !slices.ContainsFunc(p.Findings, isAboutMore)
 }
 
+const notCheckedInFull = "not checked in full, because this command reaches no member"
+
+// isRefused is false if the only finding is that this command reaches no member.
+func (p proposal) isRefused() bool {
+	return p.Blocked && (!p.reachesNoMember || len(p.Findings) > 1)
+}
+
 // verdict promises a rollout only if the members were asked, and there is no warning, such as that nothing guards them.
 func (p proposal) verdict(style terminal.Style) string {
 	switch {
 	case p.Blocked && p.onlyMembersFail():
 		return style.Paint(terminal.Bad, "do not apply this, unless it repairs the members. status has their fault and the next step")
-	case p.Blocked:
+	case p.isRefused():
 		return style.Paint(terminal.Bad, "do not apply this")
+	case p.Blocked:
+		return style.Paint(terminal.Warning, notCheckedInFull)
 	case p.basis == noSuccessor:
 		return style.Paint(terminal.Warning, "only --against has this StatefulSet")
 	case p.doubt != "":

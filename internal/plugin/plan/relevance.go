@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -20,16 +19,16 @@ func (p *proposal) demoteOldWarnings(unchanged proposal) {
 	})
 }
 
-// weighFindings keeps those that are proven, and that are a reason against this change. What the change
-// introduces comes first, because the short output has only one cause.
+func (p *proposal) isOld(f finding) bool {
+	return slices.ContainsFunc(p.oldFindings, func(old finding) bool { return old.Key == f.Key && old.What == f.What })
+}
+
+// weighFindings keeps those that are proven, and that are a reason against this change.
 func (p *proposal) weighFindings(unchanged proposal, observed offline.Observation) {
-	isOnBothSides := func(f finding) bool {
-		return slices.ContainsFunc(unchanged.Findings, func(old finding) bool { return old.Key == f.Key && old.What == f.What })
-	}
-	found := append(slices.DeleteFunc(slices.Clone(p.Findings), isOnBothSides), lookup.Where(p.Findings, isOnBothSides)...)
-	p.Findings = nil
+	found := p.Findings
+	p.Findings, p.oldFindings = nil, unchanged.Findings
 	for _, f := range found {
-		isOld := isOnBothSides(f)
+		isOld := p.isOld(f)
 		isIntroduced := !isOld && p.basis == olderFiles
 		switch {
 		case p.isStranger && isAboutAccess(f) && !p.comparedNothing:
