@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -42,12 +43,9 @@ func (c *CLI) connectByFlags() (*Cluster, error) {
 	if !slices.Contains(reach.ViaChoices, c.via) {
 		return nil, fmt.Errorf("--via=%s is unknown: use one of %s", c.via, strings.Join(reach.ViaChoices, ", "))
 	}
-	namespace, _, err := c.Flags.ToRawKubeConfigLoader().Namespace()
-	if err != nil {
-		return nil, fmt.Errorf("kubeconfig: %w: check --kubeconfig and --context", err)
-	}
-	config, err := c.Flags.ToRESTConfig()
-	if err != nil {
+	namespace, _, namespaceErr := c.Flags.ToRawKubeConfigLoader().Namespace()
+	config, configErr := c.Flags.ToRESTConfig()
+	if err := cmp.Or(namespaceErr, configErr); err != nil {
 		return nil, fmt.Errorf("kubeconfig: %w: check --kubeconfig and --context", err)
 	}
 	return newCluster(config, c.ClusterFlags(), namespace, c.via)

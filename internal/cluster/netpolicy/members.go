@@ -56,16 +56,21 @@ func MemberIn(pod *corev1.Pod) Member {
 	return m
 }
 
-// SuccessorOf describes the pod that the newer template would put in the place of this one. It keeps the labels that
-// the older template lacks, because Kubernetes or a webhook has added them, and will do so again.
+// SuccessorOf describes the pod that the newer template would put in the place of this one.
 func SuccessorOf(pod *corev1.Pod, older, newer corev1.PodTemplateSpec) Member {
-	added := maps.Clone(pod.Labels)
-	maps.DeleteFunc(added, func(key, _ string) bool { return labels.Set(older.Labels).Has(key) })
-	next := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name, Labels: labels.Merge(added, newer.Labels)}, Spec: newer.Spec}
+	next := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name, Labels: NextLabels(pod, older, newer)}, Spec: newer.Spec}
 	next.Spec.Hostname, next.Spec.Subdomain = pod.Spec.Hostname, pod.Spec.Subdomain
 	m := MemberIn(&next)
 	m.Name = "the new " + pod.Name
 	return m
+}
+
+// NextLabels are those of the successor. It keeps the labels that the older template lacks, because Kubernetes or a
+// webhook has added them, and will do so again.
+func NextLabels(pod *corev1.Pod, older, newer corev1.PodTemplateSpec) labels.Set {
+	added := maps.Clone(pod.Labels)
+	maps.DeleteFunc(added, func(key, _ string) bool { return labels.Set(older.Labels).Has(key) })
+	return labels.Merge(added, newer.Labels)
 }
 
 // Gap is a connection that members need, and that the policies forbid.

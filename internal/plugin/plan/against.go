@@ -30,7 +30,7 @@ func judgeAgainst(ctx context.Context, c *plugin.CLI, source, against manifest.S
 	}
 	s.waives = len(waived) > 0
 	notes := s.notes()
-	proposals, err := s.judgeAll(ctx, c.ClusterFlags(), source, only)
+	proposals, err := s.judgeAll(ctx, source, only)
 	if err != nil {
 		printNotes(c, notes, nil)
 		return err
@@ -42,18 +42,25 @@ func judgeAgainst(ctx context.Context, c *plugin.CLI, source, against manifest.S
 	return printProposals(c, proposals)
 }
 
-func (s sides) judgeAll(ctx context.Context, flags plugin.ClusterFlags, source manifest.Source, only string) ([]proposal, error) {
+func (s sides) judgeAll(ctx context.Context, source manifest.Source, only string) ([]proposal, error) {
 	pairs := s.pairs(only)
 	if !slices.ContainsFunc(pairs, func(p pair) bool { return p.newer != nil }) {
 		return nil, nothingToJudge(source, pairs, only)
 	}
-	var proposals []proposal
-	for _, one := range pairs {
-		p, err := s.judge(ctx, flags, one, pairs)
+	proposals := make([]proposal, len(pairs))
+	for i, one := range pairs {
+		var err error
+		switch {
+		case one.newer == nil:
+			proposals[i] = judgeRemoval(one.older, pairs)
+		case one.older == nil:
+			proposals[i], err = s.judgeFirstStart(ctx, one)
+		default:
+			proposals[i], err = s.judgeChange(ctx, one)
+		}
 		if err != nil {
 			return nil, err
 		}
-		proposals = append(proposals, p)
 	}
 	return proposals, nil
 }
@@ -71,18 +78,8 @@ func nothingToJudge(source manifest.Source, removed []pair, only string) error {
 	return fmt.Errorf("-f: %s has no StatefulSet %s. %s", strings.Join(source.Files, ", "), wanted, advice)
 }
 
-func (s sides) judge(ctx context.Context, flags plugin.ClusterFlags, one pair, all []pair) (proposal, error) {
-	switch {
-	case one.newer == nil:
-		return judgeRemoval(one.older, all), nil
-	case one.older == nil:
-		return s.judgeFirstStart(ctx, flags, one)
-	}
-	return s.judgeChange(ctx, flags, one)
-}
-
-func (s sides) judgeFirstStart(ctx context.Context, flags plugin.ClusterFlags, one pair) (proposal, error) {
-	c, err := s.compare(ctx, flags, one)
+func (s sides) judgeFirstStart(ctx context.Context, one pair) (proposal, error) {
+	c, err := s.compare(ctx, one)
 	if err != nil {
 		return proposal{}, err
 	}
@@ -95,7 +92,7 @@ func (s sides) judgeFirstStart(ctx context.Context, flags plugin.ClusterFlags, o
 	return p, nil
 }
 
-func (s sides) judgeChange(ctx context.Context, flags plugin.ClusterFlags, one pair) (proposal, error) {
+func (s sides) judgeChange(ctx context.Context, one pair) (proposal, error) {
 	neverApplied := s.older.Mended(one.older)
 	one.older = one.older.DeepCopy()
 	oldFault, _ := selectorFault(one.older.Spec.Selector, one.older)
@@ -107,17 +104,17 @@ func (s sides) judgeChange(ctx context.Context, flags plugin.ClusterFlags, one p
 	if wakesUp {
 		one.older.Spec.Replicas = one.newer.Spec.Replicas
 	}
-	c, err := s.compare(ctx, flags, one)
+	c, err := s.compare(ctx, one)
 	if err != nil {
 		return proposal{}, err
 	}
-	p := s.conclude(ctx, c, s.unchanged(ctx, flags, one.older, len(c.proposal.PodsToReplace) > 0))
+	p := s.conclude(ctx, c, s.unchanged(ctx, one.older, len(c.proposal.PodsToReplace) > 0))
 	if wakesUp {
 		p.Changes = append(p.Changes, revisions.Change{Field: "spec.replicas", From: "0", To: fmt.Sprint(podspec.Replicas(one.newer))})
 	}
 	if len(neverApplied) > 0 && len(p.Findings) == 0 {
 		// The values of the repair count as unchanged, so only the checks for a first start judge them.
-		first, err := s.judgeFirstStart(ctx, flags, pair{newer: one.newer})
+		first, err := s.judgeFirstStart(ctx, pair{newer: one.newer})
 		if err != nil {
 			return proposal{}, err
 		}
@@ -145,13 +142,13 @@ func (s sides) judgeChange(ctx context.Context, flags plugin.ClusterFlags, one p
 
 // unchanged returns what the gates say of the older manifests themselves. If the change restarts the pods, so does this,
 // because some rules judge only a pod that is replaced. If it fails, everything counts as the work of the change.
-func (s sides) unchanged(ctx context.Context, flags plugin.ClusterFlags, older *appsv1.StatefulSet, restarts bool) proposal {
+func (s sides) unchanged(ctx context.Context, older *appsv1.StatefulSet, restarts bool) proposal {
 	same := older.DeepCopy()
 	if restarts {
 		metav1.SetMetaDataAnnotation(&same.Spec.Template.ObjectMeta, "restarted", "for a comparison")
 	}
 	s.newer = s.older
-	c, _ := s.compare(ctx, flags, pair{newer: same, older: older})
+	c, _ := s.compare(ctx, pair{newer: same, older: older})
 	return c.proposal
 }
 
@@ -162,7 +159,7 @@ type comparison struct {
 	observed offline.Observation
 }
 
-func (s sides) compare(ctx context.Context, flags plugin.ClusterFlags, one pair) (comparison, error) {
+func (s sides) compare(ctx context.Context, one pair) (comparison, error) {
 	basis, cluster := noPredecessor, offline.Unstarted(one.newer, s.older)
 	if one.older != nil {
 		basis, cluster = olderFiles, offline.Running(one.older, s.older)
@@ -190,7 +187,7 @@ func (s sides) compare(ctx context.Context, flags plugin.ClusterFlags, one pair)
 		forecast.Plan, forecast.Order = guard.HealthOnly, nil
 		forecast.Verdict = guard.Judge(observed.Snapshot, guard.HealthOnly).Only(observed.Gates()...)
 	}
-	p.addForecast(flags, observed.Observation, forecast)
+	p.addForecast(s.flags, observed.Observation, forecast)
 	p.comparedNothing = len(observed.Successors) == 0
 	p.isStranger = p.Unguarded && one.newer.Annotations[events.AnnotationConfig] == ""
 	return comparison{p, change, observed}, nil

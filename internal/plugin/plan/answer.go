@@ -92,10 +92,3 @@ func (p Plan) hasTold(gate string) bool {
 	evidence := strings.Join(p.answer.problem.Evidence, "\n")
 	return len(own) > 0 && !slices.ContainsFunc(own, func(f findings.Finding) bool { return !strings.Contains(evidence, f.What) })
 }
-
-func withThreshold(measured, threshold string) string {
-	if threshold == "" {
-		return measured
-	}
-	return measured + " (needed: " + threshold + ")"
-}

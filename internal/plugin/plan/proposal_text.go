@@ -50,9 +50,14 @@ func (p proposal) lines(style terminal.Style, wide bool) []string {
 	add := func(label, text string) {
 		lines = append(lines, style.Wrap("  "+label+": ", "    ", terminal.OneLine(text))...)
 	}
-	for _, text := range p.ofInput {
-		lines = append(lines, check.ListLines(style, []check.Finding{{Severity: check.Warn, What: text}}, plugin.Problem{})...)
+	remark := func(severity check.Severity, texts, shownElsewhere []string) {
+		for _, text := range texts {
+			if !slices.Contains(shownElsewhere, text) {
+				lines = append(lines, check.ListLines(style, []check.Finding{{Severity: severity, What: text}}, plugin.Problem{})...)
+			}
+		}
 	}
+	remark(check.Warn, p.ofInput, nil)
 	lines = append(lines, p.problemLines(style, wide)...)
 	for _, text := range p.changeTexts(wide) {
 		add("change", text)
@@ -63,18 +68,10 @@ func (p proposal) lines(style terminal.Style, wide bool) []string {
 	for _, f := range p.Waived {
 		add("waived", f.Key+": "+f.What)
 	}
-	var remarks []check.Finding
-	for _, text := range p.Warnings {
-		if !slices.Contains(p.ofInput, text) {
-			remarks = append(remarks, check.Finding{Severity: check.Warn, What: text})
-		}
+	remark(check.Warn, p.Warnings, p.ofInput)
+	if !isShort {
+		remark(check.Note, p.Notes, p.Warnings)
 	}
-	for _, note := range p.Notes {
-		if !isShort && !slices.Contains(p.Warnings, note) {
-			remarks = append(remarks, check.Finding{Severity: check.Note, What: note})
-		}
-	}
-	lines = append(lines, check.ListLines(style, remarks, plugin.Problem{})...)
 	if isShort && !p.Blocked && p.basis != noSuccessor {
 		add("not checked", "the cluster, and whether a new pod really starts. -o wide shows the details")
 	}

@@ -3,6 +3,7 @@ package plan
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -27,7 +28,7 @@ func (p *proposal) recall(flags plugin.ClusterFlags, o roll.Observed) {
 	isApplied, rehearsal := record.Target == o.Set.UpdateRevision, record.Jobs.Rehearsal
 	switch {
 	case !isApplied:
-		if stop := lastFailure(record.History, o.Set.UpdateRevision); stop != nil {
+		if stop := lastStop(record.History, o.Set.UpdateRevision); stop.Phase == roll.PhaseHalted || stop.Reason == roll.ReasonRehearsalFailed {
 			report("an earlier rollout of this template has failed", string(stop.Reason), "history")
 		}
 	case rehearsal != nil && rehearsal.Failure != "":
@@ -37,22 +38,15 @@ func (p *proposal) recall(flags plugin.ClusterFlags, o roll.Observed) {
 	}
 }
 
-// lastFailure returns the halt or the failed rehearsal at which the latest rollout of the revision was given up.
-func lastFailure(history []roll.Summary, revision string) *roll.Stop {
-	for _, rollout := range slices.Backward(history) {
-		if rollout.Target != revision {
-			continue
+// lastStop returns the one at which the latest rollout of the revision was given up. It is empty if there is none.
+func lastStop(history []roll.Summary, revision string) roll.Stop {
+	rollouts := lookup.Where(history, func(rollout roll.Summary) bool { return rollout.Target == revision })
+	if len(rollouts) > 0 {
+		if latest := rollouts[len(rollouts)-1]; latest.Superseded && len(latest.Stops) > 0 {
+			return latest.Stops[len(latest.Stops)-1]
 		}
-		if !rollout.Superseded || len(rollout.Stops) == 0 {
-			return nil
-		}
-		stop := rollout.Stops[len(rollout.Stops)-1]
-		if stop.Phase == roll.PhaseHalted || stop.Reason == roll.ReasonRehearsalFailed {
-			return &stop
-		}
-		return nil
 	}
-	return nil
+	return roll.Stop{}
 }
 
 // showWayBack is for members that run a refused template. The gates protect what runs, so their remedy is to keep it.

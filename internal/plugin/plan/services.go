@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/netpolicy"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
@@ -32,13 +32,7 @@ func (c change) endpoints(pods []*corev1.Pod) (list []endpoint) {
 		if pod == nil {
 			continue
 		}
-		// Whoever has labelled the running pod will label the next one too.
-		next := map[string]string{}
-		maps.Copy(next, pod.Labels)
-		for key := range c.live.Spec.Template.Labels {
-			delete(next, key)
-		}
-		maps.Copy(next, c.proposed.Spec.Template.Labels)
+		next := netpolicy.NextLabels(pod, c.live.Spec.Template, c.proposed.Spec.Template)
 		member := podspec.MemberOf(podspec.AsTemplate(c.live, pod), i, podspec.NoConfigMaps)
 		list = append(list, endpoint{member.Exposure(), pod.Name, next})
 	}

@@ -17,6 +17,7 @@ import (
 type sides struct {
 	newer, older     manifest.Objects
 	against          manifest.Source
+	flags            plugin.ClusterFlags
 	guessesNamespace bool // neither -n nor a StatefulSet names one
 	waives           bool
 }
@@ -34,7 +35,7 @@ func readSides(c *plugin.CLI, source, against manifest.Source) (sides, error) {
 	}
 	newer, older := source.Load(c.In), against.Load(c.In)
 	parse := func(namespace string) (s sides, err error) {
-		s.against = against
+		s.against, s.flags = against, c.ClusterFlags()
 		if s.newer, err = newer.Objects(namespace); err == nil {
 			s.older, err = older.ObjectsBefore(s.newer, namespace)
 		}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
@@ -68,7 +69,9 @@ func (p *proposal) judgeSpec(live, proposed *appsv1.StatefulSet, now guard.Snaps
 	}
 	before, after := plugin.ReadSet(live), plugin.ReadSet(proposed)
 	if proposed.Spec.Replicas != nil && before.Replicas != after.Replicas {
-		p.judgeReplicas(before.Replicas, after.Replicas, listedVoters(now))
+		// Without a leader, the member list is not known, and has no voter.
+		voters := lookup.Where(now.Member(now.LeaderIndex()).Peers, func(peer guard.Peer) bool { return !peer.Learner })
+		p.judgeReplicas(before.Replicas, after.Replicas, len(voters))
 	}
 	if before.FirstOrdinal != after.FirstOrdinal {
 		p.Changes = append(p.Changes, revisions.Change{Field: "spec.ordinals.start", From: fmt.Sprint(before.FirstOrdinal), To: fmt.Sprint(after.FirstOrdinal)})
@@ -114,14 +117,4 @@ func (p *proposal) judgeReplicas(before, after, voters int) {
 	}
 	p.find("TooFewReplicas", "keep the replicas until etcd has fewer members ("+runbook.Address+"remove-a-member)",
 		"etcd has %d voting members, and loses its quorum if only %d of the pods remain", voters, after)
-}
-
-// listedVoters asks the leader's member list. It is 0 if that is unknown.
-func listedVoters(s guard.Snapshot) (voters int) {
-	for _, peer := range s.Member(s.LeaderIndex()).Peers {
-		if !peer.Learner {
-			voters++
-		}
-	}
-	return voters
 }

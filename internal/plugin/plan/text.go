@@ -100,7 +100,10 @@ func (p Plan) gateLines(style terminal.Style, all bool) []string {
 				continue
 			}
 		}
-		text := withThreshold(g.Measured, g.Threshold)
+		text := g.Measured
+		if g.Threshold != "" {
+			text += " (needed: " + g.Threshold + ")"
+		}
 		if g.Note != "" {
 			text += "; note: " + g.Note
 		}

@@ -45,13 +45,12 @@ func (s sides) warnOfUnknownVersion(p *proposal, one pair) {
 		return safetext.OneLine(cmp.Or(set.Spec.Template.Labels[label], set.Labels[label]), 63)
 	}
 	from, to := labelled(one.older), labelled(one.newer)
+	areLabelled := from != "" && to != ""
 	keepsItsTag := old.Image().Repository == next.Image().Repository && old.Image().Tag == next.Image().Tag
 	switch {
-	case from == "" || to == "":
-		p.warn(text)
-	case from != to:
+	case areLabelled && from != to:
 		p.warn(fmt.Sprintf("%s, and the label %s goes from %s to %s", text, label, from, to))
-	case keepsItsTag:
+	case areLabelled && keepsItsTag:
 		p.Notes = append(p.Notes, fmt.Sprintf("not checked: the version behind the new digest. The label %s stays %s", label, from))
 	default:
 		p.warn(text)
