@@ -144,7 +144,7 @@ func isKustomization(path string) bool {
 // skipKustomization lets adopt read the plain files, except the patches, which look like second copies of their objects.
 // plan compares with what runs, so it needs the result of the kustomization.
 func (in *Input) skipKustomization(path string) error {
-	if in.source.command == "plan" {
+	if in.source.command != "adopt" {
 		return in.kustomizationError(path)
 	}
 	var kustomization struct {
@@ -169,7 +169,7 @@ func (in *Input) skipKustomization(path string) error {
 
 func (in *Input) kustomizationError(path string) error {
 	build := "kubectl kustomize " + plugin.ShellQuoted(filepath.Dir(path))
-	how := build + " | kubectl etcdroll " + cmp.Or(in.source.command, "adopt") + " -f -"
+	how := build + " | kubectl etcdroll " + in.source.command + " -f -"
 	if in.source.otherFlag != "" {
 		how = in.source.otherFlag + " <(" + build + ")"
 	}

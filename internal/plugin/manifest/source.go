@@ -58,6 +58,7 @@ type Input struct {
 
 // Load reads the files. Objects reports what has failed.
 func (s Source) Load(stdin io.Reader) *Input {
+	s.command = cmp.Or(s.command, "adopt")
 	in := &Input{source: s, seen: map[string]bool{}}
 	for _, name := range s.Files {
 		in.problems = append(in.problems, in.load(name, stdin))
