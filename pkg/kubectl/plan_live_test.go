@@ -207,6 +207,23 @@ func TestAMarkThatOnlyTheLiveClaimTemplateHasIsAWarningUnlessTheManifestHasDropp
 	}
 }
 
+func TestAManifestIsRefusedForItsMistakesAndNotForMembersOutOfReach(t *testing.T) {
+	for verdict, change := range map[string]func(*appsv1.StatefulSet){
+		"db/etcd: not checked in full": withArguments("--log-level=debug"),
+		"db/etcd: do not apply this":   func(set *appsv1.StatefulSet) { set.Spec.ServiceName = "other" },
+	} {
+		cluster := clusterWithEtcdroll(newStatefulSet(markConverged))
+		for i := range cluster.members {
+			cluster.members[i] = guard.Member{Problem: guard.Unreachable}
+		}
+		cluster.in.WriteString(asManifest(change))
+		code, _ := cluster.run(t, "plan", "-f", "-")
+		if text := cluster.out.String(); code != plugin.ExitStop || !strings.HasPrefix(text, verdict) {
+			t.Errorf("want %q, got exit code %d: %s", verdict, code, text)
+		}
+	}
+}
+
 func TestACommandThatReachesNoMemberSaysWhyOnceAndBlamesNone(t *testing.T) {
 	const why = "cannot create resource pods/portforward"
 	for name, test := range map[string]struct {
