@@ -123,14 +123,12 @@ func (p proposal) problemLines(style terminal.Style, wide bool) (lines []string)
 		return p.firstProblemLines(style)
 	}
 	var keys []string
-	for _, f := range p.Findings {
-		keys = append(keys, f.Key)
-	}
 	for rest, etcd := p.Findings, p.etcd; len(rest) > 0; etcd = "" {
 		alike := 1
 		for alike < len(rest) && rest[alike].Key == rest[0].Key {
 			alike++
 		}
+		keys = append(keys, rest[0].Key)
 		lines, rest = append(lines, p.causeLines(style, rest[:alike], etcd)...), rest[alike:]
 	}
 	switch {
@@ -140,7 +138,7 @@ func (p proposal) problemLines(style terminal.Style, wide bool) (lines []string)
 		return append(lines, plugin.Problem{LastResorts: findings.Overrides(p.Findings, wide)}.WhatToDo(style)...)
 	}
 	const when = "If this does no harm, for example because --against is not what runs, add:"
-	flag := "--waive " + plugin.ShellQuoted(terminal.OneLine(strings.Join(slices.Compact(keys), ",")))
+	flag := "--waive " + plugin.ShellQuoted(terminal.OneLine(strings.Join(keys, ",")))
 	return append(lines, style.WrapCommand("  last resort: ", "    ", when, flag)...)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -46,14 +47,12 @@ func readSides(c *plugin.CLI, source, against manifest.Source) (sides, error) {
 	if err != nil || chosen != "" {
 		return s, err
 	}
-	var named []string
+	named := sets.New[string]()
 	for _, p := range s.pairs("") {
-		if namespace := p.either().Namespace; namespace != metav1.NamespaceDefault && !slices.Contains(named, namespace) {
-			named = append(named, namespace)
-		}
+		named.Insert(p.either().Namespace)
 	}
-	if len(named) == 1 {
-		return parse(named[0])
+	if named.Delete(metav1.NamespaceDefault); len(named) == 1 {
+		return parse(sets.List(named)[0])
 	}
 	s.guessesNamespace = len(named) == 0
 	return s, nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
@@ -19,12 +20,11 @@ import (
 
 // noteGaps names the objects that the files lack, and the settings that cannot be read.
 func (p *proposal) noteGaps(observed offline.Observation) {
-	var unread []string
+	unread := sets.New[string]()
 	for _, successor := range observed.Successors {
-		unread = append(unread, successor.NotChecked...)
+		unread.Insert(successor.NotChecked...)
 	}
-	slices.Sort(unread)
-	if texts := append(observed.NotChecked(), slices.Compact(unread)...); len(texts) > 0 {
+	if texts := append(observed.NotChecked(), sets.List(unread)...); len(texts) > 0 {
 		p.Notes = append(p.Notes, "not checked: "+strings.Join(texts, "; "))
 	}
 }
