@@ -59,7 +59,7 @@ func TestAMistakeInOurOwnSettingsHoldsNoDrain(t *testing.T) {
 		"a misspelt time zone":     hasSettings(`windows: [{from: "22:00", to: "04:00", timeZone: Europe/Berln}]`),
 		"the ConfigMap is pruned":  hasSettings(""),
 		"no YAML":                  hasSettings("cooldownSeconds: [30"),
-		"another StatefulSet":      hasSettings("stsName: other"),
+		"another StatefulSet":      hasSettings("stsName: other\nnamespace: other"),
 		"a scheme that etcd lacks": hasSettings("tls: {enabled: true}"),
 		"a limit above another":    hasSettings("gates: {databaseBelowQuota: {note: 0.99}}"),
 		"the ConfigMap may not be read": func(w *blindWorld) {

@@ -25,19 +25,27 @@ type Blindness struct {
 const noteBlindnessEvery = 2 * time.Minute
 
 func (o *Observed) isBlind() bool {
-	// A drain asks the members with whatever is valid in the settings. Nothing else does, so nothing else has tried to see.
-	hasNotTried := o.hasUnusableSettings() && len(o.Members) == 0 && !o.Intent.isDrain()
 	isReady := func(i int) bool { return o.Pod(i).Ready }
 	switch {
-	case !o.Probed, hasNotTried, !o.anyPod(isReady):
+	case !o.Probed, o.asksNobody(), !o.anyPod(isReady):
 		return false
 	case !o.anyPod(o.hasShownLife):
 		return true
 	}
 	// Before 3.6, etcd tells its Status to anybody, and then rejects the credentials. That says as little as no answer,
-	// unless another Ready pod does not even do that.
-	differs := func(i int) bool { return isReady(i) && !onlyRejectsLogin(o.Member(i)) }
-	return !o.hasQuorum() && !o.anyPod(differs)
+	// unless a Ready pod does not even do that, or the members name different leaders.
+	leader := o.Member(slices.IndexFunc(o.Members, func(m guard.Member) bool { return m.Reached })).Leader
+	differs := func(i int) bool {
+		m := o.Member(i)
+		rejects := m.Problem == guard.Unauthenticated || m.Problem == guard.PermissionDenied
+		return isReady(i) && (!rejects || m.Reached && m.Leader != leader)
+	}
+	return leader != 0 && !o.hasQuorum() && !o.anyPod(differs)
+}
+
+// asksNobody says that the function has not even tried, because of its settings. A drain tries with those that are valid.
+func (o *Observed) asksNobody() bool {
+	return o.hasUnusableSettings() && len(o.Members) == 0 && !o.Intent.isDrain()
 }
 
 func (o *Observed) hasUnusableSettings() bool {
@@ -45,11 +53,6 @@ func (o *Observed) hasUnusableSettings() bool {
 }
 
 func (o *Observed) hasShownLife(i int) bool { return o.Member(i).Reached || o.Busy(i) != "" }
-
-func onlyRejectsLogin(m guard.Member) bool {
-	rejects := m.Problem == guard.Unauthenticated || m.Problem == guard.PermissionDenied
-	return rejects && m.Reached && m.Leader != 0
-}
 
 func (r *Record) noteBlindness(o *Observed) {
 	switch blind := o.isBlind(); {
@@ -94,11 +97,17 @@ func onTrust(s guard.Snapshot) guard.Snapshot {
 // gatesOnTrust can judge such a snapshot. The others need what only the members know.
 var gatesOnTrust = append(guard.ForReplace.Gates(guard.ReadsPods), guard.QuorumRemains, guard.OthersReachable)
 
-// withEarlierRefusal keeps a refusal of the new template that a blind function cannot find again, such as a peer URL that
-// the member list lacks. It ends like any other: with another template, an override, or the answers of the members.
+// withEarlierRefusal keeps a refusal of the new template that only the members could confirm, such as for a peer URL that
+// their list lacks. It ends with another template, an override of a gate about the template, or the answers of the members.
 func (v *view) withEarlierRefusal(verdict guard.Verdict) guard.Verdict {
-	wasRefused := v.o.storedVerdict() == verdictRefused && v.o.Record.blockedByTemplate()
-	if !wasRefused || isFinal(verdict) || !v.o.isBlind() {
+	stored := &v.o.Record
+	wasRefused := v.o.ownsRecord() && stored.Target == v.target() && stored.Refused != "" && stored.blockedByTemplate()
+	if !wasRefused || isFinal(verdict) {
+		return verdict
+	}
+	isAboutTemplate := func(o guard.Override) bool { return slices.Contains(templateGates, o.Gate) }
+	mayBeOverridden := stored.Refused != v.o.OverrideDigest && slices.ContainsFunc(v.o.Overrides, isAboutTemplate)
+	if mayBeOverridden || !v.o.isBlind() && !v.o.asksNobody() {
 		return verdict
 	}
 	return append(verdict, guard.Finding{
@@ -137,6 +146,8 @@ func (v *view) doubtBesideBlindness() string {
 	switch problem := v.o.ConfigProblem; {
 	case v.o.Halted() && v.o.Status.Reason == ReasonNotHealthy:
 		return "the rollout has halted because a member was not healthy, and etcdroll cannot see whether it has recovered"
+	case v.rec.Mismatch.Confirmed:
+		return "two members have had different data, and etcdroll cannot see whether they agree again"
 	case problem != nil && problem.Expired, slices.ContainsFunc(v.o.Members, hasExpired):
 		return "a certificate of etcd is out of date, so the new pod may not be able to join"
 	}

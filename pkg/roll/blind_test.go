@@ -64,6 +64,7 @@ func TestABlindFunctionHoldsNoDrain(t *testing.T) {
 		"a mesh shows its own certificate":  with(converged(3), cutOffFromAll(guard.CertificateRefused)),
 		"the password is rejected":          with(converged(3), cutOffFromAll(guard.Unauthenticated)),
 		"only Status needs no password":     with(converged(3), rejectsLogin),
+		"the same, beside a member of 3.6":  with(converged(3), rejectsLogin, func(o *Observed) { o.Members[2] = guard.Member{Problem: guard.Unauthenticated} }),
 		"the Secret is not listed":          with(converged(3), cannotAsk(ConfigProblem{Forbidden: true})),
 		"the Secret is missing":             with(converged(3), cannotAsk(ConfigProblem{})),
 		"the pod itself is down":            with(converged(3), crashing(0), blind),
@@ -105,32 +106,39 @@ func refusedByTheMembers(changes ...func(*Observed)) Observed {
 func TestABlindFunctionStillRefusesWhatItHasEvidenceAgainst(t *testing.T) {
 	// Each of the function's own checks rewrites the status.
 	blindForAWhile := func(o Observed) Observed { o, _ = watched(with(o, blind), time.Minute); return o }
+	overridesTheBudget := func(o *Observed) {
+		o.Overrides, o.OverrideDigest = []guard.Override{{Gate: guard.DisruptionAllowed, Revision: newRev}}, "another"
+	}
 	downgrade := afterStep(with(outdated(3), underOnDelete, windowClosed, func(o *Observed) { o.Template.Version = "3.5.30" }))
 	for name, c := range map[string]struct {
 		o    Observed
 		says string
 	}{
-		"an expired certificate in a Secret": {with(converged(3), cannotAsk(ConfigProblem{Expired: true})), "out of date"},
-		"a member shows an expired one":      {with(converged(3), blind, func(o *Observed) { o.Members[2].CertificateExpired = true }), "out of date"},
-		"a member has loaded an old CA":      {with(converged(3), blind, func(o *Observed) { o.Members[2].OutdatedCA = true }), "out of date"},
-		"one member answers":                 {with(converged(3), timesOut(0), timesOut(2)), "etcd-2"},
-		"only two tell their Status":         {with(converged(3), rejectsLogin, timesOut(2)), "etcd-2"},
-		"a Status shows no leader":           {with(converged(3), rejectsLogin, func(o *Observed) { o.Members[2].Leader = 0 }), "etcd-2"},
-		"a member defragments":               {with(converged(3), blind, func(o *Observed) { o.Members[2].Defragments = true }), "defragments"},
-		"another pod is unready":             {with(converged(3), down(2), blind), "etcd-2 is not Ready"},
-		"two of five others are down":        {with(converged(5), crashing(1), crashing(3), blind), "etcd-1"},
-		"three of five are down":             {with(converged(5), crashing(0), crashing(1), crashing(3), blind), "etcd-1"},
-		"no pod is Ready":                    {with(converged(3), down(0), down(1), down(2)), "is not Ready"},
-		"another pod terminates":             {with(converged(5), terminating(2), blind), "etcd-2 is terminating"},
-		"the only member":                    {with(converged(1), blind), "allowDowntime"},
-		"one of two members":                 {with(converged(2), blind), "allowDowntime"},
-		"the budget is used up":              {with(converged(3), blind, func(o *Observed) { o.Budget.Found, o.Budget.Name = true, "strict" }), "strict allows 0"},
-		"the data is ephemeral":              {with(converged(3), blind, func(o *Observed) { o.Template.Data = guard.Ephemeral }), "TemplateSafe"},
-		"it would get a refused template":    {blindForAWhile(refusedByTheMembers(underOnDelete)), "was refused"},
-		"the same, before a window":          {blindForAWhile(refusedByTheMembers(underOnDelete, windowClosed)), "was refused"},
-		"it would get a refused downgrade":   {blindForAWhile(downgrade), "minor version"},
-		"it would get a new minor version":   {with(outdated(3), underOnDelete, imagesChangeMinor, blind), "minor version"},
-		"all have left its template":         {with(outdated(3), updated(0, 1, 2), down(0), blind), "which no pod runs any more"},
+		"an expired certificate in a Secret":        {with(converged(3), cannotAsk(ConfigProblem{Expired: true})), "out of date"},
+		"a member shows an expired one":             {with(converged(3), blind, func(o *Observed) { o.Members[2].CertificateExpired = true }), "out of date"},
+		"a member has loaded an old CA":             {with(converged(3), blind, func(o *Observed) { o.Members[2].OutdatedCA = true }), "out of date"},
+		"one member answers":                        {with(converged(3), timesOut(0), timesOut(2)), "etcd-2"},
+		"only two tell their Status":                {with(converged(3), rejectsLogin, timesOut(2)), "etcd-2"},
+		"a Status shows no leader":                  {with(converged(3), rejectsLogin, func(o *Observed) { o.Members[2].Leader = 0 }), "etcd-2"},
+		"a Status shows another leader":             {with(converged(3), rejectsLogin, func(o *Observed) { o.Members[2].Leader = 9 }), "etcd-2"},
+		"the data has differed":                     {with(remembersAMismatch(), blind), "different data"},
+		"a refusal, and a mistake in the settings":  {afterStep(with(refusedByTheMembers(underOnDelete), lostSettings, func(o *Observed) { o.Members = nil })), "was refused"},
+		"a refusal, and another gate is overridden": {blindForAWhile(with(refusedByTheMembers(underOnDelete), overridesTheBudget)), "was refused"},
+		"a member defragments":                      {with(converged(3), blind, func(o *Observed) { o.Members[2].Defragments = true }), "defragments"},
+		"another pod is unready":                    {with(converged(3), down(2), blind), "etcd-2 is not Ready"},
+		"two of five others are down":               {with(converged(5), crashing(1), crashing(3), blind), "etcd-1"},
+		"three of five are down":                    {with(converged(5), crashing(0), crashing(1), crashing(3), blind), "etcd-1"},
+		"no pod is Ready":                           {with(converged(3), down(0), down(1), down(2)), "is not Ready"},
+		"another pod terminates":                    {with(converged(5), terminating(2), blind), "etcd-2 is terminating"},
+		"the only member":                           {with(converged(1), blind), "allowDowntime"},
+		"one of two members":                        {with(converged(2), blind), "allowDowntime"},
+		"the budget is used up":                     {with(converged(3), blind, func(o *Observed) { o.Budget.Found, o.Budget.Name = true, "strict" }), "strict allows 0"},
+		"the data is ephemeral":                     {with(converged(3), blind, func(o *Observed) { o.Template.Data = guard.Ephemeral }), "TemplateSafe"},
+		"it would get a refused template":           {blindForAWhile(refusedByTheMembers(underOnDelete)), "was refused"},
+		"the same, before a window":                 {blindForAWhile(refusedByTheMembers(underOnDelete, windowClosed)), "was refused"},
+		"it would get a refused downgrade":          {blindForAWhile(downgrade), "minor version"},
+		"it would get a new minor version":          {with(outdated(3), underOnDelete, imagesChangeMinor, blind), "minor version"},
+		"all have left its template":                {with(outdated(3), updated(0, 1, 2), down(0), blind), "which no pod runs any more"},
 	} {
 		if _, d, waited := drained(c.o, 0, 30*time.Second); waited < time.Hour || !strings.Contains(d.Message, c.says) {
 			t.Errorf("%s: after %s: %s", name, waited, d)
@@ -252,6 +260,20 @@ func TestABlindDrainBringsInNoNewTemplate(t *testing.T) {
 		if o, d, _ := drained(c.o, c.pod, 5*time.Second); d.Step != StepEvict || o.Set.CurrentRevision != oldRev {
 			t.Errorf("%s: the pod gets %s: %s", name, o.Set.CurrentRevision, d)
 		}
+	}
+}
+
+func TestABlindFunctionOffersToDeleteNoReadyPod(t *testing.T) {
+	givenUp := with(onePodReplaced(), later(time.Minute), newTemplate("etcd-next"), maySetRevision, blind)
+	if o, _ := watched(givenUp, 10*time.Minute); o.Record.Command != "" {
+		t.Error(o.Status.Message)
+	}
+}
+
+func TestTheReportAfterABlindDrainBlamesNoMember(t *testing.T) {
+	o, _, _ := drained(with(converged(3), blind), 1, time.Minute)
+	if o, _ = watched(with(o, ordinaryEvent, recreated(1, 0)), 10*time.Minute); strings.Contains(o.Status.Message, "etcd-") || o.Status.ConvergedRevision != newRev {
+		t.Errorf("%+v", o.Status)
 	}
 }
 

@@ -85,7 +85,7 @@ func revisionsTable() string {
 // holdsADrainInPart has the gates that eviction_gates.go narrows for a drain, or adds.
 var holdsADrainInPart = map[guard.Gate]string{
 	guard.PodsReady:         "not for a pod whose member serves",
-	guard.MembershipMatches: "not for a learner or a replaced member",
+	guard.MembershipMatches: "not for a replaced member, or a learner without a pod",
 	guard.NoAlarms:          "not for NOSPACE",
 	guard.UpgradeSupported:  "if the pod gets another template",
 	guard.TemplateSafe:      "for the template that the pod gets",

@@ -35,6 +35,10 @@ func becomesLearner(learner int) func(*Observed) {
 	}
 }
 
+func lostSettings(o *Observed) {
+	o.Schedule, o.Limits, o.ConfigProblem = Schedule{}, guard.DefaultLimits(), &ConfigProblem{Reason: ReasonConfigInvalid, Message: "no YAML"}
+}
+
 // servesUnready is a pod whose member has served for an hour, while a sidecar or an alarm keeps it unready.
 func servesUnready(indexes ...int) func(*Observed) {
 	return func(o *Observed) {
@@ -83,13 +87,14 @@ func TestEvidenceAboutTheQuorumOrTheDataHoldsADrain(t *testing.T) {
 		o    Observed
 		says string
 	}{
-		"a learner in place of a voter":   {with(converged(5), becomesLearner(4)), "4 voters"},
-		"a voter that has never started":  {with(converged(3), listsAlso(guard.Peer{ID: 9})), "never started"},
-		"CORRUPT beside NOSPACE":          {with(converged(3), outOfSpace, corrupt), "CORRUPT"},
-		"the pod would not be created":    {with(converged(3), servesUnready(0)), "would not create it again while etcd-0"},
-		"a budget beside an unready pod":  {with(converged(3), servesUnready(2), func(o *Observed) { o.Budget.Found, o.Budget.Name = true, "strict" }), "strict allows 0"},
-		"it would get a refused template": {with(outdated(3), underOnDelete, func(o *Observed) { o.Template.Grace = time.Second }), "terminationGracePeriodSeconds 1"},
-		"it would get a failed template":  {failedRehearsal, "failed its rehearsal"},
+		"a learner in place of a voter":    {with(converged(5), becomesLearner(4)), "4 voters"},
+		"a voter that has never started":   {with(converged(3), listsAlso(guard.Peer{ID: 9})), "never started"},
+		"CORRUPT beside NOSPACE":           {with(converged(3), outOfSpace, corrupt), "CORRUPT"},
+		"the pod would not be created":     {with(converged(3), servesUnready(0)), "would not create it again while etcd-0"},
+		"a budget beside an unready pod":   {with(converged(3), servesUnready(2), func(o *Observed) { o.Budget.Found, o.Budget.Name = true, "strict" }), "strict allows 0"},
+		"it would get a refused template":  {with(outdated(3), underOnDelete, func(o *Observed) { o.Template.Grace = time.Second }), "terminationGracePeriodSeconds 1"},
+		"it would get a failed template":   {failedRehearsal, "failed its rehearsal"},
+		"the same, with the settings lost": {with(failedRehearsal, lostSettings), "failed its rehearsal"},
 	} {
 		if _, d, waited := drained(c.o, 1, time.Minute); waited < time.Hour || !strings.Contains(d.Message, c.says) {
 			t.Errorf("%s: after %s: %s", name, waited, d)
@@ -99,15 +104,15 @@ func TestEvidenceAboutTheQuorumOrTheDataHoldsADrain(t *testing.T) {
 
 // Case SS-52 in test/cases.
 func TestUnusableSettingsEndNoHoldOfTheLastMember(t *testing.T) {
-	lostSettings := func(o *Observed) {
-		o.Schedule, o.ConfigProblem = Schedule{}, &ConfigProblem{Reason: ReasonConfigInvalid}
-	}
 	held := func(hold LastMemberHold) Observed {
 		return afterStep(with(outdated(3), updated(1, 2), underOnDelete, ledBy(2), func(o *Observed) { o.Schedule.LastMember = hold }), lostSettings)
 	}
 	untilApproval := held(LastMemberHold{Approval: true})
 	if _, d, waited := drained(untilApproval, 0, time.Minute); waited < time.Hour || d.Reason != ReasonLastMemberHeld {
 		t.Errorf("after %s: %s", waited, d)
+	}
+	if _, d, waited := drained(afterStep(untilApproval), 0, time.Minute); waited < time.Hour {
+		t.Errorf("once the status reports the settings, after %s: %s", waited, d)
 	}
 	if d := Next(with(untilApproval, evict(0), func(o *Observed) { o.LastMemberApproved = newRev })); d.Step != StepEvict {
 		t.Errorf("after the approval: %s", d)
@@ -129,6 +134,10 @@ func TestALeaderMoveThatFailsHoldsADrainOnlyIfNobodyCouldLead(t *testing.T) {
 	}
 	if d := Next(with(slow, evict(0))); d.Step != StepEvict {
 		t.Errorf("the third request of a tool that asks once a minute: %s", d)
+	}
+	halted, _ := watched(with(outdated(3), ledBy(2)), 10*time.Minute)
+	if d := Next(with(halted, later(24*time.Hour), evict(2))); halted.Status.Reason != ReasonLeaderMoveFailed || d.Step != StepEvict {
+		t.Errorf("a day after the halt %s: %s", halted.Status.Reason, d)
 	}
 	tried := afterStep(afterStep(with(converged(3), evict(0)), later(10*time.Second)), later(10*time.Second))
 	apart := func(o *Observed) {

@@ -193,7 +193,7 @@ func staleStatus(v *view) (Decision, bool) {
 // brokenConfig blocks the rollout while its configuration or its credentials cannot be used. It also reports what the
 // gates have against a new template. Otherwise its author would supply what is missing, and only then learn of a refusal.
 func brokenConfig(v *view) (Decision, bool) {
-	problem, objections := v.o.ConfigProblem, v.templateObjections()
+	problem, objections := v.o.ConfigProblem, v.withEarlierRefusal(v.templateObjections())
 	switch {
 	case problem == nil, v.movesBlindly(v.next.pod) && !v.o.hasUnusableSettings():
 		return Decision{}, false

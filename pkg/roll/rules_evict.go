@@ -84,23 +84,16 @@ func (v *view) answerEviction() Decision {
 	return d
 }
 
-// whyRefused is for people who know nothing of the gates. It ends with the name of one, which they can look up.
+// whyRefused also names what may have hidden a setting or a script from the gates.
 func (v *view) whyRefused(verdict guard.Verdict) string {
-	causes := verdict.Causes()
-	if len(causes) == 0 {
-		causes = verdict.Objections()
+	why := inWords(verdict)
+	if v.o.Set.Replicas <= 2 && !v.o.Limits.AllowDowntime && len(verdict.Only(guard.QuorumRemains).Objections()) > 0 {
+		why += "; to accept an interruption, set allowDowntime"
 	}
-	var words []string
-	for _, f := range causes {
-		switch {
-		case f.Gate == guard.ReadyLongEnough:
-			f.Measured += ", and must be " + f.Threshold
-		case f.Gate == guard.QuorumRemains && v.o.Set.Replicas <= 2:
-			f.Measured += "; to accept an interruption, set allowDowntime"
-		}
-		words = append(words, f.Measured)
+	if v.o.hasUnusableSettings() {
+		why += "; also, " + v.o.ConfigProblem.Message
 	}
-	return fmt.Sprintf("%s (%s)", strings.Join(words, "; "), causes[0].Gate)
+	return why
 }
 
 // stepHoldsEviction says that a rollout is replacing a pod. A step can outlast its cool-down for causes that are nothing to a
@@ -128,11 +121,11 @@ func (v *view) stepHoldsEviction(index int) bool {
 // elect one, as without etcdroll.
 const drainMoveTries = 2
 
-// givesUpLeaderMove needs a member that could lead. Without one, the followers may not reach each other, and have no quorum
-// when the leader stops.
-func (v *view) givesUpLeaderMove(index int) bool {
-	hasTried := v.rec.countOf(v.o.moveAim(index)).Times >= drainMoveTries
-	return hasTried && v.o.Intent.isDrain() && v.o.LeaderIndex() == index && len(v.candidates(index)) > 0
+// givesUpLeaderMove takes the decision to move the leadership. One that finds no member which could lead is never given up:
+// the followers may not reach each other, and have no quorum when the leader stops.
+func (v *view) givesUpLeaderMove(move Decision) bool {
+	wouldTryAgain := move.Step == StepMove && v.rec.countOf(v.o.moveAim(move.Pod)).Times >= drainMoveTries
+	return v.o.Intent.isDrain() && (wouldTryAgain || move.Reason == ReasonLeaderMoveFailed)
 }
 
 // prepareEviction allows an eviction whose gates pass. If the pod would lose its template, or its member leads, etcdroll
@@ -149,15 +142,18 @@ func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
 		return v.readRights(noPod)
 	case canKeep && v.maySetRevision(v.rec.Base):
 		d = v.setCurrentRevision(v.rec.Base, index, v.o.Set.PodName(index)+" keeps its template, so Kubernetes now creates missing pods from it")
+	case getsTarget && w == forFlaw:
+		return v.refuse(ReasonGatesFailed, index, "it would get the new template, but "+v.flawFor(index)+v.rehearsalWords())
 	case getsTarget && w != noWait:
 		_, reason, why, _ := v.describe(w, index)
 		return v.refuse(reason, index, "it would get the new template, but "+why)
 	case v.o.isBlind():
 		return v.allowEviction(index, verdict, ", although nobody has checked the members or moved the leader; "+v.whyBlind())
-	case v.givesUpLeaderMove(index):
-		return v.allowEviction(index, verdict, ", although it leads, because moving the leadership has failed")
 	case v.needsLeaderMove(index) && !v.alreadyInterrupted(index) && !v.o.isNoVoter(index):
-		if d = v.moveLeader(index); d.Outcome != Stepped {
+		if d = v.moveLeader(index); v.givesUpLeaderMove(d) {
+			return v.allowEviction(index, verdict, ", although it leads, because moving the leadership has failed")
+		}
+		if d.Outcome != Stepped {
 			return v.refuse(d.Reason, index, d.Message)
 		}
 	default:

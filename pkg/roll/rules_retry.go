@@ -18,8 +18,9 @@ const rehearsalRoom = 400
 func (v *view) rehearsalObjection(index int) string {
 	jobs, pod := v.rec.Jobs, v.o.factsOf(index)
 	hasNoVerdict := jobs.Retried.After(jobs.RefusedAt) && v.since(jobs.Retried) >= retryDecidesWithin
+	isSwitchedOff := !v.rehearses() && !v.o.hasUnusableSettings()
 	switch {
-	case !v.rehearses(), hasNoVerdict && v.worksOn(v.target()):
+	case isSwitchedOff, hasNoVerdict && v.worksOn(v.target()):
 		return ""
 	case jobs.rehearsalRefused():
 		return "the new template has failed its rehearsal"

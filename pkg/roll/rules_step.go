@@ -38,13 +38,13 @@ func nothingOutdated(v *view) (Decision, bool) {
 	changedLately := func(p guard.Pod) bool { return v.since(p.UpSince()) < v.o.Limits.ReadyTimeout }
 	switch {
 	case slices.ContainsFunc(v.o.Pods, changedLately) && !slices.ContainsFunc(v.o.Pods, v.cannotStart) && !v.o.membersWereExchanged():
-		return v.wait(ReasonForming, noPod, inASecond, explain(verdict)), true
+		return v.wait(ReasonForming, noPod, inASecond, inWords(verdict)), true
 	case v.gateReason(verdict) == ReasonNeverBootstrapped:
 		return v.blockWithWayOut(ReasonNeverBootstrapped, verdict, "no pod has become Ready and no member answers: "+explain(verdict)), true
 	case v.o.isBlind():
-		return v.blockWithWayOut(ReasonNoMemberAnswers, verdict, explain(verdict)), true
+		return v.blockWithWayOut(ReasonNoMemberAnswers, verdict, v.whyBlind()), true
 	}
-	return v.blockWithWayOut(ReasonForming, verdict, explain(verdict)), true
+	return v.blockWithWayOut(ReasonForming, verdict, inWords(verdict)), true
 }
 
 // cannotStart says that the pod will not start by waiting. In a new cluster, members exit because their peers have no DNS

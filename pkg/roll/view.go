@@ -66,6 +66,22 @@ func explain(verdict guard.Verdict) string {
 	return cmp.Or(strings.Join(parts, "; "), "all gates pass")
 }
 
+// inWords is explain for people who have started no rollout, and know nothing of the gates. It names only the first one.
+func inWords(verdict guard.Verdict) string {
+	causes := verdict.Causes()
+	if len(causes) == 0 {
+		return explain(verdict)
+	}
+	var parts []string
+	for _, f := range causes {
+		if f.Gate == guard.ReadyLongEnough {
+			f.Measured += ", and must be " + f.Threshold
+		}
+		parts = append(parts, f.Measured)
+	}
+	return strings.Join(parts, "; ") + " (" + string(causes[0].Gate) + ")"
+}
+
 // Every decision is made by one of the functions below. index is that of the pod that
 // the decision is about, or noPod.
 

@@ -88,8 +88,10 @@ func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
 	if !v.isLastMember(index) || v.o.LastMemberApproved == v.target() {
 		return false, time.Time{}
 	}
-	if v.o.hasUnusableSettings() && v.o.waitState().reason == ReasonLastMemberHeld { // the setting may be among the lost ones
-		return v.o.Record.WaitsUntil.IsZero() || v.o.Now.Before(v.o.Record.WaitsUntil), v.o.Record.WaitsUntil
+	if hold == (LastMemberHold{}) && v.o.hasUnusableSettings() && v.hasShownLastMemberHold() {
+		// The setting may be among the lost ones. Without the end of its time, only an approval ends the hold.
+		until = v.o.Record.WaitsUntil
+		return until.IsZero() || v.o.Now.Before(until), until
 	}
 	if hold.Approval || hold.After <= 0 {
 		return hold.Approval, time.Time{}
@@ -100,6 +102,12 @@ func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
 		}
 	}
 	return v.o.Now.Before(until), until
+}
+
+// hasShownLastMemberHold also looks back in this rollout, because the report of unusable settings replaces that of the hold.
+func (v *view) hasShownLastMemberHold() bool {
+	isHold := func(s Stop) bool { return s.Reason == ReasonLastMemberHeld }
+	return v.o.waitState().reason == ReasonLastMemberHeld || slices.ContainsFunc(v.rec.Stops, isHold)
 }
 
 // isLastMember says that this pod is the last outdated one, or the last one with the template of the last finished

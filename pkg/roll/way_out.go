@@ -178,7 +178,7 @@ func (v *view) failsWithoutAQuorum(i int) bool {
 	switch {
 	case v.downForLong(i) && v.o.Pod(i).Started.IsZero():
 		return true
-	case v.o.someMemberKnowsALeader(): // so there may be a quorum after all
+	case v.o.someMemberKnowsALeader(), v.o.Pod(i).Ready && v.o.isBlind(): // so there may be a quorum after all
 		return false
 	}
 	return m.Reached || givesNoAnswer(m) && v.o.factsOf(i).givenUp

@@ -450,7 +450,7 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/roll.withoutHarmless", First: `s.Alarms = nil`},
 		TestPackage: rollPackage, Test: "TestEvidenceAboutTheQuorumOrTheDataHoldsADrain"},
 	{Case: "SS-52", Rule: "A leader stays if no other member could lead.",
-		Edit:        Edit{Func: "pkg/roll.view.givesUpLeaderMove", First: `return v.o.LeaderIndex() == index`},
+		Edit:        Edit{Func: "pkg/roll.view.givesUpLeaderMove", First: `return true`},
 		TestPackage: rollPackage, Test: "TestALeaderMoveThatFailsHoldsADrainOnlyIfNobodyCouldLead"},
 	{Case: "SS-52", Rule: "A drain goes before the next member of a rollout.",
 		Edit:        Edit{Func: "pkg/roll.drainGoesFirst", First: `return Decision{}, false`},

@@ -1,7 +1,6 @@
 package webhook
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -140,7 +139,11 @@ func (v *Reviewer) waitForPermission(ctx context.Context, observed roll.Observed
 			if permitted {
 				return allowed, ""
 			}
-			why = cmp.Or(refusal, why)
+			if refusal != "" {
+				// Behind a broker, the function writes this only once, and no later event of the request gets an answer.
+				why = refusal
+				v.Outage.End()
+			}
 			select {
 			case <-ctx.Done():
 				if v.Outage.exceedsLimit() {

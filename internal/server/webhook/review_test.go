@@ -13,6 +13,7 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -106,6 +107,22 @@ func TestTheAnswerToADrainHasNoTimeOfTheAnnotation(t *testing.T) {
 		defer cancel()
 		if got := v.Review(ctx, &admissionv1.AdmissionRequest{UID: "r", Namespace: "db", Name: "etcd-0"}); got.Result.Message != "etcd-1 is down (PodsReady)" {
 			t.Error(got.Result.Message)
+		}
+	})
+}
+
+// Behind a broker, no event gets a response, and the function stores its refusal of a request only once.
+func TestARequestThatWasRefusedBeginsNoOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, outage := silentFunction{events.Eviction{Request: "first"}.Refusal("etcd-1 is down")}, &Outage{}
+		for _, request := range []types.UID{"first", "to a function that starts slowly"} {
+			v := Reviewer{Store: f, Sink: f, Metrics: f, Log: slog.New(slog.DiscardHandler), Outage: outage}
+			ctx, cancel := context.WithTimeout(t.Context(), Wait)
+			if v.Review(ctx, &admissionv1.AdmissionRequest{UID: request, Namespace: "db", Name: "etcd-0"}).Allowed {
+				t.Errorf("the request %q passes unreviewed", request)
+			}
+			cancel()
+			time.Sleep(3 * time.Minute)
 		}
 	})
 }

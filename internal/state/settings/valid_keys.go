@@ -16,18 +16,27 @@ func ValidKeys(set *appsv1.StatefulSet, configYAML string, configMaps podspec.Co
 	values, _ := parseConfig(configYAML) // a text that is no YAML has no keys
 	maps.DeleteFunc(values, func(path string, value any) bool { return !IsReadable(asText(map[string]any{path: value})) })
 
-	// A key can be valid alone, and contradict another one or the StatefulSet. The first candidate leaves out none.
-	for _, path := range append([]string{""}, lookup.SortedKeys(values)...) {
-		others := maps.Clone(values)
-		delete(others, path)
-		if _, problem := Configure(set, asText(others), configMaps); problem == nil {
-			return asText(others)
+	problemWith := func(keys map[string]any) string {
+		if _, problem := Configure(set, asText(keys), configMaps); problem != nil {
+			return problem.Message
 		}
-	}
-	if !IsReadable(asText(values)) {
 		return ""
 	}
-	return asText(values)
+	if problemWith(values) == "" {
+		return asText(values)
+	}
+
+	// Some keys are valid alone, and contradict another one or the StatefulSet. So each is kept only if it adds no problem.
+	kept, problem := map[string]any{}, problemWith(nil)
+	for _, path := range lookup.SortedKeys(values) {
+		kept[path] = values[path]
+		if next := problemWith(kept); next == "" || next == problem {
+			problem = next
+		} else {
+			delete(kept, path)
+		}
+	}
+	return asText(kept)
 }
 
 func asText(values map[string]any) string {
