@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // Witnesses has what Kubernetes and the containers say about one pod, in their own words. No rule judges these.
@@ -36,12 +35,10 @@ func (w *Witnesses) Add(source string, texts ...string) {
 	}
 }
 
-// DownOrLate leaves out a pod that only suffers from the others, and an ordinary restart while it is young.
-func (c Cluster) DownOrLate() []Row {
-	return lookup.Where(c.Rows, func(r Row) bool {
-		isLate := !r.Pod.Missing() && !r.Pod.Ready && c.Now.Sub(r.Pod.Created) > settleTime
-		return c.isDown(r) && (isLate || !c.IsRestarting(r.Index))
-	})
+// IsDownOrLate is false for a pod that only suffers from the others, and for an ordinary restart while it is young.
+func (c Cluster) IsDownOrLate(r Row) bool {
+	isLate := !r.Pod.Missing() && !r.Pod.Ready && c.Now.Sub(r.Pod.Created) > settleTime
+	return c.isDown(r) && (isLate || !c.IsRestarting(r.Index))
 }
 
 // Injection is a witness that only the comparison with the other pods gives; "" if there is none.

@@ -40,14 +40,30 @@ type Evidence struct {
 	hashes    map[guard.ID]etcd.Hash
 	services  clientServices
 
-	// These are read at the first use, because only the answers of the members show whether they matter.
-	runs         map[string]func() diagnosis.Run       // by pod
-	quotes       map[string]func() diagnosis.Witnesses // by pod
-	missed       map[string]func() []guard.ID          // by pod
+	// The rest is read at the first use, because only the answers of the members show whether it matters. The zero
+	// value has none of it.
+	pods         map[string]*corev1.Pod
+	run          func(*corev1.Pod) diagnosis.Run
+	quotes       func(*corev1.Pod) diagnosis.Witnesses
+	missedPeers  func(*corev1.Pod) []guard.ID
 	allTemplates func() (revisions.List, error)
 	memberOn     func(revision string, index int) podspec.Member
 	severalNodes func() guard.Answer
-	pinning      pins
+	// needsOn looks for the objects without which a pod of the revision does not start.
+	needsOn func(revision string) volumes.Needs
+	// pinning is a claim whose volume keeps the member from the nodes that the latest template selects.
+	pinning func(index int) diagnosis.Claim
+	// rebinds says that the next claims of the member would get the volumes of these.
+	rebinds func(podspec.Member, deletion.Claims) bool
+}
+
+// onDemand reads at most once for each key. With --watch, two goroutines judge the same evidence.
+func onDemand[K comparable, V any](read func(K) V) func(K) V {
+	var known sync.Map
+	return func(key K) V {
+		once, _ := known.LoadOrStore(key, sync.OnceValue(func() V { return read(key) }))
+		return once.(func() V)()
+	}
 }
 
 // ReadEvidence reads all that the diagnosis can use.
@@ -61,35 +77,27 @@ func ReadEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) Evidence {
 	e := Evidence{
 		failures: map[string]diagnosis.Failure{}, claims: map[string]diagnosis.Claim{},
-		signs: map[string]diagnosis.Signs{}, runs: map[string]func() diagnosis.Run{}, missed: map[string]func() []guard.ID{},
-		quotes: map[string]func() diagnosis.Witnesses{}, warnings: map[string]string{},
+		signs: map[string]diagnosis.Signs{}, warnings: map[string]string{}, pods: map[string]*corev1.Pod{},
 	}
-	e.allTemplates = sync.OnceValues(func() (revisions.List, error) { return revisions.Read(ctx, c, set) })
-	e.pinning = readPins(ctx, c)
-	e.severalNodes = sync.OnceValue(func() guard.Answer { return hasSeveralNodes(ctx, c) })
+	e.prepare(ctx, c, set)
 	if set.Annotations[events.AnnotationConvergedRevision] != set.Status.UpdateRevision {
 		e.templates, _ = e.allTemplates()
 	}
-	e.memberOn = e.membersOn(ctx, c, set)
 	e.services = readServices(ctx, c, set, pods)
 	e.deleted = readDeletedClaims(ctx, c, set, pods)
 	e.jobPods = demandsOfJob(ctx, c, set.Namespace, observe.Read(set, nil, c.Clock()).Record.Jobs.Current)
-	owned := map[string]bool{}
 	for _, pod := range pods {
 		if pod == nil {
 			continue
 		}
-		state := observe.Pod(pod, set.UID)
-		owned[pod.Name], e.runs[pod.Name] = state.Owned, sync.OnceValue(func() diagnosis.Run { return readRun(ctx, c, pod) })
-		e.missed[pod.Name] = sync.OnceValue(func() []guard.ID { return readMissedPeers(ctx, c, pod) })
-		if !state.Ready {
+		e.pods[pod.Name] = pod
+		if !observe.Pod(pod, set.UID).Ready {
 			e.readPod(ctx, c, set, pod, pods)
 		}
 		e.readHazards(pod)
-		e.quotes[pod.Name] = sync.OnceValue(func() diagnosis.Witnesses { return e.readWitnesses(ctx, c, pod) })
 	}
 	for names, i := plugin.ReadSet(set), 0; i < names.PodCount(); i++ {
-		if name := names.PodName(i); !owned[name] {
+		if name := names.PodName(i); !observe.Pod(e.pods[name], set.UID).Owned {
 			e.signs[name] = whyAbsent(ctx, c, set, name)
 		}
 	}
@@ -108,19 +116,30 @@ func (e *Evidence) NeedTemplates() error {
 	return err
 }
 
-func (e *Evidence) membersOn(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) func(string, int) podspec.Member {
-	configMaps := map[string]podspec.ConfigMaps{} // by revision
-	return func(revision string, index int) podspec.Member {
+// prepare sets up what is read at the first use.
+func (e *Evidence) prepare(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) {
+	setOn := func(revision string) *appsv1.StatefulSet {
 		set := set.DeepCopy()
 		if revision != set.Status.UpdateRevision {
 			templates, _ := e.allTemplates()
 			set.Spec.Template = cmp.Or(templates[revision], &revisions.Revision{}).Template
 		}
-		if configMaps[revision] == nil {
-			configMaps[revision] = c.ConfigMapsOf(ctx, set)
-		}
-		return podspec.MemberOf(set, index, configMaps[revision])
+		return set
 	}
+	configMapsOn := onDemand(func(revision string) podspec.ConfigMaps { return c.ConfigMapsOf(ctx, setOn(revision)) })
+	e.memberOn = func(revision string, index int) podspec.Member {
+		return podspec.MemberOf(setOn(revision), index, configMapsOn(revision))
+	}
+	e.allTemplates = sync.OnceValues(func() (revisions.List, error) { return revisions.Read(ctx, c, set) })
+	e.severalNodes = sync.OnceValue(func() guard.Answer { return hasSeveralNodes(ctx, c) })
+	e.run = onDemand(func(pod *corev1.Pod) diagnosis.Run { return readRun(ctx, c, pod) })
+	e.quotes = onDemand(func(pod *corev1.Pod) diagnosis.Witnesses { return e.readWitnesses(ctx, c, pod) })
+	e.missedPeers = onDemand(func(pod *corev1.Pod) []guard.ID { return readMissedPeers(ctx, c, pod) })
+	e.needsOn = onDemand(func(revision string) volumes.Needs { return volumes.NeedsOf(ctx, c, setOn(revision)) })
+	e.pinning = onDemand(func(index int) diagnosis.Claim {
+		return volumes.Pinning(ctx, c, e.memberOn(set.Status.UpdateRevision, index))
+	})
+	e.rebinds = func(m podspec.Member, deleted deletion.Claims) bool { return volumes.Rebinds(ctx, c, m, deleted) }
 }
 
 func (e *Evidence) readPod(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pod *corev1.Pod, all []*corev1.Pod) {
@@ -240,8 +259,8 @@ func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Clus
 		Changed: e.templates.ChangedFields(base, o.Set.UpdateRevision),
 		Note:    diagnosis.Note{Pod: note.Pod, Member: note.Member, PeerURLs: note.PeerURLs},
 	})
-	if read := e.missed[o.Set.PodName(c.Leader)]; read != nil && len(c.Runs) > 0 {
-		c.LeaderMisses = read()
+	if leader := e.pods[o.Set.PodName(c.Leader)]; leader != nil && len(c.Runs) > 0 {
+		c.LeaderMisses = e.missedPeers(leader)
 	}
 	e.addNeeds(&c)
 	return c
@@ -269,9 +288,9 @@ func (e *Evidence) runsOf(o roll.Observed) map[string]diagnosis.Run {
 		// members wait, nothing but their logs tells that from a network that drops the calls of this command.
 		showsFault := len(e.failures) > 0 || diagnosis.WhyDown(o.Snapshot, i) != "" || o.Member(i).Problem == guard.TimedOut
 		isDown := o.Member(i).Read != guard.Yes && showsFault
-		canBeRead := e.runs[name] != nil && !pod.NodeSilent && !pod.Terminating
+		canBeRead := e.pods[name] != nil && !pod.NodeSilent && !pod.Terminating
 		if hasHadTime && isDown && canBeRead {
-			runs[name] = e.runs[name]()
+			runs[name] = e.run(e.pods[name])
 		}
 	}
 	return runs

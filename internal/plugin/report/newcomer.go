@@ -41,12 +41,11 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 	inUse := func(p guard.Pod) bool { return p.Revision == current && p.UID != r.Pod.UID } // or etcd may have outgrown it
 	keepsCurrent := c.Set.Strategy == guard.RollingUpdate && slices.ContainsFunc(c.Pods, inUse) && lackedBy(current) == nil
 	keepsCurrent = keepsCurrent && !e.isAboutTemplate(c, r, moves)
-	lacks := func(revision string) string { return e.pinning.objects(e.memberOn(revision, r.Index)).Missing }
 	// A sound member can wait until its template is whole again. Any other is better off on the new template.
-	if canWait := moves && r.Serves(); keepsCurrent && !canWait && lacks(current) != "" {
+	if canWait := moves && r.Serves(); keepsCurrent && !canWait && e.needsOn(current).Missing != "" {
 		keepsCurrent = false
 	}
-	hangs := r.Pod.Exists && r.Pod.Started.IsZero() && lacks(r.Pod.Revision) != ""
+	hangs := r.Pod.Exists && r.Pod.Started.IsZero() && e.needsOn(r.Pod.Revision).Missing != ""
 	changesNothing := !slices.ContainsFunc(c.Pods, c.Set.Outdated)
 
 	n := Newcomer{Revision: update, PodJoins: !abandoned && !hangs && lackedBy(r.Pod.Revision) == nil}
@@ -64,7 +63,7 @@ func (e *Evidence) NewcomerFor(c diagnosis.Cluster, r diagnosis.Row, moves bool)
 		c.Deletion.Pods = slices.Clone(c.Deletion.Pods)
 		c.Deletion.Pods[r.Index].Hold = ""
 	}
-	needs := e.pinning.objects(n.Member)
+	needs := e.needsOn(n.Revision)
 	ruling := c.JudgeReplacement(r, n.Revision == update, needs.Missing)
 	if ruling.Answer == deletion.Choice {
 		n.Caution = "Risk: " + strings.Join(ruling.Losses, ", and ") + "."

@@ -2,49 +2,22 @@ package report
 
 import (
 	"cmp"
-	"context"
 	"strings"
-	"sync"
 
-	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
-	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
-	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// pins finds what would keep the pod of a template from starting, in the objects to which the template ties it.
-type pins struct {
-	// claim is one whose volume keeps a member from the nodes that its template selects.
-	claim func(podspec.Member) diagnosis.Claim
-	// objects looks for those that the pod needs.
-	objects func(podspec.Member) volumes.Needs
-	// rebinds says that its next claims would get the volumes of these.
-	rebinds func(podspec.Member, deletion.Claims) bool
-}
-
-// readPins reads at the first use, and the volume once for each pod.
-func readPins(ctx context.Context, c *plugin.Cluster) pins {
-	var known sync.Map
-	return pins{
-		claim: func(m podspec.Member) diagnosis.Claim {
-			read, _ := known.LoadOrStore(m.Pod.Meta.Name, sync.OnceValue(func() diagnosis.Claim { return volumes.Pinning(ctx, c, m) }))
-			return read.(func() diagnosis.Claim)()
-		},
-		rebinds: func(m podspec.Member, deleted deletion.Claims) bool { return volumes.Rebinds(ctx, c, m, deleted) },
-		objects: func(m podspec.Member) volumes.Needs { return volumes.NeedsOf(ctx, c, m) },
-	}
-}
+// This file finds what would keep the pod of a template from starting, in the objects to which the template ties it.
 
 // addNeeds costs requests, so it is only for the pods whose restart a remedy may propose.
 func (e *Evidence) addNeeds(c *diagnosis.Cluster) {
-	if e.pinning.objects == nil {
+	if e.needsOn == nil {
 		return
 	}
 	for i, pod := range c.Deletion.Pods {
 		if deleted := c.Deletion.ClaimsOf(pod.Name); len(deleted) > 0 && deleted.Retained() {
-			c.Deletion.Pods[i].Rebinds = e.pinning.rebinds(e.memberOn(c.Set.UpdateRevision, i), deleted)
+			c.Deletion.Pods[i].Rebinds = e.rebinds(e.memberOn(c.Set.UpdateRevision, i), deleted)
 		}
 		mayBeProposed := pod.Claim.Deleted != "" || e.signs[pod.Name].NewCA.Source != "" || !pod.Serves && c.Snapshot.Member(i).Reached
 		if pod.HasNoVote || !mayBeProposed {
@@ -54,14 +27,14 @@ func (e *Evidence) addNeeds(c *diagnosis.Cluster) {
 		if pod.GetsNew {
 			revision = c.Set.UpdateRevision
 		}
-		c.Deletion.Pods[i].Lacks = e.pinning.objects(e.memberOn(revision, i)).Missing
+		c.Deletion.Pods[i].Lacks = e.needsOn(revision).Missing
 	}
 }
 
 // withPinnedVolume adds the way out for a member that cannot take its volume to where the new template wants it. Only a
 // volume that is tied to a machine must be given up. Any other needs one more node.
 func (e *Evidence) withPinnedVolume(found cause, c diagnosis.Cluster, rehearsalHasNoNode bool) cause {
-	if e.pinning.claim == nil || c.Note.Pod != "" || len(c.Changed) == 0 {
+	if e.pinning == nil || c.Note.Pod != "" || len(c.Changed) == 0 {
 		return found
 	}
 	for _, r := range c.Rows {
@@ -71,7 +44,7 @@ func (e *Evidence) withPinnedVolume(found cause, c diagnosis.Cluster, rehearsalH
 		if !isHeldBack && !isStuck {
 			continue
 		}
-		claim := e.pinning.claim(e.memberOn(c.Set.UpdateRevision, r.Index))
+		claim := e.pinning(r.Index)
 		why := "No node that the new template selects can use the volume of claim " + claim.Name
 		switch claim.State {
 		case diagnosis.ZoneEmpty:

@@ -23,15 +23,13 @@ const describePod = "kubectl describe pod POD"
 
 // witnesses quotes each pod that is down or late, or whose Warning repeats, and a Job's pod that finds no node.
 func (e *Evidence) witnesses(c diagnosis.Cluster) (list []diagnosis.Witnesses) {
-	downOrLate := c.DownOrLate()
 	for _, r := range c.Rows {
-		isDownOrLate := slices.ContainsFunc(downOrLate, func(other diagnosis.Row) bool { return other.Index == r.Index })
-		if !isDownOrLate && e.warnings[r.Name] == "" {
+		if !c.IsDownOrLate(r) && e.warnings[r.Name] == "" {
 			continue
 		}
 		w := diagnosis.Witnesses{Pod: r.Name, Command: "kubectl describe statefulset NAME"}
-		if read := e.quotes[r.Name]; read != nil {
-			w = read()
+		if pod := e.pods[r.Name]; pod != nil {
+			w = e.quotes(pod)
 			w.Quotes = slices.Clone(w.Quotes)
 		}
 		w.Add("admission", c.Injection(r))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,13 +21,13 @@ type Needs struct {
 
 // NeedsOf asks the template and no pod, so the answer stays the same while a member is replaced. Deployment tools
 // prune the objects that only an earlier template uses.
-func NeedsOf(ctx context.Context, c *plugin.Cluster, m podspec.Member) (needs Needs) {
-	for _, ref := range podspec.RequiredObjects(&m.Set.Spec.Template.Spec) {
+func NeedsOf(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (needs Needs) {
+	for _, ref := range podspec.RequiredObjects(&set.Spec.Template.Spec) {
 		object := ref.Kind + " " + ref.Name
 		if slices.Contains(needs.Unread, object) {
 			continue
 		}
-		switch hasKey, err := lookFor(ctx, c, m.Set.Namespace, ref); {
+		switch hasKey, err := lookFor(ctx, c, set.Namespace, ref); {
 		case apierrors.IsNotFound(err):
 			return Needs{Missing: object}
 		case err != nil:
