@@ -60,7 +60,7 @@ func (s exampleStatefulSet) status() report.Status {
 	}
 	shown := report.New("", s.set, observed)
 	cluster, _ := newTestCluster(revision(oldRevision, 1), revision(newRevision, 2, withEtcd(func(c *corev1.Container) { c.Image = "registry.example/etcd:v3.6.61" }))).cli().Connect()
-	shown.Diagnose(s.set, observed, report.ReadEvidence(context.Background(), cluster, s.set, s.pods))
+	shown.Diagnose(report.ReadEvidence(context.Background(), cluster, s.set, s.pods))
 	return shown
 }
 

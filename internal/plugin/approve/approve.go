@@ -12,7 +12,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -42,7 +41,7 @@ func approve(ctx context.Context, c *plugin.CLI, name, revision string) error {
 		return err
 	}
 	s := report.Of(cluster, set)
-	record := observe.Read(set, nil, cluster.Clock()).Record
+	record := s.Observed().Record
 	objection := objectionTo(s.UpdateRevision, record)
 	isHeldBesideAFault := record.AlsoWaits == roll.ReasonLastMemberHeld && record.Target == s.UpdateRevision
 	annotation, what := events.AnnotationApproved, "the template"

@@ -186,7 +186,7 @@ func showPlan(ctx context.Context, c *plugin.CLI, name string) error {
 		decision = roll.Decision{Outcome: roll.Blocked, Rule: "the function reaches no member", Reason: reported.Reason, Message: reported.Message, Pod: -1}
 	}
 	s := report.New(cluster.Flags, set, observed.Observed)
-	s.Diagnose(set, observed.Observed, report.ReadEvidence(ctx, cluster, set, observed.PodObjects))
+	s.Diagnose(report.ReadEvidence(ctx, cluster, set, observed.PodObjects))
 	p := newPlan(observed, decision, s, c.Wide())
 	if stopped := view.Stopped(ctx, true); stopped != nil {
 		p.NotRunning = stopped.What + ". " + stopped.Remedy

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
@@ -54,6 +55,10 @@ func (s *Status) setCause(c cause) {
 func (s *Status) setRemedy(advice guard.Advice) { s.remedy, s.Remedy = advice, s.Flags.Advice(advice) }
 
 func (s *Status) addNote(note guard.Advice) { s.Notes = append(s.Notes, s.remember(note)) }
+
+func (s *Status) addWarning(warning guard.Advice) {
+	s.Warnings = append(slices.Clip(s.Warnings), s.remember(warning))
+}
 
 // remember returns a note or a warning as text. It keeps the parts, so that the command is printed whole, and only once.
 func (s *Status) remember(note guard.Advice) string {

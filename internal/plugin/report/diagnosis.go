@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
-
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
@@ -24,21 +22,20 @@ const causeWidth = diagnosis.ErrorWidth // for each pod
 type causeFinder struct {
 	*Status
 	Evidence
-	set     *appsv1.StatefulSet
-	o       roll.Observed
 	cluster diagnosis.Cluster
 	faults
 }
 
 // Diagnose adds the changes, the cause and the advice. If there is no better cause than etcdroll's message, it adds none.
-func (s *Status) Diagnose(set *appsv1.StatefulSet, o roll.Observed, e Evidence) {
+func (s *Status) Diagnose(e Evidence) {
+	o := s.observed
 	if !s.runsEtcd || o.Set.Deleting {
 		return
 	}
-	cluster := e.Join(set, o)
-	d := causeFinder{s, e, set, o, cluster, e.faultsOf(cluster)}
+	cluster := e.Join(s.set, o)
+	d := causeFinder{s, e, cluster, e.faultsOf(cluster)}
 	if s.operator != "" {
-		d.leaveToOperator(set)
+		d.leaveToOperator(s.set)
 	} else {
 		s.addStopHazard(cluster)
 	}
@@ -81,16 +78,16 @@ func (d causeFinder) firstCause() cause {
 
 // alarm is for a converged or unmanaged StatefulSet, at which the function does not look.
 func (d causeFinder) alarm() cause {
-	if functionLooks := d.o.Set.Managed && !d.Converged; functionLooks || !d.o.OutOfSpace() {
+	if functionLooks := d.observed.Set.Managed && !d.Converged; functionLooks || !d.observed.OutOfSpace() {
 		return cause{}
 	}
-	advice := spaceAdvice(d.o)
+	advice := spaceAdvice(d.observed)
 	if d.operator != "" {
 		advice = plugin.LeaveToOperator(d.set)
-	} else if advice.Command == "" || !d.o.Set.Managed { // the command disarm is for managed StatefulSets
+	} else if advice.Command == "" || !d.observed.Set.Managed { // the command disarm is for managed StatefulSets
 		advice = guard.Say(advice.Text + " The alarm stays until you disarm it (" + runbook.Address + "etcd-is-out-of-space).")
 	}
-	largest := slices.MaxFunc(d.o.Members, func(a, b guard.Member) int { return cmp.Compare(a.DBSize, b.DBSize) })
+	largest := slices.MaxFunc(d.observed.Members, func(a, b guard.Member) int { return cmp.Compare(a.DBSize, b.DBSize) })
 	fact := fmt.Sprintf("etcd has raised the alarm for a full database; now the largest has %d bytes, %d of them in use", largest.DBSize, largest.DBInUse)
 	return cause{predicate: "is out of space", code: "NOSPACE", evidence: []string{fact}, advice: advice}
 }
@@ -150,14 +147,14 @@ func (d causeFinder) functionCutOff() cause {
 		return cause{}
 	}
 	fact := "all members are reachable from here, but etcdroll's function could not reach them at its last check: " + d.wordsOfFunction()
-	return cause{evidence: []string{fact}, advice: d.o.Advice(roll.ReasonNoMemberAnswers)}
+	return cause{evidence: []string{fact}, advice: d.observed.Advice(roll.ReasonNoMemberAnswers)}
 }
 
 // wordsOfFunction is its message without the command.
 func (d causeFinder) wordsOfFunction() string { return safetext.EachCause(d.offer.fact, 2*causeWidth) }
 
 func (d causeFinder) failedRehearsal() string {
-	return "the new template does not pass its rehearsal: " + safetext.EachCause(d.o.Record.RehearsalSays, 2*causeWidth)
+	return "the new template does not pass its rehearsal: " + safetext.EachCause(d.observed.Record.RehearsalSays, 2*causeWidth)
 }
 
 // rolloutFault is what would stop the rollout even if all members were up. Its advice has no revert, which would not help
@@ -175,7 +172,7 @@ func (d causeFinder) rolloutFault() (string, guard.Advice) {
 	if found := d.templateFinding(); found != nil {
 		return "the new template is refused: " + found.Key + ": " + found.What, found.Advice
 	}
-	if d.o.Record.RehearsalSays != "" {
+	if d.observed.Record.RehearsalSays != "" {
 		return d.failedRehearsal(), guard.Say("Correct the template. If it is right, supply what it lacks; etcdroll retries.")
 	}
 	return "", guard.Advice{}
@@ -195,7 +192,7 @@ func (d causeFinder) waitBeforeRepair() guard.Advice {
 	switch {
 	case pod == nil, d.HaltID != "": // every halt says how to end it
 		return guard.Advice{}
-	case d.o.Paused:
+	case d.observed.Paused:
 		return guard.Say("The pause keeps the new template from "+pod.Subject+".").
 			Run("If that template is the cure, to end the pause", "kubectl etcdroll resume NAME")
 	case d.Reason == roll.ReasonNotApproved:
@@ -221,7 +218,7 @@ func (d causeFinder) blockedTemplate() cause {
 		c.key, c.evidence, forward, d.revert = found.Key, []string{found.What}, strings.TrimSuffix(found.Remedy, ".")+".", c.advice
 	case !d.Refused:
 		return cause{}
-	case d.o.Record.RehearsalSays != "" && d.Phase == roll.PhaseBlocked:
+	case d.observed.Record.RehearsalSays != "" && d.Phase == roll.PhaseBlocked:
 		c.evidence = []string{d.failedRehearsal(), d.offer.fact}
 	}
 	c.advice.Text = strings.TrimSpace(forward + " " + c.advice.Text)

@@ -2,10 +2,7 @@ package report
 
 import (
 	"context"
-	"slices"
 	"strings"
-
-	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
@@ -15,17 +12,17 @@ import (
 )
 
 // FindObstacle checks the installation, as far as the user may read it. It returns nil if it finds no fault.
-func (s Status) FindObstacle(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) *check.Finding {
+func (s Status) FindObstacle(ctx context.Context, c *plugin.Cluster) *check.Finding {
 	need := install.Busy
 	switch {
 	case !s.observed.Set.Managed, s.observed.Set.Deleting:
 		return nil
 	case s.Converged && s.DrainRefused == nil:
 		need = install.Idle
-	case s.awaitsEtcdroll, s.isEtcdrollsTurn() && !install.HasJustWritten(set, s.now):
+	case s.awaitsEtcdroll, s.isEtcdrollsTurn() && !install.HasJustWritten(s.set, s.now):
 		need = install.Overdue
 	}
-	return install.Obstacle(ctx, c, set, need)
+	return install.Obstacle(ctx, c, s.set, need)
 }
 
 // isEtcdrollsTurn says that a rollout or a drain waits for no pod, no time and no person.
@@ -58,6 +55,5 @@ func (s *Status) AddObstacle(found *check.Finding) {
 		return
 	}
 	advice.Text = strings.TrimSpace(found.What + ". " + advice.Text)
-	s.remarks.Warnings = append(slices.Clip(s.remarks.Warnings), s.remember(advice))
-	s.Warnings = append(slices.Clip(s.Warnings), advice.String())
+	s.addWarning(advice)
 }

@@ -60,17 +60,17 @@ func WithPods(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, c
 }
 
 // LookCloser adds to a row of the list what the StatefulSet itself does not show.
-func (s *Status) LookCloser(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) {
-	live := WithPods(ctx, c, set, &Comparison{})
+func (s *Status) LookCloser(ctx context.Context, c *plugin.Cluster) {
+	live := WithPods(ctx, c, s.set, &Comparison{})
 	in, _ := install.Find(ctx, c, nil) // without it, only the permission for Jobs is not checked
-	s.Health, s.Cause, s.Advice, s.mistakes = live.Health, live.Cause, live.Advice, in.Mistakes(ctx, c, set)
+	s.Health, s.Cause, s.Advice, s.mistakes = live.Health, live.Cause, live.Advice, in.Mistakes(ctx, c, s.set)
 	s.Message, s.LastResort, s.cause = live.Message, live.LastResort, live.cause
 	s.Restarts = live.Restarts
 	s.warnOfRestarts()
 	if s.SharedNode = live.SharedNode; s.SharedNode != nil && s.SharedNode.Severity == check.Warn {
 		s.mistakes = append(s.mistakes, *s.SharedNode)
 	}
-	if found := s.FindObstacle(ctx, c, set); found != nil {
+	if found := s.FindObstacle(ctx, c); found != nil {
 		s.AddObstacle(found)
 		s.mistakes = append(s.mistakes, *found) // the table has no room for it
 	}
@@ -145,7 +145,7 @@ func (v *LiveSet) listPods(ctx context.Context) error {
 
 func (v *LiveSet) checkInstallation(ctx context.Context) {
 	v.obstacle = nil
-	v.obstacle = v.Status().FindObstacle(ctx, v.Cluster, v.Set)
+	v.obstacle = v.Status().FindObstacle(ctx, v.Cluster)
 }
 
 // Now is the API server's time, as far as it is known.
@@ -174,11 +174,11 @@ func (v *LiveSet) Status() Status {
 	s := New(v.Cluster.Flags, v.Set, observed, notes...)
 	evidence := v.evidence
 	evidence.hashes = v.Answer.hashes
-	s.Diagnose(v.Set, observed, evidence)
+	s.Diagnose(evidence)
 	s.addSharedNode(observed, evidence)
 	s.Restarts, s.podWarning = v.restarts, evidence.warnings[restartingPod(observed)]
 	s.AddObstacle(v.obstacle)
-	s.addSettingsProblem(v.Set, v.Answer.mayRestOnUser)
+	s.addSettingsProblem(v.Answer.mayRestOnUser)
 	if s.Phase == phaseUnmanaged {
 		s.addWhoManages()
 	}

@@ -22,18 +22,16 @@ func (s *Status) addRemarks(observed roll.Observed) {
 	if s.Converged {
 		remarks.Notes = nil
 	}
-	s.remarks = guard.Remarks{Warnings: oneLineEach(remarks.Warnings), Notes: oneLineEach(remarks.Notes)}
+	s.Warnings, s.templateNotes = oneLineEach(remarks.Warnings), oneLineEach(remarks.Notes)
+	s.Notes = append(s.Notes, s.templateNotes...)
 	for _, loop := range observed.Loops() {
-		warning := guard.Say(terminal.OneLine(loop.What+". "+loop.Advice.Text)).Run(loop.Advice.Purpose, loop.Advice.Command)
-		s.remarks.Warnings = append(s.remarks.Warnings, s.remember(warning))
+		s.addWarning(guard.Say(terminal.OneLine(loop.What+". "+loop.Advice.Text)).Run(loop.Advice.Purpose, loop.Advice.Command))
 	}
 	// If etcd has no quorum, its silence says nothing about the function's connection.
 	mayBeWell := healthOf(observed, s.Ready).State != noQuorum
 	if blind := plugin.BlindFunction(observed); blind != "" && observed.Set.Managed && mayBeWell {
-		warning := guard.Say(blind+".").Run("To find the cause", s.Flags.DoctorCommand(s.Namespace))
-		s.remarks.Warnings = append(s.remarks.Warnings, s.remember(warning))
+		s.addWarning(guard.Say(blind+".").Run("To find the cause", s.Flags.DoctorCommand(s.Namespace)))
 	}
-	s.Warnings, s.Notes = s.remarks.Warnings, append(s.Notes, s.remarks.Notes...)
 }
 
 func oneLineEach(texts []string) (lines []string) {
@@ -45,10 +43,10 @@ func oneLineEach(texts []string) (lines []string) {
 
 // Remarks has a line for each warning and each note about the template.
 func (s Status) Remarks() (lines []string) {
-	for _, text := range s.remarks.Warnings {
+	for _, text := range s.Warnings {
 		lines = append(lines, "warning: "+text)
 	}
-	for _, text := range s.remarks.Notes {
+	for _, text := range s.templateNotes {
 		lines = append(lines, "note: "+text)
 	}
 	return lines

@@ -35,7 +35,7 @@ func mayRestOnUser(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulS
 }
 
 // addSettingsProblem adds what this command has found, and the function has not reported.
-func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser bool) {
+func (s *Status) addSettingsProblem(mayRestOnUser bool) {
 	p := s.observed.ConfigProblem
 	if p == nil || strings.HasSuffix(s.observed.Status.Message, p.Message) || s.cause.code == string(diagnosis.OutdatedCA) {
 		return
@@ -52,7 +52,7 @@ func (s *Status) addSettingsProblem(set *appsv1.StatefulSet, mayRestOnUser bool)
 	default:
 		advice := guard.Say(s.observed.Advice(p.Reason).Text).Run(note.Purpose, note.Command)
 		if isInSettingsFile(fact) {
-			advice = editSettings(set)
+			advice = editSettings(s.set)
 		}
 		s.setCause(cause{predicate: cannotRollOut, code: string(p.Reason), evidence: []string{fact}, advice: advice})
 		return

@@ -291,7 +291,7 @@ func (s Status) row(style terminal.Style) []terminal.Cell {
 	if lock == "open" {
 		lock = "unlocked"
 	}
-	for _, text := range []string{lock, s.UpdateRevision, duration.HumanDuration(s.age), reason, cmp.Or(s.Cause, message)} {
+	for _, text := range []string{lock, s.UpdateRevision, duration.HumanDuration(s.now.Sub(s.set.CreationTimestamp.Time)), reason, cmp.Or(s.Cause, message)} {
 		row = append(row, terminal.Cell{Text: cmp.Or(text, "-")})
 	}
 	return row

@@ -119,11 +119,11 @@ type Status struct {
 	operator string
 	runsEtcd bool
 
+	set            *appsv1.StatefulSet
 	observed       roll.Observed
 	deadServices   []string
 	now            time.Time
-	age            time.Duration
-	remarks        guard.Remarks
+	templateNotes  []string              // a part of Notes
 	mistakes       []check.Finding       // only in the list
 	claims         *check.Finding        // that are being deleted
 	offer          Offer                 // of the function
@@ -157,8 +157,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		CurrentRevision: observed.Set.CurrentRevision, UpdateRevision: observed.Set.UpdateRevision, Release: observed.Release,
 		Sequence: observed.Record.Seq, Notes: notes,
 		Updated: int(set.Status.UpdatedReplicas), Ready: int(set.Status.ReadyReplicas),
-		observed: observed,
-		now:      observed.Now, age: observed.Now.Sub(set.CreationTimestamp.Time), Flags: flags, DrainRefused: plugin.RefusedDrain(set, observed.Now),
+		set: set, observed: observed, now: observed.Now, Flags: flags, DrainRefused: plugin.RefusedDrain(set, observed.Now),
 	}
 	if s.Standing = s.Phase; s.Phase == phaseNew {
 		s.Standing = "Unmarked"
@@ -206,6 +205,9 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 	}
 	return s
 }
+
+// Observed is the observation that the status shows.
+func (s Status) Observed() roll.Observed { return s.observed }
 
 // Command returns a command of the plugin for this StatefulSet.
 func (s Status) Command(verb string) string {
@@ -368,8 +370,7 @@ func (s *Status) addPrediction(observed roll.Observed) {
 
 // Of returns what the StatefulSet itself shows, without its pods and members.
 func Of(c *plugin.Cluster, set *appsv1.StatefulSet) Status {
-	observed := observe.Read(set, nil, c.Clock())
-	s := New(c.Flags, set, observed)
-	s.Diagnose(set, observed, Evidence{})
+	s := New(c.Flags, set, observe.Read(set, nil, c.Clock()))
+	s.Diagnose(Evidence{})
 	return s
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -65,7 +64,7 @@ func resume(ctx context.Context, c *plugin.CLI, name string, asked request) erro
 	if err != nil {
 		return err
 	}
-	changes, lines, err := resumeChanges(report.Of(cluster, set), observe.Read(set, nil, cluster.Clock()), asked)
+	changes, lines, err := resumeChanges(report.Of(cluster, set), asked)
 	if err != nil {
 		return err
 	}
@@ -85,8 +84,8 @@ func resume(ctx context.Context, c *plugin.CLI, name string, asked request) erro
 }
 
 // resumeChanges returns the annotations to change, and what to print about them.
-func resumeChanges(s report.Status, o roll.Observed, asked request) (changes map[string]any, lines []string, err error) {
-	name, now, haltID := s.Namespace+"/"+s.Name, o.Now, asked.haltID
+func resumeChanges(s report.Status, asked request) (changes map[string]any, lines []string, err error) {
+	name, o, haltID := s.Namespace+"/"+s.Name, s.Observed(), asked.haltID
 	changes = map[string]any{}
 	if haltID != "" && s.HaltID == "" {
 		return nil, nil, fmt.Errorf("--halt-id=%s: %s is not halted. Its phase is %s", haltID, name, s.Phase)
@@ -121,16 +120,16 @@ func resumeChanges(s report.Status, o roll.Observed, asked request) (changes map
 			name, o.Set.PodName(pods[0]), o.Set.PodName(pods[1])))
 	case s.Reason == roll.ReasonWaitingForWindow, s.Reason == roll.ReasonLastMemberHeld:
 		// Any change of the StatefulSet causes an event. This value names no halt.
-		changes[events.AnnotationResume] = fmt.Sprint("settings-", now.UnixMilli())
+		changes[events.AnnotationResume] = fmt.Sprint("settings-", o.Now.UnixMilli())
 		lines = append(lines, name+": etcdroll reads its settings again, and continues if they allow a restart now")
 	case s.Reason == roll.ReasonRehearsalFailed:
-		changes[events.AnnotationResume] = fmt.Sprint("rehearse-", now.UnixMilli())
+		changes[events.AnnotationResume] = fmt.Sprint("rehearse-", o.Now.UnixMilli())
 		lines = append(lines, name+" is blocked by its rehearsal. etcdroll runs it again, unless one is running")
 	case s.Reason == roll.ReasonHookFailed:
-		changes[events.AnnotationResume] = fmt.Sprint("hook-", now.UnixMilli())
+		changes[events.AnnotationResume] = fmt.Sprint("hook-", o.Now.UnixMilli())
 		lines = append(lines, name+" is blocked by its hook")
 	case o.Record.BlockedWhile != "":
-		changes[events.AnnotationResume] = fmt.Sprint("judge-", now.UnixMilli())
+		changes[events.AnnotationResume] = fmt.Sprint("judge-", o.Now.UnixMilli())
 		lines = append(lines, name+" is blocked while it waits. etcdroll now judges the template again")
 	default:
 		return nil, nil, nothingToResume(s)

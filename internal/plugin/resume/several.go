@@ -7,7 +7,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -32,7 +31,7 @@ func endPause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name 
 			c.PrintLines(warning.Lines(c.Style()))
 		}
 	}
-	o := observe.Read(set, nil, cluster.Clock())
+	o := s.Observed()
 	stays := func(state, purpose, command string) error {
 		return fmt.Errorf("%s/%s %s, and a selection ends only pauses. %s, run: %s", s.Namespace, name, state, purpose, command)
 	}

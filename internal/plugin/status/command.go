@@ -80,7 +80,7 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster) error {
 		set := &list.Items[i]
 		sets[i] = report.Of(c, set)
 		if len(sets) <= askAllUpTo || !sets[i].Converged || sets[i].IsDegraded() {
-			sets[i].LookCloser(ctx, c.In(set.Namespace), set)
+			sets[i].LookCloser(ctx, c.In(set.Namespace))
 		}
 	})
 	if o.Structured() {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
-
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
@@ -23,12 +21,12 @@ type installationCheck struct {
 }
 
 // follow adds to the status what the latest check has found.
-func (i *installationCheck) follow(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, s *report.Status) {
+func (i *installationCheck) follow(ctx context.Context, c *plugin.Cluster, s *report.Status) {
 	switch {
 	case i.due.IsZero(), s.Sequence != i.sequence, s.Converged:
 		*i = installationCheck{sequence: s.Sequence, pause: report.RecheckEvery, due: time.Now().Add(report.RecheckEvery)}
 	case !time.Now().Before(i.due):
-		i.found = s.FindObstacle(ctx, c, set)
+		i.found = s.FindObstacle(ctx, c)
 		i.due, i.pause = time.Now().Add(i.pause), min(2*i.pause, longestPause)
 	}
 	s.AddObstacle(i.found)

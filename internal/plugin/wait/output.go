@@ -9,10 +9,10 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 func (w *waiter) subject() string { return w.cluster.Namespace + "/" + w.name }
@@ -55,9 +55,9 @@ func (w *waiter) remark(lines ...string) {
 }
 
 // followTemplate warns that a success will no longer be that of the change which the pipeline has applied.
-func (w *waiter) followTemplate(set *appsv1.StatefulSet) {
-	latest := set.Status.UpdateRevision
-	if !plugin.ReadSet(set).StatusCurrent() || latest == w.revision {
+func (w *waiter) followTemplate(set guard.Set) {
+	latest := set.UpdateRevision
+	if !set.StatusCurrent() || latest == w.revision {
 		return
 	}
 	if w.revision != "" {

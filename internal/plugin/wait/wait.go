@@ -14,7 +14,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -34,7 +33,6 @@ type waiter struct {
 	amongOthers bool
 
 	installation installationCheck
-	set          *appsv1.StatefulSet // of latest
 
 	compared report.Comparison
 	narrator report.Narrator
@@ -148,16 +146,16 @@ func (w *waiter) run(ctx context.Context) error {
 func (w *waiter) check(ctx context.Context, set *appsv1.StatefulSet) (done bool, result error) {
 	s := report.WithPods(ctx, w.cluster, set, &w.compared)
 	if ctx.Err() != nil { // s may lack the member that is down
-		w.latest, w.set = cmp.Or(w.latest, &s), cmp.Or(w.set, set)
+		w.latest = cmp.Or(w.latest, &s)
 		return true, w.timeOver(ctx)
 	}
-	w.installation.follow(ctx, w.cluster, set, &s)
-	w.latest, w.set = &s, set
-	w.followTemplate(set)
+	w.installation.follow(ctx, w.cluster, &s)
+	w.latest = &s
+	w.followTemplate(s.Observed().Set)
 	w.tell(w.narrator.Past(s))
 	w.remark(s.Remarks()...)
 	w.warnOfSkip(s)
-	isResumed := observe.Read(set, nil, w.cluster.Clock()).ResumedByAnnotation()
+	isResumed := s.Observed().ResumedByAnnotation()
 	switch {
 	case s.Converged && !s.IsDegraded():
 		w.printConverged(s)
@@ -186,7 +184,7 @@ func (w *waiter) timeOver(ctx context.Context) error {
 // timedOut does not ask for patience before it knows that etcdroll is there to reward it.
 func (w *waiter) timedOut(ctx context.Context) error {
 	if w.installation.found == nil {
-		w.latest.AddObstacle(w.latest.FindObstacle(ctx, w.cluster, w.set))
+		w.latest.AddObstacle(w.latest.FindObstacle(ctx, w.cluster))
 		w.remark(w.latest.Remarks()...)
 	}
 	return w.unfinished(w.notInTime())
