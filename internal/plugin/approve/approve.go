@@ -60,21 +60,12 @@ func approve(ctx context.Context, c *plugin.CLI, name, revision string) error {
 	case s.Reason != roll.ReasonNotApproved:
 		return fmt.Errorf("%s/%s waits for no approval. Its phase is %s. For more, run: %s", s.Namespace, name, s.Phase, s.Command("status"))
 	}
-	warning, err := report.BeforeGoingOn(ctx, cluster, set)
-	if err != nil {
-		return err
-	}
-	if err := cluster.Annotate(ctx, set, map[string]any{annotation: s.UpdateRevision}); err != nil {
-		return err
-	}
-	c.Printf("%s of %s/%s is approved for revision %s. To follow the rollout, run: %s", what, s.Namespace, name, s.UpdateRevision, s.Command("wait"))
+	lines := []string{fmt.Sprintf("%s of %s/%s is approved for revision %s. To follow the rollout, run: %s",
+		what, s.Namespace, name, s.UpdateRevision, s.Command("wait"))}
 	if objection != "" {
-		c.Printf("warning: %s. An approval does not override that. For what to do, run: %s", objection, s.Command("status"))
+		lines = append(lines, "warning: "+objection+". An approval does not override that. For what to do, run: "+s.Command("status"))
 	}
-	if warning != nil {
-		c.PrintLines(warning.Lines(c.Style()))
-	}
-	return nil
+	return s.GoOn(ctx, c, cluster, map[string]any{annotation: s.UpdateRevision}, lines...)
 }
 
 // objectionTo is what etcdroll has found against the revision; "" if nothing.

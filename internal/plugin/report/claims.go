@@ -73,9 +73,6 @@ func deletedClaimsOf(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 	if v.listPods(ctx) != nil {
 		return nil, diagnosis.Cluster{Facts: diagnosis.Facts{Snapshot: guard.Snapshot{Claims: guard.Claims{Read: guard.No}}}}
 	}
-	if len(v.Pods) == 0 {
-		return nil, diagnosis.Cluster{}
-	}
 	e := Evidence{deleted: readDeletedClaims(ctx, c, set, slices.Collect(maps.Values(v.Pods)))}
 	cluster := e.Join(set, observe.Read(set, v.Pod, c.Clock()))
 	return cluster.DeletedClaims(), cluster
@@ -90,9 +87,25 @@ func CheckClaimsOf(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulS
 	return nil
 }
 
-// BeforeGoingOn is for a command that ends a wait of the rollout. A function that may not read claims would then delete a
-// pod whose claim is being deleted. That is an error until the volume is retained, and from then on a warning.
-func BeforeGoingOn(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (*check.Finding, error) {
+// GoOn writes the annotations that end a wait of the rollout, unless that could cost data. It then prints the lines.
+func (s Status) GoOn(ctx context.Context, cli *plugin.CLI, c *plugin.Cluster, annotations map[string]any, lines ...string) error {
+	warning, err := beforeGoingOn(ctx, c, s.set)
+	if err != nil {
+		return err
+	}
+	if err := c.Annotate(ctx, s.set, annotations); err != nil {
+		return err
+	}
+	if warning != nil {
+		lines = append(lines, warning.Lines(cli.Style())...)
+	}
+	cli.PrintLines(lines)
+	return nil
+}
+
+// beforeGoingOn knows that a function that may not read claims would delete a pod whose claim is being deleted. That is
+// an error until the volume is retained, and from then on a warning.
+func beforeGoingOn(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (*check.Finding, error) {
 	list, cluster := deletedClaimsOf(ctx, c, set)
 	list = slices.DeleteFunc(list, func(f diagnosis.Finding) bool { return !cluster.Deletion.Pod(f.Subject).NeedsNew })
 	warning := claimsWarning(list, c.Flags.PluginCommand("status", set.Namespace, set.Name))

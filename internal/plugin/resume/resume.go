@@ -64,23 +64,13 @@ func resume(ctx context.Context, c *plugin.CLI, name string, asked request) erro
 	if err != nil {
 		return err
 	}
-	changes, lines, err := resumeChanges(report.Of(cluster, set), asked)
-	if err != nil {
-		return err
-	}
-	warning, err := report.BeforeGoingOn(ctx, cluster, set)
+	s := report.Of(cluster, set)
+	changes, lines, err := resumeChanges(s, asked)
 	if err != nil {
 		return err
 	}
 	next := predictNext(ctx, cluster, name, changes) // before the write, because etcdroll reacts to it at once
-	if err := cluster.Annotate(ctx, set, changes); err != nil {
-		return err
-	}
-	c.PrintLines(append(lines, "next: "+terminal.OneLine(next)))
-	if warning != nil {
-		c.PrintLines(warning.Lines(c.Style()))
-	}
-	return nil
+	return s.GoOn(ctx, c, cluster, changes, append(lines, "next: "+terminal.OneLine(next))...)
 }
 
 // resumeChanges returns the annotations to change, and what to print about them.

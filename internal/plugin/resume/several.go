@@ -19,16 +19,9 @@ func endPause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name 
 	}
 	s := report.Of(cluster, set)
 	if s.Paused {
-		warning, err := report.BeforeGoingOn(ctx, cluster, set)
-		if err != nil {
+		done := s.Namespace + "/" + name + " is no longer paused"
+		if err := s.GoOn(ctx, c, cluster, map[string]any{events.AnnotationPaused: nil}, done); err != nil {
 			return err
-		}
-		if err := cluster.Annotate(ctx, set, map[string]any{events.AnnotationPaused: nil}); err != nil {
-			return err
-		}
-		c.Printf("%s/%s is no longer paused", s.Namespace, name)
-		if warning != nil {
-			c.PrintLines(warning.Lines(c.Style()))
 		}
 	}
 	o := s.Observed()
