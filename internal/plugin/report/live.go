@@ -38,14 +38,14 @@ type LiveSet struct {
 	obstacle *check.Finding // the last result of checkInstallation
 }
 
-// NewLiveSet reads the StatefulSet and its pods. It does not ask the members.
+// NewLiveSet reads the StatefulSet and its pods. It reads no evidence, and does not ask the members.
 func NewLiveSet(ctx context.Context, c *plugin.Cluster, name string) (*LiveSet, error) {
 	set, err := c.StatefulSet(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	v := &LiveSet{Cluster: c, Set: set}
-	return v, v.readPods(ctx)
+	return v, v.listPods(ctx)
 }
 
 // WithPods returns what the StatefulSet, its pods and its members show. It leaves
@@ -78,12 +78,8 @@ func (s *Status) LookCloser(ctx context.Context, c *plugin.Cluster) {
 
 // InFull also asks the members, and checks that etcdroll can act.
 func InFull(ctx context.Context, c *plugin.Cluster, name string) (Status, error) {
-	set, err := c.StatefulSet(ctx, name)
+	live, err := NewLiveSet(ctx, c, name)
 	if err != nil {
-		return Status{}, err
-	}
-	live := &LiveSet{Cluster: c, Set: set}
-	if err := live.listPods(ctx); err != nil {
 		return Status{}, err
 	}
 	live.lookOnce(ctx, &Comparison{})
@@ -175,7 +171,7 @@ func (v *LiveSet) Status() Status {
 	evidence := v.evidence
 	evidence.hashes = v.Answer.hashes
 	s.Diagnose(evidence)
-	s.addSharedNode(observed, evidence)
+	s.SharedNode, s.gathered = sharedNode(observed, evidence.severalNodes), rolloutHasGathered(observed)
 	s.Restarts, s.podWarning = v.restarts, evidence.warnings[restartingPod(observed)]
 	s.AddObstacle(v.obstacle)
 	s.addSettingsProblem(v.Answer.mayRestOnUser)

@@ -36,7 +36,7 @@ func CheckNodesOf(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 // finding is a note. Silence would hide it from all who have permissions only in their namespace.
 func sharedNode(o roll.Observed, listsSeveralNodes func() guard.Answer) *check.Finding {
 	what, remedy := diagnosis.SharedNode(o.Snapshot)
-	if what == "" {
+	if what == "" || listsSeveralNodes == nil {
 		return nil
 	}
 	found := &check.Finding{Severity: check.Warn, Code: diagnosis.QuorumOnOneNode, What: what, Remedy: remedy}
@@ -69,10 +69,6 @@ func hasSeveralNodes(ctx context.Context, c *plugin.Cluster) guard.Answer {
 		return guard.Yes
 	}
 	return guard.No
-}
-
-func (s *Status) addSharedNode(o roll.Observed, e Evidence) {
-	s.SharedNode, s.gathered = sharedNode(o, e.severalNodes), rolloutHasGathered(o)
 }
 
 // sharedNodeLines give way to a fault, so that a small terminal shows one thing to do.

@@ -27,6 +27,7 @@ func Watch(ctx context.Context, c *plugin.Cluster, name string, show func(Status
 	if err != nil {
 		return err
 	}
+	live.readEvidence(ctx)
 	live.checkInstallation(ctx)
 	watch := plugin.WatchSets(ctx, c, plugin.OnlyNamed(name))
 	newAddresses, answers := make(chan struct{}, 1), make(chan membersAnswer)
@@ -90,9 +91,7 @@ func keepAsking(ctx context.Context, c *plugin.Cluster, name string, evidence *a
 				last.observed = last.observed.AskMembersAgain(ctx)
 			}
 		}
-		if last.observed != nil {
-			last.hashes = compared.onSuspicion(ctx, *evidence.Load(), last.observed)
-		}
+		last.hashes = compared.onSuspicion(ctx, *evidence.Load(), last.observed)
 		select {
 		case <-ctx.Done():
 			return
