@@ -174,23 +174,16 @@ func parseEntry(line string) explanation {
 	return newExplanation(kind, name, parts[2], advice)
 }
 
-// unknownName returns an error that suggests similar names. cobra can find similar names, but
-// only those of commands. So each reason and gate becomes a command that is never run.
+// unknownName suggests the closest name, and those of which the name is a part.
 func unknownName(name string) error {
-	wrongLetters := max(2, len(name)/3)
-	commands := &cobra.Command{SuggestionsMinimumDistance: wrongLetters}
+	var all []string
 	for _, e := range explanations() {
-		if strings.Contains(e.Name, " ") { // cobra would suggest its first word
-			continue
-		}
-		command := &cobra.Command{Use: e.Name, Run: func(*cobra.Command, []string) {}} // cobra ignores commands without Run
-		isPart := strings.Contains(strings.ToLower(e.Name), strings.ToLower(name))
-		if isPart && len(name) >= 3 {
-			command.SuggestFor = []string{name}
-		}
-		commands.AddCommand(command)
+		all = append(all, e.Name)
 	}
-	similar := slices.Compact(commands.SuggestionsFor(name))
+	closest := lookup.Closest(name, all)
+	similar := slices.Compact(lookup.Where(all, func(known string) bool {
+		return known == closest || len(name) >= 3 && strings.Contains(strings.ToLower(known), strings.ToLower(name))
+	}))
 	if len(similar) == 0 {
 		return fmt.Errorf("%q is no word of etcdroll. To list all of them, run: kubectl etcdroll explain", name)
 	}

@@ -50,13 +50,11 @@ func (f *facts) refuseFor(o *diagnosis.Obstacle) refusal { return f.refuse(o.Why
 // endsTheWork is false for what may pass: etcd refuses changes for some seconds after the last one, and the promotion
 // of a learner until it has caught up.
 func endsTheWork(err error) bool {
-	var byEtcd *probe.Failure
-	var refused refusal
-	switch {
-	case errors.As(err, &refused):
+	if refused, isRefusal := errors.AsType[refusal](err); isRefusal {
 		return refused.isFinal
-	case errors.As(err, &byEtcd):
-		return byEtcd.Problem == guard.PermissionDenied
+	}
+	if failure, isByEtcd := errors.AsType[*probe.Failure](err); isByEtcd {
+		return failure.Problem == guard.PermissionDenied
 	}
 	return plugin.IsPermanent(err)
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -37,21 +39,10 @@ func quoteDemands(ctx context.Context, c *plugin.Cluster, w *diagnosis.Witnesses
 	}
 	for _, volume := range pod.Spec.Volumes {
 		if claim := volume.PersistentVolumeClaim; claim != nil {
-			w.Add("node affinity of claim "+claim.ClaimName, describeNodes(nodesOfClaim(ctx, c, pod.Namespace, claim.ClaimName)))
+			affinity := cmp.Or(volumes.OfClaim(ctx, c, pod.Namespace, claim.ClaimName).Spec.NodeAffinity, &corev1.VolumeNodeAffinity{})
+			w.Add("node affinity of claim "+claim.ClaimName, describeNodes(affinity.Required))
 		}
 	}
-}
-
-func nodesOfClaim(ctx context.Context, c *plugin.Cluster, namespace, name string) *corev1.NodeSelector {
-	claim, err := c.Client.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{})
-	if err != nil || claim.Spec.VolumeName == "" {
-		return nil
-	}
-	volume, err := c.Client.CoreV1().PersistentVolumes().Get(ctx, claim.Spec.VolumeName, metav1.GetOptions{})
-	if err != nil || volume.Spec.NodeAffinity == nil {
-		return nil
-	}
-	return volume.Spec.NodeAffinity.Required
 }
 
 // describeNodes returns text such as "zone in [a b] and disk exists"; "" for nil.

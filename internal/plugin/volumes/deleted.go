@@ -2,6 +2,7 @@ package volumes
 
 import (
 	"context"
+	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -21,10 +22,8 @@ func Deleted(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, po
 	names := plugin.ReadSet(set)
 	byIndex := make([]*corev1.Pod, names.PodCount())
 	for i := range byIndex {
-		for _, pod := range pods {
-			if pod != nil && pod.Name == names.PodName(i) {
-				byIndex[i] = pod
-			}
+		if at := slices.IndexFunc(pods, func(p *corev1.Pod) bool { return p != nil && p.Name == names.PodName(i) }); at >= 0 {
+			byIndex[i] = pods[at]
 		}
 	}
 	get := func(ctx context.Context, namespace, name string) (*corev1.PersistentVolumeClaim, error) {

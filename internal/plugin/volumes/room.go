@@ -42,7 +42,7 @@ func RoomFor(ctx context.Context, c *plugin.Cluster, m podspec.Member, revision 
 	}
 	for _, name := range claimsOf(m) {
 		if !slices.ContainsFunc(renewed, func(claim corev1.PersistentVolumeClaim) bool { return claim.Name == name }) {
-			needs = append(needs, need{reaches(volumeOf(ctx, c, name)), "cannot use the volume of claim " + name + ", which stays"})
+			needs = append(needs, need{reaches(OfClaim(ctx, c, m.Set.Namespace, name)), "cannot use the volume of claim " + name + ", which stays"})
 		}
 	}
 	nodes, err := c.Client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
@@ -77,7 +77,7 @@ func Pinning(ctx context.Context, c *plugin.Cluster, m podspec.Member) (found di
 	selected := slices.DeleteFunc(nodes.Items, func(n corev1.Node) bool { return !vacancy.Selects(&n) })
 	claims, _ := WithData(m) // other data cannot be moved
 	for _, claim := range claims {
-		volume := volumeOf(ctx, c, claim.Name)
+		volume := OfClaim(ctx, c, m.Set.Namespace, claim.Name)
 		if len(selected) > 0 && !slices.ContainsFunc(selected, func(n corev1.Node) bool { return rehearsal.CanUse(&n, &volume) }) {
 			_, found = demandOf(&volume)
 			found.Name = claim.Name
@@ -105,9 +105,9 @@ func claimsOf(m podspec.Member) (names []string) {
 	return names
 }
 
-// volumeOf returns the zero value, which every node can use, if the volume is not known.
-func volumeOf(ctx context.Context, c *plugin.Cluster, name string) corev1.PersistentVolume {
-	claim, err := c.Client.CoreV1().PersistentVolumeClaims(c.Namespace).Get(ctx, name, metav1.GetOptions{})
+// OfClaim returns the zero value, which every node can use, if the volume is not known.
+func OfClaim(ctx context.Context, c *plugin.Cluster, namespace, name string) corev1.PersistentVolume {
+	claim, err := c.Client.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil || claim.Spec.VolumeName == "" {
 		return corev1.PersistentVolume{}
 	}

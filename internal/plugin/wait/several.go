@@ -37,8 +37,7 @@ func (o options) waitForAll(ctx context.Context, cluster *plugin.Cluster, names 
 }
 
 func exitCodeOf(err error) int {
-	var failure *plugin.Failure
-	if errors.As(err, &failure) {
+	if failure, hasCode := errors.AsType[*plugin.Failure](err); hasCode {
 		return failure.Code
 	}
 	return plugin.ExitCannotWait
