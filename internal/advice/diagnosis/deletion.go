@@ -94,10 +94,10 @@ func advise(ruling deletion.Ruling, text, aim string) guard.Advice {
 // ChangeOfTemplate takes a remedy that changes the template, or returns it to the revision backTo. If the restarts that
 // would follow are not safe, the remedy begins with a lock, under which the change restarts no pod.
 func (c Cluster) ChangeOfTemplate(remedy Remedy, backTo string) Remedy {
-	ruling := deletion.Judge(deletion.Proposal{Action: deletion.NewTemplate, BackTo: backTo}, c.DeletionFacts())
 	if !c.Set.Unlocked() {
 		return remedy
 	}
+	ruling := deletion.Judge(deletion.Proposal{Action: deletion.NewTemplate, BackTo: backTo}, c.DeletionFacts())
 	if ruling.Answer == deletion.Safe {
 		remedy.Text = strings.TrimSpace(remedy.Text + " " + ruling.Caution())
 		return remedy
@@ -136,6 +136,7 @@ func (c Cluster) DeletedClaims() (list []Finding) {
 			}
 		}
 	}
+	slices.SortStableFunc(doomed, func(a, b Row) int { return c.claimRank(a) - c.claimRank(b) })
 	for _, r := range doomed {
 		claims, reason := c.Deletion.ClaimsOf(r.Name), "the claim is"
 		if len(claims) > 1 {
@@ -148,13 +149,11 @@ func (c Cluster) DeletedClaims() (list []Finding) {
 		}
 		list = append(list, Finding{r.Name, ClaimDeleted, evidence, remedy})
 	}
-	slices.SortStableFunc(list, func(a, b Finding) int { return c.claimRank(a) - c.claimRank(b) })
 	return list
 }
 
 // claimRank puts a pod that is down first, and a command with a risk after those without.
-func (c Cluster) claimRank(f Finding) int {
-	r := c.Rows[slices.IndexFunc(c.Rows, func(r Row) bool { return r.Name == f.Subject })]
+func (c Cluster) claimRank(r Row) int {
 	rank := 2 * int(deletion.Safe-c.judgeDeletion(deletion.Rebind, r).Answer)
 	if r.Member.Reached {
 		rank++

@@ -42,11 +42,11 @@ func (p Replacement) Keeps(id guard.ID) bool {
 // Replacing judges the replacement of the member at this index. It does not ask whether that member needs one.
 func (c Cluster) Replacing(index int) (p Replacement) {
 	isOther := func(r Row) bool { return r.Index != index }
-	p.Keepers = lookup.Where(lookup.Where(c.Rows, isOther), func(r Row) bool { return c.whyNoKeeper(r) == "" })
+	others := lookup.Where(c.Rows, isOther)
+	p.Keepers = lookup.Where(others, func(r Row) bool { return c.whyNoKeeper(r) == "" })
 	if majority := c.majority(p.Keepers); majority != nil {
 		p.Keepers, p.Compared = majority, true
 	}
-	others := lookup.Where(c.Rows, isOther)
 	p.Obstacle = cmp.Or(c.tooFewStay(others, p.Keepers), c.cannotJoin(index, others))
 	if diverged := c.rowsWith(Diverged); len(diverged) > 0 {
 		_, evidence := c.Judge(diverged[0])

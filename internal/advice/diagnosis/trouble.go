@@ -156,7 +156,8 @@ func (r Row) isCutOff() bool {
 
 func (r Row) doesNotFollow() bool { return !r.Member.Reached && r.Run.Joining && r.Run.HasLeader }
 
-func (r Row) isSilent() bool {
+// IsSilent says that no answer has come, not even a refusal.
+func (r Row) IsSilent() bool {
 	return !r.Member.Reached && (r.Member.Problem == guard.Unreachable || r.Member.Problem == guard.TimedOut)
 }
 
@@ -170,7 +171,7 @@ func (c Cluster) hasSettled(r Row) bool {
 // hangs needs a second witness, because this machine alone may be unable to reach the member.
 func (c Cluster) hangs(r Row) bool {
 	switch {
-	case !r.isSilent(), !AnyAnswers(c.Snapshot), !c.hasSettled(r):
+	case !r.IsSilent(), !AnyAnswers(c.Snapshot), !c.hasSettled(r):
 		return false
 	case r.Pod.Ready, r.Pod.SidecarFails:
 		hasStarted := r.Run.HasServed || c.Now.Sub(r.Pod.Started) >= time.Hour // an old log may lack its beginning

@@ -169,7 +169,7 @@ func (f *facts) deletePodAndClaims(ctx context.Context, dryRun ...string) error 
 // checkLearner does not rely on etcd alone, which is content with nine tenths of the log.
 func (f *facts) checkLearner() error {
 	switch m := f.Member(f.index); {
-	case f.row.Entry.Name == "" || !m.Reached && (m.Problem == guard.Unreachable || m.Problem == guard.TimedOut):
+	case f.row.Entry.Name == "", f.row.IsSilent():
 		return fmt.Errorf("the new member does not answer yet: %s", cmp.Or(f.row.Claim.String(), f.row.Failure.Error, f.row.Pod.Detail, "its pod runs"))
 	case m.Reached && guard.Lag(f.Snapshot, m) > 0: // with authentication, a learner refuses the login
 		return errors.New("the new member is catching up")
