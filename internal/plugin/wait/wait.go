@@ -17,6 +17,12 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
+// The values of --for.
+const (
+	forConverged = "converged"
+	forAccepted  = "accepted"
+)
+
 // options are the flags.
 type options struct {
 	*plugin.CLI
