@@ -83,6 +83,7 @@ type Note struct {
 	Pod      string
 	Member   guard.ID // that was to be removed
 	PeerURLs string
+	Healthy  bool // the member had no fault
 }
 
 // HasCorruptAlarm says that etcd has noticed a difference between two members.

@@ -156,7 +156,7 @@ func (r Row) isCutOff() bool {
 
 func (r Row) doesNotFollow() bool { return !r.Member.Reached && r.Run.Joining && r.Run.HasLeader }
 
-// IsSilent says that no answer has come, not even a refusal.
+// IsSilent says that the member cannot be reached, or does not answer in time.
 func (r Row) IsSilent() bool {
 	return !r.Member.Reached && (r.Member.Problem == guard.Unreachable || r.Member.Problem == guard.TimedOut)
 }

@@ -83,7 +83,7 @@ func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 	if set.Annotations[events.AnnotationConvergedRevision] != set.Status.UpdateRevision {
 		e.templates, _ = e.allTemplates()
 	}
-	e.services = readServices(ctx, c, set, pods)
+	e.services = e.readServices(ctx, c, set, pods)
 	e.deleted = readDeletedClaims(ctx, c, set, pods)
 	e.jobPods = demandsOfJob(ctx, c, set.Namespace, observe.Read(set, nil, c.Clock()).Record.Jobs.Current)
 	for _, pod := range pods {
@@ -257,7 +257,7 @@ func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Clus
 		Deletion: deletionFacts(o),
 		Rollout:  rollout, QuorumLost: healthOf(o, 0).State == noQuorum,
 		Changed: e.templates.ChangedFields(base, o.Set.UpdateRevision),
-		Note:    diagnosis.Note{Pod: note.Pod, Member: note.Member, PeerURLs: note.PeerURLs},
+		Note:    diagnosis.Note{Pod: note.Pod, Member: note.Member, PeerURLs: note.PeerURLs, Healthy: note.Healthy},
 	})
 	if leader := e.pods[o.Set.PodName(c.Leader)]; leader != nil && len(c.Runs) > 0 {
 		c.LeaderMisses = e.missedPeers(leader)

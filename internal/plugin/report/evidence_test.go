@@ -1,12 +1,34 @@
 package report
 
 import (
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 )
+
+func TestEvidenceThatSeveralGoroutinesNeedIsReadOnce(t *testing.T) {
+	var reads atomic.Int32
+	length := onDemand(func(key string) int {
+		reads.Add(1)
+		return len(key)
+	})
+	var all sync.WaitGroup
+	for range 20 {
+		all.Go(func() {
+			if length("a") != 1 || length("bc") != 2 {
+				t.Error("a key has got the value of another")
+			}
+		})
+	}
+	all.Wait()
+	if got := reads.Load(); got != 2 {
+		t.Errorf("%d reads for 2 keys", got)
+	}
+}
 
 func TestACrashLoopThatMovesOnHidesNoError(t *testing.T) {
 	for name, c := range map[string]struct {

@@ -171,7 +171,7 @@ func (v *LiveSet) Status() Status {
 	evidence := v.evidence
 	evidence.hashes = v.Answer.hashes
 	s.Diagnose(evidence)
-	s.SharedNode, s.gathered = sharedNode(observed, evidence.severalNodes), rolloutHasGathered(observed)
+	s.SharedNode = sharedNode(observed, evidence.severalNodes)
 	s.Restarts, s.podWarning = v.restarts, evidence.warnings[restartingPod(observed)]
 	s.AddObstacle(v.obstacle)
 	s.addSettingsProblem(v.Answer.mayRestOnUser)

@@ -9,7 +9,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
-	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -27,9 +26,7 @@ type Newcomer struct {
 
 // Newcomer is for the replacement that is under way, or for that of a member with a fault.
 func (e *Evidence) Newcomer(c diagnosis.Cluster, r diagnosis.Row) Newcomer {
-	set := e.memberOn(c.Set.UpdateRevision, r.Index).Set
-	note, _ := stored.ReplacementIn(set.Annotations) // replace-member reports a note that cannot be read
-	return e.NewcomerFor(c, r, note.Healthy && note.Pod == r.Name)
+	return e.NewcomerFor(c, r, c.Note.Healthy && c.Note.Pod == r.Name)
 }
 
 // NewcomerFor prefers the template that the pod would get anyway. The new one must pass the gates first. moves says

@@ -36,7 +36,7 @@ func CheckNodesOf(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 // finding is a note. Silence would hide it from all who have permissions only in their namespace.
 func sharedNode(o roll.Observed, listsSeveralNodes func() guard.Answer) *check.Finding {
 	what, remedy := diagnosis.SharedNode(o.Snapshot)
-	if what == "" || listsSeveralNodes == nil {
+	if what == "" {
 		return nil
 	}
 	found := &check.Finding{Severity: check.Warn, Code: diagnosis.QuorumOnOneNode, What: what, Remedy: remedy}
@@ -85,7 +85,7 @@ func (s Status) AfterRollout(style terminal.Style) (lines []string) {
 	if s.claims != nil {
 		lines = s.claims.Lines(style)
 	}
-	if s.SharedNode != nil && s.gathered {
+	if s.SharedNode != nil && rolloutHasGathered(s.observed) {
 		lines = append(lines, s.SharedNode.Lines(style)...)
 	}
 	return lines

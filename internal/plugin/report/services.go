@@ -2,9 +2,9 @@ package report
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -59,7 +59,7 @@ func (e endpoint) answersThrough(s *corev1.Service) bool {
 }
 
 // readServices works the endpoints out from the pods. EndpointSlices would also list a port on which nothing listens.
-func readServices(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) (found clientServices) {
+func (e *Evidence) readServices(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) (found clientServices) {
 	list, err := c.Client.CoreV1().Services(set.Namespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return clientServices{unreadable: true}
@@ -71,15 +71,14 @@ func readServices(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 			endpoints = append(endpoints, endpoint{m.Exposure(), state.Usable(), m.Etcd.Container != nil && m.RunsOnlyEtcd()})
 		}
 	}
-	earlier := sync.OnceValue(func() []podspec.Exposure { return earlierPods(ctx, c, set) })
 	for _, s := range list.Items {
-		if !podspec.HasSelector(&s) || slices.ContainsFunc(endpoints, func(e endpoint) bool { return e.answersThrough(&s) }) {
+		if !podspec.HasSelector(&s) || slices.ContainsFunc(endpoints, func(p endpoint) bool { return p.answersThrough(&s) }) {
 			continue
 		}
 		// A Service that selects nothing no longer shows whom it is for. Its port or an earlier template does.
-		isForEtcd := slices.ContainsFunc(endpoints, func(e endpoint) bool { return slices.ContainsFunc(s.Spec.Ports, e.IsForClients) }) ||
-			slices.ContainsFunc(earlier(), func(e podspec.Exposure) bool { return e.IsServedBy(&s) })
-		selectsAMember := slices.ContainsFunc(endpoints, func(e endpoint) bool { return podspec.Selects(&s, e.Labels) })
+		isForEtcd := slices.ContainsFunc(endpoints, func(p endpoint) bool { return slices.ContainsFunc(s.Spec.Ports, p.IsForClients) }) ||
+			e.servedEarlierPods(set, &s)
+		selectsAMember := slices.ContainsFunc(endpoints, func(p endpoint) bool { return podspec.Selects(&s, p.Labels) })
 		if isForEtcd && (selectsAMember || !belongsToOthers(ctx, c, set, &s)) {
 			found.dead = append(found.dead, s.Name)
 		}
@@ -93,13 +92,11 @@ func memberOf(set *appsv1.StatefulSet, template corev1.PodTemplateSpec) podspec.
 	return podspec.MemberOf(&other, 0, podspec.NoConfigMaps)
 }
 
-// earlierPods is empty without the permission to list ControllerRevisions.
-func earlierPods(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (list []podspec.Exposure) {
-	templates, _ := revisions.Read(ctx, c, set)
-	for _, revision := range templates {
-		list = append(list, memberOf(set, revision.Template).Exposure())
-	}
-	return list
+// servedEarlierPods is false without the permission to list ControllerRevisions.
+func (e *Evidence) servedEarlierPods(set *appsv1.StatefulSet, s *corev1.Service) bool {
+	templates, _ := e.allTemplates()
+	isServed := func(r *revisions.Revision) bool { return memberOf(set, r.Template).Exposure().IsServedBy(s) }
+	return slices.ContainsFunc(slices.Collect(maps.Values(templates)), isServed)
 }
 
 // belongsToOthers recognises the Service of another etcd in the namespace, even of one that is scaled to zero.

@@ -96,7 +96,6 @@ type Status struct {
 	NotChecked []string `json:"notChecked,omitempty"` // by the rehearsals of this rollout
 
 	SharedNode *check.Finding `json:"sharedNode,omitempty"` // one node holds the quorum
-	gathered   bool           // the last rollout has brought that about
 
 	// These are the parts of Cause, Remedy and Notes, from which the text is made.
 	cause     cause
