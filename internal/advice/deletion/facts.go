@@ -14,33 +14,30 @@ import (
 // Action is who wants a pod gone, and how.
 type Action uint8
 
-// etcdroll and other programs take these actions.
+// The actions.
 const (
+	// etcdroll and other programs take these.
 	Step    Action = iota + 1 // etcdroll gives the pod the new template, as a routine or as a repair
 	Drain                     // another program evicts it
 	Restart                   // the plugin evicts it. The webhook then takes that for a Drain
 	Replace                   // the plugin deletes it with its claim, and replaces its member
-)
 
-// A person takes these actions, with the command of the Ruling.
-const (
-	Delete    Action = iota + Replace + 1 // the pod gets whichever template Kubernetes gives it
-	Update                                // the new template becomes the current one first
-	Rebind                                // as Delete, and its next claims get the volumes of those that are being deleted
-	Release                               // the finalizers of a pod that has stopped are removed
-	ScaleDown                             // the pods above the replicas, which Kubernetes keeps while one is not Ready
-)
+	// A person takes these, with the command of the Ruling.
+	Delete    // the pod gets whichever template Kubernetes gives it
+	Update    // the new template becomes the current one first
+	Rebind    // as Delete, and its next claims get the volumes of those that are being deleted
+	Release   // the finalizers of a pod that has stopped are removed
+	ScaleDown // the pods above the replicas, which Kubernetes keeps while one is not Ready
 
-// A person changes the StatefulSet, and Kubernetes then restarts pods without asking etcd. The Ruling has no command,
-// and is never a Choice: a lock avoids each loss.
-const (
-	Unlock      Action = iota + ScaleDown + 1 // the partition becomes 0
-	NewTemplate                               // the template changes, and the lock stays as it is
-)
+	// A person changes the StatefulSet, and Kubernetes then restarts pods without asking etcd. The Ruling has no command,
+	// and is never a Choice: a lock avoids each loss.
+	Unlock      // the partition becomes 0
+	NewTemplate // the template changes, and the lock stays as it is
 
-// Accept makes the record of a rollout take members that a person has replaced or restored. It deletes no pod, but
-// its command for a member that does not serve would.
-const Accept = NewTemplate + 1
+	// Accept makes the record of a rollout take members that a person has replaced or restored. It deletes no pod, but
+	// its command for a member that does not serve would.
+	Accept
+)
 
 // Proposal is a wish to delete a pod.
 type Proposal struct {
