@@ -84,25 +84,18 @@ func (p *changePrinter) redraws() bool { return p.Style().Terminal && !p.Structu
 
 // print redraws the lines on a terminal. To a file or a pipe, it only writes what has changed in the sets.
 func (p *changePrinter) print(sets []report.Status, lines []string) {
-	if !p.redraws() {
-		for _, set := range sets {
-			p.printChanges(set)
-		}
+	if p.redraws() {
+		p.Draw(p.Style(), lines)
 		return
 	}
-	p.Draw(p.Style(), lines)
-}
-
-// printChanges prints what is different from the last call, except for durations.
-func (p *changePrinter) printChanges(set report.Status) {
-	journal := p.journalOf(set)
-	if p.Structured() {
-		if journal.HasChanged(set) {
+	for _, set := range sets {
+		switch journal := p.journalOf(set); {
+		case !p.Structured():
+			for _, line := range journal.News(set) {
+				p.Printf("%s %s/%s: %s", line.At.UTC().Format(time.RFC3339), set.Namespace, set.Name, line.Text)
+			}
+		case journal.HasChanged(set):
 			_ = p.Encode(set)
 		}
-		return
-	}
-	for _, line := range journal.News(set) {
-		p.Printf("%s %s/%s: %s", line.At.UTC().Format(time.RFC3339), set.Namespace, set.Name, line.Text)
 	}
 }
