@@ -182,7 +182,8 @@ func unknownName(name string) error {
 	}
 	closest := lookup.Closest(name, all)
 	similar := slices.Compact(lookup.Where(all, func(known string) bool {
-		return known == closest || len(name) >= 3 && strings.Contains(strings.ToLower(known), strings.ToLower(name))
+		isPart := len(name) >= 3 && strings.Contains(strings.ToLower(known), strings.ToLower(name))
+		return isPart || known == closest
 	}))
 	if len(similar) == 0 {
 		return fmt.Errorf("%q is no word of etcdroll. To list all of them, run: kubectl etcdroll explain", name)

@@ -38,13 +38,14 @@ type LiveSet struct {
 	obstacle *check.Finding // the last result of checkInstallation
 }
 
-// NewLiveSet reads the StatefulSet and its pods. It reads no evidence, and does not ask the members.
+// NewLiveSet reads the StatefulSet and its pods. It reads no evidence yet, and does not ask the members.
 func NewLiveSet(ctx context.Context, c *plugin.Cluster, name string) (*LiveSet, error) {
 	set, err := c.StatefulSet(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	v := &LiveSet{Cluster: c, Set: set}
+	v.evidence.prepare(ctx, c, set)
 	return v, v.listPods(ctx)
 }
 
