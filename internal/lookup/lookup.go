@@ -1,6 +1,7 @@
 package lookup
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -19,4 +20,25 @@ func Find[T any](list []T, matches func(T) bool) *T {
 // Where returns the elements that match, in a new slice.
 func Where[T any](list []T, matches func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), func(element T) bool { return !matches(element) })
+}
+
+// First returns the first element that matches, or the zero value if there is none.
+func First[T any](list []T, matches func(T) bool) T { return *cmp.Or(Find(list, matches), new(T)) }
+
+// Indexes lists the numbers from 0 to below count that match, the lowest first. It is nil if there is none.
+func Indexes(count int, matches func(i int) bool) (list []int) {
+	for i := range count {
+		if matches(i) {
+			list = append(list, i)
+		}
+	}
+	return list
+}
+
+// Map returns what value gives for each element. It is nil for an empty list.
+func Map[T, V any](list []T, value func(T) V) (values []V) {
+	for _, element := range list {
+		values = append(values, value(element))
+	}
+	return values
 }

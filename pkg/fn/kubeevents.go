@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/server/lastcheck"
 	"github.com/etcdroll/etcdroll/internal/state/ownership"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -53,10 +54,7 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 		add("LeaderMovedBack", "MoveLeader", warning)
 	}
 	if restarts := decision.Write.Record.UnguardedSince(v.Observation.Record); len(restarts) > 0 {
-		var pods []string
-		for _, restart := range restarts {
-			pods = append(pods, v.Observation.Set.PodName(restart.Index))
-		}
+		pods := lookup.Map(restarts, func(r roll.UnguardedRestart) string { return v.Observation.Set.PodName(r.Index) })
 		note := "Kubernetes has replaced " + strings.Join(pods, ", ") + " without the gates of etcdroll; the chart value lockPolicy prevents this"
 		texts = append(texts, kubeEventText{"UnguardedRestart", "Observe", note, warning})
 	}

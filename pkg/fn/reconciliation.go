@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -112,11 +113,9 @@ func leaderAndTerm(s guard.Snapshot) (leader, term string) {
 
 // objections lists the safety checks (gates) that failed, for the event that says why the next pod must wait.
 func objections(verdict guard.Verdict) []events.Objection {
-	var list []events.Objection
-	for _, f := range verdict.Objections() {
-		list = append(list, events.Objection{Gate: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, Hard: f.Kind == guard.Hard})
-	}
-	return list
+	return lookup.Map(verdict.Objections(), func(f guard.Finding) events.Objection {
+		return events.Objection{Gate: string(f.Gate), Measured: f.Measured, Threshold: f.Threshold, Hard: f.Kind == guard.Hard}
+	})
 }
 
 // converged summarises the finished rollout.

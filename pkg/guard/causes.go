@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // The causes of the gate TemplateSafe.
@@ -120,7 +121,7 @@ var causeTable = []CauseInfo{
 func Causes() []CauseInfo { return slices.Clone(causeTable) }
 
 func safeWay(code Code) string {
-	return at(causeTable, slices.IndexFunc(causeTable, func(c CauseInfo) bool { return c.Code == code })).SafeWay
+	return lookup.First(causeTable, func(c CauseInfo) bool { return c.Code == code }).SafeWay
 }
 
 // ByCause splits the finding of each gate that has several causes. s and p are those that the verdict was made from.

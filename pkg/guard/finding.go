@@ -3,6 +3,8 @@ package guard
 import (
 	"slices"
 	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // Code names the cause of a finding for programs. It is the name of the gate, unless the gate tells several causes apart.
@@ -71,14 +73,7 @@ func podSet(indexes ...int) (set PodSet) {
 }
 
 // Indexes lists the pods, the lowest index first.
-func (p PodSet) Indexes() (list []int) {
-	for i := range MaxReplicas {
-		if p&podSet(i) != 0 {
-			list = append(list, i)
-		}
-	}
-	return list
-}
+func (p PodSet) Indexes() []int { return lookup.Indexes(MaxReplicas, p.has) }
 
 func (p PodSet) first() int { return at(p.Indexes(), 0) }
 
@@ -89,11 +84,7 @@ func (p PodSet) all(holds func(i int) bool) bool {
 func (p PodSet) has(i int) bool { return p&podSet(i) != 0 }
 
 func (s Set) namesOf(pods PodSet) string {
-	var names []string
-	for _, i := range pods.Indexes() {
-		names = append(names, s.PodName(i))
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lookup.Map(pods.Indexes(), s.PodName), ", ")
 }
 
 // advising replaces the general advice of the gate, if it fails.
@@ -128,9 +119,5 @@ func failWith(faults []fault, threshold string) Finding {
 }
 
 func joined(faults []fault) string {
-	texts := make([]string, len(faults))
-	for i, one := range faults {
-		texts[i] = one.text
-	}
-	return strings.Join(texts, "; ")
+	return strings.Join(lookup.Map(faults, func(one fault) string { return one.text }), "; ")
 }

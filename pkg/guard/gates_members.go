@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // memberProblems calls problem for every member that must be healthy. problem says what is
@@ -189,13 +190,8 @@ func membershipProblem(s Snapshot, p Plan, i int, usual Member) string {
 }
 
 // silentBrokenPods counts the broken pods without a running member. After scaling up, their members may never have started.
-func silentBrokenPods(s Snapshot, p Plan) (count int) {
-	for i := range s.Set.PodCount() {
-		if p.mayBeDown(i) && !s.Member(i).Reached {
-			count++
-		}
-	}
-	return count
+func silentBrokenPods(s Snapshot, p Plan) int {
+	return len(lookup.Indexes(s.Set.PodCount(), func(i int) bool { return p.mayBeDown(i) && !s.Member(i).Reached }))
 }
 
 // samePeers says that two lists have the same members, in any order. The gate ChangeSafe judges their URLs.
@@ -212,13 +208,7 @@ func withoutURLs(peers []Peer) sets.Set[Peer] {
 
 // votersIn counts the members that may vote.
 func votersIn(peers []Peer) int {
-	voters := 0
-	for _, p := range peers {
-		if !p.Learner {
-			voters++
-		}
-	}
-	return voters
+	return len(lookup.Where(peers, func(p Peer) bool { return !p.Learner }))
 }
 
 // noLearners passes when no member is a learner or lists one. A learner has no vote. If

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // etcdroll asks members at the addresses of their pods, but clients and peers use names. A new pod has a new
@@ -96,12 +98,7 @@ func othersReachable(s Snapshot, p Plan) Finding {
 	if p.PodBroken && !s.Pod(p.Pod).Ready && s.Member(p.Pod).Read != Yes { // waiting would only delay the repair
 		return pass("the pod is down already", threshold)
 	}
-	var staying []int
-	for i := range s.Set.PodCount() {
-		if i != p.Pod && s.Up(i) {
-			staying = append(staying, i)
-		}
-	}
+	staying := lookup.Indexes(s.Set.PodCount(), func(i int) bool { return i != p.Pod && s.Up(i) })
 	obstacles := slices.Concat(nameObstacles(s, staying), clientObstacles(s, staying), peerObstacles(s, staying))
 	if len(obstacles) == 0 {
 		cache, source := dnsCache(s)

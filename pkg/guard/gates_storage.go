@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // OutOfSpace says that etcd has raised the alarm NOSPACE, and no other one. It then serves reads, and refuses writes.
@@ -23,10 +25,7 @@ func noAlarms(s Snapshot, p Plan) Finding {
 	if len(s.Alarms) == 0 {
 		return pass("none", threshold)
 	}
-	var raised []string
-	for _, a := range s.Alarms {
-		raised = append(raised, fmt.Sprintf("%s on member %s", a.Text, a.Member))
-	}
+	raised := lookup.Map(s.Alarms, func(a Alarm) string { return fmt.Sprintf("%s on member %s", a.Text, a.Member) })
 	f := fail(strings.Join(raised, "; "), threshold)
 	if !s.OutOfSpace() {
 		advice := Say("An alarm can name a healthy member, so replace none yet.")

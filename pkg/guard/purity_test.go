@@ -14,6 +14,7 @@ import (
 
 // allowedImports are packages that only compute. They use no network, files or clock.
 var allowedImports = []string{
+	"github.com/etcdroll/etcdroll/internal/lookup",
 	"github.com/etcdroll/etcdroll/pkg/guard", "k8s.io/apimachinery/pkg/util/sets", "k8s.io/apimachinery/pkg/util/version",
 	"github.com/etcdroll/etcdroll/internal/advice/deletion", "github.com/etcdroll/etcdroll/internal/etcd/quorum",
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags", "github.com/etcdroll/etcdroll/internal/advice/runbook",
@@ -26,7 +27,7 @@ var allowedImports = []string{
 // The packages guard and roll decide whether a pod is replaced. Their decisions must depend only on their input,
 // so that a test can repeat each of them.
 func TestGuardAndRollImportOnlyPackagesThatCompute(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/advice/deletion", "../../internal/etcd/quorum", "../../internal/state/repeat", "../../internal/etcd/release").CombinedOutput()
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/advice/deletion", "../../internal/etcd/quorum", "../../internal/state/repeat", "../../internal/etcd/release", "../../internal/lookup").CombinedOutput()
 	if err != nil {
 		t.Fatalf("go list: %v\n%s", err, out)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // One pod that is down fails up to a dozen gates. This file says which failure follows from which, so that a message
@@ -69,7 +70,7 @@ func (v Verdict) rootAmongMembers(f Finding, s Snapshot) Gate {
 }
 
 func (v Verdict) firstFailed(gates ...Gate) Gate {
-	return at(gates, slices.IndexFunc(gates, func(g Gate) bool { return !v.Get(g).Passed }))
+	return lookup.First(gates, func(g Gate) bool { return !v.Get(g).Passed })
 }
 
 // podExplainsSilence is false if etcd may run in the unready pod. Then the failed call may be the better evidence.
@@ -81,13 +82,8 @@ func (s Snapshot) podExplainsSilence(i int) bool {
 }
 
 func (s Snapshot) tooFewAnswer() bool {
-	answers := 0
-	for _, m := range s.Members {
-		if m.Reached {
-			answers++
-		}
-	}
-	return answers < quorum.OfPods(s.Set.Replicas)
+	answering := lookup.Where(s.Members, func(m Member) bool { return m.Reached })
+	return len(answering) < quorum.OfPods(s.Set.Replicas)
 }
 
 // needsDowntime says that QuorumRemains would fail even if all members were healthy.

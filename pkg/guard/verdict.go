@@ -3,6 +3,8 @@ package guard
 import (
 	"cmp"
 	"slices"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // Plan is a planned replacement of a pod. The gates check whether it is safe.
@@ -86,10 +88,8 @@ func (v Verdict) Without(gates ...Gate) Verdict {
 
 // Get is the finding of one gate.
 func (v Verdict) Get(g Gate) Finding {
-	for _, f := range v {
-		if f.Gate == g {
-			return f
-		}
+	if f := lookup.Find(v, func(f Finding) bool { return f.Gate == g }); f != nil {
+		return *f
 	}
 	return notEvaluated(g)
 }
@@ -120,10 +120,8 @@ func Judge(s Snapshot, p Plan) Verdict {
 
 // JudgeGate evaluates one gate, for decisions that depend only on that gate.
 func JudgeGate(g Gate, s Snapshot, p Plan) Finding {
-	for _, c := range checks {
-		if c.Gate == g {
-			return c.judge(s, p)
-		}
+	if c := lookup.Find(checks, func(c GateInfo) bool { return c.Gate == g }); c != nil {
+		return c.judge(s, p)
 	}
 	return notEvaluated(g)
 }

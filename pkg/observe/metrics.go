@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -21,10 +22,7 @@ func (s *Observation) addMetrics(ctx context.Context) {
 // more (invariant I6), so if both decisions are the same, the metrics cannot change it.
 func dependsOnConnections(o roll.Observed) bool {
 	o.Members = slices.Clone(o.Members)
-	everyone := []guard.ID{}
-	for _, m := range o.Members {
-		everyone = append(everyone, m.ID)
-	}
+	everyone := lookup.Map(o.Members, func(m guard.Member) guard.ID { return m.ID })
 	decideWith := func(peers []guard.ID) roll.Decision {
 		for i := range o.Members {
 			o.Members[i].ActivePeers = peers

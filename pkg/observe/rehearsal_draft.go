@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -56,10 +57,7 @@ func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observa
 // tryRehearsal notes a failure in the draft, and returns no error, if a policy refuses the Job only for the new template.
 func (s *Observation) tryRehearsal(ctx context.Context, api JobReader, facts rehearsal.Facts, wanted roll.Job) error {
 	spec, notChecked := rehearsal.JobSpec(facts)
-	s.Draft.NotChecked = nil
-	for _, text := range notChecked {
-		s.Draft.NotChecked = append(s.Draft.NotChecked, safetext.OneLine(text, maxWords))
-	}
+	s.Draft.NotChecked = lookup.Map(notChecked, func(text string) string { return safetext.OneLine(text, maxWords) })
 	err := s.tryJob(ctx, api, s.rehearsalJob(spec), wanted)
 	// The policy of the installation is about rehearsals, and never sees the member's pod.
 	if !isRefusal(err) || !rehearsal.ByPolicy(err.Error()) || strings.Contains(err.Error(), "'etcdroll-jobs-") {

@@ -3,6 +3,7 @@ package roll
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -36,10 +37,7 @@ func Predict(o Observed) Forecast {
 func simulate(o Observed) (order []int, moves int) {
 	o.Pods, o.Members = slices.Clone(o.Pods), slices.Clone(o.Members)
 	o.Probed = true
-	var everyone []guard.ID
-	for _, m := range o.Members {
-		everyone = append(everyone, m.ID)
-	}
+	everyone := lookup.Map(o.Members, func(m guard.Member) guard.ID { return m.ID })
 	// Assume that every member that answers is healthy and connected, so that it can become the leader.
 	for i := range o.Members {
 		m := &o.Members[i]

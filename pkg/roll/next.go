@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -57,13 +58,7 @@ var rules = []rule{
 
 // Rules lists the names of the rules in their order. The simulation reports which of them
 // it has used.
-func Rules() []string {
-	names := make([]string, 0, len(rules))
-	for _, r := range rules {
-		names = append(names, r.name)
-	}
-	return names
-}
+func Rules() []string { return lookup.Map(rules, func(r rule) string { return r.name }) }
 
 // Next decides what to do with the StatefulSet. Every observation, however broken, gets a
 // decision. If the decision Needs more data, the caller reads the data and calls Next

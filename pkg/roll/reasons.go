@@ -2,6 +2,7 @@ package roll
 
 import (
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -230,10 +231,5 @@ func (r Reason) NeedsNewTemplate() bool { return r == ReasonPodBroken }
 
 // Explain gives the explanation of a reason; it is empty when the reason is unknown.
 func Explain(r Reason) Explanation {
-	for _, e := range Reasons {
-		if e.Reason == r {
-			return e
-		}
-	}
-	return Explanation{}
+	return lookup.First(Reasons, func(e Explanation) bool { return e.Reason == r })
 }

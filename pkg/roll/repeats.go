@@ -1,11 +1,11 @@
 package roll
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/state/repeat"
 )
 
@@ -84,10 +84,7 @@ const longestForeignName = 100
 
 // lastWrite is the zero value if the record has no write of this kind.
 func (r *Record) lastWrite(kind writeKind) repetition {
-	if i := slices.IndexFunc(r.Repeats, func(w repetition) bool { return w.Kind == kind }); i >= 0 {
-		return r.Repeats[i]
-	}
-	return repetition{}
+	return lookup.First(r.Repeats, func(w repetition) bool { return w.Kind == kind })
 }
 
 func (r *Record) countOf(a aim) repeat.Count {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -26,12 +27,14 @@ const (
 	useWorking // see workingRevision
 )
 
-// revisionTable is read from the top, and the first row that applies decides. docs/repairs.md prints it.
-var revisionTable = []struct {
+type revisionRow struct {
 	when    string
 	applies func(*view) bool
 	choice  revisionChoice
-}{
+}
+
+// revisionTable is read from the top, and the first row that applies decides. docs/repairs.md prints it.
+var revisionTable = []revisionRow{
 	{"etcdroll has made the new template current to replace a pod, and the new pod does not exist yet", (*view).stepNeedsTarget, useTarget},
 	{"a pod is being evicted, and the new pod does not exist yet", (*view).evictionUnderWay, keepCurrent},
 	{"the new template is current, and etcdroll is about to delete a pod or has asked you to", (*view).awaitsDeletion, keepCurrent},
@@ -43,14 +46,7 @@ var revisionTable = []struct {
 
 // wantedRevision asks the table. Without evidence, the current revision stays.
 func (v *view) wantedRevision() string {
-	choice := keepCurrent
-	for _, row := range revisionTable {
-		if row.applies(v) {
-			choice = row.choice
-			break
-		}
-	}
-	switch choice {
+	switch lookup.First(revisionTable, func(row revisionRow) bool { return row.applies(v) }).choice {
 	case useTarget:
 		return v.target()
 	case useWorking:

@@ -3,6 +3,7 @@ package roll
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -68,13 +69,8 @@ func (o Observed) indexOfPod(uid string) int {
 
 func (o Observed) anyPod(match func(i int) bool) bool { return len(o.podsWhere(match)) > 0 }
 
-func (o Observed) podsWhere(match func(i int) bool) (list []int) {
-	for i := range o.Set.PodCount() {
-		if match(i) {
-			list = append(list, i)
-		}
-	}
-	return list
+func (o Observed) podsWhere(match func(i int) bool) []int {
+	return lookup.Indexes(o.Set.PodCount(), match)
 }
 
 // RecreatesWithNewTemplate says that Kubernetes creates each missing pod from the new template, whatever the

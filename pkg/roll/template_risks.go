@@ -3,6 +3,7 @@ package roll
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -42,11 +43,8 @@ func (v *view) mayRaiseVersion(i int) bool {
 		return true
 	}
 	// Neither the images nor the cluster version tell. So every version that was seen must be as high as the new one.
-	seen := []guard.Version{parseMinor(v.rec.OldVersion)}
-	for _, m := range v.o.Members {
-		seen = append(seen, guard.ParseVersion(m.Version))
-	}
-	seen = slices.DeleteFunc(seen, func(version guard.Version) bool { return !version.Known() })
+	seen := lookup.Map(v.o.Members, func(m guard.Member) guard.Version { return guard.ParseVersion(m.Version) })
+	seen = lookup.Where(append(seen, parseMinor(v.rec.OldVersion)), guard.Version.Known)
 	isLower := func(version guard.Version) bool { return hasHigherMinor(target, version) }
 	return len(seen) == 0 || slices.ContainsFunc(seen, isLower)
 }

@@ -24,6 +24,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/state/repeat"
 )
 
@@ -96,11 +97,8 @@ func (p *publisher) publish(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-func fieldManagers(config *unstructured.Unstructured) (names []string) {
-	for _, entry := range config.GetManagedFields() {
-		names = append(names, entry.Manager)
-	}
-	return names
+func fieldManagers(config *unstructured.Unstructured) []string {
+	return lookup.Map(config.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) string { return entry.Manager })
 }
 
 // selectNamespaces narrows a label selector to these namespaces; not at all, if there are none. It keeps the terms of
@@ -114,10 +112,7 @@ func selectNamespaces(selector map[string]any, names []string) map[string]any {
 	place := max(0, slices.IndexFunc(terms, isOurs))
 	terms = slices.DeleteFunc(slices.Clone(terms), isOurs)
 	if len(names) > 0 {
-		values := make([]any, len(names))
-		for i := range names {
-			values[i] = names[i]
-		}
+		values := lookup.Map(names, func(name string) any { return name })
 		terms = slices.Insert(terms, place, any(map[string]any{"key": corev1.LabelMetadataName, "operator": "In", "values": values}))
 	}
 	narrowed := map[string]any{}

@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -176,13 +177,7 @@ func (c *Cluster) Touch() {
 func (c *Cluster) Count(call string) int {
 	c.Mu.Lock()
 	defer c.Mu.Unlock()
-	n := 0
-	for _, made := range c.Calls {
-		if made == call {
-			n++
-		}
-	}
-	return n
+	return len(lookup.Where(c.Calls, func(made string) bool { return made == call }))
 }
 
 // Annotation returns an annotation of the StatefulSet.
