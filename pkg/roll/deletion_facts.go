@@ -3,6 +3,7 @@ package roll
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
@@ -246,18 +247,15 @@ var holdNames = map[wait]string{
 
 // holdOf names all that the table makes the pod wait for. A repair skips the hold of the last member, but a person
 // should know that it ends.
-func (v *view) holdOf(index int) (names string) {
+func (v *view) holdOf(index int) string {
+	var names []string
 	row := table[v.taskFor(index).cause]
 	for w := forHalt; w <= forJobs; w++ {
 		counts := w == forLastMember && !v.o.OutOfSpace() || w != forFlaw && slices.Contains(row, w)
 		asksForIt := w == forHalt && v.o.Status.Reason == ReasonDeleteNeeded
-		if !counts || asksForIt || !v.applies(w, index) {
-			continue
+		if counts && !asksForIt && v.applies(w, index) {
+			names = append(names, holdNames[w])
 		}
-		if names != "" {
-			names += " and "
-		}
-		names += holdNames[w]
 	}
-	return names
+	return strings.Join(names, " and ")
 }

@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -133,10 +134,7 @@ func (o *Observed) hasQuorum() bool { return slices.ContainsFunc(o.Members, serv
 
 // namedAsLeader takes the ID of a member that does not answer from the record.
 func (o *Observed) namedAsLeader(i int) bool {
-	id := o.Member(i).ID
-	if id == 0 {
-		id = o.Record.Members[i]
-	}
+	id := cmp.Or(o.Member(i).ID, o.Record.Members[i])
 	return id != 0 && slices.ContainsFunc(o.Members, func(m guard.Member) bool { return serves(m) && m.Leader == id })
 }
 

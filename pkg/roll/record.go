@@ -288,12 +288,7 @@ func (r *Record) begin(step *Step) {
 }
 
 // copied is a copy of the map. It is never nil, so that entries can be added.
-func copied[K comparable, V any](m map[K]V) map[K]V {
-	if m == nil {
-		return map[K]V{}
-	}
-	return maps.Clone(m)
-}
+func copied[K comparable, V any](m map[K]V) map[K]V { return maps.Collect(maps.All(m)) }
 
 // Summary is what the history shows to people about this rollout.
 func (r Record) Summary() Summary {

@@ -2,7 +2,12 @@ package roll
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
+	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
 // This file records what the classifier needs, and one observation cannot show.
@@ -89,16 +94,12 @@ func (r *Record) notePlacements(o *Observed) {
 	if o.OnlyMetadata || o.Template.Placement == "" || !o.Set.StatusCurrent() {
 		return
 	}
-	inUse := map[string]string{}
-	keep := func(revision string) {
-		if placement, known := r.Placements[revision]; known {
-			inUse[revision] = placement
-		}
-	}
-	keep(o.Set.CurrentRevision)
-	for _, pod := range o.Pods {
-		keep(pod.Revision)
-	}
-	inUse[o.Set.UpdateRevision] = o.Template.Placement
-	r.Placements = inUse
+	inUse := append(o.podRevisions(), o.Set.CurrentRevision)
+	r.Placements = copied(r.Placements)
+	maps.DeleteFunc(r.Placements, func(revision, _ string) bool { return !slices.Contains(inUse, revision) })
+	r.Placements[o.Set.UpdateRevision] = o.Template.Placement
+}
+
+func (o *Observed) podRevisions() []string {
+	return lookup.Map(o.Pods, func(p guard.Pod) string { return p.Revision })
 }

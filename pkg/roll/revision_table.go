@@ -195,9 +195,7 @@ func (v *view) workingRevision() string {
 		candidates = append(candidates, p.From)
 	}
 	candidates = append(candidates, v.o.Set.CurrentRevision)
-	for _, pod := range v.o.Pods {
-		candidates = append(candidates, pod.Revision)
-	}
+	candidates = append(candidates, v.o.podRevisions()...)
 	for _, revision := range candidates {
 		isReadyOnIt := func(p guard.Pod) bool { return p.Revision == revision && p.Usable() }
 		isTrusted := v.o.isBlind() && slices.ContainsFunc(v.o.Pods, isReadyOnIt)

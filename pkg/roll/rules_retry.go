@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -67,10 +68,8 @@ func (v *view) retryRehearsal(w wait) (Decision, bool) {
 }
 
 func (v *view) retryIsDue(job Job) bool {
-	jobs, last := v.rec.Jobs, Rehearsal{}
-	if jobs.Rehearsal != nil {
-		last = *jobs.Rehearsal
-	}
+	jobs := v.rec.Jobs
+	last := *cmp.Or(jobs.Rehearsal, &Rehearsal{})
 	if last.PodUID != job.PodUID { // only the failures for this pod lengthen the wait
 		last.Retries = 0
 	}

@@ -65,7 +65,7 @@ func (v *view) promote(index int) Decision {
 
 func (v *view) setCurrentRevision(revision string, index int, message string) Decision {
 	p := Promotion{From: revision, To: v.target()}
-	if earlier := v.rec.Promotion; earlier != nil && earlier.To == p.To {
+	if earlier := v.promotionOfTarget(); earlier != nil {
 		p.Writes = earlier.Writes
 	}
 	if revision == p.To {
