@@ -264,8 +264,8 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 	}
 	s.Template, s.configMaps = podspec.Template(s.Object, maps), maps
 	s.Template.Placement = podspec.Placement(&s.Object.Spec.Template.Spec)
-	if s.Record.UID == s.Set.UID && s.Record.Target == s.Set.UpdateRevision && s.Record.Jobs.Version != "" {
-		s.Template.Rehearsed = guard.ParseVersion(s.Record.Jobs.Version + ".0")
+	if minor := s.jobs().Version; minor != "" {
+		s.Template.Rehearsed = guard.ParseVersion(minor + ".0")
 	}
 	configured := settings.Defaults()
 	if problem == nil {
