@@ -51,8 +51,7 @@ func (v *Reconciliation) continueEvent(intent roll.Intent, at time.Time, parent 
 	if !wanted {
 		return nil
 	}
-	e := events.NewContinue(v.Observation.Target, v.seq(), at, at.Add(v.Decision.After), parent)
-	return &e
+	return new(events.NewContinue(v.Observation.Target, v.seq(), at, at.Add(v.Decision.After), parent))
 }
 
 // mustCheckAgain reports whether etcdroll must observe the StatefulSet again later: it could not carry
@@ -146,8 +145,7 @@ func (v *Reconciliation) reportEvent(at time.Time, parent *event.Event) *event.E
 	if change == nil {
 		return nil
 	}
-	e := events.NewReport(v.Observation.Target, change, at, parent)
-	return &e
+	return new(events.NewReport(v.Observation.Target, change, at, parent))
 }
 
 // send writes the whole response at once, with its length. So the sender need not wait

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -238,12 +239,7 @@ func (h *Handler) act(ctx context.Context, observed *observe.Observation, decisi
 	return h.Actor.Act(detached, observed, decision)
 }
 
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
-}
+func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
 
 // waitForNextCheck waits for the given time, and then for the event's turn. After an error there must be no next check,
 // for example because the request has no time left.

@@ -58,11 +58,7 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 		note := "Kubernetes has replaced " + strings.Join(pods, ", ") + " without the gates of etcdroll; the chart value lockPolicy prevents this"
 		texts = append(texts, kubeEventText{"UnguardedRestart", "Observe", note, warning})
 	}
-	if why := newlySkipped(v.Observation.Record, decision.Write.Record); why != "" {
-		note := "the rollout goes on without a rehearsal, so a bad template can stop a member: " + why
-		texts = append(texts, kubeEventText{"RehearsalSkipped", "CreateJob", note, warning})
-	} else if why := newlyDropped(v.Observation.Record, decision.Write.Record); why != "" {
-		note := "the rehearsal does not start etcd, so a bad setting can stop a member: " + why
+	if note := newlySkipped(v.Observation.Record, decision.Write.Record); note != "" {
 		texts = append(texts, kubeEventText{"RehearsalSkipped", "CreateJob", note, warning})
 	}
 	if text, isNew := newRemarks(v.Observation.Record, decision.Write.Record); isNew {
@@ -132,12 +128,16 @@ func (v *Reconciliation) hasGatheredQuorum() bool {
 	return v.Observation.Record.Spread && last != nil && last.QuorumOn != ""
 }
 
-// newlySkipped says why a rehearsal was skipped, once for each rollout.
+// newlySkipped says why a rehearsal or its trial was skipped, each once for each rollout.
 func newlySkipped(before, after roll.Record) string {
-	if before.Target == after.Target && before.Jobs.Skipped != "" {
-		return ""
+	isNew := func(was, is string) bool { return is != "" && (was == "" || before.Target != after.Target) }
+	switch {
+	case isNew(before.Jobs.Skipped, after.Jobs.Skipped):
+		return "the rollout goes on without a rehearsal, so a bad template can stop a member: " + after.Jobs.Skipped
+	case isNew(before.Jobs.Dropped, after.Jobs.Dropped):
+		return "the rehearsal does not start etcd, so a bad setting can stop a member: " + after.Jobs.Dropped
 	}
-	return after.Jobs.Skipped
+	return ""
 }
 
 // newRemarks has the warnings and notes about a template, once for each rollout.
@@ -149,14 +149,6 @@ func newRemarks(before, after roll.Record) (text kubeEventText, isNew bool) {
 		text.reason, text.warning = "TemplateWarning", true
 	}
 	return text, after.Remarked && !(isSameRollout && before.Remarked)
-}
-
-// newlyDropped does the same for a rehearsal without its trial.
-func newlyDropped(before, after roll.Record) string {
-	if before.Target == after.Target && before.Jobs.Dropped != "" {
-		return ""
-	}
-	return after.Jobs.Dropped
 }
 
 // eventName begins like the names of Kubernetes' own Events, so that all of them sort by time. kubectl describe sorts by

@@ -158,12 +158,8 @@ func (t *Trigger) firstMemory(key string, o roll.Observed) memory {
 
 // beginsToWatch says that the StatefulSet was there before the trigger read its namespace.
 func (t *Trigger) beginsToWatch(key string) bool {
-	cache, isCache := t.Store.(*Cache)
-	if !isCache {
-		return false
-	}
 	namespace, _, _ := strings.Cut(key, "/")
-	unserved := cache.unserved()
+	unserved := t.unserved()
 	return slices.Contains(unserved, namespace) || slices.Contains(unserved, metav1.NamespaceAll)
 }
 

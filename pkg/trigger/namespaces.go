@@ -96,12 +96,16 @@ func (t *Trigger) takeUp(ctx context.Context, c *Cache, n *watchedNamespace, syn
 // from a forbidden one with an unfinished rollout, so it assumes one in the default wave. That one is stuck and comes
 // last, so it takes no place of the limit, and the holds of later waves name it.
 func (t *Trigger) unseenRollouts() (rollouts []*rollout) {
-	c, isCache := t.Store.(*Cache)
-	if !isCache {
-		return nil
-	}
-	for _, namespace := range c.unserved() {
+	for _, namespace := range t.unserved() {
 		rollouts = append(rollouts, &rollout{key: roll.UnseenSetsIn(namespace), unfinished: true, stuck: true, priority: math.MinInt})
 	}
 	return rollouts
+}
+
+// unserved is empty for a Store that is no Cache, because only that can leave a namespace out.
+func (t *Trigger) unserved() []string {
+	if c, isCache := t.Store.(*Cache); isCache {
+		return c.unserved()
+	}
+	return nil
 }

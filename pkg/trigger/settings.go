@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -76,10 +77,7 @@ func (t *Trigger) followSettings(ctx context.Context) {
 		before := followed
 		followed = map[string]*followedSettings{}
 		for _, key := range t.unfinishedRollouts() {
-			settings := before[key]
-			if settings == nil {
-				settings = &followedSettings{}
-			}
+			settings := cmp.Or(before[key], &followedSettings{})
 			followed[key] = settings
 			if !time.Now().Before(settings.dueAt) {
 				t.rereadSettings(ctx, reader, key, settings)

@@ -3,6 +3,7 @@ package trigger
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -232,12 +233,8 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 	if state.changed {
 		sendAt = state.lastSent.Add(minInterval)
 	}
-	if end := state.quiet.until(state.lastSent); end.After(sendAt) {
-		sendAt = end
-	}
-	if end := state.pace.until(state.lastSent, observed, decision); end.After(sendAt) {
-		sendAt = end
-	}
+	quietEnds, pauseEnds := state.quiet.until(state.lastSent), state.pace.until(state.lastSent, observed, decision)
+	sendAt = slices.MaxFunc([]time.Time{sendAt, quietEnds, pauseEnds}, time.Time.Compare)
 	if wait := max(sendAt.Sub(now), state.memory.backOff(observed)); wait > 0 {
 		return nil, wait
 	}
