@@ -1,2 +1,2 @@
-// Package lookup finds elements of slices and maps.
+// Package lookup finds and converts elements of slices and maps.
 package lookup
