@@ -79,7 +79,7 @@ func TestTheRunbookStopsAllMembersWhileTwoCrash(t *testing.T) {
 
 	p.createsClaim("backup")
 	p.must(exec.CommandContext(p.ctx, "go", "build", "-o", p.home, "./testdata/cp").Run())
-	p.follows("copy-database", "POD", "etcd-0", "DATA_DIR", firstDataDir, "busybox:1.37", p.imageOf(filepath.Join(p.home, "cp")))
+	p.follows("copy-database", "POD", "etcd-0", "MOUNT_PATH", filepath.Dir(firstDataDir), "DATA_DIR", firstDataDir, "busybox:1.37", p.imageOf(filepath.Join(p.home, "cp")))
 	p.types("kubectl delete pvc data-etcd-1")
 	p.createsClaim("data-etcd-1")
 	p.restores("etcd-0-copy.db, --skip-hash-check")
@@ -224,7 +224,7 @@ func (p *person) waitsUntilHealthy() {
 // the StatefulSet and refuses its immutable field.
 func (p *person) looksForChanges() string {
 	p.Helper()
-	return p.follows("quorum-status") + p.types("kubectl etcdroll plan -f statefulset.yaml || test $? = 2")
+	return p.follows("quorum-status") + p.types("kubectl etcdroll plan etcd -f statefulset.yaml || test $? = 2")
 }
 
 func (p *person) createsTheStatefulSet() {
@@ -239,7 +239,7 @@ func (p *person) createsTheStatefulSet() {
 func (p *person) restores(snapshot string) {
 	p.Helper()
 	image := p.imageOf(filepath.Join(etcdToolsDir(), "etcdutl")) // the images of etcd on these nodes have only the server
-	out := p.follows("restore-snapshot", "IMAGE", image, "SNAPSHOT", snapshot, "NEW_DIR", restoredDataDir)
+	out := p.follows("restore-snapshot", "IMAGE", image, "SNAPSHOT", snapshot, "MOUNT_PATH", filepath.Dir(restoredDataDir), "NEW_DIR", restoredDataDir)
 	if strings.Count(out, "condition met") != 3 {
 		p.Fatal("not all volumes were restored")
 	}
