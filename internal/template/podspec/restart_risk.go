@@ -1,6 +1,7 @@
 package podspec
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -101,19 +102,20 @@ func callRisk(call script.Call, c *corev1.Container, dataDir func() volumePath) 
 // beforeProgram matches what a wrapper has before its program, as in: timeout -k 1 5s env A=b PROGRAM.
 var beforeProgram = regexp.MustCompile(`^-|=|^[\d.]+[smh]?$`)
 
-// nameOfUnread names the program that etcdroll cannot read, and none of its arguments, which may have a password.
+// programFile matches what can hardly be a password. A bare word can: after a lost backslash or an unquoted &, the shell
+// takes an argument for a program.
+var programFile = regexp.MustCompile(`^\.{0,2}/[\w./-]+$|^[\w./-]+\.(sh|bash|py)$|^python[\d.]*$`)
+
+// nameOfUnread names the file that etcdroll cannot read, and none of its arguments, which may have a password.
 func nameOfUnread(call script.Call) string {
 	program := call.UnreadProgram()
-	if slices.Contains(call.Words, program) {
-		return safetext.Name(program)
-	}
-	if isBehindWrapper := program == strings.Join(call.Words, " "); !isBehindWrapper {
+	isWholeCommand := program == strings.Join(call.Words, " ")
+	if isDescription := !isWholeCommand && !slices.Contains(call.Words, program); isDescription {
 		return safetext.OneLine(program, 200)
 	}
-	// The first operand may be a user and not the program, but any later one may be an argument.
-	wrapper, rest := safetext.Name(call.Words[0]), call.Words[1:]
-	if i := slices.IndexFunc(rest, func(word string) bool { return !beforeProgram.MatchString(word) }); i >= 0 {
-		return wrapper + " ... " + safetext.Name(rest[i])
+	isOperand := func(word string) bool { return !beforeProgram.MatchString(word) }
+	if i := slices.IndexFunc(call.Words[1:], isOperand); isWholeCommand && i >= 0 {
+		program = call.Words[1+i]
 	}
-	return wrapper
+	return cmp.Or(programFile.FindString(safetext.Name(program)), "an unknown program")
 }

@@ -170,7 +170,7 @@ func TestRiskAtStopIsFound(t *testing.T) {
 		"the data, if it exists":     {[]string{"/bin/sh", "-c", "if [ -d /var/lib/etcd/data ]; then rm -rf /var/lib/etcd/data; fi"}, true},
 		"only if there is no error":  {[]string{"/bin/sh", "-c", `[ -z "$(etcdctl endpoint health | grep error)" ] && ` + remove}, true},
 		"a program of the image":     {[]string{"/usr/local/bin/etcd-manager", "leave"}, true},
-		"a program with a timeout":   {[]string{"timeout", "5", "leave-cluster"}, true},
+		"a program with a timeout":   {[]string{"timeout", "5", "/leave-cluster"}, true},
 		"the member and its data":    {[]string{"/bin/sh", "-c", remove + "; rm -rf /var/lib/etcd/data"}, true},
 		"a move of the leader":       {[]string{"/bin/sh", "-c", "etcdctl move-leader $(etcdctl member list | grep -v $HOSTNAME | head -1 | cut -d, -f1); timeout 9 sleep 5"}, false},
 		"a snapshot":                 {[]string{"etcdctl", "snapshot", "save", "/backup/pre-stop.db"}, false},
@@ -364,5 +364,19 @@ func TestTheGracePeriodHasTheDefaultOfKubernetes(t *testing.T) {
 	set.Spec.Template.Spec.TerminationGracePeriodSeconds = new(int64(0))
 	if got := Template(set, NoConfigMaps).Grace; got != 0 {
 		t.Errorf("zero gives %v", got)
+	}
+}
+
+func TestAnArgumentThatTheShellTakesForAProgramIsNotNamed(t *testing.T) {
+	for _, script := range []string{
+		"etcdctl --user\n root:sesame endpoint health", "etcdctl --password \\ \n sesame endpoint health",
+		"etcdctl --user root:open&sesame endpoint health", "etcdctl --password\n open/sesame", "timeout 5 sesame",
+	} {
+		set := etcdSet(3)
+		hook := &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{"sh", "-c", script}}}
+		set.Spec.Template.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: hook}
+		if got := Template(set, NoConfigMaps).RestartRisk; strings.Contains(got, "sesame") || !strings.Contains(got, "an unknown program") {
+			t.Errorf("%q: %s", script, got)
+		}
 	}
 }
