@@ -134,7 +134,7 @@ func (p Problem) WhatToDo(style terminal.Style) (lines []string) {
 	for _, w := range p.newWitnesses() {
 		lines = append(lines, style.WrapCommand(indent, deeper, "to read more:", w.Command)...)
 	}
-	if p.Runbook != "" {
+	if !strings.Contains(strings.Join(lines, " "), p.Runbook) {
 		lines = append(lines, indent+"runbook: "+p.Runbook)
 	}
 	return lines

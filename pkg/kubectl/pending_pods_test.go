@@ -135,8 +135,12 @@ func TestAMissingPodShowsTheControllersLatestWarningUnlessASuccessHasFollowed(t 
 	}{
 		"about another pod": {
 			[]runtime.Object{failedCreate, failedUpdate},
-			`: FailedUpdate: Pod "etcd-0" is invalid: spec: Forbidden: pod updates may not change fields`,
+			`: FailedUpdate of etcd-0: Pod "etcd-0" is invalid: spec: Forbidden: pod updates may not change fields`,
 		},
+		"old": {
+			[]runtime.Object{eventFrom(controller, 3300, "FailedCreate", failedCreate.Message)}, ": FailedCreate, 55m00s ago: exceeded quota",
+		},
+		"behind one that is over":        {[]runtime.Object{failedCreate, failedUpdate, created("etcd-0")}, ": FailedCreate: exceeded quota"},
 		"followed by a success":          {[]runtime.Object{failedUpdate, created("etcd-1")}, ""},
 		"followed by this pod's success": {[]runtime.Object{failedCreate, created("etcd-2")}, ""},
 		"the quota had room for another": {[]runtime.Object{failedCreate, created("etcd-1")}, ": FailedCreate: exceeded quota"},
@@ -185,5 +189,37 @@ func TestARepeatingWarningOfANewPodShowsAtOnce(t *testing.T) {
 		if log := c.errOut.String(); strings.Contains(log, words) != test.isTold {
 			t.Errorf("%s:\n%s", name, log)
 		}
+	}
+}
+
+func TestANodeIsUncordonedOnlyIfTheOwnTemplateOfItsPodIsKnownToBeGood(t *testing.T) {
+	refused := withArguments("--force-new-cluster")
+	onDelete := func(s *appsv1.StatefulSet) {
+		s.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}
+	}
+	applied := newStatefulSet(markConverged, changeTemplate, refused)
+	for name, test := range map[string]struct {
+		set                        *appsv1.StatefulSet
+		revision, wanted, unwanted string
+	}{
+		"it is refused":            {applied, newRevision, "rollout undo statefulset etcd -n db --to-revision=1", "kubectl uncordon"},
+		"it was reverted":          {newStatefulSet(markConverged), newRevision, "delete pod etcd-2", "kubectl uncordon"},
+		"reverted, under OnDelete": {newStatefulSet(markConverged, onDelete), newRevision, "delete pod etcd-2", "kubectl uncordon"},
+		"the others run it":        {applied, oldRevision, "kubectl uncordon in-n2", "cordoned for now"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			objects := volumeInZone("etcd-2", "n2")
+			objects[1].(*corev1.PersistentVolume).Spec.NodeAffinity.Required.NodeSelectorTerms[0].MatchExpressions[0].Key = corev1.LabelHostname
+			node := objects[2].(*corev1.Node)
+			node.Labels, node.Spec.Unschedulable = map[string]string{corev1.LabelHostname: "n2"}, true
+			waiting := newPod(2, test.revision, mountsItsClaim, asksForTheNewPool)
+			waiting.Spec.NodeSelector = nil
+			c := newTestCluster(append(objects, test.set, revision(oldRevision, 1), revision(newRevision, 2, refused),
+				newPod(0, oldRevision, mountsItsClaim), newPod(1, oldRevision, mountsItsClaim), waiting)...)
+			c.add(t, installationIn("db")...)
+			c.members[0].Leader, c.members[1].Leader, c.members[2] = memberID(0), memberID(0), givesNoAnswer
+			functionChecks(t, c, 3)
+			c.statusSays(t, test.wanted, test.unwanted)
+		})
 	}
 }

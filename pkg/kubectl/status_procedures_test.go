@@ -206,6 +206,7 @@ func TestNoCommandScalesUpOrDeletesTheLastMember(t *testing.T) {
 // The claims of the two pods may have been deleted, by hand or under an earlier whenScaled: Delete.
 func TestTheWayBackFromTooFewReplicasBeginsWithTheClaims(t *testing.T) {
 	shrunkToOne().statusSays(t, "what to do: First check that each pod that returns still has its claim. Then undo the whole", "--replicas")
+	wantOnce(t, outputOf(t, shrunkToOne(), "status", "etcd"), "#etcd-has-lost-its-quorum")
 }
 
 func TestStatusSaysThatAPodMayStillLoadItsDatabase(t *testing.T) {

@@ -16,13 +16,25 @@ func (r Row) restoreLabels() Remedy {
 	return RestoreLabels.With(guard.Say("").Run("To put them back", "kubectl label pod POD --overwrite "+r.Signs.LostLabels))
 }
 
-// uncordon starts a pod that exists already, and that may have got the latest template without a check.
+// uncordon starts a pod that exists already, on the template that it once got without a check. The gates judge only the
+// latest template, and a revert does not change the pod.
 func (c Cluster) uncordon(r Row) Remedy {
+	const keep = "Keep the node cordoned for now: the pod would start on a template that "
+	isLatest := !c.Set.Outdated(r.Pod)
 	isRefused := slices.ContainsFunc(c.Deletion.Pods, func(p deletion.Pod) bool { return p.Refusal != "" })
-	if isRefused && !c.Set.Outdated(r.Pod) {
-		return seeRunbook("Keep the node cordoned for now: the pod would start on a template that is refused.", memberDown)
+	runsIt := func(other Row) bool { return other.Pod.Revision == r.Pod.Revision && other.Serves() }
+	switch {
+	case isLatest && isRefused:
+		return c.revert(keep + "is refused. Revert that first, and status then shows the next step.")
+	case isLatest, r.Pod.Revision == c.Set.CurrentRevision, slices.ContainsFunc(c.Rows, runsIt):
+		return UncordonNode.With(guard.Say("").Run("If the work on that node is over", "kubectl uncordon NODE"))
 	}
-	return UncordonNode.With(guard.Say("").Run("If the work on that node is over", "kubectl uncordon NODE"))
+	const unchecked = keep + "no member runs, and that may never have passed."
+	ruling := c.judgeDeletion(deletion.Delete, r)
+	if ruling.Answer == deletion.Forbidden {
+		return seeRunbook(unchecked+" Do not delete the pod yet: "+ruling.Why+".", memberDown)
+	}
+	return RestartPod.With(advise(ruling, unchecked, "To create the pod again first"))
 }
 
 func (c Cluster) removeFinalizer(r Row) Remedy {

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -77,24 +78,40 @@ func repeatedWarning(pod *corev1.Pod, history []corev1.Event) string {
 	return repeated.Reason
 }
 
-// whyNotCreated returns the controller's latest Warning, unless a success has followed. It may be about another pod,
+// podOfEvent finds the pod in the words of the controller, because the Event is about the StatefulSet.
+var podOfEvent = regexp.MustCompile(`\bPod [a-z0-9.-]+-\d+\b`)
+
+func podNamedBy(e corev1.Event) string {
+	return strings.TrimPrefix(podOfEvent.FindString(e.Message), "Pod ")
+}
+
+// whyNotCreated returns the controller's latest Warning that no success has followed. It may be about another pod,
 // because the controller gives up its round at the first error.
 func whyNotCreated(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pod string) string {
 	history := lookup.Where(eventsOf(ctx, c, set), func(e corev1.Event) bool { return mayBeFrom("statefulset-controller", e) })
-	latest := slices.IndexFunc(history, isWarning)
-	if latest < 0 {
-		return ""
+	for i, e := range history {
+		// A quota may have room for another pod, and not for this one.
+		endsIt := func(later corev1.Event) bool {
+			return !isWarning(later) && (podNamedBy(e) != pod || podNamedBy(later) == pod)
+		}
+		if isWarning(e) && !slices.ContainsFunc(history[:i], endsIt) {
+			return describeWarning(e, pod, c.Clock())
+		}
 	}
-	warning, successes := history[latest], history[:latest]
-	// Only the words of the controller name the pod. A quota may have room for another one, and not for this one.
-	if namesPod := func(e corev1.Event) bool { return strings.Contains(e.Message, "Pod "+pod+" ") }; namesPod(warning) {
-		successes = lookup.Where(successes, namesPod)
+	return ""
+}
+
+// describeWarning adds what may make it no evidence about this pod: that it is about another one, or old.
+func describeWarning(e corev1.Event, pod string, now time.Time) string {
+	label := e.Reason
+	if other := podNamedBy(e); other != "" && other != pod {
+		label += " of " + other
 	}
-	if len(successes) > 0 {
-		return ""
+	if age := now.Sub(lastSeen(e)); age >= time.Minute && !lastSeen(e).IsZero() {
+		label += ", " + ShortDuration(age.Seconds()) + " ago"
 	}
-	parts := strings.SplitN(warning.Message, " failed error: ", 2)
+	parts := strings.SplitN(e.Message, " failed error: ", 2)
 	// The refusal of an update goes on with a list of fields and a diff of the whole pod, which would bury the error.
 	words, _, _ := strings.Cut(parts[len(parts)-1], " other than `spec.")
-	return warning.Reason + ": " + safetext.Foreign(words)
+	return label + ": " + safetext.Foreign(words)
 }
