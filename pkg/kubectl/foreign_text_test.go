@@ -1,6 +1,8 @@
 package kubectl
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -36,13 +38,18 @@ func TestTheLogOfAMemberReachesNoAnnotation(t *testing.T) {
 func TestThePlanOfAPullRequestShowsNoPassword(t *testing.T) {
 	for field, added := range map[string]string{
 		"postStart":    `lifecycle: {postStart: {exec: {command: [sh, -c, "etcdctl --user root:hunter2 get a"]}}}`,
-		"--password":   `startupProbe: {exec: {command: [etcdctl, --user, root, --password, hunter2, get, a]}}`,
+		"startupProbe": `startupProbe: {exec: {command: [etcdctl, --user, root, --password, hunter2, get, a]}}`,
 		"ETCDCTL_USER": `env: [{name: ETCDCTL_USER, value: "root:hunter2"}]`,
 	} {
-		sidecar := "      containers:\n      - {name: client, image: client, " + added + "}\n"
-		newer := exampleWith(t, "      containers:\n", sidecar)
+		withClient := func(fields string) string {
+			return exampleWith(t, "      containers:\n", "      containers:\n      - {name: client, image: client, "+fields+"}\n")
+		}
+		older := filepath.Join(t.TempDir(), "old.yaml")
+		if err := os.WriteFile(older, []byte(withClient("")), 0o600); err != nil {
+			t.Fatal(err)
+		}
 		for _, format := range []string{"wide", "json"} {
-			got := withoutCluster(t, newer, "plan", "-f", "-", "--against", oldExample, "-o", format)
+			got := withoutCluster(t, withClient(added), "plan", "-f", "-", "--against", older, "-o", format)
 			if out := got.out + got.err; strings.Contains(out, "hunter2") || !strings.Contains(out, field) {
 				t.Errorf("%s: %s", field, out)
 			}

@@ -327,3 +327,48 @@ func TestAWaiverTakesNoFindingWithTheSameRootAlong(t *testing.T) {
 		t.Error(got.out)
 	}
 }
+
+func TestAFieldThatAManifestDropsFallsBackToItsDefault(t *testing.T) {
+	ofEtcd := func(field string) string { return exampleWith(t, "command: [etcd]", "command: [etcd]\n        "+field) }
+	ofPod := func(field string) string {
+		return exampleWith(t, "      containers:", "      "+field+"\n      containers:")
+	}
+	for name, test := range map[string]struct {
+		newer, older string
+		pods         int
+	}{
+		"another pull policy":      {exampleWith(t), ofEtcd("imagePullPolicy: Always"), 3},
+		"the default pull policy":  {exampleWith(t), ofEtcd("imagePullPolicy: IfNotPresent"), 0},
+		"an account":               {exampleWith(t), ofPod("serviceAccount: etcd"), 3},
+		"the other name of it":     {ofPod("serviceAccountName: etcd"), ofPod("serviceAccount: etcd"), 0},
+		"the source of a volume":   {ofPod("volumes: [{name: tmp, emptyDir: null}]"), ofPod("volumes: [{name: tmp, emptyDir: {}}]"), 0},
+		"a source that is written": {ofPod("volumes: [{name: tmp, emptyDir: {}}]"), ofPod("volumes: [{name: tmp, emptyDir: null}]"), 0},
+	} {
+		if got := against(t, test.newer, test.older); len(got.proposals[0].PodsToReplace) != test.pods {
+			t.Errorf("%s: %s", name, got.out)
+		}
+	}
+}
+
+func TestABackslashThatOnlyAConfigMapLosesGetsAWarning(t *testing.T) {
+	set := exampleWith(t, "      containers:", "      volumes: [{name: scripts, configMap: {name: scripts}}]\n"+
+		"      initContainers: [{name: prepare, image: busybox, command: [sh, /s/run.sh], volumeMounts: [{name: scripts, mountPath: /s}]}]\n"+
+		"      containers:")
+	files := func(script string) string {
+		return set + fmt.Sprintf("{apiVersion: v1, kind: ConfigMap, metadata: {name: scripts, namespace: db}, data: {run.sh: %q}}\n", script)
+	}
+	whole, broken := files("prepare \\\n --now"), files("prepare\n --now")
+	for older, isNew := range map[string]bool{whole: true, broken: false} {
+		got := against(t, broken, older)
+		if strings.Contains(strings.Join(got.proposals[0].Warnings, " "), "begins with --now") != isNew {
+			t.Errorf("want a warning: %t: %s", isNew, got.out)
+		}
+	}
+}
+
+func TestAPasswordThatLooksLikeAnAliasIsNotPrinted(t *testing.T) {
+	got := against(t, exampleWith(t, "command: [etcd]", "command: [etcd, *sesame]"), exampleWith(t))
+	if text := got.err + got.errOut; strings.Contains(text, "sesame") || !strings.Contains(text, "put it in quotes") {
+		t.Error(text)
+	}
+}

@@ -102,3 +102,31 @@ func TestAServiceThatLosesItsPodsIsRefusedOnlyIfNoMemberKeepsItsName(t *testing.
 		})
 	}
 }
+
+func TestEachFaultOfTheServiceThatNamesTheMembersGetsItsWarning(t *testing.T) {
+	service := func(fields string) string {
+		return "apiVersion: v1\nkind: Service\nmetadata: {name: etcd, namespace: db}\nspec: {clusterIP: None, " + fields + "}\n"
+	}
+	older := service("publishNotReadyAddresses: true, selector: {app: etcd}")
+	stopped := asManifest(func(set *appsv1.StatefulSet) { set.Spec.Replicas = new(int32(0)) })
+	labelled := asManifest(func(set *appsv1.StatefulSet) { set.Spec.Template.Labels["tier"] = "db" })
+	for want, sets := range map[string][2]string{
+		"would not select the new pods": {stopped, stopped},
+		"would lose the running":        {labelled, asManifest()},
+	} {
+		got := against(t, sets[0]+service("selector: {tier: db}"), sets[1]+older, "-n", "db")
+		warnings := strings.Join(got.proposals[0].Warnings, " ")
+		if len(got.keys()) > 0 || !strings.Contains(warnings, want) || !strings.Contains(warnings, "publishNotReadyAddresses") {
+			t.Errorf("want %q: %s", want, got.out)
+		}
+	}
+}
+
+func TestPlanSaysThatItCannotListServices(t *testing.T) {
+	cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
+	cluster.forbid("list", "services")
+	p, _ := propose(t, cluster, asManifest()+serviceManifest("app: etdc", "port: 2379"))
+	if !strings.Contains(strings.Join(p.Warnings, " "), "not checked: what the files change in the Services") {
+		t.Errorf("warnings %q", p.Warnings)
+	}
+}

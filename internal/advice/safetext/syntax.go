@@ -27,6 +27,8 @@ func ExplainSyntax(text string, linesBefore int, err error) error {
 		return errors.New("a key is empty, a list or a mapping: write a name before the colon")
 	case says("cannot decode"):
 		return errors.New("a value does not fit its tag (!!): remove the tag")
+	case says("anchor '"): // the name may be a password
+		cause = "a value begins with *, and names no anchor before it: put it in quotes"
 	case says("mapping values are not allowed"):
 		cause = "a colon is not allowed here: check the indentation, write a space after the colon of each key, and put a value with a colon in quotes"
 	}

@@ -7,8 +7,12 @@ import (
 
 // Value is the filter for one whole value of a manifest. flag is "" unless the value belongs to one.
 func Value(flag, value string) string {
-	if isAssigned(flag, value, "") || strings.HasSuffix(flag, "-user") {
+	// The path of a discovery URL is its token.
+	if isAssigned(flag, value, "") || strings.HasSuffix(flag, "-user") || flag == "--discovery" {
 		return Hidden
+	}
+	if address, _, hasQuery := strings.Cut(mask(value), "?"); hasQuery {
+		return address + "?" + Hidden
 	}
 	return mask(value)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -64,23 +65,14 @@ func asApplied(written *appsv1.StatefulSet) *appsv1.StatefulSet {
 	replicas := int32(podspec.Replicas(set))
 	set.Spec.Replicas = &replicas
 	set.Status = appsv1.StatefulSetStatus{ObservedGeneration: 1, Replicas: replicas, CurrentRevision: runningRevision, UpdateRevision: runningRevision}
-	addDerivedDefaults(&set.Spec.Template.Spec)
-	return set
-}
-
-// addDerivedDefaults fills in what the API server derives from other fields. revisions.Differences knows the constant
-// defaults.
-func addDerivedDefaults(spec *corev1.PodSpec) {
-	spec.DeprecatedServiceAccount = cmp.Or(spec.ServiceAccountName, spec.DeprecatedServiceAccount)
+	spec := &set.Spec.Template.Spec
+	differences.AddDerivedDefaults(spec, corev1.PodSpec{})
 	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
-		for i, c := range containers {
-			image, policy := podspec.ImageOf(&c), corev1.PullIfNotPresent
-			if image.Tag == "latest" || image.Tag+image.Digest == "" {
-				policy = corev1.PullAlways
-			}
-			containers[i].ImagePullPolicy = cmp.Or(c.ImagePullPolicy, policy)
+		for i := range containers {
+			containers[i].ImagePullPolicy = podspec.PullPolicyOf(&containers[i])
 		}
 	}
+	return set
 }
 
 func readyPod(set *appsv1.StatefulSet, index int) *corev1.Pod {

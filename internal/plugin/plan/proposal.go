@@ -17,6 +17,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -136,7 +137,9 @@ type change struct {
 }
 
 func newChange(present observe.API, files manifest.Objects, live, written *appsv1.StatefulSet) change {
-	return change{present: present, files: files, live: live, proposed: withFieldsOfOthers(live, written)}
+	proposed := withFieldsOfOthers(live, written)
+	differences.AddDerivedDefaults(&proposed.Spec.Template.Spec, lastApplied(live).Spec.Template.Spec)
+	return change{present: present, files: files, live: live, proposed: proposed}
 }
 
 func (c change) isUnguarded() bool {
@@ -229,7 +232,12 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 		}
 		p.Findings = append(p.Findings, f)
 	}
-	remarks, _ := observed.Remarks()
+	remarks, replacesPods := observed.Remarks()
+	// An edited ConfigMap replaces no pod, but each one reads it at its next start. Of files, only new warnings remain.
+	mayDiffer := len(p.Changes) > 0 || p.basis == olderFiles
+	if !replacesPods && mayDiffer && len(observed.Successors) > 0 {
+		remarks.Warnings = observed.Successors[0].Warnings
+	}
 	for _, text := range remarks.Warnings {
 		p.warn(text)
 	}

@@ -19,14 +19,16 @@ import (
 
 // This file judges a change of a Service itself. That takes effect at once, so no gate could hold it back.
 
-// endpoint is a running pod as a Service sees it.
+// endpoint is a pod as a Service sees it.
 type endpoint struct {
 	podspec.Exposure
 	name string
+	runs bool
 	// nextLabels are those of the pod that replaces it.
 	nextLabels map[string]string
 }
 
+// endpoints has the first pod of the template if none runs.
 func (c change) endpoints(pods []*corev1.Pod) (list []endpoint) {
 	for i, pod := range pods {
 		if pod == nil {
@@ -34,7 +36,11 @@ func (c change) endpoints(pods []*corev1.Pod) (list []endpoint) {
 		}
 		next := netpolicy.NextLabels(pod, c.live.Spec.Template, c.proposed.Spec.Template)
 		member := podspec.MemberOf(podspec.AsTemplate(c.live, pod), i, podspec.NoConfigMaps)
-		list = append(list, endpoint{member.Exposure(), pod.Name, next})
+		list = append(list, endpoint{member.Exposure(), pod.Name, true, next})
+	}
+	if len(list) == 0 {
+		first := podspec.MemberOf(c.live, 0, podspec.NoConfigMaps).Exposure()
+		return []endpoint{{Exposure: first, nextLabels: podspec.MemberOf(c.proposed, 0, podspec.NoConfigMaps).Exposure().Labels}}
 	}
 	return list
 }
@@ -42,17 +48,26 @@ func (c change) endpoints(pods []*corev1.Pod) (list []endpoint) {
 func (p *proposal) judgeServices(ctx context.Context, c change, running []*corev1.Pod) {
 	proposed, _ := c.files.Services(c.live.Namespace)
 	pods := c.endpoints(running)
-	if len(proposed) == 0 || len(pods) == 0 {
+	if len(proposed) == 0 {
 		return
 	}
-	// If they cannot be read, each Service of the files counts as new.
 	present := plugin.ServicesIn(ctx, c.present, c.live.Namespace)
+	if present == nil {
+		p.warn("not checked: what the files change in the Services, because this command cannot list those of the cluster")
+	}
 	for _, after := range proposed {
 		before, namesThePods := present[after.Name], after.Name == c.proposed.Spec.ServiceName
-		if namesThePods && selectsNoPodAnyMore(before, after, pods) {
+		isFatal := namesThePods && selectsNoPodAnyMore(before, after, pods)
+		switch {
+		case isFatal && pods[0].runs:
 			p.refuseService(after.Name)
-		} else if before != nil {
-			p.warnOfService(before, after, pods, namesThePods)
+		case isFatal:
+			p.warn(fmt.Sprintf("Service %s would not select the new pods. Check its selector", after.Name))
+		case before != nil:
+			p.warnOfLostPods(before, after, pods)
+		}
+		if namesThePods && before != nil {
+			p.warnOfLostNames(before, after)
 		}
 	}
 }
@@ -81,11 +96,11 @@ func (p *proposal) refuseService(name string) {
 	})
 }
 
-func (p *proposal) warnOfService(before, after *corev1.Service, pods []endpoint, namesThePods bool) {
+func (p *proposal) warnOfLostPods(before, after *corev1.Service, pods []endpoint) {
 	var lostAtOnce, lostLater []string
 	for _, pod := range pods {
 		switch {
-		case !podspec.Selects(before, pod.Labels):
+		case !pod.runs, !podspec.Selects(before, pod.Labels):
 		case !podspec.Selects(after, pod.Labels), pod.IsServedBy(before) && !pod.IsServedBy(after):
 			lostAtOnce = append(lostAtOnce, pod.name)
 		case !podspec.Selects(after, pod.nextLabels):
@@ -93,16 +108,21 @@ func (p *proposal) warnOfService(before, after *corev1.Service, pods []endpoint,
 		}
 	}
 	isRefused := slices.ContainsFunc(p.Findings, func(f finding) bool { return f.Key == keyOfService(after.Name) })
-	gaveNames := namesThePods && podspec.IsHeadless(before)
 	switch {
-	case gaveNames && !podspec.IsHeadless(after):
-		p.warn(fmt.Sprintf("Service %s gives the pods their DNS names only with clusterIP: None. Keep that field", after.Name))
 	case len(lostAtOnce) > 0:
 		p.warn(fmt.Sprintf("Service %s would lose the running %s as soon as it is applied. "+
 			"Give it a selector and ports that fit both the running pods and the new ones", after.Name, strings.Join(lostAtOnce, ", ")))
 	case len(lostLater) > 0 && !isRefused:
 		p.warn(fmt.Sprintf("Service %s would not select the new %s. Check its selector", after.Name, strings.Join(lostLater, ", ")))
-	case gaveNames && before.Spec.PublishNotReadyAddresses && !after.Spec.PublishNotReadyAddresses:
+	}
+}
+
+func (p *proposal) warnOfLostNames(before, after *corev1.Service) {
+	switch {
+	case !podspec.IsHeadless(before):
+	case !podspec.IsHeadless(after):
+		p.warn(fmt.Sprintf("Service %s gives the pods their DNS names only with clusterIP: None. Keep that field", after.Name))
+	case before.Spec.PublishNotReadyAddresses && !after.Spec.PublishNotReadyAddresses:
 		p.warn(fmt.Sprintf("Service %s would give a pod its DNS name only once it is Ready, but a member may need that name to become Ready. "+
 			"Keep publishNotReadyAddresses: true", after.Name))
 	}

@@ -3,11 +3,15 @@ package revisions
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // Change is one field that differs between the cluster and the manifest. An empty side means that the field is not set.
@@ -51,12 +55,30 @@ const maxLength = 200
 // Differences lists how an object of a manifest differs from that of the cluster, in words that may reach the log of a
 // pipeline.
 func Differences(path string, live, proposed any) (list []Change) {
+	wordsOfEtcd := wordsOfEtcdIn(proposed)
 	for _, d := range differences.Find(path, live, proposed) {
-		c := Change{safetext.OneLine(d.Field, maxLength), shown(d.Field, d.From), shown(d.Field, d.To)}
-		if d.IsOfOrder {
-			c.From, c.To = oldOrder, newOrder
+		field := oddName.ReplaceAllString(d.Field, "$1...]")
+		isFlagOfEtcd := func(v differences.Value) bool {
+			return wordsOfEtcd.MatchString(field) && etcdflags.AnyHas(strings.TrimPrefix(v.Flag, "--"))
 		}
-		list = append(list, c)
+		isFoldedAway := d.Whole != "" && !isFlagOfEtcd(cmp.Or(d.From, d.To))
+		shown := func(v differences.Value) string {
+			isFree := freeText.MatchString(field) && !isFlagOfEtcd(v)
+			if v.Text != "" && (isFree || isFoldedAway) {
+				return safetext.Hidden
+			}
+			return safetext.OneLine(safetext.Value(v.Flag, v.Text), maxLength)
+		}
+		c := Change{safetext.OneLine(field, maxLength), shown(d.From), shown(d.To)}
+		switch {
+		case d.IsOfOrder:
+			c.From, c.To = oldOrder, newOrder
+		case isFoldedAway:
+			c.Field = safetext.OneLine(d.Whole, maxLength)
+		}
+		if !slices.Contains(list, c) {
+			list = append(list, c)
+		}
 	}
 	return list
 }
@@ -65,13 +87,15 @@ var (
 	// freeText matches the fields in which a password can stand in more ways than any filter knows.
 	freeText = regexp.MustCompile(`\.(command|args|httpHeaders)\[|\.env\[[^\]]*\](\.value)?$|` +
 		`\.(annotations|volumeAttributes|flexVolume\.options)\.|\.lifecycle\..*\.path$`)
-	wordOfContainer = regexp.MustCompile(`\]\.(command|args)\[`)
+	// oddName matches a name into which a value has slipped, as in env[PASSWORD=sesame].
+	oddName = regexp.MustCompile(`(?s)(\.(?:env|httpHeaders)\[[\w.-]*)[^\w.\]-].*`)
 )
 
-func shown(field string, v differences.Value) string {
-	isOfEtcd := wordOfContainer.MatchString(field) && etcdflags.AnyHas(strings.TrimPrefix(v.Flag, "--"))
-	if v.Text != "" && freeText.MatchString(field) && !isOfEtcd {
-		return safetext.Hidden
-	}
-	return safetext.OneLine(safetext.Value(v.Flag, v.Text), maxLength)
+// wordsOfEtcdIn matches the command line of the container that runs etcd. Another program may take a password with a
+// flag that etcd has too.
+func wordsOfEtcdIn(object any) *regexp.Regexp {
+	template, _ := object.(corev1.PodTemplateSpec)
+	etcd := podspec.OfPod(&corev1.Pod{Spec: template.Spec}, podspec.NoConfigMaps).Etcd().Container
+	name := cmp.Or(etcd, &corev1.Container{}).Name
+	return regexp.MustCompile(regexp.QuoteMeta("ontainers["+name+"].") + `(command|args)\[`)
 }

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/template/differences"
 )
 
 // Revision is a template that Kubernetes has kept.
@@ -39,21 +40,25 @@ func Read(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (List
 	return list, nil
 }
 
-// ChangedFields returns the paths of the fields that differ. It knows none if a revision is gone.
-func (l List) ChangedFields(from, to string) []string { return Fields(l.changes(from, to)) }
-
-func (l List) changes(from, to string) []Change {
+// ChangedFields returns the path of each field that differs, and is not for display. It knows none if a revision is gone.
+func (l List) ChangedFields(from, to string) (fields []string) {
 	if l[from] == nil || l[to] == nil {
 		return nil
 	}
-	return Differences("", l[from].Template, l[to].Template)
+	for _, d := range differences.Find("", l[from].Template, l[to].Template) {
+		fields = append(fields, d.Field)
+	}
+	return fields
 }
 
 var obviousPart = regexp.MustCompile(`^\.(?:metadata\.|spec\.(?:containers\[etcd\]\.)?)(?:(?:args|command)\[(--.*)\]$)?`)
 
 // Between describes each change briefly, such as "image v3.6.16 -> v3.7.3". It knows none if a revision is gone.
 func (l List) Between(from, to string) (texts []string) {
-	for _, c := range l.changes(from, to) {
+	if l[from] == nil || l[to] == nil {
+		return nil
+	}
+	for _, c := range Differences("", l[from].Template, l[to].Template) {
 		if repository := c.From[:strings.LastIndex(c.From, ":")+1]; strings.HasSuffix(c.Field, ".image") && strings.HasPrefix(c.To, repository) {
 			c.From, c.To = c.From[len(repository):], c.To[len(repository):]
 		}

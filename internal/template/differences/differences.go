@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -26,6 +27,8 @@ type Difference struct {
 	Field     string
 	From, To  Value
 	IsOfOrder bool
+	// Whole is the path of the container or the command line with which the field has come or gone; "" if there is none.
+	Whole string
 }
 
 // Value is what a field holds on one side.
@@ -65,22 +68,33 @@ var serverDefaults = map[string]string{
 	"spec.securityContext": emptyObject, "].resources": emptyObject, ".metadata": emptyObject,
 }
 
-// keptByApply ends the fields that the cluster has, and that an apply without them does not remove. Annotations count
-// only by their keys, because one that is kept may be the only one.
+// keptByApply ends the fields that the cluster has, and that an apply without them does not remove, unless
+// AddDerivedDefaults says otherwise. Annotations count only by their keys, because one that is kept may be the only one.
 var keptByApply = []string{".imagePullPolicy", ".serviceAccount", ".kubectl.kubernetes.io/restartedAt", ".annotations"}
 
 func compare(path string, from, to any) []Difference {
 	var found []Difference
 	switch cmp.Or(from, to).(type) {
 	case []any:
-		return compareLists(path, from, to)
+		return markWhole(compareLists(path, from, to), path, from, to)
 	case map[string]any:
-		found = compareFields(path, from, to)
+		found = markWhole(compareFields(path, from, to), path, from, to)
 	}
 	// An object counts by itself only if none of its fields shows that it has come or gone.
 	whole := Difference{Field: path, From: valueOf(from), To: valueOf(to)}
 	if len(found) == 0 && whole.remainsAfterApply() {
 		return []Difference{whole}
+	}
+	return found
+}
+
+var containerOrCommand = regexp.MustCompile(`ontainers\[[^\]]*\]$|\.(command|args)$`)
+
+func markWhole(found []Difference, path string, from, to any) []Difference {
+	if hasComeOrGone := from == nil || to == nil; hasComeOrGone && containerOrCommand.MatchString(path) {
+		for i := range found {
+			found[i].Whole = path
+		}
 	}
 	return found
 }

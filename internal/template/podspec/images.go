@@ -73,3 +73,11 @@ func StatusOf(pod *corev1.Pod, container string) corev1.ContainerStatus {
 	all := slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses)
 	return ptr.Deref(lookup.Find(all, isIt), corev1.ContainerStatus{})
 }
+
+// PullPolicyOf is the API server's default if the container has none.
+func PullPolicyOf(c *corev1.Container) corev1.PullPolicy {
+	if image := ImageOf(c); image.Tag == "latest" || image.Tag+image.Digest == "" {
+		return cmp.Or(c.ImagePullPolicy, corev1.PullAlways)
+	}
+	return cmp.Or(c.ImagePullPolicy, corev1.PullIfNotPresent)
+}
