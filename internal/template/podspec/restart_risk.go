@@ -1,7 +1,6 @@
 package podspec
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -102,12 +101,12 @@ func callRisk(call script.Call, c *corev1.Container, dataDir func() volumePath) 
 // beforeProgram matches what a wrapper has before its program, as in: timeout -k 1 5s env A=b PROGRAM.
 var beforeProgram = regexp.MustCompile(`^-|=|^[\d.]+[smh]?$`)
 
-// programFile matches what can hardly be a password. A bare word can: after a lost backslash or an unquoted &, the shell
-// takes an argument for a program.
+// programFile matches what can hardly be a password.
 var programFile = regexp.MustCompile(`^\.{0,2}/[\w./-]+$|^[\w./-]+\.(sh|bash|py)$|^python[\d.]*$`)
 
-// nameOfUnread names the file that etcdroll cannot read, and none of its arguments, which may have a password.
-func nameOfUnread(call script.Call) string {
+// nameOfUnread names the program that etcdroll cannot read, and none of its arguments, which may have a password. After a lost
+// backslash or an unquoted &, the shell takes an argument for a program. So a bare word is not named after a call with flags.
+func nameOfUnread(call script.Call, earlier []script.Call) string {
 	program := call.UnreadProgram()
 	isWholeCommand := program == strings.Join(call.Words, " ")
 	if isDescription := !isWholeCommand && !slices.Contains(call.Words, program); isDescription {
@@ -117,5 +116,10 @@ func nameOfUnread(call script.Call) string {
 	if i := slices.IndexFunc(call.Words[1:], isOperand); isWholeCommand && i >= 0 {
 		program = call.Words[1+i]
 	}
-	return cmp.Or(programFile.FindString(safetext.Name(program)), "an unknown program")
+	isFlag := func(word string) bool { return strings.HasPrefix(word, "-") }
+	mayBeArgument := slices.ContainsFunc(earlier, func(c script.Call) bool { return slices.ContainsFunc(c.Words, isFlag) })
+	if program = safetext.Name(program); mayBeArgument && !programFile.MatchString(program) {
+		return "an unknown program"
+	}
+	return program
 }

@@ -124,7 +124,7 @@ func (pod Start) risksOfStopScript(c *corev1.Container, etcd func() Process, s s
 	var unread string
 	isCutOff := false
 	var unknownPrograms []script.Call
-	for _, call := range s.calls {
+	for i, call := range s.calls {
 		switch harm := callRisk(call, c, dataDir); {
 		case call.Unread == overPodLimit:
 			isCutOff = true
@@ -134,7 +134,7 @@ func (pod Start) risksOfStopScript(c *corev1.Container, etcd func() Process, s s
 			what := fmt.Sprintf(s.sentence, harm)
 			risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{Kind: kindStop, What: what, Remedy: replaceByHand}})
 		case harm == "" && s.mayLeave(call) && c == etcd().Container:
-			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+nameOfUnread(call))+
+			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+nameOfUnread(call, s.calls[:i]))+
 				", and etcdroll cannot check whether this removes the member from the cluster")
 			unknownPrograms = append(unknownPrograms, call)
 		}

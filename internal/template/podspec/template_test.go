@@ -368,14 +368,19 @@ func TestTheGracePeriodHasTheDefaultOfKubernetes(t *testing.T) {
 }
 
 func TestAnArgumentThatTheShellTakesForAProgramIsNotNamed(t *testing.T) {
-	for _, script := range []string{
-		"etcdctl --user\n root:sesame endpoint health", "etcdctl --password \\ \n sesame endpoint health",
-		"etcdctl --user root:open&sesame endpoint health", "etcdctl --password\n open/sesame", "timeout 5 sesame",
+	const unnamed = "runs an unknown program"
+	for script, says := range map[string]string{
+		"etcdctl --user\n root:sesame endpoint health":    unnamed,
+		"etcdctl --password \\ \n sesame endpoint health": unnamed,
+		"etcdctl --user root:open&sesame endpoint health": unnamed,
+		"etcdctl --password\n open/sesame":                unnamed,
+		"sleep 5; leave --password sesame":                "runs leave",
+		"timeout 5 leave sesame":                          "runs leave",
 	} {
 		set := etcdSet(3)
 		hook := &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{"sh", "-c", script}}}
 		set.Spec.Template.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: hook}
-		if got := Template(set, NoConfigMaps).RestartRisk; strings.Contains(got, "sesame") || !strings.Contains(got, "an unknown program") {
+		if got := Template(set, NoConfigMaps).RestartRisk; strings.Contains(got, "sesame") || !strings.Contains(got, says) {
 			t.Errorf("%q: %s", script, got)
 		}
 	}
