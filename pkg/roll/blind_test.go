@@ -302,6 +302,7 @@ func TestARolloutThatStopsRecordsThatTheFunctionIsBlind(t *testing.T) {
 }
 
 // Kubernetes shows nothing of a member that hangs in a Ready pod, and the halt does not say which member it is.
+// Case SS-52 in test/cases.
 func TestABlindDrainWaitsForAHaltAboutAnUnhealthyMember(t *testing.T) {
 	halted, _ := watched(with(onePodReplaced(), func(o *Observed) { o.Members[0].Read = guard.No }), 10*time.Minute)
 	if !halted.Halted() || halted.Status.Reason != ReasonNotHealthy {

@@ -175,10 +175,13 @@ func (v *view) failsBesideAQuorum(i int) bool {
 // failsWithoutAQuorum needs more than silence, because the fault may be in the network of the function.
 func (v *view) failsWithoutAQuorum(i int) bool {
 	m := v.o.Member(i)
+	// If all pods have left the template that has worked, their silence is no surprise. Otherwise it is the function's.
+	someRunBase := v.o.anyPod(func(j int) bool { return v.o.Pod(j).Revision == v.rec.Base })
+	isTrusted := v.o.Pod(i).Ready && v.o.isBlind() && someRunBase
 	switch {
 	case v.downForLong(i) && v.o.Pod(i).Started.IsZero():
 		return true
-	case v.o.someMemberKnowsALeader(), v.o.Pod(i).Ready && v.o.isBlind(): // so there may be a quorum after all
+	case v.o.someMemberKnowsALeader(), isTrusted: // so there may be a quorum after all
 		return false
 	}
 	return m.Reached || givesNoAnswer(m) && v.o.factsOf(i).givenUp

@@ -13,10 +13,10 @@ const (
 	// coolDown is the default of cooldownSeconds, for which a drain may wait after a member has come back.
 	coolDown seconds = 30
 	// clientsReturnWithin covers DNS caches and the longest backoff of a client whose member was down.
-	clientsReturnWithin = 3 * minute
+	clientsReturnWithin seconds = 3 * minute
 	// moveTakes covers a move of the leadership and the pause after it. A tool that asks seldom needs a further request.
 	moveTakes       seconds = 20
-	requestsForMove         = 2
+	requestsForMove int     = 2
 )
 
 // patience is what the properties remember about one drain.
