@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -85,6 +86,10 @@ func TestTheSurvivorIsNeverOfferedATemplateOnWhichTheOthersAreDown(t *testing.T)
 		})
 		if o, _ = watched(o, time.Minute); strings.Contains(o.Record.Command, "delete pod etcd-0") {
 			t.Errorf("%s: %s: %s", name, o.Record.Purpose, o.Record.Command)
+		}
+		// Without an answer, nothing shows that the survivor only lacks its peers.
+		if r := deletion.Judge(deletion.Proposal{Action: deletion.Update, Pod: "etcd-0"}, with(o, timesOut(0)).DeletionFacts()); r.Command != "" {
+			t.Errorf("%s, and it is silent: %s", name, r.Command)
 		}
 	}
 }

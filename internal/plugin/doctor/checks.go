@@ -24,7 +24,7 @@ import (
 // runChecks returns the result of each check, in the order in which a person solves
 // the problems. So it names missing parts before pods that do not start without them.
 func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err error) {
-	add := func(name string, found []check.Finding, ifNone string) {
+	record := func(name string, found []check.Finding, ifNone string) {
 		if len(found) == 0 && ifNone != "" {
 			found = []check.Finding{{Severity: check.Passed, Code: "Passed", What: ifNone}}
 		}
@@ -35,49 +35,49 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 	}
 	in := e.installation
 	installed := in.Found == guard.Yes || in.ForOthers
-	add("Installed", e.checkInstalled(), "both programs of etcdroll, the trigger and the function, are installed in namespace "+in.Namespace)
+	record("Installed", e.checkInstalled(), "both programs of etcdroll, the trigger and the function, are installed in namespace "+in.Namespace)
 	// The RoleBinding names the ServiceAccounts, but the user may not look into their namespace.
 	if in.Found == guard.Unknown && in.Namespace != e.Namespace {
-		add("Accounts", e.checkRights(), "the trigger and the function have their permissions in namespace "+e.Namespace)
+		record("Accounts", e.checkRights(), "the trigger and the function have their permissions in namespace "+e.Namespace)
 	}
 	if installed {
-		add("Accounts", e.checkAccounts(ctx), "both have their ServiceAccount and their permissions")
-		add("Namespaces", e.checkOtherNamespaces(ctx), "")
-		add("Versions", e.checkVersions(), "both run version "+e.version(install.TriggerName))
-		add("Sink", e.checkSink(ctx), "the trigger sends its events to the function")
+		record("Accounts", e.checkAccounts(ctx), "both have their ServiceAccount and their permissions")
+		record("Namespaces", e.checkOtherNamespaces(ctx), "")
+		record("Versions", e.checkVersions(), "both run version "+e.version(install.TriggerName))
+		record("Sink", e.checkSink(ctx), "the trigger sends its events to the function")
 		pods := "the pods of both are available, and none runs an old version"
 		if in.Knative != nil {
 			pods = "the pods of the trigger are available and up to date, and the Knative Service is Ready, which needs no pod"
 		}
-		add("Pods", e.checkPods(), pods)
+		record("Pods", e.checkPods(), pods)
 	}
 	if installed && in.Settings.ElectsLeader() {
-		add("Lease", e.checkLease(ctx), "the trigger watches the StatefulSets")
+		record("Lease", e.checkLease(ctx), "the trigger watches the StatefulSets")
 	}
-	add("Served", e.checkServed(), "each StatefulSet with the label "+events.LabelManaged+" has an installation of etcdroll")
-	add("Forgotten", e.checkForgotten(), "no StatefulSet is locked without reason")
+	record("Served", e.checkServed(), "each StatefulSet with the label "+events.LabelManaged+" has an installation of etcdroll")
+	record("Forgotten", e.checkForgotten(), "no StatefulSet is locked without reason")
 	// The dry run needs only permissions in the namespace of the StatefulSets, so the user need not see the trigger.
 	if in.Found == guard.Unknown || installed && in.Settings.ReviewsEvictions() {
-		add("Evictions", e.checkEvictions(ctx), "the API server asks the trigger before it evicts a pod")
+		record("Evictions", e.checkEvictions(ctx), "the API server asks the trigger before it evicts a pod")
 	}
-	add("Writes", e.checkWrites(ctx), "")
-	add("Loops", e.checkLoops(), "")
-	add("Network", e.checkNetwork(ctx), "")
-	add("Drains", e.checkDrains(), "")
+	record("Writes", e.checkWrites(ctx), "")
+	record("Loops", e.checkLoops(), "")
+	record("Network", e.checkNetwork(ctx), "")
+	record("Drains", e.checkDrains(), "")
 	if slices.ContainsFunc(e.managed, func(set *appsv1.StatefulSet) bool { return plugin.IsAppliedByFlux(set) }) {
-		add("Flux", e.checkFlux(), "Flux leaves the labels and annotations of etcdroll alone")
+		record("Flux", e.checkFlux(), "Flux leaves the labels and annotations of etcdroll alone")
 	}
 	for _, set := range e.managed {
-		add("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
-		add("Rehearsal", e.checkRehearsal(ctx, set), "")
+		record("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
+		record("Rehearsal", e.checkRehearsal(ctx, set), "")
 		// These two never count as unknown, because that would change the exit code for a user who may not list pods.
-		add("Nodes", report.CheckNodesOf(ctx, e.In(set.Namespace), set), "")
-		add("Claims", e.checkClaims(ctx, set), "")
+		record("Nodes", report.CheckNodesOf(ctx, e.In(set.Namespace), set), "")
+		record("Claims", e.checkClaims(ctx, set), "")
 	}
 	if in.Found != guard.No {
-		add("Repair", in.RepairNotes(ctx), "etcdroll may give a new template to a broken member")
-		add("Lock", in.LockNotes(ctx), "an admission policy protects the lock")
-		add("Off", in.OffNotes(ctx), "")
+		record("Repair", in.RepairNotes(ctx), "etcdroll may give a new template to a broken member")
+		record("Lock", in.LockNotes(ctx), "an admission policy protects the lock")
+		record("Off", in.OffNotes(ctx), "")
 	}
 	return list, e.err
 }

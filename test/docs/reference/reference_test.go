@@ -93,7 +93,7 @@ func TestThePageOfThePluginHasTheHelpOfEachCommand(t *testing.T) {
 func TestThePageOfThePluginNamesEachCheckOfDoctor(t *testing.T) {
 	files, err := filepath.Glob(root + "internal/plugin/*/*.go")
 	must(t, err)
-	check, names := regexp.MustCompile(`(?:\b(?:add|report)\(|\bCheck: )"([A-Z]\w+)"`), map[string]bool{}
+	check, names := regexp.MustCompile(`(?:\brecord\(|\bCheck: )"([A-Z]\w+)"`), map[string]bool{}
 	for _, file := range files {
 		if !strings.HasSuffix(file, "_test.go") {
 			for _, found := range check.FindAllSubmatch(read(t, strings.TrimPrefix(file, root)), -1) {
