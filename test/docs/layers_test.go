@@ -18,7 +18,7 @@ var layers = [][]string{
 		"internal/state/window", "internal/state/repeat", "internal/advice/runbook", "internal/etcd/quorum",
 		"internal/advice/deletion",
 	},
-	{"pkg/guard", "internal/template/differences"},
+	{"pkg/guard"},
 	{
 		"pkg/roll", "pkg/etcd", "pkg/otlp", "internal/template/podspec", "internal/cluster/clusterdns",
 		"internal/state/ownership",
@@ -27,6 +27,7 @@ var layers = [][]string{
 		"pkg/etcd/probe", "pkg/observe/observetest", "internal/cluster/members", "internal/advice/diagnosis",
 		"internal/cluster/claims", "internal/cluster/netpolicy", "internal/state/settings",
 		"internal/template/successor", "internal/template/rehearsal", "internal/server/lastcheck",
+		"internal/template/differences",
 	},
 	{"internal/cluster/credentials", "internal/state/stored"},
 	{"pkg/observe", "internal/state/patch", "internal/server/webhook"},
