@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -101,8 +102,9 @@ var gatesOnTrust = append(guard.ForReplace.Gates(guard.ReadsPods), guard.QuorumR
 // their list lacks. It ends with another template, an override of a gate about the template, or the answers of the members.
 func (v *view) withEarlierRefusal(verdict guard.Verdict) guard.Verdict {
 	stored := &v.o.Record
-	wasRefused := v.o.ownsRecord() && stored.Target == v.target() && stored.Refused != "" && stored.blockedByTemplate()
-	if !wasRefused || isFinal(verdict) {
+	wasRefused := v.o.ownsRecord() && stored.Target == v.target() && stored.Refused != ""
+	gate := lookup.Find(templateGates, func(g guard.Gate) bool { return slices.Contains(stored.BlockedBy, string(g)) })
+	if !wasRefused || gate == nil || isFinal(verdict) {
 		return verdict
 	}
 	isAboutTemplate := func(o guard.Override) bool { return slices.Contains(templateGates, o.Gate) }
@@ -111,7 +113,7 @@ func (v *view) withEarlierRefusal(verdict guard.Verdict) guard.Verdict {
 		return verdict
 	}
 	return append(verdict, guard.Finding{
-		Gate: guard.ChangeSafe, Code: guard.Code(guard.ChangeSafe), Kind: guard.Soft, Final: true,
+		Gate: *gate, Code: guard.Code(*gate), Kind: verdict.Get(*gate).Kind, Final: true,
 		Measured: "the new template was refused when the members last answered", Threshold: "another template",
 	})
 }

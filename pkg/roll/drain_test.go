@@ -102,6 +102,14 @@ func TestEvidenceAboutTheQuorumOrTheDataHoldsADrain(t *testing.T) {
 	}
 }
 
+// The pod has long waited for a node, so it has long been unready. But etcd has only just started in it.
+func TestADrainWaitsForTheFirstProbeOfAnotherPod(t *testing.T) {
+	o := with(converged(3), func(o *Observed) { o.Pods[2].Ready, o.Pods[2].Started, o.Limits.Cooldown = false, o.Now, 0 })
+	if _, d, waited := drained(o, 1, 5*time.Second); d.Step != StepEvict || waited != time.Minute {
+		t.Errorf("after %s: %s", waited, d)
+	}
+}
+
 // Case SS-52 in test/cases.
 func TestUnusableSettingsEndNoHoldOfTheLastMember(t *testing.T) {
 	held := func(hold LastMemberHold) Observed {

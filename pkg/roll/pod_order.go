@@ -9,14 +9,17 @@ import (
 // This file says what the state of one pod means for the others.
 
 // servingPods lists the unready pods that count as up: those that the new template may cure, and all under the alarm
-// NOSPACE, which fails etcd's /health. The command restart cures neither, so it gets no such help. For a drain, only the
-// vote counts.
+// NOSPACE, which fails etcd's /health. The command restart cures neither, so it gets no such help. For a drain, any pod
+// counts that has had its time to become Ready.
 func (o *Observed) servingPods() []int {
 	return o.podsWhere(func(i int) bool {
 		if o.Intent.CanWait || o.state(i) != podServing {
 			return false
 		}
-		return o.Intent.isDrain() || o.OutdatedAt(i) || o.OutOfSpace()
+		if o.Intent.isDrain() {
+			return o.factsOf(i).triedForHealthTimeout || o.OutOfSpace()
+		}
+		return o.OutdatedAt(i) || o.OutOfSpace()
 	})
 }
 
