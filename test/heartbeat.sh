@@ -27,4 +27,5 @@ if [[ -z ${ETCDROLL_HEARTBEAT:-} ]]; then # one heartbeat is enough
   export ETCDROLL_HEARTBEAT=1
   exec 9> >(beat "$@")
 fi
+unset HEARTBEAT_NAME # it does not name what the command starts
 exec "$@"
