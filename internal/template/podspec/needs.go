@@ -240,8 +240,7 @@ func (m Member) MayCreate(c *corev1.Container, file string) bool {
 
 // ShowsItsStart says that no program runs before the container's own of which etcdroll cannot know what it does.
 func (m Member) ShowsItsStart(c *corev1.Container) bool {
-	isUnread := func(call script.Call) bool { return call.UnreadProgram() != "" }
-	return len(c.Command) > 0 && !slices.ContainsFunc(m.Pod.calls(c, commandLine(c)), isUnread)
+	return len(c.Command) > 0 && !slices.ContainsFunc(m.Pod.calls(c, commandLine(c)), isUnknownProgram)
 }
 
 // ComesWithImage says that a well-known image has this file, so a volume at its path only replaces it.

@@ -27,6 +27,14 @@ func IsRiskOfScript(key string) bool {
 	return kind != kindForceNewCluster && kind != kindPeerAddress
 }
 
+// containerScript is a command line of a container or of its hook. It has only the calls of the start, or those of the stop.
+type containerScript struct {
+	container *corev1.Container
+	name      string
+	line      []string
+	simulated
+}
+
 // scriptRisk is the risk of one script in one pod. It is either proven, and has a Kind, or the script cannot be read,
 // and it has a digest.
 type scriptRisk struct {

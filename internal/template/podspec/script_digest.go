@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
@@ -34,27 +35,22 @@ func digestOf(identity any) string {
 
 // digestOfScript identifies a command line with the scripts that it runs. unknownPrograms are the calls whose effect
 // etcdroll cannot know.
-func (pod Start) digestOfScript(c *corev1.Container, line []string, results []simulated, unknownPrograms []script.Call) string {
-	id := scriptIdentity{Line: line, Files: map[string]string{}, Variables: map[string]string{}}
-	files := pod.filesOfConfigMaps(c)
-	names := map[string]bool{}
-	addNames(names, strings.Join(line, " "))
-	pod.addScriptVariables(&id, names, c, results, unknownPrograms)
+func (pod Start) digestOfScript(s containerScript, unknownPrograms []script.Call) string {
+	id := scriptIdentity{Line: s.line, Files: map[string]string{}, Variables: pod.variablesWithCode(s, unknownPrograms)}
+	files := pod.filesOfConfigMaps(s.container)
+	names := namesIn(slices.AppendSeq(slices.Clone(s.line), maps.Values(id.Variables))...)
+	add := func(f configMapFile) {
+		id.Files[f.path] = f.text
+		maps.Copy(names, namesIn(f.text))
+	}
 
 	// The files that a simulation opens depend on the pod, and end where it gives up. The files that the texts name do not.
-	looked := map[string]bool{}
-	for _, result := range results {
-		for file := range result.mountedFiles {
-			looked[path.Clean(file)] = true
-		}
-	}
 	addNamed := func() {
 		for range script.MaxNesting {
 			before := len(id.Files)
 			for _, f := range files {
-				if _, has := id.Files[f.path]; !has && names[path.Base(f.path)] && (looked[f.path] || mayBeScript(f.path)) {
-					id.Files[f.path] = f.text
-					addNames(names, f.text)
+				if _, has := id.Files[f.path]; !has && names.Has(path.Base(f.path)) && (s.mountedFiles.Has(f.path) || mayBeScript(f.path)) {
+					add(f)
 				}
 			}
 			if len(id.Files) == before {
@@ -67,55 +63,43 @@ func (pod Start) digestOfScript(c *corev1.Container, line []string, results []si
 	whole := map[string]bool{}
 	for _, f := range files {
 		_, has := id.Files[f.path]
-		whole[f.configMap] = whole[f.configMap] || looked[f.path] && !has
+		whole[f.configMap] = whole[f.configMap] || s.mountedFiles.Has(f.path) && !has
 	}
 	for _, f := range files {
 		if whole[f.configMap] {
-			id.Files[f.path] = f.text
-			addNames(names, f.text)
+			add(f)
 		}
 	}
 	addNamed()
 
 	if slices.ContainsFunc(unknownPrograms, func(call script.Call) bool { return !id.showsTextOf(call) }) {
-		id.Image = c.Image
+		id.Image = s.container.Image
 	}
 	return digestOf(id)
 }
 
-// addScriptVariables adds the variables whose values the command line runs, as in eval "$SCRIPT".
-func (pod Start) addScriptVariables(id *scriptIdentity, names map[string]bool, c *corev1.Container, results []simulated,
-	unknownPrograms []script.Call,
-) {
-	inLine := strings.Join(id.Line, " ")
-	var texts []string
-	for _, result := range results {
-		texts = append(texts, result.Scripts...)
-	}
-	ran := strings.Join(strings.Fields(strings.Join(texts, " ")), " ") // eval $SCRIPT changes the white space
-	used := maps.Clone(names)
-	addNames(used, ran)
-	programs := map[string]bool{}
-	for _, call := range unknownPrograms {
-		programs[call.UnreadProgram()] = true
-	}
+// variablesWithCode returns the variables whose values the command line runs, as in eval "$SCRIPT".
+func (pod Start) variablesWithCode(s containerScript, unknownPrograms []script.Call) map[string]string {
+	inLine := strings.Join(s.line, " ")
+	ran := strings.Join(strings.Fields(strings.Join(s.Scripts, " ")), " ") // eval $SCRIPT changes the white space
+	used := namesIn(inLine, ran)
+	programs := sets.New(lookup.Map(unknownPrograms, script.Call.UnreadProgram)...)
 	written := map[string]string{}
-	for _, e := range c.Env {
+	for _, e := range s.container.Env {
 		written[e.Name] = e.Value
 	}
-	for name, value := range pod.Environment(c) {
-		if !used[name] {
+	variables := map[string]string{}
+	for name, value := range pod.Environment(s.container) {
+		if !used.Has(name) {
 			continue
 		}
 		isCode := strings.ContainsAny(value, " \n;") &&
 			(strings.Contains(inLine, "$("+name+")") || strings.Contains(ran, strings.Join(strings.Fields(value), " ")))
-		if isCode || programs[value] || slices.Contains(texts, value) || len(value) > script.MaxValue {
-			id.Variables[name] = cmp.Or(written[name], value)
+		if isCode || programs.Has(value) || slices.Contains(s.Scripts, value) || len(value) > script.MaxValue {
+			variables[name] = cmp.Or(written[name], value)
 		}
 	}
-	for _, value := range id.Variables {
-		addNames(names, value)
-	}
+	return variables
 }
 
 // showsTextOf reports whether the program is no shell script, but its text is part of the identity all the same.
@@ -131,14 +115,16 @@ func (id scriptIdentity) showsTextOf(call script.Call) bool {
 	return has
 }
 
-// addNames adds each part of the text that may be the name of a file or a variable.
-func addNames(names map[string]bool, text string) {
+// namesIn returns each part of the texts that may be the name of a file or a variable.
+func namesIn(texts ...string) sets.Set[string] {
 	separates := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
 	}
-	for name := range strings.FieldsFuncSeq(text, separates) {
-		names[name] = true
+	names := sets.New[string]()
+	for name := range strings.FieldsFuncSeq(strings.Join(texts, " "), separates) {
+		names.Insert(name)
 	}
+	return names
 }
 
 func mayBeScript(file string) bool {

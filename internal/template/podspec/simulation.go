@@ -2,11 +2,13 @@ package podspec
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -58,8 +60,16 @@ type simulationKey struct {
 // simulated is what a command line would do.
 type simulated struct {
 	script.Result
-	mountedFiles map[string]bool // those of ConfigMaps and Secrets that it has looked at
+	mountedFiles sets.Set[string] // those of ConfigMaps and Secrets that it has looked at
 }
+
+// and has the calls, scripts and mounted files of two simulations of one line.
+func (s simulated) and(other simulated) simulated {
+	both := script.Result{Calls: slices.Concat(s.Calls, other.Calls), Scripts: slices.Concat(s.Scripts, other.Scripts)}
+	return simulated{both, s.mountedFiles.Union(other.mountedFiles)}
+}
+
+func isUnknownProgram(call script.Call) bool { return call.UnreadProgram() != "" }
 
 func keyOfLine(c *corev1.Container, line []string) containerLine {
 	return containerLine{c.Name, strings.Join(line, "\x00")}
@@ -121,7 +131,7 @@ func (pod Start) simulate(c *corev1.Container, line []string) simulated {
 	if work >= maxPodWork {
 		allowed = workOfShortLine
 	}
-	result = simulated{mountedFiles: map[string]bool{}}
+	result = simulated{mountedFiles: sets.New[string]()}
 	host := pod.host(c, result.mountedFiles)
 	words, room := make([]string, len(line)), script.MaxSize
 	for i := range line {
@@ -142,12 +152,12 @@ func (pod Start) simulate(c *corev1.Container, line []string) simulated {
 }
 
 // host describes the container to the simulation. It notes in looked which mounted files the simulation asks for.
-func (pod Start) host(c *corev1.Container, looked map[string]bool) script.Host {
+func (pod Start) host(c *corev1.Container, looked sets.Set[string]) script.Host {
 	host := script.Host{Env: pod.Environment(c), Dir: workingDir(c)}
 	host.File = func(name string) (string, bool) {
 		text, mounted := pod.mountedFile(c, name)
 		if text != "" {
-			looked[name] = true
+			looked.Insert(path.Clean(name))
 		}
 		return text, mounted
 	}

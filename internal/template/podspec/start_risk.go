@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -22,7 +23,7 @@ import (
 func (pod Start) risksAtStart() (risks []scriptRisk) {
 	dataDir := pod.lazyDataDir()
 	for s := range pod.scriptsAtRestart(dataDir) {
-		for _, call := range s.calls {
+		for _, call := range s.Calls {
 			if harm := callRisk(call, s.container, dataDir); harm != "" && !call.Conditional {
 				risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{
 					Kind: kindStart, What: fmt.Sprintf("container %s %s at every start", s.container.Name, harm),
@@ -31,15 +32,15 @@ func (pod Start) risksAtStart() (risks []scriptRisk) {
 				break
 			}
 		}
-		switch i := slices.IndexFunc(s.calls, func(call script.Call) bool { return call.Unread != "" }); {
-		case i < 0:
-		case s.calls[i].Unread == overPodLimit:
+		switch why := lookup.First(s.Calls, func(call script.Call) bool { return call.Unread != "" }).Unread; why {
+		case "":
+		case overPodLimit:
 			risks = append(risks, scriptRisk{overPodLimit: &pod})
 		default:
 			risks = append(risks, scriptRisk{Risk: guard.Risk{
-				Code: guard.CodeScriptUnreadable, What: cannotRead(s.name, s.calls[i].Unread),
+				Code: guard.CodeScriptUnreadable, What: cannotRead(s.name, why),
 				Remedy: "correct or shorten the script, so that etcdroll can see whether it deletes the data or removes the member",
-				Script: pod.digestOfScript(s.container, s.line, []simulated{s.result}, nil),
+				Script: pod.digestOfScript(s, nil),
 			}})
 		}
 	}
@@ -52,7 +53,7 @@ func ConditionalRisk(set *appsv1.StatefulSet, maps ConfigMaps) string {
 	for _, pod := range typicalPods(set, maps) {
 		dataDir := pod.lazyDataDir()
 		for s := range pod.scriptsAtRestart(dataDir) {
-			for _, call := range s.calls {
+			for _, call := range s.Calls {
 				call.Conditional = false // assume that the condition is true
 				if risk := callRisk(call, s.container, dataDir); risk != "" {
 					return fmt.Sprintf("under a condition that etcdroll cannot check, container %s %s when it restarts", s.container.Name, risk)
@@ -68,25 +69,17 @@ func (pod Start) lazyDataDir() func() volumePath {
 	return sync.OnceValue(func() volumePath { return pod.Etcd().dataDir() })
 }
 
-// startScript is the command line of a container, or its postStart hook.
-type startScript struct {
-	container *corev1.Container
-	name      string
-	line      []string
-	result    simulated
-	calls     []script.Call // without those of stop handlers
-}
-
 func startScriptOf(c *corev1.Container) string { return "the start script of container " + c.Name }
 
 // scriptsAtRestart lists what each container starts if the data of etcd already exists.
-func (pod Start) scriptsAtRestart(dataDir func() volumePath) iter.Seq[startScript] {
+func (pod Start) scriptsAtRestart(dataDir func() volumePath) iter.Seq[containerScript] {
 	pod = pod.withExistingData(dataDir)
-	read := func(c *corev1.Container, name string, line []string) startScript {
+	read := func(c *corev1.Container, name string, line []string) containerScript {
 		result := pod.simulate(c, line)
-		return startScript{c, name, line, result, slices.DeleteFunc(slices.Clone(result.Calls), func(call script.Call) bool { return call.AtStop })}
+		result.Calls = lookup.Where(result.Calls, func(call script.Call) bool { return !call.AtStop })
+		return containerScript{c, name, line, result}
 	}
-	return func(yield func(startScript) bool) {
+	return func(yield func(containerScript) bool) {
 		for _, c := range slices.Concat(pod.spec.InitContainers, pod.spec.Containers) {
 			if !yield(read(&c, startScriptOf(&c), commandLine(&c))) {
 				return
@@ -128,7 +121,7 @@ func (pod Start) membershipRisks(set *appsv1.StatefulSet, etcd Process) (risks [
 func (pod Start) updatesPeerAddress(etcd Process) bool {
 	isUpdate := func(call script.Call) bool { return strings.Contains(strings.Join(call.Words, " "), "member update") }
 	for s := range pod.scriptsAtRestart(etcd.dataDir) {
-		if slices.ContainsFunc(s.calls, isUpdate) {
+		if slices.ContainsFunc(s.Calls, isUpdate) {
 			return true
 		}
 	}

@@ -59,9 +59,10 @@ func (pod Start) risksAtStop() (risks []scriptRisk) {
 
 func (pod Start) risksOfStopHandler(c *corev1.Container, etcd func() Process) []scriptRisk {
 	result := pod.simulate(c, commandLine(c))
-	return pod.risksOfStopScript(c, etcd, stopScript{
-		name: "the stop handler of container " + c.Name, sentence: "container " + c.Name + " %s when it stops",
-		line: commandLine(c), results: []simulated{result}, calls: callsAtStop(result.Calls),
+	result.Calls = callsAtStop(result.Calls)
+	return pod.risksOfStopScript(etcd, stopScript{
+		containerScript: containerScript{c, "the stop handler of container " + c.Name, commandLine(c), result},
+		sentence:        "container " + c.Name + " %s when it stops",
 		// A single word without a path is usually a function from a file of the image, which only stops etcd.
 		mayLeave: func(call script.Call) bool { return call.AtStop && strings.ContainsAny(call.UnreadProgram(), "/ ") },
 	})
@@ -85,11 +86,8 @@ func (pod Start) risksOfPreStop(c *corev1.Container, etcd func() Process) []scri
 	//   - with the data. If the hook deletes the data only if it exists, the deletion is then certain.
 	line := hook.Exec.Command
 	without, with := pod.simulate(c, line), pod.withExistingData(func() volumePath { return etcd().dataDir() }).simulate(c, line)
-	risks := pod.risksOfStopScript(c, etcd, stopScript{
-		name: name, sentence: name + " %s",
-		line: line, results: []simulated{without, with}, calls: slices.Concat(without.Calls, with.Calls),
-		mayLeave: func(call script.Call) bool { return call.UnreadProgram() != "" },
-	})
+	both := containerScript{c, name, line, without.and(with)}
+	risks := pod.risksOfStopScript(etcd, stopScript{containerScript: both, sentence: name + " %s", mayLeave: isUnknownProgram})
 	if strings.Contains(strings.Join(line, " "), "/opt/bitnami/scripts/etcd/prestop.sh") { // known to remove the member
 		for i := range risks {
 			risks[i].Remedy = replaceByHand + ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
@@ -110,22 +108,19 @@ func requestOf(get *corev1.HTTPGetAction) []string {
 
 // stopScript is a preStop hook, or the part of a start script that runs when the container stops.
 type stopScript struct {
-	name     string
-	sentence string // with %s for what the script does
-	line     []string
-	results  []simulated
-	calls    []script.Call
+	containerScript
+	sentence string                 // with %s for what the script does
 	mayLeave func(script.Call) bool // whether the call is of an unknown program that may remove the member
 }
 
 // risksOfStopScript returns the harm that the script is known to do, and the part that cannot be read.
-func (pod Start) risksOfStopScript(c *corev1.Container, etcd func() Process, s stopScript) (risks []scriptRisk) {
+func (pod Start) risksOfStopScript(etcd func() Process, s stopScript) (risks []scriptRisk) {
 	dataDir := func() volumePath { return etcd().dataDir() }
 	var unread string
 	isCutOff := false
 	var unknownPrograms []script.Call
-	for i, call := range s.calls {
-		switch harm := callRisk(call, c, dataDir); {
+	for i, call := range s.Calls {
+		switch harm := callRisk(call, s.container, dataDir); {
 		case call.Unread == overPodLimit:
 			isCutOff = true
 		case call.Unread != "":
@@ -133,8 +128,8 @@ func (pod Start) risksOfStopScript(c *corev1.Container, etcd func() Process, s s
 		case harm != "" && len(risks) == 0:
 			what := fmt.Sprintf(s.sentence, harm)
 			risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{Kind: kindStop, What: what, Remedy: replaceByHand}})
-		case harm == "" && s.mayLeave(call) && c == etcd().Container:
-			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+nameOfUnread(call, s.calls[:i]))+
+		case harm == "" && s.mayLeave(call) && s.container == etcd().Container:
+			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+nameOfUnread(call, s.Calls[:i]))+
 				", and etcdroll cannot check whether this removes the member from the cluster")
 			unknownPrograms = append(unknownPrograms, call)
 		}
@@ -143,7 +138,7 @@ func (pod Start) risksOfStopScript(c *corev1.Container, etcd func() Process, s s
 		risks = append(risks, scriptRisk{overPodLimit: &pod})
 	}
 	if unread != "" {
-		digest := pod.digestOfScript(c, s.line, s.results, unknownPrograms)
+		digest := pod.digestOfScript(s.containerScript, unknownPrograms)
 		risks = append(risks, scriptRisk{Risk: guard.Risk{What: unread, Remedy: checkStopScript, Script: digest}})
 	}
 	return risks

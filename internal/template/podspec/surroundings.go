@@ -11,8 +11,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
-
-	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
 // Surroundings lists all that a command finds in the container: its image, user, mounts and the variables that it may
@@ -69,10 +67,8 @@ var readByTools = regexp.MustCompile(`^(ETCDCTL_|GO|GRPC_|LD_|SSL_|CURL_)|^(PATH
 // variablesOf says which variables a command may read. A program that etcdroll cannot read may use any.
 func (m Member) variablesOf(c *corev1.Container, command []string) (mayRead func(name string) bool) {
 	result := m.Pod.simulate(c, command)
-	readsAny := slices.ContainsFunc(result.Calls, func(call script.Call) bool { return call.UnreadProgram() != "" })
-	named := map[string]bool{}
-	for _, text := range slices.Concat(command, result.Scripts) {
-		addNames(named, strings.NewReplacer("-", " ", ".", " ").Replace(text)) // as in ${HOST}.svc and ${PORT-2379}
-	}
-	return func(name string) bool { return readsAny || named[name] || readByTools.MatchString(name) }
+	readsAny := slices.ContainsFunc(result.Calls, isUnknownProgram)
+	text := strings.Join(slices.Concat(command, result.Scripts), " ")
+	named := namesIn(strings.NewReplacer("-", " ", ".", " ").Replace(text)) // as in ${HOST}.svc and ${PORT-2379}
+	return func(name string) bool { return readsAny || named.Has(name) || readByTools.MatchString(name) }
 }
