@@ -3,7 +3,6 @@ package patch
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -82,10 +81,7 @@ func merge(set *appsv1.StatefulSet, metadata map[string]any, part string, fields
 		body[part] = fields
 	}
 	text, err := json.Marshal(body)
-	if err != nil {
-		return Patch{}, fmt.Errorf("encode patch: %w", err)
-	}
-	return Patch{Type: types.MergePatchType, Body: text}, nil
+	return Patch{Type: types.MergePatchType, Body: text}, err
 }
 
 // AnnotationsFor returns the new values of all annotations of etcdroll; nil removes one.

@@ -34,7 +34,7 @@ func (m Member) UserRules(c *corev1.Container) (user *int64, forbidsRoot bool) {
 // HasUserFromTemplate is for a running pod. It is false if admission has chosen the user, which it would do again.
 func (m Member) HasUserFromTemplate() bool {
 	spec := ownedOf(m.Pod.Meta).below("f:spec")
-	etcd := spec.below("f:containers").below(`k:{"name":"` + m.Etcd.Container.Name + `"}`)
+	etcd := spec.below("f:containers").item("name", m.Etcd.Container.Name)
 	return spec.below("f:securityContext").has("runAsUser") || etcd.below("f:securityContext").has("runAsUser")
 }
 

@@ -34,8 +34,7 @@ func (o owned) below(key string) (parts owned) {
 func (o owned) has(field string) bool { return len(o.below("f:"+field)) > 0 }
 
 func (o owned) item(key, value string) owned {
-	id, _ := json.Marshal(map[string]string{key: value}) // strings always encode
-	return o.below("k:" + string(id))
+	return o.below("k:" + asJSON(map[string]string{key: value}))
 }
 
 // showsCreator is for the spec of a pod. Only the creator of a pod has its dnsPolicy.

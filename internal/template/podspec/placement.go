@@ -3,7 +3,6 @@ package podspec
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"maps"
 	"slices"
 
@@ -36,10 +35,6 @@ func Placement(spec *corev1.PodSpec) string {
 			fields = append(fields, v.VolumeSource)
 		}
 	}
-	text, err := json.Marshal(fields)
-	if err != nil { // the spec has come from JSON
-		return ""
-	}
-	sum := sha256.Sum256(text)
+	sum := sha256.Sum256([]byte(asJSON(fields)))
 	return hex.EncodeToString(sum[:6])
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"maps"
 	"path"
 	"slices"
@@ -28,9 +27,8 @@ type scriptIdentity struct {
 }
 
 func digestOf(identity any) string {
-	hash := sha256.New()
-	_ = json.NewEncoder(hash).Encode(identity) // texts and API types always encode
-	return "sha256-" + hex.EncodeToString(hash.Sum(nil)[:12])
+	sum := sha256.Sum256([]byte(asJSON(identity) + "\n")) // the digests that users have accepted include this line break
+	return "sha256-" + hex.EncodeToString(sum[:12])
 }
 
 // digestOfScript identifies a command line with the scripts that it runs. unknownPrograms are the calls whose effect
