@@ -58,8 +58,7 @@ func (m Member) mayHave(c *corev1.Container, capability string) bool {
 
 // MayGiveFilesTo reports whether an init container runs chown for this user, and may be allowed to. nil is any user.
 func (m Member) MayGiveFilesTo(user *int64) bool {
-	for i := range m.Spec().InitContainers {
-		c := &m.Spec().InitContainers[i]
+	for _, c := range pointersTo(m.Spec().InitContainers) {
 		line := commandLine(c)
 		calls := m.Pod.calls(c, line)
 		runsIt := strings.Contains(strings.Join(line, " "), "chown") || len(callsOf("chown", calls)) > 0

@@ -18,21 +18,18 @@ func HasInjectedRequests(pod *corev1.Pod) bool {
 		return false
 	}
 	hasDefaults := pod.Annotations["kubernetes.io/limit-ranger"] != ""
-	isInjectedInto := func(list string) func(corev1.Container) bool {
-		return func(c corev1.Container) bool {
-			written := spec.below(list).item("name", c.Name)
-			if len(written) > 0 && hasDefaults {
-				return false
+	containers := slices.Concat(spec.below("f:containers"), spec.below("f:initContainers")) // no name is in both
+	for _, c := range ContainersOf(&pod.Spec) {
+		written := containers.item("name", c.Name)
+		if len(written) > 0 && hasDefaults {
+			continue
+		}
+		resources := written.below("f:resources")
+		for name := range c.Resources.Requests { // a limit is also the request, unless there is one
+			if !resources.below("f:requests").has(string(name)) && !resources.below("f:limits").has(string(name)) {
+				return true
 			}
-			resources := written.below("f:resources")
-			for name := range c.Resources.Requests { // a limit is also the request, unless there is one
-				if !resources.below("f:requests").has(string(name)) && !resources.below("f:limits").has(string(name)) {
-					return true
-				}
-			}
-			return false
 		}
 	}
-	return slices.ContainsFunc(pod.Spec.Containers, isInjectedInto("f:containers")) ||
-		slices.ContainsFunc(pod.Spec.InitContainers, isInjectedInto("f:initContainers"))
+	return false
 }

@@ -22,13 +22,16 @@ type Need struct {
 }
 
 // ContainersOf lists the containers of a pod, and then its init containers.
-func ContainersOf(spec *corev1.PodSpec) (all []*corev1.Container) {
-	for _, list := range [][]corev1.Container{spec.Containers, spec.InitContainers} {
-		for i := range list {
-			all = append(all, &list[i])
-		}
+func ContainersOf(spec *corev1.PodSpec) []*corev1.Container {
+	return append(pointersTo(spec.Containers), pointersTo(spec.InitContainers)...)
+}
+
+// pointersTo is needed because the container of etcd is told from the others by its address.
+func pointersTo(containers []corev1.Container) (list []*corev1.Container) {
+	for i := range containers {
+		list = append(list, &containers[i])
 	}
-	return all
+	return list
 }
 
 // ContainerNamed returns the container or init container with this name, or nil.

@@ -170,8 +170,7 @@ func (pod Start) fileFromInitContainer(c *corev1.Container, name string) string 
 	if wanted.volume == "" {
 		return ""
 	}
-	for i := range pod.spec.InitContainers {
-		init := &pod.spec.InitContainers[i]
+	for _, init := range pointersTo(pod.spec.InitContainers) {
 		written := pod.simulate(init, commandLine(init)).Files
 		for _, file := range lookup.SortedKeys(written) {
 			if toVolumePath(init, file) == wanted {

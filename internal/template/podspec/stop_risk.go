@@ -8,7 +8,9 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -147,16 +149,10 @@ func (pod Start) risksOfStopScript(etcd func() Process, s stopScript) (risks []s
 // longRunningContainers lists the containers that run until the pod stops, because these can do harm
 // at that moment. An init container with the restart policy Always is one of them.
 func (pod Start) longRunningContainers() []*corev1.Container {
-	var list []*corev1.Container
-	for i := range pod.spec.InitContainers {
-		if c := &pod.spec.InitContainers[i]; c.RestartPolicy != nil && *c.RestartPolicy == corev1.ContainerRestartPolicyAlways {
-			list = append(list, c)
-		}
+	isSidecar := func(c *corev1.Container) bool {
+		return ptr.Deref(c.RestartPolicy, "") == corev1.ContainerRestartPolicyAlways
 	}
-	for i := range pod.spec.Containers {
-		list = append(list, &pod.spec.Containers[i])
-	}
-	return list
+	return append(lookup.Where(pointersTo(pod.spec.InitContainers), isSidecar), pointersTo(pod.spec.Containers)...)
 }
 
 // callsAtStop selects the calls of a start script that run when the container stops, because they may remove the member
