@@ -179,17 +179,14 @@ func workingDir(c *corev1.Container) string { return cmp.Or(c.WorkingDir, ImageO
 type volumePath struct{ volume, path string }
 
 // toVolumePath returns where a file of the container is on its volume, so that it can be found in
-// another container, which may mount the volume at another path. It returns the zero value if the
-// file is on no volume.
+// another container, which may mount the volume at another path. The volume is "" if the
+// file is on none.
 func toVolumePath(c *corev1.Container, file string) volumePath {
-	mount, rest, found := mountOf(c, file)
-	if !found {
-		return volumePath{}
-	}
+	mount, rest, _ := mountOf(c, file)
 	return volumePath{mount.Name, path.Join("/", mount.SubPath, mount.SubPathExpr, rest)}
 }
 
-// dataDir returns the data directory of etcd, or the zero value if it is not known.
+// dataDir returns the data directory of etcd, which has no volume if it is not known.
 func (p Process) dataDir() volumePath {
 	dir := p.dataDirSetting()
 	if p.Container == nil || dir == "" {

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
 
@@ -92,15 +93,16 @@ func onlyServesOthers(calls []script.Call, user int64) bool {
 	return len(chowns) > 0 && !slices.ContainsFunc(chowns, mayName) && len(callsOf("chmod", calls)) == 0
 }
 
-// DataSources says what each of the DataVolumes is.
-func (m Member) DataSources() (list []corev1.VolumeSource) {
-	for _, name := range slices.Compact(m.DataVolumes()) {
-		if hasClaimTemplate(m.Set, name) {
-			claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name + "-" + m.Pod.Meta.Name}
-			list = append(list, corev1.VolumeSource{PersistentVolumeClaim: claim})
-		} else if volume := volumeNamed(m.Spec(), name); volume != nil {
-			list = append(list, volume.VolumeSource)
-		}
+// DataSources says what each of the DataVolumes is, if the pod has it.
+func (m Member) DataSources() []corev1.VolumeSource {
+	sources := lookup.Map(slices.Compact(m.DataVolumes()), m.volumeSource)
+	return slices.DeleteFunc(sources, func(s corev1.VolumeSource) bool { return s == corev1.VolumeSource{} })
+}
+
+// volumeSource is empty if the pod has no such volume. A claim template replaces a volume with the same name.
+func (m Member) volumeSource(name string) corev1.VolumeSource {
+	if hasClaimTemplate(m.Set, name) {
+		return corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name + "-" + m.Pod.Meta.Name}}
 	}
-	return list
+	return ptr.Deref(volumeNamed(m.Spec(), name), corev1.Volume{}).VolumeSource
 }

@@ -56,8 +56,8 @@ func (m Member) place(f *Files, dir string) string {
 		}
 		return path.Clean(dir) + " on no volume"
 	}
-	volume := volumeNamed(m.Spec(), mount.Name)
-	claimIsReadOnly := volume != nil && volume.PersistentVolumeClaim != nil && volume.PersistentVolumeClaim.ReadOnly
+	claim := m.volumeSource(mount.Name).PersistentVolumeClaim
+	claimIsReadOnly := claim != nil && claim.ReadOnly
 	where := m.onVolume(mount, rest)
 	f.Known, f.ReadOnly = f.Known && !script.IsUnknown(where), f.ReadOnly || mount.ReadOnly || claimIsReadOnly
 	return where
@@ -65,14 +65,12 @@ func (m Member) place(f *Files, dir string) string {
 
 func (m Member) onVolume(mount corev1.VolumeMount, rest string) string {
 	file := m.withSources(path.Join("/", mount.SubPath, expandVariables(mount.SubPathExpr, m.Pod.Environment(m.Etcd.Container)), rest))
-	switch volume := volumeNamed(m.Spec(), mount.Name); {
-	case hasClaimTemplate(m.Set, mount.Name): // it replaces a volume with the same name
-		return file + " on claim " + mount.Name + "-" + m.Pod.Meta.Name
-	case volume != nil && volume.PersistentVolumeClaim != nil:
+	switch volume := m.volumeSource(mount.Name); {
+	case volume.PersistentVolumeClaim != nil:
 		return file + " on claim " + volume.PersistentVolumeClaim.ClaimName
-	case volume != nil && volume.HostPath != nil:
+	case volume.HostPath != nil:
 		return path.Join(volume.HostPath.Path, file) + " on the node"
-	case volume != nil && volume.NFS != nil:
+	case volume.NFS != nil:
 		return path.Join(volume.NFS.Path, file) + " on " + volume.NFS.Server
 	}
 	return file + " on volume " + mount.Name

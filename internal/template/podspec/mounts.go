@@ -42,11 +42,7 @@ func (pod Start) SecretOrConfigMapOf(c *corev1.Container, file string) (KeyRef, 
 		sub = expandVariables(mount.SubPathExpr, pod.Environment(c))
 	}
 	inVolume := strings.Trim(path.Join(sub, rest), "/")
-	volume := volumeNamed(pod.spec, mount.Name)
-	if volume == nil { // it comes from volumeClaimTemplates
-		return KeyRef{}, fmt.Errorf("lies on volume %s, which is no Secret or ConfigMap", mount.Name)
-	}
-	for _, p := range projections(volume) {
+	for _, p := range projections(volumeNamed(pod.spec, mount.Name)) {
 		if key, has := keyOf(p.items, inVolume); has {
 			return KeyRef{p.kind, p.name, key}, nil
 		}
@@ -60,6 +56,7 @@ type usedObject struct {
 	kind, name string
 	items      []corev1.KeyToPath
 	optional   *bool
+	mode       *int32 // of the files whose item has none
 }
 
 // projections lists the Secrets and ConfigMaps of a volume, in the order in which to look for a
@@ -69,9 +66,9 @@ func projections(v *corev1.Volume) []usedObject {
 	case v == nil: // one of volumeClaimTemplates
 		return nil
 	case v.Secret != nil:
-		return []usedObject{{"Secret", v.Secret.SecretName, v.Secret.Items, v.Secret.Optional}}
+		return []usedObject{{"Secret", v.Secret.SecretName, v.Secret.Items, v.Secret.Optional, v.Secret.DefaultMode}}
 	case v.ConfigMap != nil:
-		return []usedObject{{"ConfigMap", v.ConfigMap.Name, v.ConfigMap.Items, v.ConfigMap.Optional}}
+		return []usedObject{{"ConfigMap", v.ConfigMap.Name, v.ConfigMap.Items, v.ConfigMap.Optional, v.ConfigMap.DefaultMode}}
 	case v.Projected == nil:
 		return nil
 	}
@@ -79,9 +76,9 @@ func projections(v *corev1.Volume) []usedObject {
 	for _, s := range v.Projected.Sources {
 		switch { // other sources, such as a token, show no object
 		case s.Secret != nil:
-			list = append(list, usedObject{"Secret", s.Secret.Name, s.Secret.Items, s.Secret.Optional})
+			list = append(list, usedObject{"Secret", s.Secret.Name, s.Secret.Items, s.Secret.Optional, v.Projected.DefaultMode})
 		case s.ConfigMap != nil:
-			list = append(list, usedObject{"ConfigMap", s.ConfigMap.Name, s.ConfigMap.Items, s.ConfigMap.Optional})
+			list = append(list, usedObject{"ConfigMap", s.ConfigMap.Name, s.ConfigMap.Items, s.ConfigMap.Optional, v.Projected.DefaultMode})
 		}
 	}
 	return preferring(list, func(p usedObject) bool { return len(p.items) > 0 })
@@ -101,19 +98,19 @@ func Mounts(c corev1.Container, volume string) bool {
 func variableSources(c corev1.Container) (list []usedObject) {
 	for _, from := range c.EnvFrom {
 		if r := from.SecretRef; r != nil {
-			list = append(list, usedObject{"Secret", r.Name, nil, r.Optional})
+			list = append(list, usedObject{kind: "Secret", name: r.Name, optional: r.Optional})
 		}
 		if r := from.ConfigMapRef; r != nil {
-			list = append(list, usedObject{"ConfigMap", r.Name, nil, r.Optional})
+			list = append(list, usedObject{kind: "ConfigMap", name: r.Name, optional: r.Optional})
 		}
 	}
 	for _, e := range c.Env {
 		from := ptr.Deref(e.ValueFrom, corev1.EnvVarSource{})
 		if r := from.SecretKeyRef; r != nil {
-			list = append(list, usedObject{"Secret", r.Name, []corev1.KeyToPath{{Key: r.Key}}, r.Optional})
+			list = append(list, usedObject{kind: "Secret", name: r.Name, items: []corev1.KeyToPath{{Key: r.Key}}, optional: r.Optional})
 		}
 		if r := from.ConfigMapKeyRef; r != nil {
-			list = append(list, usedObject{"ConfigMap", r.Name, []corev1.KeyToPath{{Key: r.Key}}, r.Optional})
+			list = append(list, usedObject{kind: "ConfigMap", name: r.Name, items: []corev1.KeyToPath{{Key: r.Key}}, optional: r.Optional})
 		}
 	}
 	return list

@@ -201,20 +201,10 @@ func (m Member) SupplyOf(c *corev1.Container, file string) Supply {
 		}
 	}
 	if s.Key != (KeyRef{}) {
-		s.Mode = ptr.Deref(cmp.Or(mode, defaultModeOf(volume)), corev1.ConfigMapVolumeSourceDefaultMode)
+		s.Mode = ptr.Deref(cmp.Or(mode, sources[0].mode), corev1.ConfigMapVolumeSourceDefaultMode)
 		s.NotExecutable = !m.mayExecute(c, s.Mode)
 	}
 	return s
-}
-
-func defaultModeOf(v *corev1.Volume) *int32 {
-	switch {
-	case v.Secret != nil:
-		return v.Secret.DefaultMode
-	case v.ConfigMap != nil:
-		return v.ConfigMap.DefaultMode
-	}
-	return v.Projected.DefaultMode
 }
 
 // mayExecute is for a file of a Secret or ConfigMap, which belongs to root. An fsGroup adds only the right to read it.
