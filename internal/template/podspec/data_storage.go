@@ -85,7 +85,7 @@ func storageOf(set *appsv1.StatefulSet, etcd Process, file string) (kind guard.S
 	switch {
 	case isPersistent(set, mount.Name) && changing != "":
 		where = strings.ReplaceAll(where, outputOfHostname, "$(hostname -i)")
-		return guard.Ephemeral, where + ", but in a new directory after each restart, because " + describeChanging(changing) + " changes"
+		return guard.Ephemeral, where + ", but in a new directory after each restart, because " + changing + " changes"
 	case isPersistent(set, mount.Name):
 		return guard.Persistent, where
 	case volume == nil:
@@ -98,7 +98,7 @@ func storageOf(set *appsv1.StatefulSet, etcd Process, file string) (kind guard.S
 	return guard.StorageUnknown, where
 }
 
-// variableChangedByRestart returns a variable in a path or address that gets another value when the pod
+// variableChangedByRestart names a variable in a path or address that gets another value when the pod
 // restarts, such as the pod's IP address. etcd would then not find its data, or the other members
 // would not find etcd. It returns "" if there is none.
 func variableChangedByRestart(set *appsv1.StatefulSet, c *corev1.Container, pathOrAddress string) string {
@@ -119,7 +119,7 @@ func variableChangedByRestart(set *appsv1.StatefulSet, c *corev1.Container, path
 	}
 	for _, name := range changing {
 		if variable := script.UnknownValue(name); strings.Contains(text, variable) {
-			return variable
+			return strings.ReplaceAll(variable, outputOfHostname, "the IP address from hostname -i")
 		}
 	}
 	return ""
@@ -127,14 +127,6 @@ func variableChangedByRestart(set *appsv1.StatefulSet, c *corev1.Container, path
 
 // outputOfHostname is the value of hostname -i. The other outputs of that program are known.
 var outputOfHostname = script.UnknownValue("hostname")
-
-// describeChanging names a result of variableChangedByRestart in a message.
-func describeChanging(variable string) string {
-	if variable == outputOfHostname {
-		return "the IP address from hostname -i"
-	}
-	return variable
-}
 
 // isPersistent reports whether the volume with this name keeps its data when the pod is
 // deleted.

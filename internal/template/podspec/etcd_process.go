@@ -282,13 +282,12 @@ func (pod Start) startedByImage(c *corev1.Container) Process {
 	}
 	env := pod.Environment(c)
 	p.addVariables(env)
-	for _, found := range pod.mountedSettings(c) {
-		p.otherDataDirs = append(p.otherDataDirs, found["data-dir"].value)
+	for _, found := range slices.Concat(pod.mountedSettings(c), settingsInSimilarVariables(env)) {
+		p.otherDataDirs = append(p.otherDataDirs, found["data-dir"].value) // add keeps only the first one
 		for name, s := range found {
 			p.add(name, s.value, s.from)
 		}
 	}
-	p.addSimilarVariables(env)
 	whyUnknown := cmp.Or(pod.whyStartUnread(c), pod.whyVariablesUnknown(c))
 	p.whySettingsIncomplete = cmp.Or(whyUnknown, p.whySettingsIncomplete)
 	if runsBitnamiScript(c) {
@@ -304,22 +303,18 @@ func (pod Start) startedByImage(c *corev1.Container) Process {
 	return p
 }
 
-// addSimilarVariables adds the settings in variables such as DATA_DIR and LISTEN_CLIENT_ADDR. The
-// start script of an image may pass them to etcd as flags.
-func (p *Process) addSimilarVariables(env map[string]string) {
-	for _, similar := range similarNames {
-		for _, name := range lookup.SortedKeys(env) {
-			value := env[name]
-			isPathOrURL := path.IsAbs(value) || strings.Contains(value, "://")
-			if !isPathOrURL || !similar.variable.MatchString(name) {
-				continue
-			}
-			p.add(similar.flag, value, FromVariable(name))
-			if similar.flag == "data-dir" {
-				p.otherDataDirs = append(p.otherDataDirs, value) // add keeps only the first value, but etcd may use any of them
+// settingsInSimilarVariables is for variables such as DATA_DIR and LISTEN_CLIENT_ADDR. The start script of an image may
+// pass them to etcd as flags.
+func settingsInSimilarVariables(env map[string]string) (all []map[string]setting) {
+	for _, name := range lookup.SortedKeys(env) {
+		isPathOrURL := path.IsAbs(env[name]) || strings.Contains(env[name], "://")
+		for _, similar := range similarNames {
+			if isPathOrURL && similar.variable.MatchString(name) {
+				all = append(all, map[string]setting{similar.flag: {env[name], FromVariable(name)}})
 			}
 		}
 	}
+	return all
 }
 
 // Some images start etcd with a script that etcdroll cannot read. Such a script probably passes variables with these

@@ -39,8 +39,7 @@ func (m Member) Launch(running *corev1.Pod) Launch {
 			l.Settings[flag] = ofNode.Replace(value)
 		}
 	}
-	arguments, _ := call.EtcdArguments()
-	if file := cmp.Or(parseFlags(arguments)["config-file"], call.Env["ETCD_CONFIG_FILE"]); file != "" {
+	if file, _ := m.Etcd.Overruled("config-file"); file != "" {
 		l.UsesFile = true
 		_, l.File = m.Pod.configFile(m.Etcd, call, file)
 	}

@@ -182,14 +182,15 @@ func (pod Start) fileFromInitContainer(c *corev1.Container, name string) string 
 }
 
 // ProbeCommands lists the commands that a probe runs, also from a mounted script.
-func (pod Start) ProbeCommands(c *corev1.Container, probe *corev1.Probe) (commands []string) {
+func (pod Start) ProbeCommands(c *corev1.Container, probe *corev1.Probe) []string {
+	return lookup.Map(pod.callsOfProbe(c, probe), func(call script.Call) string { return strings.Join(call.Words, " ") })
+}
+
+func (pod Start) callsOfProbe(c *corev1.Container, probe *corev1.Probe) []script.Call {
 	if probe == nil || probe.Exec == nil {
 		return nil
 	}
-	for _, call := range pod.calls(c, probe.Exec.Command) {
-		commands = append(commands, strings.Join(call.Words, " "))
-	}
-	return commands
+	return pod.calls(c, probe.Exec.Command)
 }
 
 // ProbeCertificates finds a client certificate that etcdroll can use: the one that the
@@ -198,10 +199,7 @@ func (pod Start) ProbeCommands(c *corev1.Container, probe *corev1.Probe) (comman
 func (pod Start) ProbeCertificates(c *corev1.Container) map[string]string {
 	files := map[string]string{}
 	for _, probe := range []*corev1.Probe{c.ReadinessProbe, c.LivenessProbe, c.StartupProbe} {
-		if probe == nil || probe.Exec == nil {
-			continue
-		}
-		for _, call := range pod.calls(c, probe.Exec.Command) {
+		for _, call := range pod.callsOfProbe(c, probe) {
 			if path.Base(call.Words[0]) != "etcdctl" {
 				continue
 			}

@@ -109,7 +109,7 @@ func (pod Start) membershipRisks(set *appsv1.StatefulSet, etcd Process) (risks [
 	if variable := variableChangedByRestart(set, etcd.Container, peers); variable != "" && !pod.updatesPeerAddress(etcd) {
 		risks = append(risks, scriptRisk{Risk: guard.Risk{
 			Kind:   kindPeerAddress,
-			What:   fmt.Sprintf("the other members no longer find a member that restarts, because its peer address contains %s (%s)", describeChanging(variable), from),
+			What:   fmt.Sprintf("the other members no longer find a member that restarts, because its peer address contains %s (%s)", variable, from),
 			Remedy: "use the DNS names of the pods, also in etcd's member list (" + runbook.Address + "change-a-peer-url)",
 		}})
 	}
