@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/state/oldnames"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -124,12 +125,9 @@ func EncodeRecord(r roll.Record) (string, error) {
 }
 
 // cutShort keeps the number of the texts, because the function writes again while it differs from what it has found.
-func cutShort(texts []string) (short []string) {
+func cutShort(texts []string) []string {
 	const length = 60
-	for _, text := range texts {
-		short = append(short, safetext.OneLine(text, length))
-	}
-	return short
+	return lookup.Map(texts, func(text string) string { return safetext.OneLine(text, length) })
 }
 
 // withShortTexts never empties a failure, because it would then count as a pass.

@@ -3,6 +3,8 @@ package podspec
 import (
 	"slices"
 	"strconv"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // LacksForTLS names the flag without which etcd cannot serve its https URL for clients. It is "" if none is missing, or
@@ -13,10 +15,5 @@ func (p Process) LacksForTLS() string {
 	if !servesTLS || signsItself || p.whySettingsIncomplete != "" {
 		return ""
 	}
-	for _, flag := range []string{"cert-file", "key-file"} {
-		if p.settings[flag].value == "" {
-			return flag
-		}
-	}
-	return ""
+	return lookup.First([]string{"cert-file", "key-file"}, func(flag string) bool { return p.settings[flag].value == "" })
 }

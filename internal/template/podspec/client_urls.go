@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // ClientURL is one address on which etcd serves clients.
@@ -39,10 +41,7 @@ func (p Process) ClientURLs() []ClientURL {
 // ClientPorts returns the ports that belong to etcd: those of its client URLs and its
 // containerPorts. etcdroll sends credentials to no other port.
 func (p Process) ClientPorts() []int {
-	var ports []int
-	for _, u := range p.ClientURLs() {
-		ports = append(ports, cmp.Or(u.Port, DefaultClientPort))
-	}
+	ports := lookup.Map(p.ClientURLs(), func(u ClientURL) int { return cmp.Or(u.Port, DefaultClientPort) })
 	if len(ports) == 0 {
 		ports = append(ports, DefaultClientPort)
 	}

@@ -65,11 +65,7 @@ func (pod Start) flagValue(value any) string {
 	case map[string]any:
 		return pod.flagValue(v[pod.Meta.Name])
 	case []any:
-		var parts []string
-		for _, part := range v {
-			parts = append(parts, pod.flagValue(part))
-		}
-		return strings.Join(parts, ",")
+		return strings.Join(lookup.Map(v, pod.flagValue), ",")
 	case float64: // a large number, which fmt.Sprint would write as 8.5e+09
 		return fmt.Sprintf("%.0f", v)
 	}

@@ -72,22 +72,18 @@ func (m Member) MayGiveFilesTo(user *int64) bool {
 }
 
 func callsOf(program string, calls []script.Call) []script.Call {
-	return slices.DeleteFunc(slices.Clone(calls), func(call script.Call) bool {
-		return !slices.ContainsFunc(call.Words, func(word string) bool { return path.Base(word) == program })
+	return lookup.Where(calls, func(call script.Call) bool {
+		return slices.ContainsFunc(call.Words, func(word string) bool { return path.Base(word) == program })
 	})
 }
 
 // onlyServesOthers needs proof: each chown names another user by number, and no chmod opens the files to more users.
 func onlyServesOthers(calls []script.Call, user int64) bool {
 	mayName := func(chown script.Call) bool {
-		for _, word := range chown.Words[1:] {
-			if !strings.HasPrefix(word, "-") {
-				name, _, _ := strings.Cut(word, ":")
-				id, err := strconv.ParseInt(name, 10, 64)
-				return err != nil || id == user
-			}
-		}
-		return true
+		owner := lookup.First(chown.Words[1:], func(word string) bool { return !strings.HasPrefix(word, "-") })
+		name, _, _ := strings.Cut(owner, ":")
+		id, err := strconv.ParseInt(name, 10, 64)
+		return err != nil || id == user
 	}
 	chowns := callsOf("chown", calls)
 	return len(chowns) > 0 && !slices.ContainsFunc(chowns, mayName) && len(callsOf("chmod", calls)) == 0

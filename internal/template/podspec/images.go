@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/lookup"
@@ -71,7 +70,7 @@ func StatusOf(pod *corev1.Pod, container string) corev1.ContainerStatus {
 	}
 	isIt := func(s corev1.ContainerStatus) bool { return s.Name == container }
 	all := slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses)
-	return ptr.Deref(lookup.Find(all, isIt), corev1.ContainerStatus{})
+	return lookup.First(all, isIt)
 }
 
 // PullPolicyOf is the API server's default if the container has none.
