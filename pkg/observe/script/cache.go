@@ -3,8 +3,6 @@ package script
 import (
 	"crypto/sha256"
 	"fmt"
-	"maps"
-	"slices"
 	"sync"
 )
 
@@ -55,17 +53,10 @@ func (c *Cache) Read(h Host, line []string, allowed Work) Result {
 	return e.result
 }
 
+// cacheKey has the texts in hexadecimal, so that none can pass for two. Package fmt sorts the keys of a map.
 func cacheKey(h Host, line []string, allowed Work) [sha256.Size]byte {
-	hash := sha256.New()
-	_, _ = fmt.Fprint(hash, allowed, len(line))
 	texts := append([]string{h.Name, h.Domain, h.Dir}, line...)
-	for _, name := range slices.Sorted(maps.Keys(h.Env)) {
-		texts = append(texts, name, h.Env[name])
-	}
-	for _, text := range texts {
-		_, _ = fmt.Fprintf(hash, " %d:%s", len(text), text)
-	}
-	return [sha256.Size]byte(hash.Sum(nil))
+	return sha256.Sum256(fmt.Appendf(nil, "%v %x %x", allowed, texts, h.Env))
 }
 
 func (e cacheEntry) holdsFor(h Host) bool {

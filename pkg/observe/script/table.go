@@ -4,6 +4,8 @@ import (
 	"hash/maphash"
 	"iter"
 	"slices"
+
+	"k8s.io/utils/ptr"
 )
 
 // table is a map whose copies share their memory. The simulation copies the state of the shell at each branch, and
@@ -58,10 +60,7 @@ func (t *table[V]) remove(name string) {
 
 // with returns a copy of n that has the replacement, if any, instead of the entry with this name.
 func (n *node[V]) with(hash uint64, levelsLeft int, name string, replacement ...entry[V]) *node[V] {
-	var c node[V]
-	if n != nil {
-		c = *n
-	}
+	c := ptr.Deref(n, node[V]{})
 	if levelsLeft == 0 {
 		others := slices.DeleteFunc(slices.Clone(c.entries), func(e entry[V]) bool { return e.name == name })
 		c.entries = append(others, replacement...)
@@ -88,12 +87,9 @@ func (n *node[V]) visit(other *node[V], yield func(string, V) bool) (goOn bool) 
 			return false
 		}
 	}
+	others := ptr.Deref(other, node[V]{}).children
 	for i, child := range n.children {
-		var otherChild *node[V]
-		if other != nil {
-			otherChild = other.children[i]
-		}
-		if !child.visit(otherChild, yield) {
+		if !child.visit(others[i], yield) {
 			return false
 		}
 	}
