@@ -103,7 +103,7 @@ func readConfig(text string) (Settings, *roll.ConfigProblem) {
 		case keyAt(path) != nil || isGroup(path):
 			errs = append(errs, s.set(path, values[path]))
 		default:
-			errs = append(errs, unknownKey(path, values))
+			errs = append(errs, unknownKey(path))
 		}
 	}
 	errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil })

@@ -9,15 +9,8 @@ import (
 	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
-// unknownKey says what to write instead of a key that does not exist. given has all keys of config.yaml.
-func unknownKey(path string, given map[string]any) error {
-	quoted := safetext.Quoted(path)
-	if k := lookup.Find(keys, func(k key) bool { return strings.EqualFold(k.path, path) }); k != nil {
-		if _, twice := given[k.path]; twice {
-			return fmt.Errorf("key %s is given twice, also as %s: remove that one", k.path, quoted)
-		}
-		return fmt.Errorf("unknown key %s: write %s", quoted, k.path)
-	}
+// unknownKey says what to write instead of a key that does not exist.
+func unknownKey(path string) error {
 	group := parent(path)
 	for group != "" && len(keysOf(group)) == 0 {
 		group = parent(group)
@@ -33,7 +26,7 @@ func unknownKey(path string, given map[string]any) error {
 	} else if meant := lookup.Closest(name, names); meant != "" {
 		hint = " (did you mean " + meant + "?)"
 	}
-	return fmt.Errorf("unknown key %s%s: remove it or use one of %s%s", quoted, hint, strings.Join(names, ", "), where)
+	return fmt.Errorf("unknown key %s%s: remove it or use one of %s%s", safetext.Quoted(path), hint, strings.Join(names, ", "), where)
 }
 
 // parent returns the group of a key: tls for tls.enabled, and "" for clientPort.
