@@ -178,19 +178,15 @@ func toVolumePath(c *corev1.Container, file string) volumePath {
 	return volumePath{mount.Name, path.Join("/", mount.SubPath, mount.SubPathExpr, rest)}
 }
 
-// dataDir returns the data directory of etcd, which has no volume if it is not known.
-func (p Process) dataDir() volumePath {
+// hasDataAt reports whether etcd is known to have data at a path of a container. A script that deletes this path
+// then destroys the member. The path may have wildcards, such as /data/*.
+func (p Process) hasDataAt(c *corev1.Container, pattern string) bool {
 	dir := p.dataDirSetting()
 	if p.Container == nil || dir == "" {
-		return volumePath{}
+		return false
 	}
 	dir, _ = p.absolutePath(dir)
-	return toVolumePath(p.Container, dir)
-}
-
-// holdsData reports whether etcd has data at a path of the container. A script that deletes this path
-// then destroys the member. The path may have wildcards, such as /data/*.
-func holdsData(c *corev1.Container, pattern string, dataDir volumePath) bool {
+	dataDir := toVolumePath(p.Container, dir)
 	for _, created := range []string{"member/wal/0.wal", "member/snap/db"} { // etcd always has such files
 		file := volumePath{dataDir.volume, path.Join(dataDir.path, created)}
 		for _, m := range c.VolumeMounts {

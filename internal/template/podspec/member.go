@@ -44,7 +44,7 @@ func MemberOf(set *appsv1.StatefulSet, index int, maps ConfigMaps) Member {
 	m := Member{Set: set, Pod: OfTemplate(set, index, maps), index: index}
 	m.Etcd = m.Pod.Etcd()
 	if len(m.Etcd.otherDataDirs) > 0 && m.Etcd.whySettingsIncomplete == "" {
-		again := OfTemplate(set, index, maps).withExistingData(m.Etcd.dataDir).Etcd()
+		again := OfTemplate(set, index, maps).withExistingData(func() Process { return m.Etcd }).Etcd()
 		if again.Container == m.Etcd.Container && again.whySettingsIncomplete == "" {
 			m.Etcd = again
 		}

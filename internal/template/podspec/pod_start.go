@@ -29,11 +29,11 @@ type Start struct {
 	service    string     // governing service
 	configMaps ConfigMaps // ConfigMaps that the pod uses
 
-	alreadyRunning bool              // the ConfigMaps may have changed since the pod got its environment
-	assumeMissing  bool              // a mounted file counts as missing if etcdroll cannot know whether it exists
-	existingData   func() volumePath // where scripts find data of etcd from an earlier start; nil for the first start
-	simulations    *simulations      // shared by all copies
-	guesses        *simulations      // of texts in ConfigMaps that may be scripts
+	alreadyRunning bool           // the ConfigMaps may have changed since the pod got its environment
+	assumeMissing  bool           // a mounted file counts as missing if etcdroll cannot know whether it exists
+	earlierEtcd    func() Process // whose data the scripts find; nil for the first start
+	simulations    *simulations   // shared by all copies
+	guesses        *simulations   // of texts in ConfigMaps that may be scripts
 }
 
 // OfTemplate describes how a new pod with this index would start, so that etcdroll can check the template before
@@ -61,8 +61,8 @@ func OfPod(pod *corev1.Pod, maps ConfigMaps) Start {
 
 // withExistingData describes the same pod when it starts again. Its scripts then find the data of etcd, and may do
 // something else than at the first start.
-func (pod Start) withExistingData(dataDir func() volumePath) Start {
-	pod.existingData = dataDir
+func (pod Start) withExistingData(etcd func() Process) Start {
+	pod.earlierEtcd = etcd
 	return pod
 }
 

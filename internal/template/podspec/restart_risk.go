@@ -33,6 +33,7 @@ type containerScript struct {
 	name      string
 	line      []string
 	simulated
+	etcd func() Process // of the pod; a function, because it takes long and is seldom needed
 }
 
 // scriptRisk is the risk of one script in one pod. It is either proven, and has a Kind, or the script cannot be read,
@@ -90,15 +91,14 @@ func cannotRead(name, cause string) string {
 
 var deletingProgram = regexp.MustCompile(`^([\w/]*/)?(rm|mv|find)$`)
 
-// callRisk says whether a program that a script calls removes the member from the cluster, or
+// harmOf says whether a program that the script calls removes the member from the cluster, or
 // deletes its data. It returns "" if the program does neither. A deletion does not count if etcdroll
-// cannot know its condition, because it may be part of a restore. dataDir is a function, because it
-// takes long and is seldom needed.
-func callRisk(call script.Call, c *corev1.Container, dataDir func() volumePath) string {
+// cannot know its condition, because it may be part of a restore.
+func (s containerScript) harmOf(call script.Call) string {
 	if call.RemovesMember() {
 		return "removes the member from the cluster"
 	}
-	isData := func(file string) bool { return holdsData(c, file, dataDir()) }
+	isData := func(file string) bool { return s.etcd().hasDataAt(s.container, file) }
 	if !call.Conditional && slices.ContainsFunc(call.DeletedPaths(), isData) {
 		program := call.Words[max(0, slices.IndexFunc(call.Words, deletingProgram.MatchString))]
 		return "deletes the data of etcd or moves it away (" + safetext.Name(program) + ")"

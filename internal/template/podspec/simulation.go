@@ -115,7 +115,7 @@ func (pod Start) simulate(c *corev1.Container, line []string) simulated {
 		return simulated{}
 	}
 	done := pod.simulations
-	key := simulationKey{keyOfLine(c, line), len(pod.configMaps) > 0, pod.assumeMissing, pod.existingData != nil}
+	key := simulationKey{keyOfLine(c, line), len(pod.configMaps) > 0, pod.assumeMissing, pod.earlierEtcd != nil}
 	done.mutex.Lock()
 	result, known := done.results[key]
 	count, work := len(done.results), done.usedWork()
@@ -168,8 +168,8 @@ func (pod Start) host(c *corev1.Container, looked sets.Set[string]) script.Host 
 	if !pod.spec.HostNetwork {
 		host.Name, host.Domain = pod.Meta.Name, fmt.Sprintf("%s.%s.svc.cluster.local", pod.service, pod.Meta.Namespace)
 	}
-	if pod.existingData != nil {
-		host.HasData = func(file string) bool { return holdsData(c, file, pod.existingData()) }
+	if pod.earlierEtcd != nil {
+		host.HasData = func(file string) bool { return pod.earlierEtcd().hasDataAt(c, file) }
 	}
 	return host
 }

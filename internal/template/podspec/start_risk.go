@@ -21,10 +21,9 @@ import (
 // restarts, and those that cannot be read. It ignores a command in an if whose condition etcdroll cannot know, because
 // there may be a good reason for it, such as a restore.
 func (pod Start) risksAtStart() (risks []scriptRisk) {
-	dataDir := pod.lazyDataDir()
-	for s := range pod.scriptsAtRestart(dataDir) {
+	for s := range pod.scriptsAtRestart() {
 		for _, call := range s.Calls {
-			if harm := callRisk(call, s.container, dataDir); harm != "" && !call.Conditional {
+			if harm := s.harmOf(call); harm != "" && !call.Conditional {
 				risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{
 					Kind: kindStart, What: fmt.Sprintf("container %s %s at every start", s.container.Name, harm),
 					Remedy: "let it do this only if the data directory does not contain the subdirectory member/",
@@ -51,11 +50,10 @@ func (pod Start) risksAtStart() (risks []scriptRisk) {
 // cannot know. This blocks no rollout, so a person must check the condition.
 func ConditionalRisk(set *appsv1.StatefulSet, maps ConfigMaps) string {
 	for _, pod := range typicalPods(set, maps) {
-		dataDir := pod.lazyDataDir()
-		for s := range pod.scriptsAtRestart(dataDir) {
+		for s := range pod.scriptsAtRestart() {
 			for _, call := range s.Calls {
 				call.Conditional = false // assume that the condition is true
-				if risk := callRisk(call, s.container, dataDir); risk != "" {
+				if risk := s.harmOf(call); risk != "" {
 					return fmt.Sprintf("under a condition that etcdroll cannot check, container %s %s when it restarts", s.container.Name, risk)
 				}
 			}
@@ -64,20 +62,16 @@ func ConditionalRisk(set *appsv1.StatefulSet, maps ConfigMaps) string {
 	return ""
 }
 
-// lazyDataDir finds the data directory only when a script needs it, because this takes long.
-func (pod Start) lazyDataDir() func() volumePath {
-	return sync.OnceValue(func() volumePath { return pod.Etcd().dataDir() })
-}
-
 func startScriptOf(c *corev1.Container) string { return "the start script of container " + c.Name }
 
 // scriptsAtRestart lists what each container starts if the data of etcd already exists.
-func (pod Start) scriptsAtRestart(dataDir func() volumePath) iter.Seq[containerScript] {
-	pod = pod.withExistingData(dataDir)
+func (pod Start) scriptsAtRestart() iter.Seq[containerScript] {
+	etcd := sync.OnceValue(pod.Etcd) // with a copy of the pod at its first start
+	pod = pod.withExistingData(etcd)
 	read := func(c *corev1.Container, name string, line []string) containerScript {
 		result := pod.simulate(c, line)
 		result.Calls = lookup.Where(result.Calls, func(call script.Call) bool { return !call.AtStop })
-		return containerScript{c, name, line, result}
+		return containerScript{c, name, line, result, etcd}
 	}
 	return func(yield func(containerScript) bool) {
 		for _, c := range slices.Concat(pod.spec.InitContainers, pod.spec.Containers) {
@@ -106,7 +100,7 @@ func (pod Start) membershipRisks(set *appsv1.StatefulSet, etcd Process) (risks [
 	if service, _ := etcd.Setting("discovery"); service != "" { // each member then announces its own address
 		peers, from = etcd.Setting("initial-advertise-peer-urls")
 	}
-	if variable := variableChangedByRestart(set, etcd.Container, peers); variable != "" && !pod.updatesPeerAddress(etcd) {
+	if variable := variableChangedByRestart(set, etcd.Container, peers); variable != "" && !pod.updatesPeerAddress() {
 		risks = append(risks, scriptRisk{Risk: guard.Risk{
 			Kind:   kindPeerAddress,
 			What:   fmt.Sprintf("the other members no longer find a member that restarts, because its peer address contains %s (%s)", variable, from),
@@ -118,9 +112,9 @@ func (pod Start) membershipRisks(set *appsv1.StatefulSet, etcd Process) (risks [
 
 // updatesPeerAddress reports whether a script of the pod tells the other members the new address
 // when the pod restarts. Otherwise they would not find this member again.
-func (pod Start) updatesPeerAddress(etcd Process) bool {
+func (pod Start) updatesPeerAddress() bool {
 	isUpdate := func(call script.Call) bool { return strings.Contains(strings.Join(call.Words, " "), "member update") }
-	for s := range pod.scriptsAtRestart(etcd.dataDir) {
+	for s := range pod.scriptsAtRestart() {
 		if slices.ContainsFunc(s.Calls, isUpdate) {
 			return true
 		}

@@ -48,8 +48,8 @@ const checkStopScript = "find out what it does. If it removes the member or dele
 // risksAtStop lists how the pod would remove its member from the cluster, or delete its data, when
 // it stops: through a preStop hook, or through commands that a start script runs after the end of etcd.
 func (pod Start) risksAtStop() (risks []scriptRisk) {
-	pod.assumeMissing = true         // a script may do nothing if a certain file exists, but the file may be missing
-	etcd := sync.OnceValue(pod.Etcd) // takes long and is seldom needed
+	pod.assumeMissing = true // a script may do nothing if a certain file exists, but the file may be missing
+	etcd := sync.OnceValue(pod.Etcd)
 	for _, c := range pod.longRunningContainers() {
 		risks = append(risks, pod.risksOfStopHandler(c, etcd)...)
 		if c.Lifecycle != nil && c.Lifecycle.PreStop != nil {
@@ -62,8 +62,8 @@ func (pod Start) risksAtStop() (risks []scriptRisk) {
 func (pod Start) risksOfStopHandler(c *corev1.Container, etcd func() Process) []scriptRisk {
 	result := pod.simulate(c, commandLine(c))
 	result.Calls = callsAtStop(result.Calls)
-	return pod.risksOfStopScript(etcd, stopScript{
-		containerScript: containerScript{c, "the stop handler of container " + c.Name, commandLine(c), result},
+	return pod.risksOfStopScript(stopScript{
+		containerScript: containerScript{c, "the stop handler of container " + c.Name, commandLine(c), result, etcd},
 		sentence:        "container " + c.Name + " %s when it stops",
 		// A single word without a path is usually a function from a file of the image, which only stops etcd.
 		mayLeave: func(call script.Call) bool { return call.AtStop && strings.ContainsAny(call.UnreadProgram(), "/ ") },
@@ -87,9 +87,9 @@ func (pod Start) risksOfPreStop(c *corev1.Container, etcd func() Process) []scri
 	//   - without the data of etcd. If the hook checks the output of a program, both branches then count.
 	//   - with the data. If the hook deletes the data only if it exists, the deletion is then certain.
 	line := hook.Exec.Command
-	without, with := pod.simulate(c, line), pod.withExistingData(func() volumePath { return etcd().dataDir() }).simulate(c, line)
-	both := containerScript{c, name, line, without.and(with)}
-	risks := pod.risksOfStopScript(etcd, stopScript{containerScript: both, sentence: name + " %s", mayLeave: isUnknownProgram})
+	without, with := pod.simulate(c, line), pod.withExistingData(etcd).simulate(c, line)
+	both := containerScript{c, name, line, without.and(with), etcd}
+	risks := pod.risksOfStopScript(stopScript{containerScript: both, sentence: name + " %s", mayLeave: isUnknownProgram})
 	if strings.Contains(strings.Join(line, " "), "/opt/bitnami/scripts/etcd/prestop.sh") { // known to remove the member
 		for i := range risks {
 			risks[i].Remedy = replaceByHand + ". In bitnami's chart, the value removeMemberOnContainerTermination: false removes the hook"
@@ -116,13 +116,12 @@ type stopScript struct {
 }
 
 // risksOfStopScript returns the harm that the script is known to do, and the part that cannot be read.
-func (pod Start) risksOfStopScript(etcd func() Process, s stopScript) (risks []scriptRisk) {
-	dataDir := func() volumePath { return etcd().dataDir() }
+func (pod Start) risksOfStopScript(s stopScript) (risks []scriptRisk) {
 	var unread string
 	isCutOff := false
 	var unknownPrograms []script.Call
 	for i, call := range s.Calls {
-		switch harm := callRisk(call, s.container, dataDir); {
+		switch harm := s.harmOf(call); {
 		case call.Unread == overPodLimit:
 			isCutOff = true
 		case call.Unread != "":
@@ -130,7 +129,7 @@ func (pod Start) risksOfStopScript(etcd func() Process, s stopScript) (risks []s
 		case harm != "" && len(risks) == 0:
 			what := fmt.Sprintf(s.sentence, harm)
 			risks = append(risks, scriptRisk{place: s.name, Risk: guard.Risk{Kind: kindStop, What: what, Remedy: replaceByHand}})
-		case harm == "" && s.mayLeave(call) && s.container == etcd().Container:
+		case harm == "" && s.mayLeave(call) && s.container == s.etcd().Container:
 			unread = cmp.Or(unread, fmt.Sprintf(s.sentence, "runs "+nameOfUnread(call, s.Calls[:i]))+
 				", and etcdroll cannot check whether this removes the member from the cluster")
 			unknownPrograms = append(unknownPrograms, call)
