@@ -1,13 +1,10 @@
 package probe
 
 import (
-	"bytes"
 	"context"
 	"net"
 	"net/url"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -16,44 +13,13 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// work is what the metrics of a member show it doing. A defragmentation locks the database, which Status needs. A member
-// that needs a snapshot answers no read until it has applied it, and after a start it does not even serve its metrics.
-type work struct {
-	defragments      bool
-	receivesSnapshot bool
-	sendsSnapshotTo  []guard.ID
-}
-
-var snapshotSent = regexp.MustCompile(`^etcd_network_snapshot_send_inflights_total\{To="([0-9a-f]+)"\}$`)
-
-// add takes one line of the metrics.
-func (w *work) add(line []byte) {
-	series, text, _ := bytes.Cut(line, []byte(" "))
-	name, _, _ := bytes.Cut(series, []byte("{"))
-	inProgress := func() bool {
-		count, _ := strconv.ParseFloat(string(text), 64)
-		return count > 0
-	}
-	switch string(name) {
-	case "etcd_disk_defrag_inflight":
-		w.defragments = inProgress()
-	case "etcd_network_snapshot_receive_inflights_total", "etcd_server_snapshot_apply_in_progress_total":
-		w.receivesSnapshot = w.receivesSnapshot || inProgress()
-	case "etcd_network_snapshot_send_inflights_total":
-		var to guard.ID
-		if found := snapshotSent.FindSubmatch(series); found != nil && inProgress() && to.UnmarshalText(found[1]) == nil {
-			w.sendsSnapshotTo = append(w.sendsSnapshotTo, to)
-		}
-	}
-}
-
 // workTimeout is longer than metricsTimeout, because without an answer a busy member counts as dead.
 const workTimeout = 2 * time.Second
 
-func readWork(ctx context.Context, e etcd.Endpoint) work {
+func readWork(ctx context.Context, e etcd.Endpoint) metrics {
 	ctx, cancel := context.WithTimeout(ctx, workTimeout)
 	defer cancel()
-	return readMetrics(ctx, e, 0).work
+	return readMetrics(ctx, e, 0)
 }
 
 // finish is the third step of Probe. It asks each member for its last Status, and the metrics why one does not answer.
@@ -63,7 +29,7 @@ func finish(ctx context.Context, sessions []*session, end time.Time) {
 	defer cancel()
 	receivers := snapshotReceivers(forMetrics, sessions)
 	askAll(sessions, func(s *session) {
-		var own work
+		var own metrics
 		var isReceiver bool
 		var questions sync.WaitGroup
 		askMetrics := sync.OnceFunc(func() {
@@ -92,9 +58,9 @@ func (s *session) mayBeBusy() bool {
 }
 
 // ownWork does not wait a second time for an address that has accepted no connection, such as that of a dead node.
-func (s *session) ownWork(ctx context.Context) work {
+func (s *session) ownWork(ctx context.Context) metrics {
 	if connected, _ := s.client.state.get(); !connected {
-		return work{}
+		return metrics{}
 	}
 	return readWork(ctx, s.endpoint)
 }

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strconv"
 	"time"
 
@@ -21,18 +20,17 @@ const (
 	maxMetrics     = 8 << 20     // bytes; etcd has about 200 KiB
 )
 
-// activePeer matches the line in which a member says whether it is connected to one peer.
-var activePeer = regexp.MustCompile(`^etcd_network_active_peers\{Local="([0-9a-f]+)",Remote="([0-9a-f]+)"\} (\S+)`)
-
-// snapshotCount begins the line in which a member counts the snapshots since its start.
-const snapshotCount = "etcd_debugging_snap_save_total_duration_seconds_count "
-
 // metrics are what only the metrics of a member say. The zero value says nothing.
 type metrics struct {
 	activePeers  []guard.ID
 	madeSnapshot guard.Answer
 	memory       guard.Memory
-	work         work
+
+	// What the member is doing. A defragmentation locks the database, which Status needs. A member that needs a
+	// snapshot answers no read until it has applied it, and after a start it does not even serve its metrics.
+	defragments      bool
+	receivesSnapshot bool
+	sendsSnapshotTo  []guard.ID
 }
 
 // addMetrics asks for the active peers, the snapshots and the memory. A failure is not the member's fault, because etcd
@@ -82,33 +80,12 @@ func requestMetrics(ctx context.Context, e etcd.Endpoint, host string, self guar
 	return parseMetrics(answer.Body, self), answer.StatusCode
 }
 
-// parseMetrics counts a peer with a value above 0 as active. A peer that was never connected has no line, so a text
-// that breaks off says nothing.
+// parseMetrics needs the whole text. A peer that was never connected has no line, so a text that breaks off says nothing.
 func parseMetrics(text io.Reader, self guard.ID) (m metrics) {
 	lines := bufio.NewScanner(text)
 	for lines.Scan() {
-		if count, isCount := bytes.CutPrefix(lines.Bytes(), []byte(snapshotCount)); isCount {
-			m.madeSnapshot = guard.No
-			if n, _ := strconv.ParseFloat(string(count), 64); n > 0 {
-				m.madeSnapshot = guard.Yes
-			}
-		}
-		addMemory(&m.memory, lines.Bytes())
-		m.work.add(lines.Bytes())
-		found := activePeer.FindSubmatch(lines.Bytes())
-		if found == nil || string(found[1]) != self.String() {
-			continue
-		}
-		var peer guard.ID
-		value, err := strconv.ParseFloat(string(found[3]), 64)
-		if err != nil || peer.UnmarshalText(found[2]) != nil {
+		if m.add(lines.Bytes(), self) != nil {
 			return metrics{}
-		}
-		if m.activePeers == nil {
-			m.activePeers = []guard.ID{}
-		}
-		if value > 0 {
-			m.activePeers = append(m.activePeers, peer)
 		}
 	}
 	if lines.Err() != nil {
@@ -117,25 +94,59 @@ func parseMetrics(text io.Reader, self guard.ID) (m metrics) {
 	return m
 }
 
-// addMemory takes the value of the line, if it is about the memory.
-func addMemory(m *guard.Memory, line []byte) {
-	var field *int64
-	name, text, _ := bytes.Cut(line, []byte(" "))
+// add takes one line. A value that is no number counts as 0, but for a peer it is an error, because 0 is evidence there.
+func (m *metrics) add(line []byte, self guard.ID) error {
+	series, text, _ := bytes.Cut(line, []byte(" "))
+	name, labels, _ := bytes.Cut(series, []byte("{"))
+	value, err := strconv.ParseFloat(string(text), 64)
 	switch string(name) {
 	case "go_memstats_heap_alloc_bytes":
-		field = &m.Heap
+		m.memory.Heap = amountOr(value, 0)
 	case "go_memstats_next_gc_bytes":
-		field = &m.HeapGoal
+		m.memory.HeapGoal = amountOr(value, 0)
 	case "go_gc_gogc_percent":
-		field = &m.GCPercent
+		m.memory.GCPercent = amountOr(value, -1) // Go reports "off" as the largest number
 	case "process_resident_memory_bytes":
-		field = &m.Resident
-	default:
-		return
+		m.memory.Resident = amountOr(value, 0)
+	case "etcd_debugging_snap_save_total_duration_seconds_count": // since the start of the member
+		m.madeSnapshot = guard.No
+		if value > 0 {
+			m.madeSnapshot = guard.Yes
+		}
+	case "etcd_disk_defrag_inflight":
+		m.defragments = value > 0
+	case "etcd_network_snapshot_receive_inflights_total", "etcd_server_snapshot_apply_in_progress_total":
+		m.receivesSnapshot = m.receivesSnapshot || value > 0
+	case "etcd_network_snapshot_send_inflights_total":
+		if peer, isNamed := idAfter(`To="`, labels); isNamed && value > 0 {
+			m.sendsSnapshotTo = append(m.sendsSnapshotTo, peer)
+		}
+	case "etcd_network_active_peers":
+		peer, isOwn := idAfter(`Local="`+self.String()+`",Remote="`, labels)
+		if !isOwn {
+			return nil
+		}
+		if m.activePeers == nil {
+			m.activePeers = []guard.ID{}
+		}
+		if value > 0 {
+			m.activePeers = append(m.activePeers, peer)
+		}
+		return err
 	}
-	if value, _ := strconv.ParseFloat(string(text), 64); value >= 0 && value < 1<<62 {
-		*field = int64(value)
-	} else if field == &m.GCPercent { // Go reports "off" as the largest number
-		*field = -1
+	return nil
+}
+
+// idAfter reads the ID that follows the prefix, and ends the labels.
+func idAfter(prefix string, labels []byte) (id guard.ID, found bool) {
+	rest, hasPrefix := bytes.CutPrefix(labels, []byte(prefix))
+	err := id.UnmarshalText(bytes.TrimSuffix(rest, []byte(`"}`)))
+	return id, hasPrefix && err == nil
+}
+
+func amountOr(value float64, outOfRange int64) int64 {
+	if value >= 0 && value < 1<<62 {
+		return int64(value)
 	}
+	return outOfRange
 }
