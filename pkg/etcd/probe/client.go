@@ -137,29 +137,28 @@ func call[Response any](ctx context.Context, c *memberClient, name string,
 // authenticate is the name of the call that contains the password.
 const authenticate = "Authenticate"
 
-func (c *memberClient) authenticate(ctx context.Context, user, password string) (*clientv3.AuthenticateResponse, *Failure) {
-	return call(ctx, c, authenticate, func(api etcdAPI, ctx context.Context) (*clientv3.AuthenticateResponse, error) {
+// authenticate asks for a token. The result also shows whether authentication is enabled in etcd.
+func (c *memberClient) authenticate(ctx context.Context, user, password string) (token string, enabled guard.Answer, failure *Failure) {
+	answer, failure := call(ctx, c, authenticate, func(api etcdAPI, ctx context.Context) (*clientv3.AuthenticateResponse, error) {
 		return api.Authenticate(ctx, user, password)
 	})
-}
-
-// logIn gets a token if there is a password. The result also shows whether authentication is
-// enabled in etcd.
-func (c *memberClient) logIn(ctx context.Context) (enabled guard.Answer, failure *Failure) {
-	if c.credentials.Password == "" {
-		return guard.Unknown, nil
-	}
-	answer, failure := c.authenticate(ctx, c.credentials.User, c.credentials.Password)
 	switch {
 	case failure == nil:
-		c.token = answer.Token
-		return guard.Yes, nil
+		return answer.Token, guard.Yes, nil
 	case errors.Is(failure, rpctypes.ErrAuthNotEnabled):
-		return guard.No, nil
+		return "", guard.No, nil
 	case failure.Problem == guard.Unauthenticated:
-		return guard.Yes, failure
+		return "", guard.Yes, failure
 	}
-	return guard.Unknown, failure
+	return "", guard.Unknown, failure
+}
+
+// logIn gets a token if there is a password.
+func (c *memberClient) logIn(ctx context.Context) (enabled guard.Answer, failure *Failure) {
+	if c.credentials.Password != "" {
+		c.token, enabled, failure = c.authenticate(ctx, c.credentials.User, c.credentials.Password)
+	}
+	return enabled, failure
 }
 
 // status asks the member for its own state, which needs no quorum.
@@ -248,12 +247,6 @@ func alarmKind(t pb.AlarmType) (guard.AlarmKind, string) {
 // must not call AuthStatus, which adds an entry to the raft log: members before 3.5 end with a panic when they
 // read this entry, also after each restart.
 func (c *memberClient) authEnabled(ctx context.Context) guard.Answer {
-	_, failure := c.authenticate(ctx, "", "")
-	switch {
-	case failure != nil && errors.Is(failure, rpctypes.ErrAuthNotEnabled):
-		return guard.No
-	case failure != nil && failure.Problem == guard.Unauthenticated:
-		return guard.Yes
-	}
-	return guard.Unknown
+	_, enabled, _ := c.authenticate(ctx, "", "")
+	return enabled
 }
