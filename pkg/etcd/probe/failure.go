@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -96,11 +97,8 @@ func (c *memberClient) explainError(call string, took time.Duration, sent bool, 
 	case code == codes.Canceled:
 		f.Text = "cancelled by the caller"
 	case noConnection.Text != "":
-		f.Problem, f.Text, f.cause = noConnection.Problem, noConnection.Text, errors.Join(err, noConnection.cause)
-		f.alert = alertIn(noConnection.cause)
-		if c.endpoint.TLS != nil && mayBePlainHTTP(noConnection.cause) {
-			f.Setting = guard.Setting{Key: "tls.enabled", Value: "false"}
-		}
+		*f = noConnection
+		f.Call, f.cause = call, errors.Join(err, noConnection.cause)
 	case code == codes.DeadlineExceeded:
 		f.Problem, f.Text = guard.TimedOut, "no answer within "+roundedText(took)
 	case strings.HasPrefix(text, "request timed out"): // etcd has answered that it could not finish in time
@@ -129,11 +127,10 @@ func (c *memberClient) explainNoConnection(code codes.Code, took time.Duration) 
 	tcpConnected, cause := c.state.get()
 	address := c.endpoint.Address
 	switch {
-	case isDialError(cause):
-		return Failure{Problem: guard.Unreachable, Text: dialErrorText(address, cause), cause: cause}
 	case cause != nil:
-		problem, text := c.explainHandshake(cause)
-		return Failure{Problem: problem, Text: text, cause: cause}
+		f := c.explainCause(cause)
+		f.cause = cause
+		return f
 	case c.hasSentCall.Load(): // an earlier call found a connection
 		return Failure{}
 	case !tcpConnected:
@@ -153,58 +150,40 @@ func (c *memberClient) explainBroken(text string) string {
 	return text
 }
 
-// mayBePlainHTTP says that a TLS handshake has failed as it does with a server without TLS.
-func mayBePlainHTTP(cause error) bool {
-	return errors.As(cause, new(tls.RecordHeaderError)) || errors.Is(cause, io.EOF) || errors.Is(cause, syscall.ECONNRESET)
-}
-
 // isDialError says that no TCP connection was made.
 func isDialError(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "dial"
 }
 
-// dialErrorText explains why no TCP connection was made.
-func dialErrorText(address string, cause error) string {
-	var op *net.OpError
-	if errors.As(cause, &op) && op.Err != nil {
-		cause = op.Err
-	}
-	text := strings.TrimPrefix(cause.Error(), "connect: ")
-	return fmt.Sprintf("no connection to %s: %s", address, text)
-}
-
-// explainHandshake explains why the TLS handshake failed, and what to do.
-func (c *memberClient) explainHandshake(cause error) (guard.Problem, string) {
-	refused := fmt.Sprintf("certificate of %s at %s refused", serverName(c.endpoint), c.endpoint.Address)
-	var (
-		wrongName x509.HostnameError
-		other     *tls.CertificateVerificationError
-	)
+// explainCause explains why no TCP connection was made or why the TLS handshake failed, and what to do.
+func (c *memberClient) explainCause(cause error) Failure {
+	const ifPlain = "; if etcd serves plain HTTP, set tls.enabled to false"
+	address, withoutTLS := c.endpoint.Address, guard.Setting{Key: "tls.enabled", Value: "false"}
+	refused := fmt.Sprintf("certificate of %s at %s refused", serverName(c.endpoint), address)
+	wrongName, isWrongName := errors.AsType[x509.HostnameError](cause)
+	unverified, isUnverified := errors.AsType[*tls.CertificateVerificationError](cause)
 	switch {
+	case isDialError(cause):
+		dial, _ := errors.AsType[*net.OpError](cause)
+		why := strings.TrimPrefix(cmp.Or(dial.Err, cause).Error(), "connect: ")
+		return Failure{Problem: guard.Unreachable, Text: "no connection to " + address + ": " + why}
 	case isAlert(cause):
-		return guard.CertificateRefused, c.endpoint.Address + " refused our client certificate: " + alertIn(cause)
-	case errors.As(cause, &wrongName):
-		return guard.CertificateRefused, refused + ": name mismatch, " + strings.TrimPrefix(wrongName.Error(), "x509: ") + "; set tls.serverName to a name in the certificate"
-	case errors.As(cause, &other):
-		return guard.CertificateRefused, refused + ": " + safetext.Verification(other.Err, time.Now())
+		_, alert, _ := strings.Cut(cause.Error(), "tls: ")
+		return Failure{Problem: guard.CertificateRefused, Text: address + " refused our client certificate: " + alert, alert: alert}
+	case isWrongName:
+		why := strings.TrimPrefix(wrongName.Error(), "x509: ")
+		return Failure{Problem: guard.CertificateRefused, Text: refused + ": name mismatch, " + why + "; set tls.serverName to a name in the certificate"}
+	case isUnverified:
+		return Failure{Problem: guard.CertificateRefused, Text: refused + ": " + safetext.Verification(unverified.Err, time.Now())}
 	case errors.As(cause, new(tls.RecordHeaderError)):
-		return guard.OtherProblem, c.endpoint.Address + " does not speak TLS; if etcd serves plain HTTP, set tls.enabled to false"
+		return Failure{Problem: guard.OtherProblem, Text: address + " does not speak TLS" + ifPlain, Setting: withoutTLS}
 	case errors.Is(cause, io.EOF), errors.Is(cause, syscall.ECONNRESET): // etcd closes a connection whose protocol it does not know
-		return guard.Unreachable, c.endpoint.Address + " closed the connection in the TLS handshake; if etcd serves plain HTTP, set tls.enabled to false"
+		return Failure{Problem: guard.Unreachable, Text: address + " closed the connection in the TLS handshake" + ifPlain, Setting: withoutTLS}
 	case errors.Is(cause, context.DeadlineExceeded):
-		return guard.TimedOut, c.endpoint.Address + " did not finish the TLS handshake"
+		return Failure{Problem: guard.TimedOut, Text: address + " did not finish the TLS handshake"}
 	}
-	return guard.Unreachable, fmt.Sprintf("TLS handshake with %s: %s", c.endpoint.Address, cause)
-}
-
-// alertIn returns the TLS alert that the member has sent, or "".
-func alertIn(cause error) string {
-	if cause == nil || !isAlert(cause) {
-		return ""
-	}
-	_, alert, _ := strings.Cut(cause.Error(), "tls: ")
-	return alert
+	return Failure{Problem: guard.Unreachable, Text: fmt.Sprintf("TLS handshake with %s: %s", address, cause)}
 }
 
 // etcdMessage returns the text of an error without gRPC's and etcd's prefixes.
