@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -68,14 +69,13 @@ func (s *session) ownWork(ctx context.Context) metrics {
 // snapshotReceivers returns a function that lists the pods to which the leader sends a snapshot. Only its first call
 // asks the leader. It works on copies, because the sessions go on meanwhile.
 func snapshotReceivers(ctx context.Context, sessions []*session) func() []int {
-	answering := leaderFirst(sessions)
-	if len(answering) == 0 || answering[0].member.ID != answering[0].member.Leader {
+	leader := lookup.First(sessions, (*session).leads)
+	if leader == nil {
 		return func() []int { return nil }
 	}
-	leader, peers := answering[0].endpoint, answering[0].member.Peers
-	podOf := podsOfMembers(sessions, peers)
+	endpoint, podOf := leader.endpoint, podsOfMembers(sessions, leader.member.Peers)
 	return sync.OnceValue(func() (pods []int) {
-		for _, id := range readWork(ctx, leader).sendsSnapshotTo {
+		for _, id := range readWork(ctx, endpoint).sendsSnapshotTo {
 			if pod, isKnown := podOf[id]; isKnown {
 				pods = append(pods, pod)
 			}

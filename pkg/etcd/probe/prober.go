@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -103,37 +104,25 @@ func (p Prober) askInParallel(ctx context.Context, sessions []*session, r *etcd.
 // leaderCommit returns the commit index that the leader itself reports. A member that has applied less is behind.
 // The result is 0 if the members name different leaders.
 func leaderCommit(sessions []*session) uint64 {
-	leader, commit := guard.ID(0), uint64(0)
-	for _, s := range sessions {
-		m := s.member
-		switch {
-		case m.Leader == 0: // it has not answered, or has lost its peers; the gates decide whether that matters
-			continue
-		case leader != 0 && m.Leader != leader:
-			return 0
-		}
-		leader = m.Leader
-		if m.ID == m.Leader {
-			commit = s.commit
-		}
+	leader := lookup.First(sessions, (*session).leads)
+	namesAnother := func(s *session) bool {
+		// A member that names none has not answered, or has lost its peers. The gates decide whether that matters.
+		return s.member.Leader != 0 && s.member.Leader != leader.member.ID
 	}
-	return commit
+	if leader == nil || slices.ContainsFunc(sessions, namesAnother) {
+		return 0
+	}
+	return leader.commit
 }
+
+func (s *session) leads() bool { return s.member.Leader != 0 && s.member.Leader == s.member.ID }
 
 // leaderFirst returns the members that have answered, the leader first. Questions about the
 // whole cluster go to the first one, because a follower often has to ask the leader itself.
 func leaderFirst(sessions []*session) []*session {
-	var answering []*session
-	for _, s := range sessions {
-		switch {
-		case !s.identified:
-		case s.member.ID == s.member.Leader:
-			answering = slices.Insert(answering, 0, s)
-		default:
-			answering = append(answering, s)
-		}
-	}
-	return answering
+	answering := lookup.Where(sessions, func(s *session) bool { return s.identified })
+	followers := lookup.Where(answering, func(s *session) bool { return !s.leads() })
+	return append(lookup.Where(answering, (*session).leads), followers...)
 }
 
 // readAlarms asks one member for the alarms of the whole cluster. If this fails, it asks the
