@@ -14,6 +14,10 @@ import (
 // rootOf returns the failed gate that explains the failed finding f, or "".
 func (v Verdict) rootOf(f Finding, s Snapshot, p Plan) Gate {
 	isUnready := func(i int) bool { return v.Get(PodsReady).Pods.has(i) }
+	areSilent := f.Pods.all(func(i int) bool { return !s.Member(i).Reached })
+	areLeaderless := f.Pods.all(func(i int) bool { return s.Member(i).Leader == 0 })
+	haveNoList := f.Pods.all(func(i int) bool { return s.Member(i).Peers == nil })
+	cannotElect := areLeaderless && s.tooFewAnswer()
 	switch {
 	case f.BecauseUnreachable:
 		return MembersReachable
@@ -29,8 +33,18 @@ func (v Verdict) rootOf(f Finding, s Snapshot, p Plan) Gate {
 		return v.firstFailed(ChangeSafe)
 	case slices.Contains(needALeader, f.Gate) && v.excusesAllMembers(s):
 		return v.firstFailed(QuorumRemains)
+	case f.Gate == LeaderAgreed && (areSilent || cannotElect):
+		return v.firstFailed(MembersReachable)
+	case f.Gate == LinearizableRead && areLeaderless:
+		return v.firstFailed(LeaderAgreed)
+	case f.Gate == CaughtUp && (s.Commit == 0 || areLeaderless):
+		return v.firstFailed(LeaderAgreed)
+	case f.Gate == NoLearners && haveNoList:
+		return v.firstFailed(MembershipMatches)
+	case f.Gate == NoAlarms && s.AlarmsRead == Unknown:
+		return v.firstFailed(LinearizableRead)
 	}
-	return v.rootAmongMembers(f, s)
+	return ""
 }
 
 var needALeader = []Gate{LeaderAgreed, CaughtUp, NoAlarms}
@@ -38,35 +52,6 @@ var needALeader = []Gate{LeaderAgreed, CaughtUp, NoAlarms}
 // excusesAllMembers says that no member answers, and that the plan expects this of each, because all need a repair.
 func (v Verdict) excusesAllMembers(s Snapshot) bool {
 	return v.Get(MembersReachable).Passed && !slices.ContainsFunc(s.Members, func(m Member) bool { return m.Reached })
-}
-
-func (v Verdict) rootAmongMembers(f Finding, s Snapshot) Gate {
-	isLeaderless := func(i int) bool { return s.Member(i).Leader == 0 }
-	hasNoList := func(i int) bool { return s.Member(i).Peers == nil }
-	isSilent := func(i int) bool { return !s.Member(i).Reached }
-	switch f.Gate {
-	case LeaderAgreed:
-		if f.Pods.all(isSilent) || f.Pods.all(isLeaderless) && s.tooFewAnswer() {
-			return v.firstFailed(MembersReachable)
-		}
-	case LinearizableRead:
-		if f.Pods.all(isLeaderless) {
-			return v.firstFailed(LeaderAgreed)
-		}
-	case CaughtUp:
-		if s.Commit == 0 || f.Pods.all(isLeaderless) {
-			return v.firstFailed(LeaderAgreed)
-		}
-	case NoLearners:
-		if f.Pods.all(hasNoList) {
-			return v.firstFailed(MembershipMatches)
-		}
-	case NoAlarms:
-		if s.AlarmsRead == Unknown {
-			return v.firstFailed(LinearizableRead)
-		}
-	}
-	return ""
 }
 
 func (v Verdict) firstFailed(gates ...Gate) Gate {
