@@ -3,6 +3,8 @@ package guard
 import (
 	"fmt"
 	"time"
+
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 )
 
 // statusCurrent passes when the StatefulSet is not being deleted and its controller has
@@ -81,9 +83,9 @@ func podProblem(p Pod) string {
 	case p.HeldBy != "":
 		return "is terminating, and the finalizer " + p.HeldBy + " keeps it"
 	case p.Terminating:
-		return withDetail("is terminating", p.Disruption)
+		return safetext.WithDetail("is terminating", p.Disruption)
 	case !p.Ready:
-		return withDetail("is not Ready", p.Detail)
+		return safetext.WithDetail("is not Ready", p.Detail)
 	}
 	return ""
 }
@@ -175,5 +177,5 @@ func disruptionAllowed(s Snapshot, p Plan) Finding {
 	if !IsPlainName(b.Name) {
 		advice = Advice{}
 	}
-	return fail(withDetail(measured, b.Detail), threshold).advising(advice)
+	return fail(safetext.WithDetail(measured, b.Detail), threshold).advising(advice)
 }

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 )
@@ -51,7 +52,7 @@ func membersReachable(s Snapshot, p Plan) Finding {
 		if m.Reached && m.ID != 0 {
 			return ""
 		}
-		return cmp.Or(s.Busy(i), withDetail("did not answer", m.Detail))
+		return cmp.Or(s.Busy(i), safetext.WithDetail("did not answer", m.Detail))
 	})
 	f := failIfAny(s, problems, "all answered", "every member answers Status")
 	for _, i := range f.Pods.Indexes() {
@@ -87,18 +88,10 @@ func linearizableRead(s Snapshot, p Plan) Finding {
 		if m.Read == Yes {
 			return ""
 		}
-		return cmp.Or(s.Busy(i), withDetail("gave no linearizable read", m.Detail))
+		return cmp.Or(s.Busy(i), safetext.WithDetail("gave no linearizable read", m.Detail))
 	})
 	f := failIfAny(s, problems, "all answered", "every voter answers a linearizable read")
 	return f.advising(silenceAdvice(s, f.Pods))
-}
-
-// withDetail adds what etcd or Kubernetes says about the problem, if that is known.
-func withDetail(problem, detail string) string {
-	if detail == "" {
-		return problem
-	}
-	return problem + ": " + detail
 }
 
 // membershipMatches passes when every member lists exactly the members that run in the
@@ -163,7 +156,7 @@ func membershipProblem(s Snapshot, p Plan, i int, usual Member) string {
 	}
 	switch {
 	case m.Peers == nil:
-		return withDetail("gave no member list", m.Detail)
+		return safetext.WithDetail("gave no member list", m.Detail)
 	case m.Cluster == 0 || m.Cluster != usual.Cluster:
 		return fmt.Sprintf("has cluster id %s, others %s", m.Cluster, usual.Cluster)
 	case s.Baseline.Members[i] != 0 && s.Baseline.Members[i] != m.ID:
@@ -216,7 +209,7 @@ func votersIn(peers []Peer) int {
 func noLearners(s Snapshot, p Plan) Finding {
 	problems := memberProblems(s, p, func(_ int, m Member) string {
 		if m.Peers == nil {
-			return withDetail("gave no member list", m.Detail)
+			return safetext.WithDetail("gave no member list", m.Detail)
 		}
 		if m.Learner {
 			return "is a learner"

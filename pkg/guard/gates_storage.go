@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
@@ -44,7 +45,7 @@ func noAlarms(s Snapshot, p Plan) Finding {
 
 func unreadAlarms(s Snapshot, threshold string) Finding {
 	asked := slices.IndexFunc(s.Members, func(m Member) bool { return m.Reached && m.Detail != "" })
-	f := fail(withDetail("alarms could not be read", s.Member(asked).Detail), threshold)
+	f := fail(safetext.WithDetail("alarms could not be read", s.Member(asked).Detail), threshold)
 	if s.AlarmsRead == No {
 		return f.advising(Say("Give etcdroll an etcd user that may list the alarms."))
 	}
