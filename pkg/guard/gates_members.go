@@ -162,13 +162,9 @@ func membershipProblem(s Snapshot, p Plan, i int, usual Member) string {
 	case s.Baseline.Members[i] != 0 && s.Baseline.Members[i] != m.ID:
 		return fmt.Sprintf("is member %s, was %s when the rollout began", m.ID, s.Baseline.Members[i])
 	}
-	mayBeUnstarted := silentBrokenPods(s, p)
-	for _, peer := range m.Peers {
-		if peer.Name == "" {
-			if mayBeUnstarted--; mayBeUnstarted < 0 {
-				return fmt.Sprintf("lists member %s that never started", peer.ID)
-			}
-		}
+	unstarted := lookup.Where(m.Peers, func(peer Peer) bool { return peer.Name == "" })
+	if excused := silentBrokenPods(s, p); len(unstarted) > excused {
+		return fmt.Sprintf("lists member %s that never started", unstarted[excused].ID)
 	}
 	voters := votersIn(m.Peers)
 	switch {
