@@ -38,32 +38,31 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 	if p.Terminating {
 		p.StopsBy = pod.DeletionTimestamp.Time
 	}
-	if c := condition(pod, corev1.DisruptionTarget); c != nil && c.Status == corev1.ConditionTrue {
+	if c := condition(pod, corev1.DisruptionTarget); c.Status == corev1.ConditionTrue {
 		p.Disruption = detail(cmp.Or(c.Message, c.Reason))
 	}
 	if grace := pod.DeletionGracePeriodSeconds; grace != nil && *grace == 0 { // as the kubelet sets it at the end
 		p.HeldBy = strings.Join(pod.Finalizers, ", ")
 	}
-	if c := condition(pod, corev1.PodReady); c != nil {
-		p.Ready = c.Status == corev1.ConditionTrue && pod.Status.Phase == corev1.PodRunning
-		if !c.LastTransitionTime.IsZero() {
-			p.ReadyChanged = c.LastTransitionTime.Time
-		}
+	ready := condition(pod, corev1.PodReady)
+	p.Ready = ready.Status == corev1.ConditionTrue && pod.Status.Phase == corev1.PodRunning
+	if !ready.LastTransitionTime.IsZero() {
+		p.ReadyChanged = ready.LastTransitionTime.Time
 	}
 	if etcd := podspec.OfPod(pod, podspec.NoConfigMaps).Etcd(); etcd.Container != nil {
-		s := statusOf(pod, etcd.Container.Name)
-		if s != nil && s.State.Running != nil {
+		s := podspec.StatusOf(pod, etcd.Container.Name)
+		if s.State.Running != nil {
 			p.Started, p.FirstRun = s.State.Running.StartedAt.Time, s.RestartCount == 0
 		}
 		p.HasReadinessProbe = etcd.Container.ReadinessProbe != nil
-		p.SidecarFails = s != nil && !p.Ready && sidecarFails(pod, *s)
+		p.SidecarFails = s.Name != "" && !p.Ready && sidecarFails(pod, s)
 	}
 	if !p.Ready {
 		p.Trouble, p.Detail = trouble(pod)
 		p.CouldStart = couldStart(pod)
 		// For a silent node, Kubernetes changes only the condition Ready.
 		containers := condition(pod, corev1.ContainersReady)
-		p.NodeSilent = containers != nil && containers.Status == corev1.ConditionTrue && len(pod.Spec.ReadinessGates) == 0
+		p.NodeSilent = containers.Status == corev1.ConditionTrue && len(pod.Spec.ReadinessGates) == 0
 	}
 	return p
 }
@@ -100,7 +99,7 @@ func mayHaveLostIP(pod *corev1.Pod, now time.Time) bool {
 	switch {
 	case phase == corev1.PodFailed, phase == corev1.PodSucceeded:
 		return true
-	case sandbox != nil && sandbox.Status == corev1.ConditionFalse:
+	case sandbox.Status == corev1.ConditionFalse:
 		return true // the pod has no network any more; a crash of a container does not cause this
 	case pod.DeletionTimestamp != nil && now.After(pod.DeletionTimestamp.Time):
 		return true // the grace period is over, so the pod was killed or its node is lost
@@ -108,12 +107,9 @@ func mayHaveLostIP(pod *corev1.Pod, now time.Time) bool {
 	return false
 }
 
-func condition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodCondition {
-	return lookup.Find(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
-}
-
-func statusOf(pod *corev1.Pod, container string) *corev1.ContainerStatus {
-	return lookup.Find(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == container })
+// condition is empty if the pod lacks it.
+func condition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
+	return lookup.First(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
 }
 
 // troubles lists the reasons why a container does not start, if waiting longer does not
@@ -136,7 +132,7 @@ var troubles = map[string]guard.Trouble{
 // trouble says why a pod that is not Ready needs help. It returns NoTrouble if the pod may only
 // need more time. The text says in both cases what the pod waits for.
 func trouble(pod *corev1.Pod) (guard.Trouble, string) {
-	if c := condition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
+	if c := condition(pod, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
 		why, _, _ := strings.Cut(c.Message, " preemption: ") // the rest only says that evicting others would not help
 		return guard.Unschedulable, detail(c.Reason + ": " + strings.TrimSuffix(why, ","))
 	}
@@ -166,14 +162,12 @@ func phaseOf(pod *corev1.Pod) string {
 func whyUnready(pod *corev1.Pod) string {
 	var causes []string
 	for _, gate := range pod.Spec.ReadinessGates {
-		if c := condition(pod, gate.ConditionType); c != nil && c.Status != corev1.ConditionTrue {
+		if c := condition(pod, gate.ConditionType); c.Type != "" && c.Status != corev1.ConditionTrue {
 			causes = append(causes, fmt.Sprintf("readiness gate %s: %s", c.Type, cmp.Or(c.Message, c.Reason, string(c.Status))))
 		}
 	}
-	if c := condition(pod, corev1.PodReady); c != nil && len(causes) == 0 {
-		return cmp.Or(c.Message, c.Reason)
-	}
-	return strings.Join(causes, "; ")
+	ready := condition(pod, corev1.PodReady)
+	return cmp.Or(strings.Join(causes, "; "), ready.Message, ready.Reason)
 }
 
 // detailLength limits the text about one pod in a message, in characters.

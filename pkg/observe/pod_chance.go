@@ -9,12 +9,10 @@ import (
 
 // couldStart is the latest moment at which the kubelet got a new chance to start the containers of the pod.
 func couldStart(pod *corev1.Pod) time.Time {
-	moments := []time.Time{{}}
+	var moments []time.Time
 	// The condition Ready changes when a node falls silent. ContainersReady changes only when its kubelet is back.
 	for _, kind := range []corev1.PodConditionType{corev1.PodScheduled, corev1.ContainersReady, corev1.PodReadyToStartContainers} {
-		if c := condition(pod, kind); c != nil {
-			moments = append(moments, c.LastTransitionTime.Time)
-		}
+		moments = append(moments, condition(pod, kind).LastTransitionTime.Time)
 	}
 	for _, s := range pod.Status.ContainerStatuses {
 		if ended := s.State.Terminated; ended != nil && ended.Reason != "StartError" { // which repeats without end
