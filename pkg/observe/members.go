@@ -40,8 +40,7 @@ func (o *Observer) readMembersAndBudgets(ctx context.Context, s *Observation) er
 		others.Go(func() { dns = o.Resolve(ctx, s.PodObjects) })
 	}
 	if s.Intent.Kind == roll.Evict {
-		pods := slices.Clone(s.Pods)
-		others.Go(func() { drained = o.onDrainedNodes(ctx, pods) })
+		others.Go(func() { drained = o.onDrainedNodes(ctx, s.Pods) })
 	}
 	membersErr := o.askMembers(ctx, s)
 	others.Wait()
@@ -59,17 +58,12 @@ var drainTaints = []string{"karpenter.sh/disrupted", "ToBeDeletedByClusterAutosc
 // onDrainedNodes lists the pods whose nodes are being drained, or will be next. If etcdroll cannot read a node,
 // for example because it has no right to, the node counts as not drained. At worst, the leadership
 // then moves once more than necessary.
-func (o *Observer) onDrainedNodes(ctx context.Context, pods []guard.Pod) (indexes []int) {
+func (o *Observer) onDrainedNodes(ctx context.Context, pods []guard.Pod) []int {
 	drains := func(t corev1.Taint) bool { return slices.Contains(drainTaints, t.Key) }
-	for i, pod := range pods {
-		if pod.Node == "" {
-			continue
-		}
-		if node, err := o.API.Node(ctx, pod.Node); err == nil && (node.Spec.Unschedulable || slices.ContainsFunc(node.Spec.Taints, drains)) {
-			indexes = append(indexes, i)
-		}
-	}
-	return indexes
+	return lookup.Indexes(len(pods), func(i int) bool {
+		node, err := o.nodeIfAny(ctx, pods[i].Node)
+		return err == nil && node != nil && (node.Spec.Unschedulable || slices.ContainsFunc(node.Spec.Taints, drains))
+	})
 }
 
 // askMembers reads the credentials and asks all members for their state. If the settings or the credentials of a pod
