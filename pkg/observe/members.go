@@ -153,7 +153,8 @@ func (s *Observation) findEndpoints(routes []route) []etcd.Endpoint {
 // them. If all members refused them, a person must correct them, so this is a problem with the
 // configuration. If only some did, the gates report these members.
 func (s *Observation) explainRefusals(routes []route) {
-	asked, refused, message := 0, 0, ""
+	asked := 0
+	var refusals []string
 	for i, m := range s.Members {
 		if s.connection.Endpoints[i].Absent {
 			continue
@@ -169,16 +170,12 @@ func (s *Observation) explainRefusals(routes []route) {
 		if own := routes[i].problem; own != nil && !m.Reached {
 			s.Members[i].Detail += "; the credentials of its own pod cannot be used: " + own.Message
 		}
-		if !refuses {
-			continue
-		}
-		refused++
-		if message == "" {
-			message = fmt.Sprintf("%s: %s", s.Set.PodName(i), s.Members[i].Detail)
+		if refuses {
+			refusals = append(refusals, s.Set.PodName(i)+": "+s.Members[i].Detail)
 		}
 	}
-	if asked > 0 && refused == asked {
-		setting := guard.Setting{}
+	if asked > 0 && len(refusals) == asked {
+		message, setting := refusals[0], guard.Setting{}
 		if s.Auth == guard.Yes && s.Settings.AuthSecret == "" {
 			setting = guard.Setting{Key: "auth.secretName", Value: "NAME"}
 			message += "; etcd asks for a user: set auth.secretName in " + settings.ConfigKey + " to the Secret with the user's password"
