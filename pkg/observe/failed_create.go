@@ -3,6 +3,7 @@ package observe
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -22,15 +23,18 @@ func (o *Observer) whyNotCreated(ctx context.Context, s *Observation) string {
 	if err != nil {
 		return "etcdroll cannot read the reason: " + safetext.EachCause(err.Error(), 300)
 	}
-	var latest corev1.Event
-	for _, failure := range failures {
-		if failure.LastTimestamp.After(latest.LastTimestamp.Time) {
-			latest = failure
-		}
-	}
-	if latest.Message == "" {
+	latest := latestOf(failures)
+	if latest.Message == "" || latest.LastTimestamp.IsZero() {
 		return "Kubernetes has reported no reason"
 	}
 	age := max(0, s.Now.Sub(latest.LastTimestamp.Time)).Round(time.Second) // the Event may be about an earlier problem
 	return fmt.Sprintf("Kubernetes reported %s ago: %s", age, safetext.EachCause(safetext.Foreign(latest.Message), 600))
+}
+
+// latestOf is empty if there is no Event.
+func latestOf(list []corev1.Event) corev1.Event {
+	if len(list) == 0 {
+		return corev1.Event{}
+	}
+	return slices.MaxFunc(list, func(a, b corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) })
 }

@@ -104,10 +104,7 @@ func hookTrouble(pods []corev1.Pod, warnings []corev1.Event) string {
 			return ""
 		}
 	}
-	if len(warnings) == 0 {
-		return ""
-	}
-	return slices.MaxFunc(warnings, func(a, b corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) }).Message
+	return latestOf(warnings).Message
 }
 
 // lastLines keeps the end of a long termination message. It is then the tail of a log, whose last line has the cause.
