@@ -64,11 +64,9 @@ func (s *session) identify(ctx context.Context) {
 		return
 	}
 	status, failure := s.client.status(ctx)
-	if failure != nil && !credentialsRefused(failure) {
-		s.statusFailure = failure
-		return
+	if failure == nil || credentialsRefused(failure) {
+		s.auth, s.loginFailure = s.client.logIn(ctx)
 	}
-	s.auth, s.loginFailure = s.client.logIn(ctx)
 	if credentialsRefused(failure) {
 		s.auth = guard.Yes
 	}
