@@ -37,22 +37,12 @@ func checkMemberCertificate(facts adoptFacts) []check.Finding {
 		}
 		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateName", What: refused + err.Error(), Remedy: remedy}}
 	}
-	if err := verifyServer(chain, config.RootCAs); err != nil {
+	if err := credentials.VerifyChain(chain, config.RootCAs, time.Now(), x509.ExtKeyUsageServerAuth); err != nil {
 		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateInvalid",
 			What:   refused + safetext.Verification(err, time.Now()),
 			Remedy: "issue a new certificate. If only its authority is unknown, put the CA into ca.crt of the Secret in tls.secretName. Without that setting, set tls.caFile in " + observe.ConfigKey}}
 	}
 	return nil
-}
-
-// verifyServer checks the certificate of a server as a client would, except for its names.
-func verifyServer(chain []*x509.Certificate, trusted *x509.CertPool) error {
-	intermediates := x509.NewCertPool()
-	for _, c := range chain[1:] {
-		intermediates.AddCert(c)
-	}
-	_, err := chain[0].Verify(x509.VerifyOptions{Roots: trusted, Intermediates: intermediates})
-	return err
 }
 
 // checkClientCertificate reports a certificate of etcdroll that the members would refuse. Without -f, the connection
