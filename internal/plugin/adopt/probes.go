@@ -124,10 +124,8 @@ func asksClientPort(c *corev1.Container, p *corev1.Probe, clientPort int) bool {
 	if p == nil || p.HTTPGet == nil {
 		return false
 	}
-	byName := slices.ContainsFunc(c.Ports, func(named corev1.ContainerPort) bool {
-		return named.Name == p.HTTPGet.Port.StrVal && int(named.ContainerPort) == clientPort
-	})
-	return byName || p.HTTPGet.Port.IntValue() == clientPort
+	_, port := podspec.AddressOf(c, p)
+	return port == clientPort
 }
 
 // quorumCommand matches commands of a probe that fail without a quorum. healthcheck.sh is in
