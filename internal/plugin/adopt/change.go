@@ -39,7 +39,8 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 		"uid":             set.UID,
 		"labels":          map[string]string{events.LabelManaged: "true"},
 	}
-	c := &adoptChange{patch: map[string]any{"metadata": metadata}, descriptions: []string{}} // in JSON, no descriptions are [] and not null
+	// In JSON, no descriptions are [] and not null.
+	c := &adoptChange{patch: map[string]any{"metadata": metadata}, configName: o.configMap, descriptions: []string{}}
 	describe := func(format string, args ...any) {
 		c.descriptions = append(c.descriptions, fmt.Sprintf(format, args...))
 	}
@@ -50,25 +51,23 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 			describe("annotation %s: %q -> %q", key, old, value)
 		}
 	}
-	configName := o.configMap
 	if o.configFile != "" {
 		text, err := o.configFileText()
 		if err != nil {
 			return nil, fmt.Errorf("--config-file: %w", err)
 		}
-		configName = cmp.Or(configName, defaultConfigName(set))
+		c.configName = cmp.Or(o.configMap, defaultConfigName(set))
 		c.configMap = &corev1.ConfigMap{
-			ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: configName},
+			ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: c.configName},
 			Data:       map[string]string{observe.ConfigKey: text},
 		}
-		describe("ConfigMap %s with key %s", configName, observe.ConfigKey)
+		describe("ConfigMap %s with key %s", c.configName, observe.ConfigKey)
 	}
 	if !events.IsManaged(set.Labels) {
 		describe("label %s: %q -> \"true\"", events.LabelManaged, set.Labels[events.LabelManaged])
 	}
-	if configName != "" {
-		c.configName = configName
-		annotate(events.AnnotationConfig, configName)
+	if c.configName != "" {
+		annotate(events.AnnotationConfig, c.configName)
 	}
 	if o.adoptPaused {
 		annotate(events.AnnotationPaused, "true")

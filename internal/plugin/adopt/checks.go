@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
@@ -200,15 +201,19 @@ func (f adoptFacts) selectorNeedsLabel() bool {
 // given with -f.
 func (f adoptFacts) lacksFiles() bool { return f.fromManifest && len(f.missing) > 0 }
 
-// missingConfigMaps names the ConfigMaps that the StatefulSet uses, and that are not in the files given with -f.
-func (f adoptFacts) missingConfigMaps() []string {
-	var names []string
+// notInFiles names the ConfigMaps or Secrets that the StatefulSet uses, and that are not in the files given with -f.
+func (f adoptFacts) notInFiles(kind string) (names []string) {
 	for _, object := range f.missing {
-		if name, isConfigMap := strings.CutPrefix(object, "ConfigMap "); isConfigMap && f.fromManifest {
-			names = append(names, plugin.ShellQuoted(name))
+		if name, isOfKind := strings.CutPrefix(object, kind+" "); isOfKind && f.fromManifest {
+			names = append(names, name)
 		}
 	}
 	return names
+}
+
+// missingConfigMaps has their names as words for a shell.
+func (f adoptFacts) missingConfigMaps() []string {
+	return lookup.Map(f.notInFiles("ConfigMap"), plugin.ShellQuoted)
 }
 
 // dataDirNeedsConfigMap reports whether only a ConfigMap that is not in the files can say where etcd has its data.
@@ -234,7 +239,7 @@ func checkMissingFiles(facts adoptFacts) []check.Finding {
 // lacksOwnConfig reports whether the files given with -f lack the ConfigMap with etcdroll's own settings,
 // its config.yaml. An invalid name of the ConfigMap is another problem, which checkConfiguration reports.
 func (f adoptFacts) lacksOwnConfig() bool {
-	return f.fromManifest && len(validation.IsDNS1123Subdomain(f.configMap)) == 0 && slices.Contains(f.missing, "ConfigMap "+f.configMap)
+	return len(validation.IsDNS1123Subdomain(f.configMap)) == 0 && slices.Contains(f.notInFiles("ConfigMap"), f.configMap)
 }
 
 // checkConfiguration reports mistakes in the settings of etcdroll, and Secrets that it cannot use.

@@ -94,12 +94,7 @@ func newManifestReport(facts adoptFacts) adoptReport {
 		r.next = []string{"correct the manifests as well, because the commands change only the cluster"}
 	}
 	// etcdroll also needs the Secrets that are kept elsewhere, and no file shows the permissions of the installation.
-	secrets := slices.Clone(facts.secrets)
-	for _, object := range facts.missing {
-		if name, isSecret := strings.CutPrefix(object, "Secret "); isSecret {
-			secrets = append(secrets, name)
-		}
-	}
+	secrets := slices.Concat(facts.secrets, facts.notInFiles("Secret"))
 	if len(r.next) > 0 && len(secrets) > 0 {
 		names := strings.Join(secrets, " and ")
 		r.next = slices.Insert(r.next, 0, "let etcdroll read Secret "+names+", with the chart value secrets")
