@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -54,11 +55,8 @@ var chartVersion = regexp.MustCompile(`-v?\d+\.\d.*$`)
 
 func (f adoptFacts) valuesText(values []guard.Setting) string {
 	with := func(prefix string) string {
-		var texts []string
-		for _, v := range values {
-			texts = append(texts, prefix+v.Key+"="+v.Value)
-		}
-		return strings.Join(texts, ",")
+		assignment := func(v guard.Setting) string { return prefix + v.Key + "=" + v.Value }
+		return strings.Join(lookup.Map(values, assignment), ",")
 	}
 	if f.chart.known {
 		return with(f.chart.prefix)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -82,12 +83,8 @@ func notReadyError(reports ...adoptReport) error {
 			reasons = append(reasons, fmt.Errorf("%s/%s is not ready yet. Run the printed commands in their order", r.Namespace, r.Name))
 		case notPossible:
 			code = plugin.ExitStop
-			var codes []string
-			for _, f := range r.Findings {
-				if f.NeedsPerson() {
-					codes = append(codes, string(f.Code))
-				}
-			}
+			forAPerson := lookup.Where(r.Findings, check.Finding.NeedsPerson)
+			codes := lookup.Map(forAPerson, func(f check.Finding) string { return string(f.Code) })
 			reasons = append(reasons, plugin.Problem{
 				What: "etcdroll cannot manage " + r.Namespace + "/" + r.Name, Code: strings.Join(slices.Compact(codes), ", "),
 			})

@@ -83,10 +83,7 @@ func meantKey(key string) (meant string, isOurs bool) {
 		return "", false
 	}
 	domain, name := key[:cut], key[cut+1:]
-	var names []string
-	for _, known := range lookup.SortedKeys(events.Places) {
-		names = append(names, strings.TrimPrefix(known, events.Prefix))
-	}
+	names := lookup.Map(lookup.SortedKeys(events.Places), func(known string) string { return strings.TrimPrefix(known, events.Prefix) })
 	closest := lookup.Closest(name, names)
 	if i := slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(name, n) }); closest == "" && i >= 0 {
 		closest = names[i] // such as config-map

@@ -67,10 +67,8 @@ func asApplied(written *appsv1.StatefulSet) *appsv1.StatefulSet {
 	set.Status = appsv1.StatefulSetStatus{ObservedGeneration: 1, Replicas: replicas, CurrentRevision: runningRevision, UpdateRevision: runningRevision}
 	spec := &set.Spec.Template.Spec
 	differences.AddDerivedDefaults(spec, corev1.PodSpec{})
-	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
-		for i := range containers {
-			containers[i].ImagePullPolicy = podspec.PullPolicyOf(&containers[i])
-		}
+	for _, c := range podspec.ContainersOf(spec) {
+		c.ImagePullPolicy = podspec.PullPolicyOf(c)
 	}
 	return set
 }

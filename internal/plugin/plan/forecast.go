@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -11,10 +12,7 @@ import (
 
 // podsAndMoves returns the pods to replace, in their order, and the number of leader moves, if it is known.
 func podsAndMoves(set guard.Set, forecast roll.Forecast) (pods []string, moves *int) {
-	pods = []string{} // not nil, because JSON would show null
-	for _, i := range forecast.Order {
-		pods = append(pods, set.PodName(i))
-	}
+	pods = append([]string{}, lookup.Map(forecast.Order, set.PodName)...) // not nil, because JSON would show null
 	if forecast.Moves >= 0 {
 		moves = &forecast.Moves
 	}

@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/utils/ptr"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/lookup"
@@ -59,8 +58,7 @@ func (p *proposal) excuseMarksOfAdmission(live, proposed, applied []corev1.Persi
 
 // claimNamed is empty if there is none.
 func claimNamed(claims []corev1.PersistentVolumeClaim, name string) corev1.PersistentVolumeClaim {
-	hasName := func(claim corev1.PersistentVolumeClaim) bool { return claim.Name == name }
-	return ptr.Deref(lookup.Find(claims, hasName), corev1.PersistentVolumeClaim{})
+	return lookup.First(claims, func(claim corev1.PersistentVolumeClaim) bool { return claim.Name == name })
 }
 
 // immutablePart returns the spec as the API server stores it, without the fields that an update may change.
@@ -109,10 +107,8 @@ func wayToRecreate(live, proposed *appsv1.StatefulSet) string {
 	return "To change it while the pods keep running, follow " + runbook.Address + "recreate-the-statefulset"
 }
 
-func claimNames(set *appsv1.StatefulSet) (names []string) {
-	for _, claim := range set.Spec.VolumeClaimTemplates {
-		names = append(names, claim.Name)
-	}
+func claimNames(set *appsv1.StatefulSet) []string {
+	names := lookup.Map(set.Spec.VolumeClaimTemplates, func(claim corev1.PersistentVolumeClaim) string { return claim.Name })
 	slices.Sort(names)
 	return names
 }

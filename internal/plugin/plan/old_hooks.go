@@ -51,9 +51,7 @@ func (p *proposal) excuseUnchangedHooks(ctx context.Context, c change, proposedR
 // excuseRemovalUnderOnDelete passes the apply with which the remedy for a harmful hook begins. Under OnDelete, Kubernetes
 // stops no pod, and neither does etcdroll while one has the hook.
 func (p *proposal) excuseRemovalUnderOnDelete(c change) {
-	isOnDelete := func(set *appsv1.StatefulSet) bool {
-		return set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType
-	}
+	isOnDelete := func(set *appsv1.StatefulSet) bool { return plugin.ReadSet(set).Strategy == guard.OnDelete }
 	// The owner of such a StatefulSet expects etcdroll to replace the pods, and must learn that it will not.
 	expectsRollout := isOnDelete(c.live) && !p.Unguarded
 	if !isOnDelete(c.proposed) || expectsRollout {
@@ -80,12 +78,9 @@ func unreadHooks(risks []guard.Risk) []guard.Risk {
 
 func withImagesOf(other, set *appsv1.StatefulSet) *appsv1.StatefulSet {
 	set = set.DeepCopy()
-	from, to := &other.Spec.Template.Spec, &set.Spec.Template.Spec
-	for _, old := range slices.Concat(from.InitContainers, from.Containers) {
-		for _, containers := range [][]corev1.Container{to.InitContainers, to.Containers} {
-			if i := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == old.Name }); i >= 0 {
-				containers[i].Image = old.Image
-			}
+	for _, c := range podspec.ContainersOf(&set.Spec.Template.Spec) {
+		if old := podspec.ContainerNamed(&other.Spec.Template.Spec, c.Name); old != nil {
+			c.Image = old.Image
 		}
 	}
 	return set

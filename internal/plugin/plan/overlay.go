@@ -52,12 +52,8 @@ func afterApply(live, proposed *appsv1.StatefulSet, earlier revisions.List) *app
 
 // earlierRevision finds the revision to which the manifest goes back, because the pods that still run it stay.
 func earlierRevision(list revisions.List, proposed *appsv1.StatefulSet) string {
-	for _, name := range lookup.SortedKeys(list) {
-		if !differences.IsNew(list[name].Template, proposed.Spec.Template) {
-			return name
-		}
-	}
-	return ""
+	hasItsTemplate := func(name string) bool { return !differences.IsNew(list[name].Template, proposed.Spec.Template) }
+	return lookup.First(lookup.SortedKeys(list), hasItsTemplate)
 }
 
 // overlay shows the cluster with the objects of the files in place of its own.

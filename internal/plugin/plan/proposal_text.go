@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
@@ -79,16 +80,14 @@ func (p proposal) lines(style terminal.Style, wide bool) []string {
 }
 
 // changeTexts shortens a long list. Labels, annotations and variables go first, because a new chart changes many.
-func (p proposal) changeTexts(wide bool) (texts []string) {
+func (p proposal) changeTexts(wide bool) []string {
 	const room = 10
 	changes := p.Changes
 	if !wide && len(changes) > room {
 		byWeight := func(a, b revisions.Change) int { return weightOf(b) - weightOf(a) }
 		changes = slices.SortedStableFunc(slices.Values(changes), byWeight)[:room-1]
 	}
-	for _, c := range changes {
-		texts = append(texts, c.String())
-	}
+	texts := lookup.Map(changes, revisions.Change.String)
 	if left := len(p.Changes) - len(changes); left > 0 {
 		texts = append(texts, fmt.Sprintf("%d more, which -o wide shows", left))
 	}

@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"slices"
-
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -52,8 +50,7 @@ func lastStop(history []roll.Summary, revision string) roll.Stop {
 // showWayBack is for members that run a refused template. The gates protect what runs, so their remedy is to keep it.
 func (p *proposal) showWayBack(started roll.StartedRefused) {
 	protectsWhatRuns := func(f finding) bool { return f.Gate == guard.ChangeSafe || f.Gate == guard.UpgradeSupported }
-	if i := slices.IndexFunc(p.Findings, protectsWhatRuns); i >= 0 {
-		f := &p.Findings[i]
+	if f := lookup.Find(p.Findings, protectsWhatRuns); f != nil {
 		f.Remedy = started.Warning() + " instead of a rollout. For any other change: " + f.Remedy
 	}
 }

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"strconv"
 	"sync"
 	"syscall"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -55,20 +55,12 @@ func (c *connector) Members(limits guard.Limits) observe.EtcdAPI {
 
 // Probe reads the state of the members, through port-forwards where this is necessary.
 func (m memberClient) Probe(ctx context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) etcd.Reading {
-	return m.Prober.Probe(ctx, m.withDials(endpoints), who)
+	return m.Prober.Probe(ctx, lookup.Map(endpoints, m.withDial), who)
 }
 
 // Hashes reads the hashes of the members, through port-forwards where this is necessary.
 func (m memberClient) Hashes(ctx context.Context, endpoints []etcd.Endpoint, who etcd.Credentials) map[guard.ID]etcd.Hash {
-	return m.Prober.Hashes(ctx, m.withDials(endpoints), who)
-}
-
-func (c *connector) withDials(endpoints []etcd.Endpoint) []etcd.Endpoint {
-	endpoints = slices.Clone(endpoints) // the caller's slice must not change
-	for i := range endpoints {
-		endpoints[i] = c.withDial(endpoints[i])
-	}
-	return endpoints
+	return m.Prober.Hashes(ctx, lookup.Map(endpoints, m.withDial), who)
 }
 
 // DisarmNoSpace disarms one NOSPACE alarm, through a port-forward if this is necessary.

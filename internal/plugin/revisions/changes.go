@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
@@ -43,11 +44,8 @@ func (c Change) showsAValue() bool {
 }
 
 // Fields returns the path of each change.
-func Fields(changes []Change) (fields []string) {
-	for _, c := range changes {
-		fields = append(fields, c.Field)
-	}
-	return fields
+func Fields(changes []Change) []string {
+	return lookup.Map(changes, func(c Change) string { return c.Field })
 }
 
 const maxLength = 200

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
 )
@@ -41,14 +42,12 @@ func Read(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (List
 }
 
 // ChangedFields returns the path of each field that differs, and is not for display. It knows none if a revision is gone.
-func (l List) ChangedFields(from, to string) (fields []string) {
+func (l List) ChangedFields(from, to string) []string {
 	if l[from] == nil || l[to] == nil {
 		return nil
 	}
-	for _, d := range differences.Find("", l[from].Template, l[to].Template) {
-		fields = append(fields, d.Field)
-	}
-	return fields
+	found := differences.Find("", l[from].Template, l[to].Template)
+	return lookup.Map(found, func(d differences.Difference) string { return d.Field })
 }
 
 var obviousPart = regexp.MustCompile(`^\.(?:metadata\.|spec\.(?:containers\[etcd\]\.)?)(?:(?:args|command)\[(--.*)\]$)?`)
