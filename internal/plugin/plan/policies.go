@@ -11,7 +11,6 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/cluster/netpolicy"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 )
@@ -26,8 +25,9 @@ const (
 )
 
 func (p *proposal) warnOfLivePolicies(ctx context.Context, cluster *plugin.Cluster, c change, pods []*corev1.Pod) {
-	proposed, areUsable := p.policiesIn(c.files)
-	if !areUsable {
+	proposed, fault := c.files.NetworkPolicies(p.Namespace)
+	if fault != nil {
+		p.skipPolicies(fault)
 		return
 	}
 	namespace, isKnown := netpolicy.ReadNamespace(ctx, cluster.Client, p.Namespace)
@@ -43,12 +43,10 @@ func (p *proposal) warnOfLivePolicies(ctx context.Context, cluster *plugin.Clust
 }
 
 func (s sides) warnOfPolicies(p *proposal, one pair) {
-	newer, newerAreUsable := p.policiesIn(s.newer)
-	if !newerAreUsable {
-		return
-	}
-	older, olderAreUsable := p.policiesIn(s.older)
-	if !olderAreUsable {
+	newer, newFault := s.newer.NetworkPolicies(p.Namespace)
+	older, oldFault := s.older.NetworkPolicies(p.Namespace)
+	if fault := cmp.Or(newFault, oldFault); fault != nil {
+		p.skipPolicies(fault)
 		return
 	}
 	c := change{live: cmp.Or(one.older, one.newer), proposed: one.newer}
@@ -60,12 +58,8 @@ func (s sides) warnOfPolicies(p *proposal, one pair) {
 	}
 }
 
-func (p *proposal) policiesIn(files manifest.Objects) (_ []networkingv1.NetworkPolicy, areUsable bool) {
-	policies, fault := files.NetworkPolicies(p.Namespace)
-	if fault != nil {
-		p.advise("not checked: the NetworkPolicies, because of " + terminal.OneLine(fault.Error()))
-	}
-	return policies, fault == nil
+func (p *proposal) skipPolicies(fault error) {
+	p.advise("not checked: the NetworkPolicies, because of " + terminal.OneLine(fault.Error()))
 }
 
 func withApplied(present, applied []networkingv1.NetworkPolicy) []networkingv1.NetworkPolicy {
