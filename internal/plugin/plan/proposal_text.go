@@ -17,7 +17,8 @@ import (
 // linesOfAll begins with the worst verdict, because a reader may stop at the first line.
 func linesOfAll(proposals []proposal, style terminal.Style, wide bool) (lines []string) {
 	isRenamed := slices.ContainsFunc(proposals, func(p proposal) bool { return p.basis == noSuccessor && p.Blocked })
-	worstFirst := slices.SortedStableFunc(slices.Values(proposals), func(a, b proposal) int { return b.gravity() - a.gravity() })
+	byGravity := func(a, b proposal) int { return b.verdict().gravity - a.verdict().gravity }
+	worstFirst := slices.SortedStableFunc(slices.Values(proposals), byGravity)
 	for _, p := range worstFirst {
 		if isNewName := isRenamed && p.basis == noPredecessor; !isNewName || p.Blocked {
 			lines = append(lines, p.lines(style, wide)...)
@@ -26,28 +27,12 @@ func linesOfAll(proposals []proposal, style terminal.Style, wide bool) (lines []
 	return lines
 }
 
-func (p proposal) gravity() int {
-	switch {
-	case p.Blocked && p.basis == noSuccessor:
-		return 5
-	case p.isRefused():
-		return 4
-	case p.Blocked:
-		return 3
-	case p.doubt != "", len(p.Warnings) > 0, len(p.Waived) > 0:
-		return 2
-	case len(p.PodsToReplace) > 0:
-		return 1
-	}
-	return 0
-}
-
 // isShort holds for a comparison of files, because a job prints it for each pull request.
 func (p proposal) isShort(wide bool) bool { return !wide && p.basis != liveMembers }
 
 func (p proposal) lines(style terminal.Style, wide bool) []string {
-	isShort := p.isShort(wide)
-	lines := []string{style.Paint(terminal.Bold, p.Namespace+"/"+p.Name) + ": " + p.verdict(style)}
+	isShort, v := p.isShort(wide), p.verdict()
+	lines := []string{style.Paint(terminal.Bold, p.Namespace+"/"+p.Name) + ": " + style.Paint(v.colour, v.text)}
 	add := func(label, text string) {
 		lines = append(lines, style.Wrap("  "+label+": ", "    ", terminal.OneLine(text))...)
 	}
@@ -195,29 +180,38 @@ func (p proposal) isRefused() bool {
 	return p.Blocked && (!p.reachesNoMember || len(p.Findings) > 1)
 }
 
+// verdict is the first line about a StatefulSet.
+type verdict struct {
+	gravity int // the highest is printed first
+	colour  terminal.Colour
+	text    string
+}
+
 // verdict promises a rollout only if the members were asked, and there is no warning, such as that nothing guards them.
-func (p proposal) verdict(style terminal.Style) string {
+func (p proposal) verdict() verdict {
 	switch {
+	case p.Blocked && p.basis == noSuccessor:
+		return verdict{5, terminal.Bad, "do not apply this"}
 	case p.Blocked && p.onlyMembersFail():
-		return style.Paint(terminal.Bad, "do not apply this, unless it repairs the members. status has their fault and the next step")
+		return verdict{4, terminal.Bad, "do not apply this, unless it repairs the members. status has their fault and the next step"}
 	case p.isRefused():
-		return style.Paint(terminal.Bad, "do not apply this")
+		return verdict{4, terminal.Bad, "do not apply this"}
 	case p.Blocked:
-		return style.Paint(terminal.Warning, notCheckedInFull)
+		return verdict{3, terminal.Warning, notCheckedInFull}
 	case p.basis == noSuccessor:
-		return style.Paint(terminal.Warning, "only --against has this StatefulSet")
+		return verdict{2, terminal.Warning, "only --against has this StatefulSet"}
 	case p.doubt != "":
-		return style.Paint(terminal.Warning, "not refused, but "+p.doubt)
+		return verdict{2, terminal.Warning, "not refused, but " + p.doubt}
 	case len(p.Warnings) == 1:
-		return style.Paint(terminal.Warning, "not refused, but read the warning")
+		return verdict{2, terminal.Warning, "not refused, but read the warning"}
 	case len(p.Warnings) > 1:
-		return style.Paint(terminal.Warning, "not refused, but read the warnings")
+		return verdict{2, terminal.Warning, "not refused, but read the warnings"}
 	case len(p.Waived) > 0:
-		return style.Paint(terminal.Warning, "the files show no mistake but what you have waived")
+		return verdict{2, terminal.Warning, "the files show no mistake but what you have waived"}
 	case len(p.PodsToReplace) == 0:
-		return "no pod would be replaced"
+		return verdict{0, terminal.Plain, "no pod would be replaced"}
 	case p.basis == olderFiles:
-		return "the files show no mistake in this change"
+		return verdict{1, terminal.Plain, "the files show no mistake in this change"}
 	}
-	return style.Paint(terminal.Good, "etcdroll would roll this out")
+	return verdict{1, terminal.Good, "etcdroll would roll this out"}
 }
