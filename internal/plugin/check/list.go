@@ -7,7 +7,8 @@ import (
 )
 
 // ListLines shows the findings about one StatefulSet. Each one that stops it is the cause of a problem with the headline
-// of about. The state of etcd comes once, and neighbours with the same code and remedy make one problem.
+// of about, or else with only its code. The state of etcd comes once, and neighbours with the same code and remedy make
+// one problem.
 func ListLines(style terminal.Style, findings []Finding, about plugin.Problem) (lines []string) {
 	for i, f := range findings {
 		switch f.Severity {
@@ -16,7 +17,11 @@ func ListLines(style terminal.Style, findings []Finding, about plugin.Problem) (
 			if rest := findings[i+1:]; len(rest) > 0 && areOfOneKind(f, rest[0]) {
 				continue
 			}
-			lines = append(lines, about.Lines(style)...)
+			problem := about
+			if about.What == "" {
+				problem.What, problem.Code = about.Code, ""
+			}
+			lines = append(lines, problem.Lines(style)...)
 			about.Evidence, about.Etcd = nil, ""
 		case Warn:
 			lines = append(lines, "  "+style.Paint(terminal.Warning, "warning")+": "+terminal.OneLine(f.What))

@@ -102,43 +102,38 @@ func (p proposal) orderText(isShort bool) string {
 	}
 }
 
-func (p proposal) problemLines(style terminal.Style, wide bool) (lines []string) {
-	if p.isShort(wide) && len(p.Findings) > 0 {
+func (p proposal) problemLines(style terminal.Style, wide bool) []string {
+	if len(p.Findings) == 0 {
+		return nil
+	}
+	if p.isShort(wide) {
 		return p.firstProblemLines(style)
 	}
-	var keys []string
-	for rest, etcd := p.Findings, p.etcd; len(rest) > 0; etcd = "" {
-		alike := 1
-		for alike < len(rest) && rest[alike].Key == rest[0].Key {
-			alike++
-		}
-		keys = append(keys, rest[0].Key)
-		lines, rest = append(lines, p.causeLines(style, rest[:alike], etcd)...), rest[alike:]
-	}
+	lines := p.causeLines(style, p.Findings)
 	switch {
-	case p.Unguarded && p.basis == liveMembers, len(keys) == 0:
+	case p.Unguarded && p.basis == liveMembers:
 		return lines
 	case p.basis == liveMembers:
 		return append(lines, plugin.Problem{LastResorts: findings.Overrides(p.Findings, wide)}.WhatToDo(style)...)
 	}
 	const when = "If this does no harm, for example because --against is not what runs, add:"
+	keys := slices.Compact(lookup.Map(p.Findings, func(f finding) string { return f.Key }))
 	flag := "--waive " + plugin.ShellQuoted(terminal.OneLine(strings.Join(keys, ",")))
 	return append(lines, style.WrapCommand("  last resort: ", "    ", when, flag)...)
 }
 
-// causeLines shows findings that have one code. The verdict is not repeated, so the code is their whole headline.
-func (p proposal) causeLines(style terminal.Style, alike []finding, etcd string) []string {
-	var causes []check.Finding
-	for _, f := range alike {
-		causes = append(causes, check.Finding{Severity: check.Stop, What: f.What, Remedy: f.Remedy})
-	}
-	return check.ListLines(style, causes, plugin.Problem{What: p.shownCode(alike[0]), Etcd: etcd})
+// causeLines does not repeat the verdict, so the code of a finding is its whole headline.
+func (p proposal) causeLines(style terminal.Style, list []finding) []string {
+	causes := lookup.Map(list, func(f finding) check.Finding {
+		return check.Finding{Severity: check.Stop, Code: guard.Code(p.shownCode(f)), What: f.What, Remedy: f.Remedy}
+	})
+	return check.ListLines(style, causes, plugin.Problem{Etcd: p.etcd})
 }
 
 // firstProblemLines only names the other problems, because one mistake often breaks several rules. The findings begin
 // with the most basic one.
 func (p proposal) firstProblemLines(style terminal.Style) []string {
-	lines := p.causeLines(style, p.Findings[:1], "")
+	lines := p.causeLines(style, p.Findings[:1])
 	var codes []string
 	for _, f := range p.Findings {
 		if code := p.shownCode(f); !slices.Contains(codes, code) {
