@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -84,13 +85,14 @@ var curedBySettings = []guard.Code{
 }
 
 // RestsOnGap reports whether the live gates may not have this finding, because they see what the files do not show.
-func (o Observation) RestsOnGap(f guard.Finding) bool {
+func (o Observation) RestsOnGap(f findings.Finding) bool {
 	lacksConfigMap := o.gaps.has("ConfigMap")
 	if o.missingSettings != "" && slices.Contains(curedBySettings, f.Code) {
 		return true
 	}
 	if f.Gate == guard.ChangeSafe {
-		return o.conflictRestsOnGap(f)
+		mayBeInConfigMap := f.Code == guard.CodeValueUnknown || f.Code == guard.CodePeerCertificateUnknown
+		return lacksConfigMap && mayBeInConfigMap || o.isOfUnreadableObject(f)
 	}
 	switch f.Code {
 	case guard.Code(guard.UpgradeSupported): // an image names no version, or the upgrade needs authentication to be off
@@ -109,14 +111,10 @@ func (o Observation) RestsOnGap(f guard.Finding) bool {
 	return false
 }
 
-func (o Observation) conflictRestsOnGap(f guard.Finding) bool {
-	lacksConfigMap := o.gaps.has("ConfigMap")
-	if lacksConfigMap && (f.Code == guard.CodeValueUnknown || f.Code == guard.CodePeerCertificateUnknown) {
-		return true
-	}
+func (o Observation) isOfUnreadableObject(f findings.Finding) bool {
 	for _, successor := range o.Successors {
 		for _, c := range successor.Conflicts {
-			if c.Code == f.Code && c.What == f.Measured && c.Unreadable {
+			if c.Code == f.Code && c.What == f.What && c.Unreadable {
 				return true
 			}
 		}

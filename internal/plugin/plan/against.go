@@ -188,7 +188,6 @@ func (s sides) compare(ctx context.Context, one pair) (comparison, error) {
 		forecast.Verdict = guard.Judge(observed.Snapshot, guard.HealthOnly).Only(observed.Gates()...)
 	}
 	p.addForecast(s.flags, observed.Observation, forecast)
-	p.comparedNothing = len(observed.Successors) == 0
 	p.isStranger = p.Unguarded && one.newer.Annotations[events.AnnotationConfig] == ""
 	return comparison{p, change, observed}, nil
 }

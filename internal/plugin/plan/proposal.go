@@ -39,8 +39,7 @@ type proposal struct {
 	Notes         []string           `json:"notes,omitempty"`
 	Warnings      []string           `json:"warnings,omitempty"` // also among Notes, where older programs look for them
 
-	basis           basis
-	comparedNothing bool // no member was compared with its successor
+	basis basis
 
 	// isStranger says that nothing in the files asks for etcdroll, so its credentials and settings are of no interest.
 	isStranger bool

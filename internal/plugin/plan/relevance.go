@@ -30,11 +30,16 @@ func (p *proposal) weighFindings(unchanged proposal, observed offline.Observatio
 	for _, f := range found {
 		isOld := p.isOld(f)
 		isIntroduced := !isOld && p.basis == olderFiles
+		// An invalid config.yaml ends the check early, so a pass would say nothing.
+		isOnlyAboutAccess := isAboutAccess(f) && len(observed.Successors) > 0
+		isAboutSteps := f.Gate == guard.StatefulSetSupported || f.Gate == guard.DisruptionAllowed
+		// Such a finding harms no member, and is about a StatefulSet that etcdroll does not roll out.
+		onlyHindersEtcdroll := p.Unguarded && (isAboutSteps || isOnlyAboutAccess)
 		switch {
-		case p.isStranger && isAboutAccess(f) && !p.comparedNothing:
-		case observed.RestsOnGap(guard.Finding{Gate: f.Gate, Code: f.Code, Key: f.Key, Measured: f.What, Final: f.Final}):
+		case p.isStranger && isOnlyAboutAccess:
+		case observed.RestsOnGap(f):
 			p.reportUnproven(f, isIntroduced, observed)
-		case !isIntroduced && p.onlyHindersEtcdroll(f):
+		case !isIntroduced && onlyHindersEtcdroll:
 			if !p.isStranger {
 				p.warn("this would keep etcdroll from rolling it out: " + f.Key + ": " + f.What)
 			}
@@ -72,13 +77,6 @@ func (p *proposal) countsAlthoughOld(f finding) bool {
 	// The older files are taken to run, so the cluster probably has other certificates, or the namespace is wrong.
 	contradictsPremise := f.Gate == guard.ChangeSafe || f.Code == guard.Code(roll.ReasonCredentialsInvalid)
 	return len(p.PodsToReplace) > 0 && !contradictsPremise
-}
-
-// onlyHindersEtcdroll says that the finding harms no member, and is about a StatefulSet that etcdroll does not roll out.
-func (p *proposal) onlyHindersEtcdroll(f finding) bool {
-	isAboutSteps := f.Gate == guard.StatefulSetSupported || f.Gate == guard.DisruptionAllowed
-	// An invalid config.yaml ends the check early, so a pass would say nothing.
-	return p.Unguarded && (isAboutSteps || isAboutAccess(f) && !p.comparedNothing)
 }
 
 func isAboutAccess(f finding) bool {
