@@ -113,14 +113,11 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 		return
 	}
 	e := &entry{id: id{u.GetKind(), namespace, u.GetName()}, place: d.place(), template: d.template}
-	if e.kind == kindStatefulSet || e.kind == kindBudget {
-		e.words = fmt.Sprint(u.Object)
-	}
 	if o.mend(e, u, twice) {
 		twice = nil
 	}
-	object := kind.empty()
-	unknown, err := convert(u.Object, kind.empty, object)
+	e.words = fmt.Sprint(u.Object)
+	object, unknown, err := convert(e.kind, u.Object)
 	if set, isSet := object.(*appsv1.StatefulSet); isSet && err == nil && !slices.ContainsFunc(twice, mayHideEtcd) {
 		set.Namespace, e.readings = namespace, []*appsv1.StatefulSet{set}
 	}
@@ -137,7 +134,7 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 		e.fail(checkNames(object))
 		e.fail(checkCounts(u))
 	}
-	o.noteUnknownFields(e, u, unknown)
+	o.noteUnknownFields(e, unknown)
 	o.add(e)
 }
 

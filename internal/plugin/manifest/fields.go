@@ -14,22 +14,23 @@ import (
 
 var errNotBase64 = errors.New("write it in base64")
 
-// convert fills the object, and lists the fields that its type lacks. The error names the field that does not fit.
-func convert(fields map[string]any, empty func() metav1.Object, object metav1.Object) (unknown []string, err error) {
+// convert also lists the fields that the kind lacks. The error names the field that does not fit.
+func convert(kind string, fields map[string]any) (object metav1.Object, unknown []string, err error) {
+	object = kinds[kind].empty()
 	err = runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(fields, object, true)
 	if strict, ok := runtime.AsStrictDecodingError(err); ok {
-		for _, err := range strict.Errors() {
-			unknown = append(unknown, strings.TrimPrefix(err.Error(), "unknown "))
-		}
-		return unknown, nil
+		fieldOf := func(err error) string { return strings.TrimPrefix(err.Error(), "unknown ") }
+		return object, lookup.Map(strict.Errors(), fieldOf), nil
 	}
-	if err == nil {
-		return nil, nil
+	if err != nil {
+		return nil, nil, misfit("", fields, func(value any) bool { return converts(kind, value) })
 	}
-	return nil, misfit("", fields, func(value any) bool {
-		fields, _ := value.(map[string]any)
-		return runtime.DefaultUnstructuredConverter.FromUnstructured(fields, empty()) == nil
-	})
+	return object, nil, nil
+}
+
+func converts(kind string, value any) bool {
+	fields, _ := value.(map[string]any)
+	return runtime.DefaultUnstructuredConverter.FromUnstructured(fields, kinds[kind].empty()) == nil
 }
 
 // misfit finds the innermost part of the value that does not fit, by trying each part alone, because the

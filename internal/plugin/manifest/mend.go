@@ -2,7 +2,6 @@ package manifest
 
 import (
 	"cmp"
-	"fmt"
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -11,20 +10,10 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 )
 
-// ObjectsBefore is Objects for the older side of a change. A value that the API server refuses has never run, and must
-// not fail the change that repairs it. So it counts as the value that the newer side has in its place.
-func (in *Input) ObjectsBefore(newer Objects, namespace string) (Objects, error) {
-	return in.objects(namespace, newer.byID)
-}
-
-// Mended names the first such value of each object that may matter to the StatefulSet, itself included.
-func (o Objects) Mended(set *appsv1.StatefulSet) (texts []string) {
-	for _, e := range o.entries {
-		if e.mended != "" && e.mayMatterTo(set) {
-			texts = append(texts, e.mended)
-		}
-	}
-	return texts[:min(len(texts), maxListed)]
+// Mended names the first value that ObjectsBefore has replaced in each object that may matter to the StatefulSet, itself
+// included.
+func (o Objects) Mended(set *appsv1.StatefulSet) []string {
+	return o.notesFor(set, func(e *entry) string { return e.mended })
 }
 
 // mend reports whether it has removed the faults of the object, which it can only if the newer side has it without one.
@@ -35,8 +24,7 @@ func (o *Objects) mend(e *entry, u *unstructured.Unstructured, twice []safetext.
 	if repaired == nil || repaired.fault != nil || e.kind == kindSecret {
 		return false
 	}
-	empty := kinds[e.kind].empty
-	_, fault := convert(u.Object, empty, empty())
+	_, _, fault := convert(e.kind, u.Object)
 	fault = cmp.Or(fault, checkCounts(u))
 	if len(twice) > 0 {
 		fault = twice[0]
@@ -47,11 +35,10 @@ func (o *Objects) mend(e *entry, u *unstructured.Unstructured, twice []safetext.
 	model, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(repaired.object) // objects of Kubernetes always convert
 	fits := func(value any) bool {
 		fields, _ := value.(map[string]any)
-		err := runtime.DefaultUnstructuredConverter.FromUnstructured(fields, empty())
-		return err == nil && checkCounts(&unstructured.Unstructured{Object: fields}) == nil
+		return converts(e.kind, fields) && checkCounts(&unstructured.Unstructured{Object: fields}) == nil
 	}
 	u.Object, _ = withoutMisfits(u.Object, model, fits).(map[string]any)
-	e.mended, e.words = noteText("%s: %s: %v", e.place, e.id, fault), fmt.Sprint(u.Object)
+	e.mended = noteText("%s: %s: %v", e.place, e.id, fault)
 	return true
 }
 

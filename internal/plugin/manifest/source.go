@@ -58,7 +58,6 @@ type Input struct {
 
 // Load reads the files. Objects reports what has failed.
 func (s Source) Load(stdin io.Reader) *Input {
-	s.command = cmp.Or(s.command, "adopt")
 	in := &Input{source: s, seen: map[string]bool{}}
 	for _, name := range s.Files {
 		in.problems = append(in.problems, in.load(name, stdin))
@@ -70,11 +69,15 @@ func (s Source) Load(stdin io.Reader) *Input {
 //
 // A faulty object must not stop the work on another. So Objects fails only for a StatefulSet that may run etcd, and
 // for a budget that may select its pods. A faulty ConfigMap or Secret fails when it is asked for.
-func (in *Input) Objects(namespace string) (Objects, error) { return in.objects(namespace, nil) }
+func (in *Input) Objects(namespace string) (Objects, error) {
+	return in.ObjectsBefore(Objects{}, namespace)
+}
 
-func (in *Input) objects(namespace string, newer map[id]*entry) (Objects, error) {
+// ObjectsBefore is Objects for the older side of a change. A value that the API server refuses has never run, and must
+// not fail the change that repairs it. So it counts as the value that the newer side has in its place.
+func (in *Input) ObjectsBefore(newer Objects, namespace string) (Objects, error) {
 	objects := Objects{
-		newer: newer, notes: slices.Clone(in.notes[:min(len(in.notes), maxListed)]),
+		newer: newer.byID, notes: slices.Clone(in.notes[:min(len(in.notes), maxListed)]),
 		byID: map[id]*entry{}, filledLater: map[id]bool{}, lookalikes: map[id]string{},
 	}
 	problems := slices.Clone(in.problems)

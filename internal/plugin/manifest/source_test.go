@@ -227,7 +227,7 @@ func TestOnlyPlanNeedsAKustomizationToBeBuiltFirst(t *testing.T) {
 		t.Chdir(t.TempDir())
 		writeFiles(t, map[string]string{"a/set.yaml": set, "a/prod/more.yaml": changed("replicas: 3", "replicas: 5"),
 			"a/prod/kustomization.yaml": "resources: [../set.yaml]\npatches: [{path: more.yaml}, {patch: inline}]"})
-		o, ofAdopt = Source{Files: []string{"a"}}.Read(nil, "ns")
+		o, ofAdopt = Source{Files: []string{"a"}, command: "adopt"}.Read(nil, "ns")
 		_, ofPlan = Source{Files: []string{"a"}, command: "plan"}.Read(nil, "ns")
 	})
 	if ofAdopt != nil || !slices.Equal(names(o), []string{"ns/db"}) || !golden.Matches(t, "adopt", strings.Join(o.Notes(), "\n")) {

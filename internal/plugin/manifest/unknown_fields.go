@@ -1,24 +1,21 @@
 package manifest
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 )
 
 // noteUnknownFields refuses nothing, because a newer Kubernetes may know the fields.
-func (o *Objects) noteUnknownFields(e *entry, u *unstructured.Unstructured, unknown []string) {
+func (o *Objects) noteUnknownFields(e *entry, unknown []string) {
 	unknown = slices.DeleteFunc(unknown, isWrittenByAProgram)
 	// In a Secret with a wrong indentation, the name of a field can be a part of a password.
 	if len(unknown) == 0 || e.kind == kindSecret {
 		return
 	}
-	e.words = fmt.Sprint(u.Object)
 	e.unknownFields = noteText("%s in the document at %s was read without the unknown %s. Check the spelling and the indentation: "+
 		"Kubernetes refuses or drops a field that it does not know", e.id, e.place, safetext.OneLine(strings.Join(unknown, ", "), 300))
 	if e.mayRunEtcd() {
@@ -31,10 +28,14 @@ func isWrittenByAProgram(field string) bool {
 }
 
 // UnknownFields returns a note for each object that has such fields and may matter to the StatefulSet, itself included.
-func (o Objects) UnknownFields(set *appsv1.StatefulSet) (notes []string) {
+func (o Objects) UnknownFields(set *appsv1.StatefulSet) []string {
+	return o.notesFor(set, func(e *entry) string { return e.unknownFields })
+}
+
+func (o Objects) notesFor(set *appsv1.StatefulSet, noteOf func(*entry) string) (notes []string) {
 	for _, e := range o.entries {
-		if e.unknownFields != "" && e.mayMatterTo(set) {
-			notes = append(notes, e.unknownFields)
+		if note := noteOf(e); note != "" && e.mayMatterTo(set) {
+			notes = append(notes, note)
 		}
 	}
 	return notes[:min(len(notes), maxListed)]
