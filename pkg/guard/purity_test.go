@@ -19,7 +19,7 @@ var allowedImports = []string{
 	"github.com/etcdroll/etcdroll/internal/advice/deletion", "github.com/etcdroll/etcdroll/internal/etcd/quorum",
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags", "github.com/etcdroll/etcdroll/internal/advice/runbook",
 	"github.com/etcdroll/etcdroll/internal/state/repeat", "github.com/etcdroll/etcdroll/internal/advice/safetext",
-	"github.com/etcdroll/etcdroll/internal/etcd/release",
+	"github.com/etcdroll/etcdroll/internal/etcd/release", "github.com/etcdroll/etcdroll/internal/state/oldnames",
 	"cmp", "crypto/sha256", "encoding/json", "errors", "fmt", "maps", "math", "path", "reflect", "regexp",
 	"slices", "sort", "strconv", "strings", "time",
 }
@@ -27,7 +27,7 @@ var allowedImports = []string{
 // The packages guard and roll decide whether a pod is replaced. Their decisions must depend only on their input,
 // so that a test can repeat each of them.
 func TestGuardAndRollImportOnlyPackagesThatCompute(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/advice/deletion", "../../internal/etcd/quorum", "../../internal/state/repeat", "../../internal/etcd/release", "../../internal/lookup").CombinedOutput()
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".", "../roll", "../../internal/advice/deletion", "../../internal/etcd/quorum", "../../internal/state/repeat", "../../internal/etcd/release", "../../internal/lookup", "../../internal/state/oldnames").CombinedOutput()
 	if err != nil {
 		t.Fatalf("go list: %v\n%s", err, out)
 	}

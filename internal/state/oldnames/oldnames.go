@@ -2,7 +2,10 @@
 // can come in, etcdroll accepts it. docs/reference/renamed.md shows this table.
 package oldnames
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Kind says where a name occurs.
 type Kind string
@@ -92,4 +95,20 @@ func (n Name) Note() string {
 		return "the " + string(n.Kind) + " " + n.Old + " has no effect any more; remove it"
 	}
 	return "the " + string(n.Kind) + " " + n.Old + " is now called " + n.New + "; the old name still works"
+}
+
+// NamesFinding says that the key in an override or a waiver is that of a finding, or was so in a released version.
+func NamesFinding(written, key string) bool {
+	code, kind, _ := strings.Cut(written, "/")
+	switch words := strings.Fields(kind); {
+	case written == key:
+		return true
+	case written == "NameChanges", written == "PeerURLMismatch", written == "QuotaTooSmall":
+		// These were also reported for a setting that etcdroll cannot see.
+		return key == "ValueUnknown/"+written
+	case code == "FlagsInvalid" && len(words) > 0:
+		// The key had all that stood in one argument with the name of the flag.
+		return key == code+"/"+words[0]
+	}
+	return false
 }

@@ -325,6 +325,38 @@ func TestAnOverrideWaivesOneFinding(t *testing.T) {
 	}
 }
 
+func TestAnOverrideForAnEarlierVersionStillWaivesItsFinding(t *testing.T) {
+	hidden := container(func(c *corev1.Container) { c.Command, c.Args = []string{"/start"}, nil })
+	withSpace := container(func(c *corev1.Container) { c.Args = append(c.Args, "--snapshot-count 5") })
+	before := all(flags("--quota-backend-bytes=8000000000", "--data-dir="), variable("ETCD_DATA_DIR", "/var/lib/etcd/data"))
+	for name, test := range map[string]struct {
+		after        edit
+		keys, others []string
+	}{
+		"settings that cannot be seen": {hidden, []string{"NameChanges", "PeerURLMismatch", "QuotaTooSmall", "ValueUnknown"}, nil},
+		"a space in an argument":       {withSpace, []string{"FlagsInvalid/snapshot-count 5"}, nil},
+		"another doubt about the name": {
+			all(flags("--name="), secretVariable("ETCD_NAME", "a")), []string{"NameChanges"}, []string{"ValueUnknown/name"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newChange(t, before, test.after)
+			c.Secrets["a"] = &corev1.Secret{Data: map[string][]byte{"value": []byte("x")}}
+			for _, m := range c.Members {
+				m.DBSize, m.Quota = 3<<30, 8000000000
+			}
+			var overrides []guard.Override
+			for _, key := range test.keys {
+				overrides = append(overrides, guard.Override{
+					Gate: guard.ChangeSafe, Finding: key, Revision: observetest.NewRevision, Until: c.Now.Add(time.Hour), Reason: "why",
+				})
+			}
+			c.StatefulSet.Annotations[events.AnnotationOverride] = stored.FormatOverrides(overrides)
+			c.expect(test.others...)
+		})
+	}
+}
+
 func TestANewCauseGetsANewMessage(t *testing.T) {
 	c := newChange(t, nil, flags("--name=x"))
 	for _, next := range []edit{nil, flags("--unsafe-no-fsync"), flags("--name=$(POD)")} {
