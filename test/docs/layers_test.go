@@ -26,10 +26,10 @@ var layers = [][]string{
 	{
 		"pkg/etcd/probe", "pkg/observe/observetest", "internal/cluster/members", "internal/advice/diagnosis",
 		"internal/cluster/claims", "internal/cluster/netpolicy", "internal/state/settings",
-		"internal/template/successor", "internal/template/rehearsal", "internal/server/lastcheck",
-		"internal/template/differences",
+		"internal/template/rehearsal", "internal/server/lastcheck", "internal/template/differences",
 	},
 	{"internal/cluster/credentials", "internal/state/stored"},
+	{"internal/template/successor"},
 	{"pkg/observe", "internal/state/patch", "internal/server/webhook"},
 	{"pkg/fn", "pkg/trigger"},
 	{"pkg/fn/apiserver", "internal/plugin/terminal", "internal/plugin/reach"},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
@@ -160,9 +161,8 @@ func (h handshake) whyUntrusted(judge, owner peerTLS, chain []*x509.Certificate)
 	}
 	err := h.verifyChain(chain, trusted)
 	isAllowedHost := func(host string) bool { return chain[0].VerifyHostname(host) == nil }
-	var invalid x509.CertificateInvalidError
 	switch {
-	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
+	case credentials.IsOutOfDate(err):
 		return safetext.Verification(err, h.Now), "put a CA that is valid now into " + judge.ca.source
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "no CA in " + judge.ca.String() + asLoaded + " verifies it: " + safetext.Verification(err, h.Now), ""

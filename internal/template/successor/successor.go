@@ -5,7 +5,6 @@ package successor
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"crypto/x509"
 	"fmt"
 	"slices"
@@ -58,8 +57,8 @@ type Cluster struct {
 	// a manifest is judged before it is applied.
 	Present, Future Objects
 
-	members  map[int]podspec.Member // the running ones that have been read
-	parsed   map[[sha256.Size]byte][]*x509.Certificate
+	members  map[int]podspec.Member         // the running ones that have been read
+	parsed   map[string][]*x509.Certificate // by the content of their file
 	verified map[string]error
 }
 
