@@ -60,7 +60,7 @@ func (c *comparison) memory() {
 		return
 	}
 	if c.old.Pod.Meta.Annotations[autoscaled] != "" {
-		c.unreadable(false, "", "", "the memory limit, which the Vertical Pod Autoscaler sets")
+		c.notChecked("the memory limit, which the Vertical Pod Autoscaler sets")
 		return
 	}
 	c.ReadMetrics()
@@ -70,7 +70,7 @@ func (c *comparison) memory() {
 		c.conflict(guard.CodeMemoryTooLow, "", "the memory limit of %s was below the live heap of a member, and the metrics of %s cannot be read now",
 			limit, c.pod())
 	case live == 0:
-		c.unreadable(false, "", "", "the lower memory limit, because no metrics show the live heap")
+		c.notChecked("the lower memory limit, because no metrics show the live heap")
 	case limit.Value() < live:
 		c.conflict(guard.CodeMemoryTooLow, "", "the new %s would have a memory limit of %s, and its live heap is about %dMi, without garbage and mapped files",
 			c.pod(), limit, mebibytes(live))

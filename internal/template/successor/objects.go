@@ -30,7 +30,7 @@ func (c *comparison) requiredObjects() {
 			c.conflict(guard.CodeObjectMissing, ref.Name, "the new %s would need %s, which does not exist", c.pod(), ref)
 			c.latest().SafeWay = "add that key, or correct its name in the pod template"
 		case object.Exists == guard.Unknown:
-			c.unreadable(false, "", "", "whether "+what+" exists")
+			c.notChecked("whether " + what + " exists")
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (c *comparison) services() {
 	}
 	list, isComplete := c.Services()
 	if !isComplete {
-		c.unreadable(false, "", "", "whether a Service loses the pod, because a label or a port changes and the permission "+
+		c.notChecked("whether a Service loses the pod, because a label or a port changes and the permission " +
 			"to list Services is missing (chart value services)")
 	}
 	for _, s := range list {
@@ -107,7 +107,7 @@ func (c *comparison) whyPortLost(s *corev1.Service, port corev1.ServicePort, old
 	case next.Listens(after):
 	case after == before && !old.Listens(before): // the port of a proxy, as before
 	case !next.PortsKnown, c.next.SidecarMayServe(after) && !isOnlyAClient:
-		c.unreadable(false, "", "", fmt.Sprintf("whether the new pod serves port %d, to which Service %s leads", after, s.Name))
+		c.notChecked(fmt.Sprintf("whether the new pod serves port %d, to which Service %s leads", after, s.Name))
 	default:
 		return fmt.Sprintf("its clients arrive at port %d of the pod, where etcd would not listen for them", after)
 	}

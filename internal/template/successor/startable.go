@@ -34,7 +34,7 @@ func (c *comparison) startable() {
 			c.conflict(guard.CodeFlagsInvalid, f.kind, "etcd would not start in the new %s: %s", c.pod(), f.what)
 			c.latest().SafeWay = cmp.Or(f.safeWay, c.correctionOf(f.kind, table))
 		} else {
-			c.unreadable(false, "", "", "whether this version of etcd accepts --"+f.kind)
+			c.notChecked("whether this version of etcd accepts --" + f.kind)
 		}
 	}
 	for _, f := range newFlaws(listenerFlaws(c.next), listenerFlaws(old)) {

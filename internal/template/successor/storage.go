@@ -24,7 +24,7 @@ func (c *comparison) files() {
 		return
 	case old.Where == next.Where && next.Known:
 	case old.Where == next.Where, !old.Known && next.Known && c.old.MentionsFilesOf(c.next):
-		c.unreadable(false, "", "", "the data directory")
+		c.notChecked("the data directory")
 	case old.Known && next.Known:
 		c.conflict(guard.CodeDataMoves, "", "the data directory of %s would move from %s to %s", c.pod(), old.Where, next.Where)
 	default:

@@ -246,17 +246,24 @@ func (c *comparison) asStarted() podspec.Member {
 
 func (c *comparison) latest() *guard.Conflict { return &c.result.Conflicts[len(c.result.Conflicts)-1] }
 
-// unreadable reports something that etcdroll cannot judge.
-func (c *comparison) unreadable(changed bool, code guard.Code, kind, what string) {
-	if changed {
-		c.conflict(code, kind, "the new %s differs from the running one, and etcdroll cannot check %s", c.pod(), what)
-		if name := c.prunedConfigMap(c.old); name != "" { // the running pod only seems to differ
-			latest := c.latest()
-			latest.What = fmt.Sprintf("ConfigMap %s, from which the running %s has its settings, no longer exists, so etcdroll cannot compare them with the new ones", name, c.pod())
-			latest.SafeWay = "create that ConfigMap again until the rollout has finished, or compare the settings yourself and override this finding"
-		}
-	} else if note := safetext.OneLine(what, 200); !slices.Contains(c.result.NotChecked, note) {
+// notChecked notes something that etcdroll cannot judge, and that is no reason to stop.
+func (c *comparison) notChecked(what string) {
+	if note := safetext.OneLine(what, 200); !slices.Contains(c.result.NotChecked, note) {
 		c.result.NotChecked = append(c.result.NotChecked, note)
+	}
+}
+
+// unreadable reports something that etcdroll cannot judge. It is a conflict only if it has changed.
+func (c *comparison) unreadable(changed bool, code guard.Code, kind, what string) {
+	if !changed {
+		c.notChecked(what)
+		return
+	}
+	c.conflict(code, kind, "the new %s differs from the running one, and etcdroll cannot check %s", c.pod(), what)
+	if name := c.prunedConfigMap(c.old); name != "" { // the running pod only seems to differ
+		latest := c.latest()
+		latest.What = fmt.Sprintf("ConfigMap %s, from which the running %s has its settings, no longer exists, so etcdroll cannot compare them with the new ones", name, c.pod())
+		latest.SafeWay = "create that ConfigMap again until the rollout has finished, or compare the settings yourself and override this finding"
 	}
 }
 

@@ -70,7 +70,7 @@ func (c *comparison) userUnknown() {
 			return
 		}
 	}
-	c.unreadable(false, "", "", "whether the user of the new image may open the data directory")
+	c.notChecked("whether the user of the new image may open the data directory")
 }
 
 // otherUser looks for what gives the files to the new user. owner is nil if only the running image knows it.
@@ -97,11 +97,11 @@ func (c *comparison) otherUser(owner *int64, user int64) {
 	case applies == guard.No:
 		refuse("; Kubernetes ignores fsGroup on "+kind+" volumes", byChown)
 	case owner == nil: // the template may only spell out the user of the image
-		c.unreadable(false, "", "", "whether runAsUser is the user of the running image")
+		c.notChecked("whether runAsUser is the user of the running image")
 	case c.skipsFiles():
 		refuse("; with the same fsGroup, fsGroupChangePolicy: OnRootMismatch leaves the files as they are", byChown)
 	case applies == guard.Unknown:
-		c.unreadable(false, "", "", "whether the data volume applies fsGroup, which the new user needs")
+		c.notChecked("whether the data volume applies fsGroup, which the new user needs")
 	}
 }
 
