@@ -545,7 +545,7 @@ var All = []Mutation{
 		Edit:        Edit{Func: "internal/template/successor.comparison.tools", First: "return"},
 		TestPackage: successorPackage, Test: "TestAChangeMustNotTakeTheShellAway"},
 	{Case: "ET-45", Rule: "No member stops for a probe that misses the pod, or that etcd or etcdctl rejects.",
-		Edit:        Edit{Func: "internal/template/successor.requestFlaws", First: "return nil"},
+		Edit:        Edit{Func: "internal/template/successor.probeFlaws", First: "return nil"},
 		TestPackage: successorPackage, Test: "TestAProbeMustAskThePodInAWayThatEtcdUnderstands"},
 	{Case: "ET-45", Rule: "A liveness probe that runs a command is unproven in other surroundings.",
 		Edit:        Edit{Func: "internal/template/podspec.Member.Surroundings", First: "return nil"},

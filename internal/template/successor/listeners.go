@@ -55,29 +55,26 @@ func listenerFlaws(m podspec.Member) (flaws []flaw) {
 	return flaws
 }
 
-// probeFlaws judges the probes that the kubelet sends to the address of the pod.
-func probeFlaws(m podspec.Member, hasInjected bool) (flaws []flaw) {
-	c, all := m.Etcd.Container, listenersOf(m)
-	probes := probesOf(c)
-	for _, name := range lookup.SortedKeys(probes) {
-		port, scheme := targetOf(c, probes[name])
-		serving := slices.DeleteFunc(slices.Clone(all), func(l listener) bool { return l.Port != port || l.Loopback })
-		switch p := probes[name]; {
-		case port == podspec.UndeclaredPort && name != "livenessProbe": // the kubelet only logs an error for that one
-			flaws = append(flaws, flaw{kind: name, what: "the container has no port with the name that it uses"})
-		case port <= 0 || len(all) == 0:
-		case len(serving) == 0 && !hasInjected && m.RunsOnlyEtcd():
-			flaws = append(flaws, flaw{kind: name, what: fmt.Sprintf("nothing listens on port %d of the pod's address", port)})
-		case len(serving) > 0 && scheme != "" && !slices.ContainsFunc(serving, func(l listener) bool { return l.Scheme == scheme }):
-			flaws = append(flaws, flaw{kind: name, what: fmt.Sprintf("it uses %s, and etcd serves %s on port %d", scheme, serving[0].Scheme, port)})
-		case len(serving) > 0 && !slices.ContainsFunc(serving, func(l listener) bool { return answers(l, p, all) }):
-			flaws = append(flaws, flaw{kind: name, what: fmt.Sprintf("port %d belongs to --%s, which does not speak its protocol", port, serving[0].From)})
-		case len(serving) > 0 && scheme == "https" && wantsCertificate(m, serving[0]):
-			flaws = append(flaws, flaw{kind: name, what: fmt.Sprintf("etcd demands a client certificate on port %d, and the kubelet has none; "+
-				"probe an http:// port of --listen-metrics-urls instead", port)})
-		}
+// missesListener judges a probe of etcd's container that the kubelet sends to the address of the pod.
+func missesListener(m podspec.Member, name string, p *corev1.Probe, hasInjected bool) string {
+	port, scheme := targetOf(m.Etcd.Container, p)
+	all := listenersOf(m)
+	switch serving := lookup.Where(all, func(l listener) bool { return l.Port == port && !l.Loopback }); {
+	case port == podspec.UndeclaredPort && name != "livenessProbe": // the kubelet only logs an error for that one
+		return "the container has no port with the name that it uses"
+	case port <= 0 || len(all) == 0:
+	case len(serving) == 0 && !hasInjected && m.RunsOnlyEtcd():
+		return fmt.Sprintf("nothing listens on port %d of the pod's address", port)
+	case len(serving) == 0: // another program may serve it
+	case scheme != "" && !slices.ContainsFunc(serving, func(l listener) bool { return l.Scheme == scheme }):
+		return fmt.Sprintf("it uses %s, and etcd serves %s on port %d", scheme, serving[0].Scheme, port)
+	case !slices.ContainsFunc(serving, func(l listener) bool { return answers(l, p, all) }):
+		return fmt.Sprintf("port %d belongs to --%s, which does not speak its protocol", port, serving[0].From)
+	case scheme == "https" && wantsCertificate(m, serving[0]):
+		return fmt.Sprintf("etcd demands a client certificate on port %d, and the kubelet has none; "+
+			"probe an http:// port of --listen-metrics-urls instead", port)
 	}
-	return flaws
+	return ""
 }
 
 // tlsPrefix begins the TLS flags of a listener. The metrics share those of the clients.

@@ -19,17 +19,12 @@ import (
 
 // probes reports those that could not pass. Charts often give all three the same check, and so the same mistake.
 func (c *comparison) probes(old podspec.Member) {
-	flawsOf := func(m podspec.Member) []flaw { return append(requestFlaws(m), probeFlaws(m, c.HasInjected)...) }
-	found := newFlaws(flawsOf(c.next), flawsOf(old))
+	found := newFlaws(probeFlaws(c.next, c.HasInjected), probeFlaws(old, c.HasInjected))
 	for _, f := range found {
-		var alike []string
-		for _, other := range found {
-			if other.what == f.what {
-				alike = append(alike, "the "+other.kind)
-			}
-		}
 		c.conflict(guard.CodeProbeCannotPass, f.kind, "the %s of the new %s could not pass: %s", f.kind, c.pod(), f.what)
-		list := strings.Replace(strings.Join(alike, " and "), " and ", ", ", len(alike)-2)
+		alike := lookup.Where(found, func(other flaw) bool { return other.what == f.what })
+		names := lookup.Map(alike, func(other flaw) string { return "the " + other.kind })
+		list := strings.Replace(strings.Join(names, " and "), " and ", ", ", len(names)-2)
 		c.latest().SafeWay, c.latest().Root = f.safeWay, list+" have the same mistake"
 	}
 }
@@ -41,8 +36,8 @@ func probesOf(c *corev1.Container) map[string]*corev1.Probe {
 	return probes
 }
 
-// requestFlaws judges what the probes ask, which needs no complete list of listeners.
-func requestFlaws(m podspec.Member) (flaws []flaw) {
+// probeFlaws has the name of its probe as the kind of each flaw.
+func probeFlaws(m podspec.Member, hasInjected bool) (flaws []flaw) {
 	for _, c := range m.Containers() {
 		probes := probesOf(c)
 		for _, name := range lookup.SortedKeys(probes) {
@@ -55,6 +50,9 @@ func requestFlaws(m podspec.Member) (flaws []flaw) {
 			add(missesPod(m, c, p), "remove the field host, so that the kubelet asks the address of the pod")
 			add(asksMissingPath(m, c, p), "ask the path /health, or use a later version of etcd")
 			add(joinsArguments(p), "give each word its own item in the list")
+			if c.Name == m.Etcd.Container.Name {
+				add(missesListener(m, name, p, hasInjected), "")
+			}
 		}
 	}
 	return flaws
