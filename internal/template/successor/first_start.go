@@ -8,7 +8,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -35,17 +34,17 @@ func (c *Cluster) CheckFirstStart(results []guard.Successor) {
 		doubts := comparison{Cluster: c, index: i, old: plain, next: next, isNewMember: true}
 		doubts.rootUser()
 		doubts.tools(nil, next.Etcd.Container)
-		result.Warnings = append(result.Warnings, doubts.result.Warnings...)
 		for _, f := range newFlaws(probeFlaws(next, false), probeFlaws(next, c.HasInjected)) {
-			result.Warnings = append(result.Warnings, "the "+f.kind+" can pass only if the image or admission adds a listener: "+f.what)
+			doubts.warn("the %s can pass only if the image or admission adds a listener: %s", f.kind, f.what)
 		}
 		if why := bootstrapFlaw(next); why != "" {
-			result.Warnings = append(result.Warnings, safetext.OneLine(c.Set.PodName(i)+" may not start, unless it has data already: "+why, 300))
+			doubts.warn("%s may not start, unless it has data already: %s", doubts.pod(), why)
 		}
 		if isCutOffFromPeers(next) {
-			result.Warnings = append(result.Warnings, "etcd listens for its peers only on loopback, so the members may not reach each other, unless a proxy helps. "+
-				"Give --"+listenFlag+" an address such as 0.0.0.0")
+			doubts.warn("etcd listens for its peers only on loopback, so the members may not reach each other, unless a proxy helps. "+
+				"Give --%s an address such as 0.0.0.0", listenFlag)
 		}
+		result.Warnings = append(result.Warnings, doubts.result.Warnings...)
 		result.NotChecked = append(result.NotChecked, found.NotChecked...)
 	}
 }
@@ -72,8 +71,8 @@ func preventsStart(conflict guard.Conflict, m podspec.Member) bool {
 		return conflict.Kind == "readOnly"
 	case guard.CodeCommandCannotRun:
 		return conflict.Kind == "runAsNonRoot"
+	case guard.CodeQuotaTooSmall, guard.CodeProbeCannotPass, guard.CodeObjectMissing, guard.CodeMemoryTooLow:
+		return true
 	}
-	return slices.Contains([]guard.Code{
-		guard.CodeQuotaTooSmall, guard.CodeProbeCannotPass, guard.CodeObjectMissing, guard.CodeMemoryTooLow,
-	}, conflict.Code)
+	return false
 }
