@@ -29,14 +29,14 @@ var (
 	outOfOrder = regexp.MustCompile(`failed calling webhook |Internal error|Timeout: |status unknown for quota`)
 )
 
-func (b *builder) addStandIn(pod *corev1.PodTemplateSpec) {
+func (b *builder) addStandIn() {
 	fields, level := b.forbiddenFields()
-	if len(fields) == 0 || len(pod.Spec.Containers) == 0 {
+	if len(fields) == 0 || len(b.pod.Spec.Containers) == 0 {
 		return
 	}
 
-	pod.Annotations[annotationStandsFor] = strings.Join(fields, ", ")
-	c := &pod.Spec.Containers[0]
+	b.pod.Annotations[annotationStandsFor] = strings.Join(fields, ", ")
+	c := &b.pod.Spec.Containers[0]
 	c.SecurityContext = cmp.Or(c.SecurityContext.DeepCopy(), &corev1.SecurityContext{})
 	if level == "baseline" {
 		c.SecurityContext.SeccompProfile = &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeUnconfined}

@@ -22,7 +22,7 @@ const PullOnly = "/proc/etcdroll-pull-only"
 const mountDir = "/etcdroll/"
 
 // pullOnly returns a container that needs the same image, Secrets and ConfigMaps as c, and runs nothing.
-func (b *builder) pullOnly(c corev1.Container, volumes []corev1.Volume) corev1.Container {
+func (b *builder) pullOnly(c corev1.Container) corev1.Container {
 	tried := corev1.Container{
 		Name: c.Name, Image: c.Image, ImagePullPolicy: c.ImagePullPolicy, Command: []string{PullOnly},
 		EnvFrom: c.EnvFrom, SecurityContext: c.SecurityContext, Resources: c.Resources,
@@ -35,7 +35,7 @@ func (b *builder) pullOnly(c corev1.Container, volumes []corev1.Volume) corev1.C
 		}
 		tried.Env = append(tried.Env, e)
 	}
-	for _, v := range volumes {
+	for _, v := range b.pod.Spec.Volumes {
 		if podspec.Mounts(c, v.Name) {
 			mount := corev1.VolumeMount{Name: v.Name, MountPath: mountDir + v.Name, ReadOnly: true}
 			tried.VolumeMounts = append(tried.VolumeMounts, mount)
@@ -58,16 +58,16 @@ var versionFlag = regexp.MustCompile(`^--?version(=|$)`)
 
 // tryFlags lets etcd parse all its flags, also those that the trial replaces. --version is the first argument, so that it
 // cannot be the value of another flag.
-func (b *builder) tryFlags(pod *corev1.PodTemplateSpec) {
+func (b *builder) tryFlags() {
 	command := b.member.Command(b.Pod)
 	if command.Program == "" {
 		return
 	}
-	c := runner(pod, "etcd-flags", b.member.Etcd.Container, command)
+	c := b.addRunner("etcd-flags", b.member.Etcd.Container, command)
 	c.Args = []string{"--version"}
 	// A program with file capabilities does not start without them.
 	if command.Direct && equality.Semantic.DeepEqual(c.SecurityContext, b.member.Etcd.Container.SecurityContext) {
-		pod.Annotations[annotationMustStart] = c.Name
+		b.pod.Annotations[annotationMustStart] = c.Name
 	}
 	for _, flag := range command.Flags {
 		if slices.ContainsFunc(flag, versionFlag.MatchString) {
@@ -78,20 +78,19 @@ func (b *builder) tryFlags(pod *corev1.PodTemplateSpec) {
 			c.Args = append(c.Args, literal(word))
 		}
 	}
-	b.askVersion(&c)
-	b.flags, b.main, pod.Annotations[annotationEtcd] = c.Name, c.Name, b.member.Etcd.Container.Name
-	pod.Spec.Containers = append(pod.Spec.Containers, c)
+	b.askVersion(c)
+	b.flags, b.main, b.pod.Annotations[annotationEtcd] = c.Name, c.Name, b.member.Etcd.Container.Name
 }
 
-// runner returns a container that runs code, with a name that is free in the pod. It gets no Secret and no privilege, so
-// the admission policy can allow it with any image.
-func runner(pod *corev1.PodTemplateSpec, name string, of *corev1.Container, command podspec.Command) corev1.Container {
+// addRunner adds a container that runs code, with a name that is free in the pod. It gets no Secret and no privilege, so
+// the admission policy can allow it with any image. The result points into the pod, until the next one is added.
+func (b *builder) addRunner(name string, of *corev1.Container, command podspec.Command) *corev1.Container {
 	c := corev1.Container{
 		Name: name, Image: of.Image, ImagePullPolicy: of.ImagePullPolicy, Command: []string{literal(command.Program)},
 		SecurityContext: of.SecurityContext.DeepCopy(), Resources: *of.Resources.DeepCopy(),
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 	}
-	for n := 2; slices.ContainsFunc(pod.Spec.Containers, func(o corev1.Container) bool { return o.Name == c.Name }); n++ {
+	for n := 2; b.container(c.Name) != nil; n++ {
 		c.Name = name + "-" + strconv.Itoa(n)
 	}
 	for _, name := range []string{"PATH", "LD_LIBRARY_PATH", "ETCD_UNSUPPORTED_ARCH"} { // all that the program needs to run
@@ -109,7 +108,8 @@ func runner(pod *corev1.PodTemplateSpec, name string, of *corev1.Container, comm
 			s.Capabilities.Add = nil
 		}
 	}
-	return c
+	b.pod.Spec.Containers = append(b.pod.Spec.Containers, c)
+	return b.container(c.Name)
 }
 
 // literal keeps the kubelet from expanding the word a second time.

@@ -19,9 +19,9 @@ const (
 	placeEarlyLeaving = "early-leaving" // the new template does not select this node
 )
 
-func (b *builder) placeEarly(t *corev1.PodTemplateSpec) {
-	t.Annotations[annotationPlace], t.Annotations[annotationPlacedFor] = b.earlyPlace, placedFor(b.Pod)
-	pod := &t.Spec
+func (b *builder) placeEarly() {
+	b.pod.Annotations[annotationPlace], b.pod.Annotations[annotationPlacedFor] = b.earlyPlace, placedFor(b.Pod)
+	pod := &b.pod.Spec
 	limitRequests(pod, b.template, nil)
 	pod.NodeSelector = nil
 	pod.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{

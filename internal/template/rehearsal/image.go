@@ -17,9 +17,9 @@ import (
 // annotationAskedImage names etcd's image if the template leaves the user to it.
 const annotationAskedImage = "etcdroll.dev/asked-image"
 
-func (b *builder) askUser(pod *corev1.PodTemplateSpec) {
+func (b *builder) askUser() {
 	if etcd := b.member.Etcd.Container; etcd != nil && b.member.User() == nil {
-		pod.Annotations[annotationAskedImage] = etcd.Image
+		b.pod.Annotations[annotationAskedImage] = etcd.Image
 	}
 }
 

@@ -129,7 +129,7 @@ func build(f Facts) *builder {
 	t.Volumes = podspec.WithoutClaimTemplates(f.Set, t.Volumes)
 	b := &builder{Facts: f, member: podspec.MemberOf(f.Set, f.Index, f.ConfigMaps), template: t}
 	b.successor = withNamespaceDefaults(t, f.Pod)
-	pod := corev1.PodTemplateSpec{
+	b.pod = corev1.PodTemplateSpec{
 		ObjectMeta: metav1.ObjectMeta{Annotations: annotations(f.Set.Spec.Template.Annotations)},
 		Spec: corev1.PodSpec{
 			RestartPolicy:                 corev1.RestartPolicyNever,
@@ -150,30 +150,29 @@ func build(f Facts) *builder {
 		},
 	}
 	for _, c := range slices.Concat(t.Containers, t.InitContainers) {
-		pod.Spec.Containers = append(pod.Spec.Containers, b.pullOnly(c, pod.Spec.Volumes))
+		b.pod.Spec.Containers = append(b.pod.Spec.Containers, b.pullOnly(c))
 	}
 	if f.Optional {
-		pod.Annotations[annotationOptional] = "true"
+		b.pod.Annotations[annotationOptional] = "true"
 	}
-	handDownProfiles(&pod)
-	b.addStandIn(&pod)
-	b.tryFlags(&pod)
-	b.askUser(&pod)
+	handDownProfiles(&b.pod)
+	b.addStandIn()
+	b.tryFlags()
+	b.askUser()
 	if f.TrialIsDue() {
-		b.addTrial(&pod)
+		b.addTrial()
 	} else if f.Earlier.Stage == stageLeftOut {
 		b.skip("the start of etcd, because " + f.Earlier.LeftOut)
 	}
-	b.noteGrowth(&pod)
-	b.noteDeclared(&pod)
+	b.noteGrowth()
+	b.noteDeclared()
 	if f.Early {
-		b.placeEarly(&pod)
+		b.placeEarly()
 	} else {
-		b.place(&pod)
+		b.place()
 	}
 	b.skipPodFields()
 	b.skipInjection()
-	b.pod = pod
 	return b
 }
 

@@ -66,7 +66,7 @@ type declared struct {
 	Pod        corev1.ResourceRequirements            `json:"pod"`
 }
 
-func (b *builder) noteDeclared(pod *corev1.PodTemplateSpec) {
+func (b *builder) noteDeclared() {
 	d := declared{
 		Containers: map[string]corev1.ResourceRequirements{},
 		Pod:        corev1.ResourceRequirements{Requests: requestsOf(b.template), Limits: limitsOf(b.template)},
@@ -75,7 +75,7 @@ func (b *builder) noteDeclared(pod *corev1.PodTemplateSpec) {
 		d.Containers[c.Name] = corev1.ResourceRequirements{Requests: withDefaults(c.Resources), Limits: c.Resources.Limits}
 	}
 	if text, err := json.Marshal(d); err == nil {
-		pod.Annotations[annotationDeclared] = string(text)
+		b.pod.Annotations[annotationDeclared] = string(text)
 	}
 }
 

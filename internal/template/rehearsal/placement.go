@@ -22,8 +22,8 @@ import (
 //
 // The pod names no PriorityClass, with which it could preempt a member. It still gets the cluster's default one.
 // Admission refuses a pod whose preemptionPolicy differs from that of its class, so it cannot opt out.
-func (b *builder) place(t *corev1.PodTemplateSpec) {
-	pod := &t.Spec
+func (b *builder) place() {
+	pod := &b.pod.Spec
 	affinity := ptr.Deref(b.template.Affinity, corev1.Affinity{})
 	nodes := ptr.Deref(affinity.NodeAffinity, corev1.NodeAffinity{})
 	required := &nodes.RequiredDuringSchedulingIgnoredDuringExecution
@@ -44,9 +44,9 @@ func (b *builder) place(t *corev1.PodTemplateSpec) {
 	wanted := requestsOf(b.template)
 	growth := beyond(wanted, requestsOf(&b.Pod.Spec))
 	place := b.choosePlace(pod, wanted, growth)
-	t.Annotations[annotationPlace], t.Annotations[annotationPlacedFor] = place, placedFor(b.Pod)
+	b.pod.Annotations[annotationPlace], b.pod.Annotations[annotationPlacedFor] = place, placedFor(b.Pod)
 	if b.Pod.Spec.HostNetwork && !b.template.HostNetwork {
-		t.Annotations[annotationNeedsAddress] = "yes"
+		b.pod.Annotations[annotationNeedsAddress] = "yes"
 	}
 	switch place {
 	case placeStays, placeMayStay:
@@ -65,7 +65,7 @@ func (b *builder) place(t *corev1.PodTemplateSpec) {
 		limitRequests(pod, b.template, wanted)
 		b.keepPodRules(pod, affinity)
 		if !equality.Semantic.DeepEqual(*required, ofTemplate) {
-			noteVolumeTerm(t, ofTemplate != nil || len(pod.NodeSelector) > 0)
+			b.noteVolumeTerm(ofTemplate != nil || len(pod.NodeSelector) > 0)
 		}
 	}
 	b.skipUnknowns(place, wanted)

@@ -28,19 +28,18 @@ func probesOf(c *corev1.Container) []namedProbe {
 
 // tryProbes makes each probe a readiness probe, because the pod's status does not show that a liveness probe passes. A
 // container has only one, so each after the first gets an idle container. They all share the pod's address.
-func (b *builder) tryProbes(pod *corev1.PodTemplateSpec, s *scratch) {
+func (b *builder) tryProbes(s *scratch) {
 	for _, p := range probesOf(s.etcd) {
 		handler, detail, whyNot := s.aim(p.Probe)
 		if whyNot != "" {
 			b.skip("the " + p.name + " (" + whyNot + ")")
 			continue
 		}
-		if last := len(pod.Spec.Containers) - 1; pod.Spec.Containers[last].ReadinessProbe != nil {
-			carrier := runner(pod, "scratch-probe", s.etcd, s.Command)
-			carrier.Args = idle
-			pod.Spec.Containers = append(pod.Spec.Containers, carrier)
+		c := b.container(b.main)
+		if c.ReadinessProbe != nil {
+			c = b.addRunner("scratch-probe", s.etcd, s.Command)
+			c.Args = idle
 		}
-		c := &pod.Spec.Containers[len(pod.Spec.Containers)-1]
 		c.ReadinessProbe = &corev1.Probe{ProbeHandler: handler, PeriodSeconds: 1, TimeoutSeconds: p.TimeoutSeconds}
 		b.trial.Checks = append(b.trial.Checks, check{Kind: checkProbe, Name: p.name, Container: c.Name, Detail: detail})
 	}
@@ -79,7 +78,7 @@ func (s *scratch) aim(of *corev1.Probe) (aimed corev1.ProbeHandler, detail, whyN
 var shell = regexp.MustCompile(`^(/[a-z/]*/)?(ba|a|da)?sh$`)
 
 // tryShells runs each shell that a container needs, without its script.
-func (b *builder) tryShells(pod *corev1.PodTemplateSpec) {
+func (b *builder) tryShells() {
 	for _, of := range slices.Concat(b.template.Containers, b.template.InitContainers) {
 		for _, line := range podspec.LinesOf(&of) {
 			isForEntryPoint := line.Field == "command" && len(of.Command) == 0
@@ -91,9 +90,8 @@ func (b *builder) tryShells(pod *corev1.PodTemplateSpec) {
 			if !shell.MatchString(program) || podspec.MayLieOnVolume(&of, program) || b.trial.named(name) != nil {
 				continue
 			}
-			c := runner(pod, "shell", &of, podspec.Command{Program: program, Env: b.member.Pod.Environment(&of)})
+			c := b.addRunner("shell", &of, podspec.Command{Program: program, Env: b.member.Pod.Environment(&of)})
 			c.Args = []string{"-c", ":"}
-			pod.Spec.Containers = append(pod.Spec.Containers, c)
 			b.trial.Checks = append(b.trial.Checks, check{Kind: checkShell, Name: name, Container: c.Name, Detail: of.Image})
 		}
 	}

@@ -22,13 +22,13 @@ const annotationGrowth = "etcdroll.dev/growth"
 // after 1, 3, 7 and 15 seconds.
 const quotaSettles = 20 * time.Second
 
-func (b *builder) noteGrowth(pod *corev1.PodTemplateSpec) {
+func (b *builder) noteGrowth() {
 	growth, held := usageOf(b.successor), usageOf(&b.Pod.Spec)
 	for name, amount := range growth {
 		amount.Sub(held[name])
 		growth[name] = amount
 	}
-	pod.Annotations[annotationGrowth] = growth.String()
+	b.pod.Annotations[annotationGrowth] = growth.String()
 }
 
 // usageOf returns what a quota counts for a pod.

@@ -101,12 +101,12 @@ func (r *reading) judgeLackOfAddress(words string) Result {
 }
 
 // noteVolumeTerm records that the pod's node affinity stands for the member's volume, of which the scheduler knows nothing.
-func noteVolumeTerm(pod *corev1.PodTemplateSpec, templateSelectsNodes bool) {
+func (b *builder) noteVolumeTerm(templateSelectsNodes bool) {
 	words := "cannot use the member's volume"
 	if templateSelectsNodes {
 		words = "didn't match Pod's node affinity/selector or " + words
 	}
-	pod.Annotations[annotationVolumeTerm] = words
+	b.pod.Annotations[annotationVolumeTerm] = words
 }
 
 var (

@@ -123,9 +123,9 @@ func (f Facts) control() *builder {
 // leastPatience is for a short healthTimeoutSeconds, which is meant for a member that has started already.
 const leastPatience = 20 * time.Second
 
-func (b *builder) addTrial(pod *corev1.PodTemplateSpec) {
+func (b *builder) addTrial() {
 	b.trial.Patience = int32(max(b.Patience, leastPatience).Seconds())
-	b.tryShells(pod)
+	b.tryShells()
 	launch := b.member.Launch(b.Pod)
 	if launch.Program == "" {
 		b.skip("the start of etcd (the template does not show how the image's etcd is started)")
@@ -136,30 +136,29 @@ func (b *builder) addTrial(pod *corev1.PodTemplateSpec) {
 		b.skip("the start of etcd (etcdroll cannot read its configuration file)")
 		return
 	}
-	b.tryStart(pod, s)
-	b.tryProbes(pod, s)
+	b.tryStart(s)
+	b.tryProbes(s)
 }
 
-func (b *builder) tryStart(pod *corev1.PodTemplateSpec, s *scratch) {
-	c := runner(pod, "scratch-etcd", s.etcd, s.Command)
+func (b *builder) tryStart(s *scratch) {
+	c := b.addRunner("scratch-etcd", s.etcd, s.Command)
 	env, untried := s.variables()
-	c.Args, c.Env, c.Resources = s.arguments(), env, withRoomForData(s.etcd.Resources, pod)
+	c.Args, c.Env, c.Resources = s.arguments(), env, b.withRoomForData(s.etcd.Resources)
 	// etcd answers clients only once it has committed an entry. If it does not in time, the kubelet stops it, which puts
 	// the end of its log into the pod's status.
 	c.StartupProbe = &corev1.Probe{PeriodSeconds: 1, FailureThreshold: b.trial.Patience, ProbeHandler: corev1.ProbeHandler{HTTPGet: s.servingRequest()}}
-	c.VolumeMounts = configMapMounts(s.etcd, pod.Spec.Volumes)
-	mount(pod, &c, scratchDir, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
+	c.VolumeMounts = configMapMounts(s.etcd, b.pod.Spec.Volumes)
+	mount(&b.pod, c, scratchDir, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	for _, m := range s.empty {
-		mount(pod, &c, m.MountPath, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
+		mount(&b.pod, c, m.MountPath, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	}
 	if s.UsesFile {
-		pod.Annotations[annotationConfig] = s.file()
-		mount(pod, &c, path.Dir(scratchFile), corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
+		b.pod.Annotations[annotationConfig] = s.file()
+		mount(&b.pod, c, path.Dir(scratchFile), corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
 			Items: []corev1.DownwardAPIVolumeFile{{Path: path.Base(scratchFile),
 				FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.annotations['" + annotationConfig + "']"}}}}})
 	}
 	b.main = c.Name
-	pod.Spec.Containers = append(pod.Spec.Containers, c)
 
 	b.trial.Checks = append(b.trial.Checks, check{Kind: checkStart, Name: string(checkStart), Container: c.Name})
 	b.trial.PortsBack = s.portsBack()
@@ -195,10 +194,10 @@ func (b *builder) skipSettings(s *scratch, variables []string) {
 
 // withRoomForData raises the limit for ephemeral storage, against which the scratch data counts and a claim does not.
 // The limit of any container makes one for the pod.
-func withRoomForData(etcd corev1.ResourceRequirements, pod *corev1.PodTemplateSpec) corev1.ResourceRequirements {
+func (b *builder) withRoomForData(etcd corev1.ResourceRequirements) corev1.ResourceRequirements {
 	isLimited := func(c corev1.Container) bool { return !c.Resources.Limits.StorageEphemeral().IsZero() }
 	r := *etcd.DeepCopy()
-	if slices.ContainsFunc(pod.Spec.Containers, isLimited) {
+	if slices.ContainsFunc(b.pod.Spec.Containers, isLimited) {
 		limit := leastForEtcd[corev1.ResourceEphemeralStorage].DeepCopy()
 		limit.Add(*r.Limits.StorageEphemeral())
 		limit.Add(*r.Requests.StorageEphemeral())
