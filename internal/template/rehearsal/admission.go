@@ -83,8 +83,9 @@ func ByPolicy(refusal string) bool {
 	return byPolicy.MatchString(refusal) && !outOfOrder.MatchString(refusal)
 }
 
-// judgeRefusal says whether the successor would be refused too, or which Job can tell.
-func judgeRefusal(pod *corev1.PodTemplateSpec, refusal string) Result {
+// judgeRefusal says whether the successor would be refused too, or which Job can tell. It notes what that Job must know.
+func (r *reading) judgeRefusal(refusal string) Result {
+	pod := r.template()
 	namesImage := slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Image != "" && strings.Contains(refusal, c.Image) })
 	byQuota, byLimitRange := strings.Contains(refusal, exceededQuota), len(breachesIn(refusal)) > 0
 	mayBeOurs := (PolicyMayRefuse(pod) || HasTrial(pod)) && !namesImage || byQuota || byLimitRange
@@ -94,14 +95,14 @@ func judgeRefusal(pod *corev1.PodTemplateSpec, refusal string) Result {
 	case beyondQuota(pod, refusal) != "":
 		return Result{State: Stuck, Words: beyondQuota(pod, refusal)}
 	case ByPolicy(refusal) && mayBeOurs && pod.Annotations[annotationComparable] != "":
-		words := "a policy refuses the pod, so it is tried for the old template (" + refusal + ")"
-		return Result{State: Undecided, Words: words, refusal: refusal}
+		r.Earlier.Refusal = safetext.EachCause(safetext.Foreign(refusal), maxWords)
+		return Result{State: Undecided, Words: "a policy refuses the pod, so it is tried for the old template (" + refusal + ")"}
 	case ByPolicy(refusal) && mayBeOurs:
 		return notAdmitted(refusal)
 	case byQuota:
-		return tryWithin(pod, roomIn(refusal), refusal)
+		return r.tryWithin(roomIn(refusal), refusal)
 	case byLimitRange:
-		return judgeLimitRange(pod, refusal)
+		return r.judgeLimitRange(refusal)
 	case fields != "" && strings.Contains(refusal, "violates PodSecurity"):
 		return flaw(Stuck, standIn.ReplaceAllLiteralString(refusal, fields))
 	}
@@ -125,22 +126,18 @@ func (r *reading) triesOldTemplate() bool {
 	return r.template().Annotations[annotationOldTemplate] != ""
 }
 
-// judgeAdmission also notes what the next Job must know. Only for the old template is an empty refusal a result.
+// judgeAdmission takes an empty refusal for a result only if the Job has the old template.
 func (r *reading) judgeAdmission(refusal string) Result {
-	if !r.triesOldTemplate() {
-		result := judgeRefusal(r.template(), refusal)
-		r.Earlier.Bounds = cmp.Or(result.bounds, r.Earlier.Bounds)
-		r.Earlier.Refusal = safetext.EachCause(safetext.Foreign(result.refusal), maxWords)
-		return result
-	}
 	ofNew := r.Earlier.Refusal
 	r.Earlier.Refusal = ""
 	// Kubernetes asks the quota last, after all policies.
 	switch reachedQuota := strings.Contains(refusal, exceededQuota) && !ByPolicy(refusal); {
+	case !r.triesOldTemplate():
+		return r.judgeRefusal(refusal)
 	case refusal == "", reachedQuota:
 		return flaw(Failed, OnlyNewIsRefused(ofNew))
 	case outOfOrder.MatchString(refusal):
-		return judgeRefusal(r.template(), refusal)
+		return r.judgeRefusal(refusal)
 	}
 	return notAdmitted(ofNew)
 }

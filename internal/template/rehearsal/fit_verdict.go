@@ -19,8 +19,8 @@ func notAdmitted(refusal string) Result {
 }
 
 // judgeLimitRange blocks if the member's new pod breaks one of the rules too.
-func judgeLimitRange(pod *corev1.PodTemplateSpec, refusal string) Result {
-	bounds := amounts{}
+func (r *reading) judgeLimitRange(refusal string) Result {
+	pod, bounds := r.template(), amounts{}
 	for _, b := range breachesIn(refusal) {
 		if how := b.inSuccessor(pod); how != "" {
 			return flaw(Stuck, "a LimitRange refuses the new pod: "+how)
@@ -36,24 +36,25 @@ func judgeLimitRange(pod *corev1.PodTemplateSpec, refusal string) Result {
 			bounds[b.key()] = b.bound
 		}
 	}
-	return tryWithin(pod, bounds, refusal)
+	return r.tryWithin(bounds, refusal)
 }
 
 // boundRefusedAgain is among the bounds once a pod that was made for a ratio has been refused too.
 const boundRefusedAgain = "refusedAgain"
 
 // tryWithin asks for another Job if the refusal has shown bounds that the pod was not made for.
-func tryWithin(pod *corev1.PodTemplateSpec, bounds amounts, refusal string) Result {
-	all := amountsIn(pod.Annotations[annotationBounds])
-	hadRatio := strings.Contains(pod.Annotations[annotationBounds], ruleRatio)
+func (r *reading) tryWithin(bounds amounts, refusal string) Result {
+	madeFor := r.template().Annotations[annotationBounds]
+	all, hadRatio := amountsIn(madeFor), strings.Contains(madeFor, ruleRatio)
 	if hadRatio && len(bounds) > 0 {
 		all[boundRefusedAgain] = resource.MustParse("1")
 	}
 	maps.Copy(all, bounds)
-	if all.String() == pod.Annotations[annotationBounds] {
+	if all.String() == madeFor {
 		return notAdmitted(refusal)
 	}
-	return Result{State: Undecided, Words: "its pod is fitted to the namespace (" + refusal + ")", bounds: all.String()}
+	r.Earlier.Bounds = all.String()
+	return Result{State: Undecided, Words: "its pod is fitted to the namespace (" + refusal + ")"}
 }
 
 // unlessStarved keeps a limit that only this pod has from counting against the template. The next Job leaves out

@@ -63,8 +63,6 @@ type Result struct {
 
 	check *check // of the trial, if that has failed
 	place string // for the next Job, if this one has found none
-
-	bounds, refusal string // for the fields of Trial with these names
 }
 
 func flaw(state State, words string) Result { return Result{State: state, Words: words, Flaw: true} }
