@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 
-	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/observe/script"
 )
@@ -71,7 +70,7 @@ func (b *builder) tryFlags() {
 	}
 	for _, flag := range command.Flags {
 		if slices.ContainsFunc(flag, versionFlag.MatchString) {
-			b.skipFlags([]string{"version"})
+			b.skip("etcd's --version")
 			continue
 		}
 		for _, word := range flag {
@@ -114,15 +113,3 @@ func (b *builder) addRunner(name string, of *corev1.Container, command podspec.C
 
 // literal keeps the kubelet from expanding the word a second time.
 func literal(word string) string { return strings.ReplaceAll(word, "$", "$$") }
-
-func (b *builder) skipFlags(names []string) {
-	var flags []string
-	for _, name := range names {
-		if !slices.Contains(flags, "--"+name) {
-			flags = append(flags, "--"+name)
-		}
-	}
-	if len(flags) > 0 {
-		b.skip("etcd's " + safetext.OneLine(strings.Join(flags, ", "), 200))
-	}
-}

@@ -75,7 +75,7 @@ func (s *scratch) movedURLs(flag string) []string {
 	for url := range strings.SplitSeq(s.Settings[flag], ",") {
 		parts := listenURL.FindStringSubmatch(strings.TrimSpace(url))
 		if parts == nil { // such as a socket, whose directory the pod lacks
-			s.leftOut = append(s.leftOut, flag)
+			s.leaveOut(flag)
 			continue
 		}
 		scheme, host := parts[1], parts[2]

@@ -91,25 +91,27 @@ var together = [][]string{
 	{"log-outputs", "enable-log-rotation"},
 }
 
-func (s *scratch) leaveOutUntriable() {
-	leaveOut := func(flag string) {
-		if s.keeps(flag) {
-			s.leftOut = append(s.leftOut, flag)
-		}
+// leaveOut lists each flag only once, and none that etcd would not get anyway.
+func (s *scratch) leaveOut(flag string) {
+	if s.keeps(flag) {
+		s.leftOut = append(s.leftOut, flag)
 	}
+}
+
+func (s *scratch) leaveOutUntriable() {
 	for _, flag := range s.LeftOut {
 		if flag != "" && !s.UsesFile {
-			leaveOut(flag)
+			s.leaveOut(flag)
 		}
 	}
 	for _, flag := range lookup.SortedKeys(s.Settings) {
 		switch value := s.Settings[flag]; {
 		case script.IsUnknown(value):
-			leaveOut(flag)
+			s.leaveOut(flag)
 		case flag == "auth-token" && strings.Contains(value, "-key="): // these name files
-			leaveOut(flag)
+			s.leaveOut(flag)
 		case flag == "log-outputs" && slices.ContainsFunc(strings.Split(value, ","), s.mayBePrepared):
-			leaveOut(flag)
+			s.leaveOut(flag)
 		}
 	}
 	hasHidden := slices.ContainsFunc(s.etcd.EnvFrom, func(from corev1.EnvFromSource) bool { return from.SecretRef != nil })
@@ -118,8 +120,8 @@ func (s *scratch) leaveOutUntriable() {
 	}
 	for _, pair := range together {
 		if slices.ContainsFunc(pair, isUncertain) {
-			leaveOut(pair[0])
-			leaveOut(pair[1])
+			s.leaveOut(pair[0])
+			s.leaveOut(pair[1])
 		}
 	}
 }

@@ -6,10 +6,12 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
@@ -169,7 +171,9 @@ func (b *builder) tryStart(s *scratch) {
 }
 
 func (b *builder) skipSettings(s *scratch, variables []string) {
-	b.skipFlags(s.untriedFlags())
+	if flags := s.untriedFlags(); len(flags) > 0 {
+		b.skip("etcd's " + safetext.OneLine("--"+strings.Join(flags, ", --"), 200))
+	}
 	for _, name := range variables {
 		b.skip("variable " + name)
 	}
