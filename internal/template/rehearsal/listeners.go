@@ -80,10 +80,11 @@ func (s *scratch) movedURLs(flag string) []string {
 		}
 		scheme, host := parts[1], parts[2]
 		port, _ := strconv.Atoi(parts[3]) // the pattern has checked it
-		if _, seen := s.listeners[port]; !seen {
-			s.listeners[port] = listener{port: servingPort + 1 + len(s.listeners)}
+		moved, seen := s.listeners[port]
+		if !seen {
+			moved.port = servingPort + 1 + len(s.listeners)
+			s.portsBack = append(s.portsBack, fmt.Sprint(":", moved.port), fmt.Sprint(":", port))
 		}
-		moved := s.listeners[port]
 		moved.tls = moved.tls || scheme == "https"
 		s.listeners[port] = moved
 		if script.IsUnknown(host) { // the address of the pod
@@ -99,14 +100,4 @@ func (s *scratch) movedURLs(flag string) []string {
 		known = append(known, url)
 	}
 	return known
-}
-
-// portsBack has pairs for a strings.Replacer, so that a message names the ports of the template.
-func (s *scratch) portsBack() (pairs []string) {
-	pairs = make([]string, 2*len(s.listeners))
-	for port, l := range s.listeners {
-		n := l.port - servingPort - 1
-		pairs[2*n], pairs[2*n+1] = fmt.Sprint(":", l.port), fmt.Sprint(":", port)
-	}
-	return pairs
 }

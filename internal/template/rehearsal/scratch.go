@@ -36,6 +36,7 @@ type scratch struct {
 	own       map[string]string // the settings that replace those of the template; "" is etcd's default
 	leftOut   []string          // flags that cannot be tried
 	listeners map[int]listener  // by the port in the template
+	portsBack []string          // pairs for a strings.Replacer, so that a message names the ports of the template
 }
 
 func newScratch(launch podspec.Launch, etcd *corev1.Container, empty []corev1.VolumeMount) *scratch {

@@ -163,7 +163,7 @@ func (b *builder) tryStart(s *scratch) {
 	b.main = c.Name
 
 	b.trial.Checks = append(b.trial.Checks, check{Kind: checkStart, Name: string(checkStart), Container: c.Name})
-	b.trial.PortsBack = s.portsBack()
+	b.trial.PortsBack = s.portsBack
 	for _, flag := range lookup.SortedKeys(s.own) {
 		b.trial.Own = append(b.trial.Own, podspec.VariableOf(flag))
 	}
