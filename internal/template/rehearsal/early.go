@@ -20,22 +20,16 @@ const (
 )
 
 func (b *builder) placeEarly() {
-	b.pod.Annotations[annotationPlace], b.pod.Annotations[annotationPlacedFor] = b.earlyPlace, placedFor(b.Pod)
+	b.pod.Annotations[annotationPlace], b.pod.Annotations[annotationPlacedFor] = placeEarly, placedFor(b.Pod)
 	pod := &b.pod.Spec
 	limitRequests(pod, b.template, nil)
 	pod.NodeSelector = nil
 	pod.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
 		RequiredDuringSchedulingIgnoredDuringExecution: byName(corev1.NodeSelectorOpIn, b.Pod.Spec.NodeName)}}
-	if b.earlyPlace == placeEarlyLeaving {
+	if b.isLeaving {
+		b.pod.Annotations[annotationPlace] = placeEarlyLeaving
 		pod.Tolerations = slices.Clone(b.Pod.Spec.Tolerations)
 	}
-}
-
-func (f Facts) chooseEarlyPlace() string {
-	if f.Early && f.leavesNode() {
-		return placeEarlyLeaving
-	}
-	return placeEarly
 }
 
 // leavesNode compares the selectors if the node cannot be read.

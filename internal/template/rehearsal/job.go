@@ -53,7 +53,7 @@ type Facts struct {
 	Patience        time.Duration // how long etcd may take to serve
 	ConfigMapEdited bool          // one of Pod, since it was created
 
-	earlyPlace string // the control has that of the new template
+	isLeaving bool // an early trial is on a node that the new template leaves; the control gets the same place
 }
 
 // annotationMustStart names the container that runs etcd, if the member starts it in the same way. If it does not run,
@@ -111,7 +111,7 @@ func OldJobSpec(f Facts) (batchv1.JobSpec, bool) {
 // both builds the pods for the new template and for the one that runs.
 func (f Facts) both() (next, old *builder) {
 	f.Pod = cmp.Or(f.Pod, &corev1.Pod{})
-	f.earlyPlace = f.chooseEarlyPlace()
+	f.isLeaving = f.Early && f.leavesNode()
 	next, old = build(f), f.control()
 	next.fit(next.removeProvenOrGate)
 	old.fit(func() { old.removeAsIn(next) })
