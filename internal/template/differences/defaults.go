@@ -2,7 +2,6 @@ package differences
 
 import (
 	"cmp"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -19,12 +18,9 @@ func AddDerivedDefaults(spec *corev1.PodSpec, earlier corev1.PodSpec) {
 			spec.Volumes[i].EmptyDir = &corev1.EmptyDirVolumeSource{}
 		}
 	}
-	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
-		for i, c := range containers {
-			hadPolicy := func(old corev1.Container) bool { return old.Name == c.Name && old.ImagePullPolicy != "" }
-			if slices.ContainsFunc(slices.Concat(earlier.InitContainers, earlier.Containers), hadPolicy) {
-				containers[i].ImagePullPolicy = podspec.PullPolicyOf(&c)
-			}
+	for _, c := range podspec.ContainersOf(spec) {
+		if old := podspec.ContainerNamed(&earlier, c.Name); old != nil && old.ImagePullPolicy != "" {
+			c.ImagePullPolicy = podspec.PullPolicyOf(c)
 		}
 	}
 }

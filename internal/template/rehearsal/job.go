@@ -19,7 +19,6 @@ package rehearsal
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -29,6 +28,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -195,21 +195,18 @@ func annotations(ofTemplate map[string]string) map[string]string {
 // set several keys at once, and the record keeps only a few texts, so it names the first key.
 func (b *builder) skipInjection() {
 	template := b.Set.Spec.Template
-	keys := slices.Concat(newInjections(b.Pod.Annotations, template.Annotations), newInjections(b.Pod.Labels, template.Labels))
-	if len(keys) > 0 {
-		b.skip("the injection that " + keys[0] + " asks for")
+	key := cmp.Or(newInjection(b.Pod.Annotations, template.Annotations), newInjection(b.Pod.Labels, template.Labels))
+	if key != "" {
+		b.skip("the injection that " + key + " asks for")
 	}
 }
 
-// newInjections goes by the word that the keys of Istio, Linkerd, Consul, Vault and OpenTelemetry have in common.
-func newInjections(old, next map[string]string) (keys []string) {
-	for _, key := range slices.Sorted(maps.Keys(next)) {
+// newInjection goes by the word that the keys of Istio, Linkerd, Consul, Vault and OpenTelemetry have in common.
+func newInjection(old, next map[string]string) string {
+	return lookup.First(lookup.SortedKeys(next), func(key string) bool {
 		isOff := next[key] == "false" || next[key] == "disabled"
-		if strings.Contains(key, "inject") && !isOff && next[key] != old[key] {
-			keys = append(keys, key)
-		}
-	}
-	return keys
+		return strings.Contains(key, "inject") && !isOff && next[key] != old[key]
+	})
 }
 
 // skipPodFields reports the fields that the pod leaves out, and that can keep the real one from starting.

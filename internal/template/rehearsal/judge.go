@@ -281,8 +281,7 @@ func podOf(job *batchv1.Job, pods []corev1.Pod) *corev1.Pod {
 }
 
 func condition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
-	found := lookup.Find(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
-	return *cmp.Or(found, &corev1.PodCondition{})
+	return lookup.First(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
 }
 
 // latest returns the message of the last Event about the object with one of the reasons, and how often they occurred.

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/utils/ptr"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
@@ -100,12 +101,8 @@ func (b *builder) resourcesAreProven(c *corev1.Container) bool {
 
 // hasItsObjects says that the kubelet would find all that the variables and the volumes of the container name.
 func (b *builder) hasItsObjects(c *corev1.Container) bool {
-	alone := &corev1.PodSpec{Containers: []corev1.Container{*c}}
-	for _, v := range b.pod.Spec.Volumes {
-		if podspec.Mounts(*c, v.Name) {
-			alone.Volumes = append(alone.Volumes, v)
-		}
-	}
+	mounted := lookup.Where(b.pod.Spec.Volumes, func(v corev1.Volume) bool { return podspec.Mounts(*c, v.Name) })
+	alone := &corev1.PodSpec{Containers: []corev1.Container{*c}, Volumes: mounted}
 	namesNoContainer := func(f *corev1.ResourceFieldSelector) bool {
 		return f.ContainerName != "" && b.container(f.ContainerName) == nil
 	}

@@ -164,9 +164,7 @@ func (b *builder) tryStart(s *scratch) {
 
 	b.trial.Checks = append(b.trial.Checks, check{Kind: checkStart, Name: string(checkStart), Container: c.Name})
 	b.trial.PortsBack = s.portsBack
-	for _, flag := range lookup.SortedKeys(s.own) {
-		b.trial.Own = append(b.trial.Own, podspec.VariableOf(flag))
-	}
+	b.trial.Own = lookup.Map(lookup.SortedKeys(s.own), podspec.VariableOf)
 	b.skipSettings(s, untried)
 }
 
@@ -211,18 +209,15 @@ func (b *builder) withRoomForData(etcd corev1.ResourceRequirements) corev1.Resou
 }
 
 // emptyMounts returns etcd's mounts of emptyDirs that no other container can fill.
-func (b *builder) emptyMounts() (mounts []corev1.VolumeMount) {
+func (b *builder) emptyMounts() []corev1.VolumeMount {
 	etcd := b.member.Etcd.Container
-	for _, m := range etcd.VolumeMounts {
+	return lookup.Where(etcd.VolumeMounts, func(m corev1.VolumeMount) bool {
 		isEmptyDir := slices.ContainsFunc(b.template.Volumes, func(v corev1.Volume) bool { return v.Name == m.Name && v.EmptyDir != nil })
 		isShared := slices.ContainsFunc(slices.Concat(b.template.Containers, b.template.InitContainers), func(c corev1.Container) bool {
 			return c.Name != etcd.Name && podspec.Mounts(c, m.Name)
 		})
-		if isEmptyDir && !isShared && !m.ReadOnly {
-			mounts = append(mounts, m)
-		}
-	}
-	return mounts
+		return isEmptyDir && !isShared && !m.ReadOnly
+	})
 }
 
 // configMapMounts returns the mounts that the scratch etcd can have as they are.

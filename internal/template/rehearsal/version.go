@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -18,11 +19,8 @@ import (
 
 var markers = release.Markers()
 
-func markerArguments() (words []string) {
-	for _, m := range markers {
-		words = append(words, "--"+m.Flag+"=0")
-	}
-	return words
+func markerArguments() []string {
+	return lookup.Map(markers, func(m release.Marker) string { return "--" + m.Flag + "=0" })
 }
 
 // askVersion adds the markers, unless the template's own flags could be mistaken for them or take one as their value.

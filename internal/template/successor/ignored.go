@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/etcdroll/etcdroll/internal/etcd/etcdflags"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -85,10 +87,8 @@ func (c *comparison) mayBeMisspelt(flag string) bool {
 // that begin with ETCD_.
 func (c *comparison) usesVariable(flag string) bool {
 	container := c.next.Etcd.Container
-	texts := slices.Concat(container.Command, container.Args)
-	for _, variable := range container.Env {
-		texts = append(texts, variable.Value)
-	}
+	values := lookup.Map(container.Env, func(e corev1.EnvVar) string { return e.Value })
+	texts := slices.Concat(container.Command, container.Args, values)
 	return strings.Contains(strings.Join(texts, " "), podspec.VariableOf(flag))
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -81,9 +82,5 @@ func (c *Cluster) completed(index int, start roll.Start) roll.Start {
 func fingerprint(ca *x509.Certificate) string { return digest(string(ca.RawSubjectPublicKeyInfo)) }
 
 func fingerprints(cas []*x509.Certificate) string {
-	var list []string
-	for _, ca := range cas {
-		list = append(list, fingerprint(ca))
-	}
-	return strings.Join(list, ",")
+	return strings.Join(lookup.Map(cas, fingerprint), ",")
 }
