@@ -31,12 +31,12 @@ var (
 
 func (b *builder) addStandIn() {
 	fields, level := b.forbiddenFields()
-	if len(fields) == 0 || len(b.pod.Spec.Containers) == 0 {
+	if len(fields) == 0 || len(b.extra.Spec.Containers) == 0 {
 		return
 	}
 
-	b.pod.Annotations[annotationStandsFor] = strings.Join(fields, ", ")
-	c := &b.pod.Spec.Containers[0]
+	b.extra.Annotations[annotationStandsFor] = strings.Join(fields, ", ")
+	c := &b.extra.Spec.Containers[0]
 	c.SecurityContext = cmp.Or(c.SecurityContext.DeepCopy(), &corev1.SecurityContext{})
 	if level == "baseline" {
 		c.SecurityContext.SeccompProfile = &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeUnconfined}
@@ -114,7 +114,7 @@ func (b *builder) isComparableWith(old *builder) bool {
 	fields, level := b.forbiddenFields()
 	oldFields, oldLevel := old.forbiddenFields()
 	hasNewStandIn := len(fields) > 0 && (len(oldFields) == 0 || level != oldLevel)
-	return len(old.pod.Spec.Containers) > 0 && b.startsEtcd() == old.startsEtcd() && !hasNewStandIn
+	return len(old.extra.Spec.Containers) > 0 && b.startsEtcd() == old.startsEtcd() && !hasNewStandIn
 }
 
 // OnlyNewIsRefused is the verdict if a policy admits the same pod for the old template.

@@ -34,7 +34,7 @@ func (b *builder) pullOnly(c corev1.Container) corev1.Container {
 		}
 		tried.Env = append(tried.Env, e)
 	}
-	for _, v := range b.pod.Spec.Volumes {
+	for _, v := range b.extra.Spec.Volumes {
 		if podspec.Mounts(c, v.Name) {
 			mount := corev1.VolumeMount{Name: v.Name, MountPath: mountDir + v.Name, ReadOnly: true}
 			tried.VolumeMounts = append(tried.VolumeMounts, mount)
@@ -66,7 +66,7 @@ func (b *builder) tryFlags() {
 	c.Args = []string{"--version"}
 	// A program with file capabilities does not start without them.
 	if command.Direct && equality.Semantic.DeepEqual(c.SecurityContext, b.member.Etcd.Container.SecurityContext) {
-		b.pod.Annotations[annotationMustStart] = c.Name
+		b.extra.Annotations[annotationMustStart] = c.Name
 	}
 	for _, flag := range command.Flags {
 		if slices.ContainsFunc(flag, versionFlag.MatchString) {
@@ -78,7 +78,7 @@ func (b *builder) tryFlags() {
 		}
 	}
 	b.askVersion(c)
-	b.flags, b.main, b.pod.Annotations[annotationEtcd] = c.Name, c.Name, b.member.Etcd.Container.Name
+	b.flags, b.main, b.extra.Annotations[annotationEtcd] = c.Name, c.Name, b.member.Etcd.Container.Name
 }
 
 // addRunner adds a container that runs code, with a name that is free in the pod. It gets no Secret and no privilege, so
@@ -107,7 +107,7 @@ func (b *builder) addRunner(name string, of *corev1.Container, command podspec.C
 			s.Capabilities.Add = nil
 		}
 	}
-	b.pod.Spec.Containers = append(b.pod.Spec.Containers, c)
+	b.extra.Spec.Containers = append(b.extra.Spec.Containers, c)
 	return b.container(c.Name)
 }
 

@@ -20,14 +20,14 @@ const (
 )
 
 func (b *builder) placeEarly() {
-	b.pod.Annotations[annotationPlace], b.pod.Annotations[annotationPlacedFor] = placeEarly, placedFor(b.Pod)
-	pod := &b.pod.Spec
+	b.extra.Annotations[annotationPlace], b.extra.Annotations[annotationPlacedFor] = placeEarly, placedFor(b.Pod)
+	pod := &b.extra.Spec
 	limitRequests(pod, b.template, nil)
 	pod.NodeSelector = nil
 	pod.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
 		RequiredDuringSchedulingIgnoredDuringExecution: byName(corev1.NodeSelectorOpIn, b.Pod.Spec.NodeName)}}
 	if b.isLeaving {
-		b.pod.Annotations[annotationPlace] = placeEarlyLeaving
+		b.extra.Annotations[annotationPlace] = placeEarlyLeaving
 		pod.Tolerations = slices.Clone(b.Pod.Spec.Tolerations)
 	}
 }

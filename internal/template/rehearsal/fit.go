@@ -31,7 +31,7 @@ const (
 
 // fit comes last, when the pod has its containers and its place.
 func (b *builder) fit(removeNeedless func()) {
-	pod := &b.pod
+	pod := &b.extra
 	reserved := requestsOf(&corev1.PodSpec{Containers: pod.Spec.Containers})
 	helpers := b.declareOnce()
 	removeNeedless()
@@ -62,7 +62,7 @@ func (b *builder) fit(removeNeedless func()) {
 
 // noteRequests compares the requests with those that the place calls for.
 func (b *builder) noteRequests(reserved corev1.ResourceList) {
-	pod := &b.pod
+	pod := &b.extra
 	got := requestsOf(&corev1.PodSpec{Containers: pod.Spec.Containers})
 	if len(beyond(got, reserved)) > 0 {
 		pod.Annotations[annotationPadded] = "yes"
@@ -80,7 +80,7 @@ func (b *builder) noteRequests(reserved corev1.ResourceList) {
 }
 
 func (b *builder) container(name string) *corev1.Container {
-	return podspec.ContainerNamed(&b.pod.Spec, name)
+	return podspec.ContainerNamed(&b.extra.Spec, name)
 }
 
 // startsEtcd does not ask the checks of the trial, which a control may have lost.
@@ -89,7 +89,7 @@ func (b *builder) startsEtcd() bool { return b.main != b.flags }
 // declareOnce moves etcd's resources to the main container, and returns the names of the helpers.
 func (b *builder) declareOnce() (helpers []string) {
 	ofTemplate := slices.Concat(b.successor.Containers, b.successor.InitContainers)
-	for _, c := range b.pod.Spec.Containers {
+	for _, c := range b.extra.Spec.Containers {
 		isOfTemplate := podspec.ContainerNamed(b.successor, c.Name) != nil
 		if c.Name != b.main && !isOfTemplate {
 			helpers = append(helpers, c.Name)
@@ -124,7 +124,7 @@ func (b *builder) declareOnce() (helpers []string) {
 // dropLast leaves out the last container beside the main one. So further probes go first, then the shells, etcd
 // --version, and last the containers of the template.
 func (b *builder) dropLast() {
-	containers := b.pod.Spec.Containers
+	containers := b.extra.Spec.Containers
 	last := containers[len(containers)-1]
 	if last.Name == b.main {
 		last = containers[len(containers)-2]
@@ -143,7 +143,7 @@ func (b *builder) dropLast() {
 
 // remove also takes out what would point to the container.
 func (b *builder) remove(name string) {
-	pod := &b.pod
+	pod := &b.extra
 	if pod.Spec.Containers[0].Name == name {
 		delete(pod.Annotations, annotationStandsFor)
 	}

@@ -17,7 +17,7 @@ func (b *builder) removeProvenOrGate() {
 	proven := b.provenContainers()
 	hasOwnImage := func(name string) bool { return b.container(name).Image != b.container(b.flags).Image }
 	if b.admissionIsDue() && slices.ContainsFunc(proven, hasOwnImage) {
-		b.pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: gateAdmissionOnly}}
+		b.extra.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: gateAdmissionOnly}}
 		return
 	}
 	for _, name := range proven {

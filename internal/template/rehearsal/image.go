@@ -19,7 +19,7 @@ const annotationAskedImage = "etcdroll.dev/asked-image"
 
 func (b *builder) askUser() {
 	if etcd := b.member.Etcd.Container; etcd != nil && b.member.User() == nil {
-		b.pod.Annotations[annotationAskedImage] = etcd.Image
+		b.extra.Annotations[annotationAskedImage] = etcd.Image
 	}
 }
 
@@ -67,8 +67,8 @@ func (b *builder) useRunningImages() {
 			running[c.Image] = image
 		}
 	}
-	for i := range b.pod.Spec.Containers {
-		c := &b.pod.Spec.Containers[i]
+	for i := range b.extra.Spec.Containers {
+		c := &b.extra.Spec.Containers[i]
 		if image, isKnown := running[c.Image]; isKnown {
 			c.Image = image
 			if c.ImagePullPolicy != corev1.PullNever { // the registry may have dropped what no tag names

@@ -67,8 +67,8 @@ const annotationEtcd = "etcdroll.dev/etcd-container"
 type builder struct {
 	Facts
 	member     podspec.Member
-	template   *corev1.PodSpec // a copy, of which the pod may take parts
-	pod        corev1.PodTemplateSpec
+	template   *corev1.PodSpec        // a copy, of which the pod may take parts
+	extra      corev1.PodTemplateSpec // the pod of the Job, while Pod is that of the member
 	trial      trial
 	notChecked []string
 
@@ -94,10 +94,10 @@ func JobSpec(f Facts) (spec batchv1.JobSpec, notChecked []string) {
 		b = old
 	case b.isComparableWith(old) && f.Earlier.Refusal != "":
 		old.trial = b.trial // no check is read, but a refusal of both pods drops the trial
-		old.pod.Annotations[annotationOldTemplate] = "yes"
+		old.extra.Annotations[annotationOldTemplate] = "yes"
 		b = old
 	case b.isComparableWith(old):
-		b.pod.Annotations[annotationComparable] = "yes"
+		b.extra.Annotations[annotationComparable] = "yes"
 	}
 	return b.jobSpec(), notChecked
 }
@@ -115,13 +115,13 @@ func (f Facts) both() (next, old *builder) {
 	next, old = build(f), f.control()
 	next.fit(next.removeProvenOrGate)
 	old.fit(func() { old.removeAsIn(next) })
-	old.pod.Spec.SchedulingGates = next.pod.Spec.SchedulingGates
+	old.extra.Spec.SchedulingGates = next.extra.Spec.SchedulingGates
 	return next, old
 }
 
 func (b *builder) jobSpec() batchv1.JobSpec {
-	b.trial.writeInto(&b.pod)
-	return batchv1.JobSpec{BackoffLimit: new(int32(0)), Template: b.pod}
+	b.trial.writeInto(&b.extra)
+	return batchv1.JobSpec{BackoffLimit: new(int32(0)), Template: b.extra}
 }
 
 func build(f Facts) *builder {
@@ -129,7 +129,7 @@ func build(f Facts) *builder {
 	t.Volumes = podspec.WithoutClaimTemplates(f.Set, t.Volumes)
 	b := &builder{Facts: f, member: podspec.MemberOf(f.Set, f.Index, f.ConfigMaps), template: t}
 	b.successor = withNamespaceDefaults(t, f.Pod)
-	b.pod = corev1.PodTemplateSpec{
+	b.extra = corev1.PodTemplateSpec{
 		ObjectMeta: metav1.ObjectMeta{Annotations: annotations(f.Set.Spec.Template.Annotations)},
 		Spec: corev1.PodSpec{
 			RestartPolicy:                 corev1.RestartPolicyNever,
@@ -150,12 +150,12 @@ func build(f Facts) *builder {
 		},
 	}
 	for _, c := range slices.Concat(t.Containers, t.InitContainers) {
-		b.pod.Spec.Containers = append(b.pod.Spec.Containers, b.pullOnly(c))
+		b.extra.Spec.Containers = append(b.extra.Spec.Containers, b.pullOnly(c))
 	}
 	if f.Optional {
-		b.pod.Annotations[annotationOptional] = "true"
+		b.extra.Annotations[annotationOptional] = "true"
 	}
-	handDownProfiles(&b.pod)
+	handDownProfiles(&b.extra)
 	b.addStandIn()
 	b.tryFlags()
 	b.askUser()

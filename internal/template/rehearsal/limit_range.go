@@ -75,7 +75,7 @@ func (b *builder) noteDeclared() {
 		d.Containers[c.Name] = corev1.ResourceRequirements{Requests: withDefaults(c.Resources), Limits: c.Resources.Limits}
 	}
 	if text, err := json.Marshal(d); err == nil {
-		b.pod.Annotations[annotationDeclared] = string(text)
+		b.extra.Annotations[annotationDeclared] = string(text)
 	}
 }
 

@@ -23,7 +23,7 @@ import (
 // The pod names no PriorityClass, with which it could preempt a member. It still gets the cluster's default one.
 // Admission refuses a pod whose preemptionPolicy differs from that of its class, so it cannot opt out.
 func (b *builder) place() {
-	pod := &b.pod.Spec
+	pod := &b.extra.Spec
 	affinity := ptr.Deref(b.template.Affinity, corev1.Affinity{})
 	nodes := ptr.Deref(affinity.NodeAffinity, corev1.NodeAffinity{})
 	required := &nodes.RequiredDuringSchedulingIgnoredDuringExecution
@@ -44,9 +44,9 @@ func (b *builder) place() {
 	wanted := requestsOf(b.template)
 	growth := beyond(wanted, requestsOf(&b.Pod.Spec))
 	place := b.choosePlace(pod, wanted, growth)
-	b.pod.Annotations[annotationPlace], b.pod.Annotations[annotationPlacedFor] = place, placedFor(b.Pod)
+	b.extra.Annotations[annotationPlace], b.extra.Annotations[annotationPlacedFor] = place, placedFor(b.Pod)
 	if b.Pod.Spec.HostNetwork && !b.template.HostNetwork {
-		b.pod.Annotations[annotationNeedsAddress] = "yes"
+		b.extra.Annotations[annotationNeedsAddress] = "yes"
 	}
 	switch place {
 	case placeStays, placeMayStay:

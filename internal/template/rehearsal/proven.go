@@ -18,7 +18,7 @@ import (
 
 // provenContainers needs the pod after declareOnce.
 func (b *builder) provenContainers() (proven []string) {
-	for _, c := range b.pod.Spec.Containers {
+	for _, c := range b.extra.Spec.Containers {
 		if !runsCode(&c) && b.flags != "" && b.isProven(&c) {
 			proven = append(proven, c.Name)
 		}
@@ -29,8 +29,8 @@ func (b *builder) provenContainers() (proven []string) {
 // removeAsIn gives the pod of the old template no container that cannot start, unless the new one has it too.
 // Otherwise a policy could tell them apart by that.
 func (b *builder) removeAsIn(next *builder) {
-	for i, c := range slices.Clone(b.pod.Spec.Containers) {
-		keepsStandIn := i == 0 && next.pod.Annotations[annotationStandsFor] != ""
+	for i, c := range slices.Clone(b.extra.Spec.Containers) {
+		keepsStandIn := i == 0 && next.extra.Annotations[annotationStandsFor] != ""
 		if !runsCode(&c) && b.flags != "" && next.container(c.Name) == nil && !keepsStandIn {
 			b.remove(c.Name)
 		}
@@ -38,7 +38,7 @@ func (b *builder) removeAsIn(next *builder) {
 }
 
 func (b *builder) isProven(c *corev1.Container) bool {
-	_, hasProfile := b.pod.Annotations[corev1.DeprecatedAppArmorBetaContainerAnnotationKeyPrefix+c.Name]
+	_, hasProfile := b.extra.Annotations[corev1.DeprecatedAppArmorBetaContainerAnnotationKeyPrefix+c.Name]
 	if hasProfile || !b.resourcesAreProven(c) || !b.hasItsObjects(c) {
 		return false
 	}
@@ -69,7 +69,7 @@ func (b *builder) runsAlready(c *corev1.Container) bool {
 	old, pod := podspec.ContainerNamed(&b.Pod.Spec, c.Name), b.Pod
 	waits := func(s corev1.ContainerStatus) bool { return s.Name == c.Name && s.State.Waiting != nil }
 	switch {
-	case old == nil, triesNewNode(b.pod.Annotations[annotationPlace]):
+	case old == nil, triesNewNode(b.extra.Annotations[annotationPlace]):
 		return false
 	case c.ImagePullPolicy == corev1.PullAlways, old.ImagePullPolicy == corev1.PullAlways: // admission may demand it
 		return false
@@ -101,7 +101,7 @@ func (b *builder) resourcesAreProven(c *corev1.Container) bool {
 
 // hasItsObjects says that the kubelet would find all that the variables and the volumes of the container name.
 func (b *builder) hasItsObjects(c *corev1.Container) bool {
-	mounted := lookup.Where(b.pod.Spec.Volumes, func(v corev1.Volume) bool { return podspec.Mounts(*c, v.Name) })
+	mounted := lookup.Where(b.extra.Spec.Volumes, func(v corev1.Volume) bool { return podspec.Mounts(*c, v.Name) })
 	alone := &corev1.PodSpec{Containers: []corev1.Container{*c}, Volumes: mounted}
 	namesNoContainer := func(f *corev1.ResourceFieldSelector) bool {
 		return f.ContainerName != "" && b.container(f.ContainerName) == nil

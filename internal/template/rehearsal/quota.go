@@ -28,7 +28,7 @@ func (b *builder) noteGrowth() {
 		amount.Sub(held[name])
 		growth[name] = amount
 	}
-	b.pod.Annotations[annotationGrowth] = growth.String()
+	b.extra.Annotations[annotationGrowth] = growth.String()
 }
 
 // usageOf returns what a quota counts for a pod.

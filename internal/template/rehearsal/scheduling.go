@@ -106,7 +106,7 @@ func (b *builder) noteVolumeTerm(templateSelectsNodes bool) {
 	if templateSelectsNodes {
 		words = "didn't match Pod's node affinity/selector or " + words
 	}
-	b.pod.Annotations[annotationVolumeTerm] = words
+	b.extra.Annotations[annotationVolumeTerm] = words
 }
 
 var (

@@ -96,15 +96,15 @@ func (b *builder) newDivision(name corev1.ResourceName, bounds amounts, helpers 
 	if limit, has := limitsOf(b.successor)[name]; has && !d.roomy {
 		d.memberLimit = d.amount(limit)
 	}
-	if whole := b.pod.Spec.Resources; whole != nil && hasResource(whole.Limits, name) { // only this limit is counted
+	if whole := b.extra.Spec.Resources; whole != nil && hasResource(whole.Limits, name) { // only this limit is counted
 		d.most, d.limitRoom, d.memberLimit = min(d.most, d.amount(whole.Limits[name])), unbounded, unbounded
 	}
 	// A ratio refuses a container without a limit. That must show first, because the member's pod would be refused too.
 	hasRatio := d.ratio > 0 || d.podRatio > 0
 	d.guesses = d.limitRoom < unbounded || hasRatio && bound(boundRefusedAgain, 0) > 0
 
-	for i := range b.pod.Spec.Containers {
-		c := &b.pod.Spec.Containers[i]
+	for i := range b.extra.Spec.Containers {
+		c := &b.extra.Spec.Containers[i]
 		switch {
 		case slices.Contains(helpers, c.Name):
 			d.shares = append(d.shares, d.helperShare(c))

@@ -113,7 +113,7 @@ func (f Facts) control() *builder {
 	b.trial.IsControl = true
 	b.useRunningImages()
 	if !holdsNode(f.Pod) { // and so may the room for its requests
-		limitRequests(&b.pod.Spec, b.template, requestsOf(next))
+		limitRequests(&b.extra.Spec, b.template, requestsOf(next))
 	}
 	mayBeEdited := f.ConfigMapEdited || f.Pod.Spec.NodeName == ""
 	if mayBeEdited && !reflect.DeepEqual(b.member.Launch(f.Pod), b.member.WithoutConfigMaps().Launch(f.Pod)) {
@@ -149,14 +149,14 @@ func (b *builder) tryStart(s *scratch) {
 	// etcd answers clients only once it has committed an entry. If it does not in time, the kubelet stops it, which puts
 	// the end of its log into the pod's status.
 	c.StartupProbe = &corev1.Probe{PeriodSeconds: 1, FailureThreshold: b.trial.Patience, ProbeHandler: corev1.ProbeHandler{HTTPGet: s.servingRequest()}}
-	c.VolumeMounts = configMapMounts(s.etcd, b.pod.Spec.Volumes)
-	mount(&b.pod, c, scratchDir, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
+	c.VolumeMounts = configMapMounts(s.etcd, b.extra.Spec.Volumes)
+	mount(&b.extra, c, scratchDir, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	for _, m := range s.empty {
-		mount(&b.pod, c, m.MountPath, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
+		mount(&b.extra, c, m.MountPath, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	}
 	if s.UsesFile {
-		b.pod.Annotations[annotationConfig] = s.file()
-		mount(&b.pod, c, path.Dir(scratchFile), corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
+		b.extra.Annotations[annotationConfig] = s.file()
+		mount(&b.extra, c, path.Dir(scratchFile), corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
 			Items: []corev1.DownwardAPIVolumeFile{{Path: path.Base(scratchFile),
 				FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.annotations['" + annotationConfig + "']"}}}}})
 	}
@@ -199,7 +199,7 @@ func (b *builder) skipSettings(s *scratch, variables []string) {
 func (b *builder) withRoomForData(etcd corev1.ResourceRequirements) corev1.ResourceRequirements {
 	isLimited := func(c corev1.Container) bool { return !c.Resources.Limits.StorageEphemeral().IsZero() }
 	r := *etcd.DeepCopy()
-	if slices.ContainsFunc(b.pod.Spec.Containers, isLimited) {
+	if slices.ContainsFunc(b.extra.Spec.Containers, isLimited) {
 		limit := leastForEtcd[corev1.ResourceEphemeralStorage].DeepCopy()
 		limit.Add(*r.Limits.StorageEphemeral())
 		limit.Add(*r.Requests.StorageEphemeral())
