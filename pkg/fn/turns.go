@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -31,34 +32,19 @@ var errGaveWay = errors.New("a newer event checks the same StatefulSet")
 // time out. In a queue, each permission would come after its request has ended.
 type turns struct {
 	mu      sync.Mutex
-	queues  map[events.Target]*queue
-	events  int     // how many are not answered yet, for all StatefulSets
+	open    []*turn // the events that are not answered yet, for all StatefulSets
 	polling []*turn // those of them that only wait for their next check, the oldest first
 }
-
-// queue has the events for one StatefulSet that are not answered yet.
-type queue struct {
-	events   int             // how many there are; the queue is deleted with the last one
-	handling chan struct{}   // holds one value while an event has its turn
-	newest   map[topic]*turn // the event that makes the older ones unnecessary
-}
-
-// topic is the same for events that ask for the same.
-type topic struct {
-	kind   roll.IntentKind
-	podUID string
-}
-
-func topicOf(intent roll.Intent) topic { return topic{intent.Kind, intent.PodUID} }
 
 // turn is the place of one event in the queue of its StatefulSet.
 type turn struct {
 	turns      *turns
 	set        events.Target
-	queue      *queue
+	queue      chan struct{} // shared by the events for one StatefulSet; holds one value while one of them has its turn
 	intent     roll.Intent
 	givesWay   chan struct{} // closed when the event need not wait any more; never for a resume
 	giveWay    func()        // closes givesWay
+	newest     bool          // this event makes older ones unnecessary that ask for the same; guarded by turns.mu
 	mustHandle bool          // an older event was dropped for this one, so this one must be handled even if its sender hangs up
 	handling   bool          // this event has its turn now
 }
@@ -68,38 +54,36 @@ type turn struct {
 func (t *turns) join(set events.Target, intent roll.Intent) *turn {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	q := t.queues[set]
-	if q == nil {
-		q = &queue{handling: make(chan struct{}, 1), newest: map[topic]*turn{}}
-		if t.queues == nil {
-			t.queues = map[events.Target]*queue{}
-		}
-		t.queues[set] = q
-	}
-	q.events++
-	t.events++
-	t.makeRoom()
-	joined := &turn{turns: t, set: set, queue: q, intent: intent, givesWay: make(chan struct{})}
+	joined := &turn{turns: t, set: set, queue: make(chan struct{}, 1), intent: intent, givesWay: make(chan struct{})}
 	joined.giveWay = sync.OnceFunc(func() { close(joined.givesWay) })
+	others := lookup.Where(t.open, func(other *turn) bool { return other.set == set })
+	if len(others) > 0 {
+		joined.queue = others[0].queue
+	}
+	t.open = append(t.open, joined)
+	t.makeRoom()
 	if intent.Kind == roll.Resume || intent.Kind == roll.Hint {
 		return joined
 	}
-	switch other := q.newest[topicOf(intent)]; {
+	switch other := lookup.First(others, func(other *turn) bool { return other.newest && asksTheSame(other.intent, intent) }); {
 	case other == nil:
-		q.newest[topicOf(intent)] = joined
+		joined.newest = true
 	case intent.Seq < other.intent.Seq, seenEarlier(intent.Seen, other.intent.Seen):
 		joined.giveWay()
 	default:
 		other.giveWay()
-		q.newest[topicOf(intent)], joined.mustHandle = joined, true
+		other.newest = false
+		joined.newest, joined.mustHandle = true, true
 	}
 	return joined
 }
 
+func asksTheSame(a, b roll.Intent) bool { return a.Kind == b.Kind && a.PodUID == b.PodUID }
+
 // makeRoom ends as many requests that only poll as there are too many. The trigger's own events then continue their
 // rollouts. The caller holds the lock.
 func (t *turns) makeRoom() {
-	tooMany := max(0, t.events-crowded)
+	tooMany := max(0, len(t.open)-crowded)
 	for _, polling := range t.polling[:min(tooMany, len(t.polling))] {
 		polling.giveWay()
 	}
@@ -109,7 +93,7 @@ func (t *turns) makeRoom() {
 func (t *turns) working() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.events - len(t.polling)
+	return len(t.open) - len(t.polling)
 }
 
 // poll says that the event only waits for its next check from now on, so that it gives way if its slot is needed.
@@ -127,7 +111,7 @@ func (t *turn) wait(ctx context.Context, until time.Time) error {
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
 	select {
-	case t.queue.handling <- struct{}{}:
+	case t.queue <- struct{}{}:
 		t.handling = true
 		return nil
 	case <-t.givesWay:
@@ -141,22 +125,16 @@ func (t *turn) wait(ctx context.Context, until time.Time) error {
 func (t *turn) end() {
 	if t.handling {
 		t.handling = false
-		<-t.queue.handling
+		<-t.queue
 	}
 }
 
-// leave removes the event from the queue, and the queue if it is empty.
+// leave removes the event from the queue.
 func (t *turn) leave() {
 	t.end()
 	t.turns.mu.Lock()
 	defer t.turns.mu.Unlock()
-	if t.queue.newest[topicOf(t.intent)] == t {
-		delete(t.queue.newest, topicOf(t.intent))
-	}
-	t.turns.polling = slices.DeleteFunc(t.turns.polling, func(other *turn) bool { return other == t })
-	t.turns.events--
-	t.queue.events--
-	if t.queue.events == 0 {
-		delete(t.turns.queues, t.set)
-	}
+	isThis := func(other *turn) bool { return other == t }
+	t.turns.open = slices.DeleteFunc(t.turns.open, isThis)
+	t.turns.polling = slices.DeleteFunc(t.turns.polling, isThis)
 }

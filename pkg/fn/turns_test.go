@@ -71,8 +71,8 @@ func TestAThousandEqualEventsCauseTwoReconciliations(t *testing.T) {
 // answered.
 func wantNoQueues(t *testing.T, h *Handler) {
 	t.Helper()
-	if n := len(h.turns.queues); n != 0 {
-		t.Errorf("%d StatefulSets still have a queue", n)
+	if n := len(h.turns.open); n != 0 {
+		t.Errorf("%d events are still in a queue", n)
 	}
 }
 
