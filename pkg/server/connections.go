@@ -6,8 +6,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
-	"time"
 )
 
 // connections limits the number of open connections to maxConnections. If a client opens
@@ -17,46 +17,36 @@ import (
 //
 // A connection stays open while its request is handled, which may take half a minute.
 type connections struct {
-	mu   sync.Mutex
-	open map[net.Conn]connection
+	mu       sync.Mutex
+	waiting  []net.Conn // the server waits for a request on these, and longest on the first
+	keptOpen []net.Conn // the server handles a request on these, so closeOldest must not close them
 }
 
-// connection is what the server knows about an open connection.
-type connection struct {
-	waitingSince time.Time // since when the server waits for a request
-	keepOpen     bool      // the server handles a request, so closeOldest must not close the connection
-}
-
-// stateChanged is called by http.Server when the state of a connection changes. It notes since
-// when the connection waits for a request. If there are too many connections, it closes the
-// one that has waited longest.
+// stateChanged is called by http.Server when the state of a connection changes. From then on, the
+// connection counts as waiting anew. If there are too many connections, it closes the one that has
+// waited longest.
 func (c *connections) stateChanged(conn net.Conn, state http.ConnState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	wasOpen := c.forget(conn)
 	switch state {
 	case http.StateNew:
-		if len(c.open) >= maxConnections {
+		if c.count() >= maxConnections {
 			c.closeOldest()
 		}
-		c.open[conn] = connection{waitingSince: time.Now()}
+		c.waiting = append(c.waiting, conn)
 	case http.StateActive, http.StateIdle:
-		c.update(conn, connection{waitingSince: time.Now()})
-	case http.StateHijacked, http.StateClosed:
-		delete(c.open, conn)
+		if wasOpen {
+			c.waiting = append(c.waiting, conn)
+		}
 	}
 }
 
 // closeOldest closes the connection on which the server has waited longest for a request. There
 // always is one, because keepOpen leaves some connections for new requests.
 func (c *connections) closeOldest() {
-	var oldest net.Conn
-	for conn, known := range c.open {
-		if !known.keepOpen && (oldest == nil || known.waitingSince.Before(c.open[oldest].waitingSince)) {
-			oldest = conn
-		}
-	}
-	delete(c.open, oldest)
-	_ = oldest.Close()
+	_ = c.waiting[0].Close()
+	c.forget(c.waiting[0])
 }
 
 // keepOpen protects a connection from closeOldest while its request is handled. At most maxKeptOpen connections
@@ -64,24 +54,21 @@ func (c *connections) closeOldest() {
 func (c *connections) keepOpen(conn net.Conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	keptOpen := 0
-	for _, known := range c.open {
-		if known.keepOpen {
-			keptOpen++
-		}
-	}
-	if keptOpen < maxKeptOpen {
-		c.update(conn, connection{keepOpen: true})
+	if len(c.keptOpen) < maxKeptOpen && c.forget(conn) {
+		c.keptOpen = append(c.keptOpen, conn)
 	}
 }
 
-// update changes what is known about an open connection. It ignores a connection that closeOldest has
-// closed, because http.Server may still report changes of it.
-func (c *connections) update(conn net.Conn, known connection) {
-	if _, open := c.open[conn]; open {
-		c.open[conn] = known
-	}
+// forget takes a connection out of its list. It returns false for one that closeOldest has closed,
+// because http.Server may still report changes of it.
+func (c *connections) forget(conn net.Conn) (wasOpen bool) {
+	before := c.count()
+	isIt := func(other net.Conn) bool { return other == conn }
+	c.waiting, c.keptOpen = slices.DeleteFunc(c.waiting, isIt), slices.DeleteFunc(c.keptOpen, isIt)
+	return c.count() < before
 }
+
+func (c *connections) count() int { return len(c.waiting) + len(c.keptOpen) }
 
 // connKey is the context key for the connection of a request.
 type connKey struct{}

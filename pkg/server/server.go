@@ -4,7 +4,6 @@ package server
 
 import (
 	"log/slog"
-	"net"
 	"net/http"
 	"time"
 )
@@ -26,7 +25,7 @@ const (
 // New returns an HTTP server that slow or very many clients cannot block. maxWait is how long the
 // handler may poll before it responds.
 func New(handler http.Handler, maxWait time.Duration, log *slog.Logger) *http.Server {
-	c := &connections{open: map[net.Conn]connection{}}
+	c := &connections{}
 	return &http.Server{
 		Handler:           c.keepOpenDuringRequests(handler),
 		ConnContext:       withConnection,
