@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -40,12 +39,6 @@ type memory struct {
 
 	hasPhase bool
 	losses   *repeat.Count
-}
-
-// deletedSet is the memory of a StatefulSet that has left the cache.
-type deletedSet struct {
-	memory
-	at time.Time
 }
 
 // update returns what the function has still to be told.
@@ -133,22 +126,13 @@ func ifItMatters(d roll.Dropped) *roll.Dropped {
 	return &d
 }
 
-// rememberDeleted is for a StatefulSet that has left the cache. The caller holds the lock.
-func (t *Trigger) rememberDeleted(key string, state *setState) {
-	if state == nil || state.memory.atStake == nil {
-		return
-	}
-	maps.DeleteFunc(t.deleted, func(_ string, set deletedSet) bool { return time.Since(set.at) > recreatedWithin })
-	t.deleted[key] = deletedSet{memory: state.memory, at: time.Now()}
-}
-
 // firstMemory is for a StatefulSet that has entered the cache. The caller holds the lock.
 func (t *Trigger) firstMemory(key string, o roll.Observed) memory {
-	earlier, wasThere := t.deleted[key]
-	delete(t.deleted, key)
+	kept, _ := t.deleted.Get(key)
+	t.deleted.Delete(key)
 	// If it is the same StatefulSet, a person has removed etcdroll from it and has adopted it again.
-	if wasThere && earlier.atStake.UID != o.Set.UID && time.Since(earlier.at) <= recreatedWithin {
-		return earlier.memory
+	if earlier, wasThere := kept.(memory); wasThere && earlier.atStake.UID != o.Set.UID {
+		return earlier
 	}
 	if o.Record.UID == "" && len(o.Outdated()) > 0 && t.beginsToWatch(key) {
 		return memory{dropped: &roll.Dropped{ID: o.Set.UID, UID: o.Set.UID, Unknown: true}}

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/etcdroll/etcdroll/internal/server/webhook"
@@ -104,7 +105,7 @@ func New(store Store, sink Poster, options Options, health *Health, metrics *Met
 		delay:           workqueue.NewTypedItemExponentialFailureRateLimiter[string](firstDelay, maxDelay),
 		states:          map[string]*setState{},
 		vanished:        map[string]vanished{},
-		deleted:         map[string]deletedSet{},
+		deleted:         cache.NewExpiring(),
 	}
 	metrics.Registry.MustRegister(t)
 	return t

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudevents/sdk-go/v2/event"
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/etcdroll/etcdroll/internal/server/webhook"
@@ -66,7 +67,7 @@ type Trigger struct {
 	mu       sync.Mutex
 	states   map[string]*setState
 	vanished map[string]vanished
-	deleted  map[string]deletedSet
+	deleted  *cache.Expiring      // the memory of each StatefulSet that has left the cache with something at stake
 	holds    map[string]roll.Hold // for each StatefulSet whose rollout waits for another one
 }
 
@@ -132,7 +133,9 @@ func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Dec
 		if _, canLook := t.Store.(*Cache); canLook && state != nil {
 			t.noteVanished(key)
 		}
-		t.rememberDeleted(key, state)
+		if state != nil && state.memory.atStake != nil {
+			t.deleted.Set(key, state.memory, recreatedWithin)
+		}
 		delete(t.states, key)
 		t.queueStartable()
 		return observed, decision, true

@@ -5,15 +5,14 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
+	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/util/flowcontrol"
 
 	"github.com/etcdroll/etcdroll/pkg/fn"
@@ -25,6 +24,8 @@ const (
 	unknownBurst     = 20
 	// forgetAfter is how long an unused token stays known. The kubelet replaces a pod's token within this time.
 	forgetAfter = time.Hour
+	// maxKnown is far more tokens than the senders use within that time.
+	maxKnown = 1000
 
 	howToReview = "the chart value tokenReview: true or the kustomize component token-review"
 )
@@ -45,11 +46,8 @@ var (
 type TokenReviewer struct {
 	client  *Client
 	senders []string
-	now     func() time.Time
 	unknown flowcontrol.PassiveRateLimiter
-
-	mu    sync.Mutex
-	known map[[sha256.Size]byte]time.Time // when a sender's token was last valid, by its hash
+	known   *cache.LRUExpireCache // the hashes of the senders' tokens
 }
 
 var _ fn.TokenVerifier = (*TokenReviewer)(nil)
@@ -57,9 +55,9 @@ var _ fn.TokenVerifier = (*TokenReviewer)(nil)
 // NewTokenReviewer returns a verifier that asks the API server about each token.
 func (c *Client) NewTokenReviewer(allowed fn.AllowedSenders) *TokenReviewer {
 	return &TokenReviewer{
-		client: c, senders: slices.Concat(allowed.MayRollOut, allowed.MayResume), now: time.Now,
+		client: c, senders: slices.Concat(allowed.MayRollOut, allowed.MayResume),
 		unknown: flowcontrol.NewTokenBucketPassiveRateLimiter(unknownPerSecond, unknownBurst),
-		known:   map[[sha256.Size]byte]time.Time{},
+		known:   cache.NewLRUExpireCache(maxKnown),
 	}
 }
 
@@ -79,7 +77,11 @@ func (t *TokenReviewer) UserOf(ctx context.Context, token string) (string, error
 	// An authenticator that ignores audiences names none. Its token may be meant for any service.
 	valid := status.Authenticated && slices.Contains(status.Audiences, fn.TokenAudience)
 	// Any pod can get valid tokens of its own ServiceAccount, so being valid does not lift the limit.
-	t.remember(hash, valid && slices.Contains(t.senders, status.User.Username))
+	if valid && slices.Contains(t.senders, status.User.Username) {
+		t.known.Add(hash, nil, forgetAfter)
+	} else {
+		t.known.Remove(hash)
+	}
 	if !valid {
 		return "", fmt.Errorf("%w: the API server does not accept it for this audience: %q", fn.ErrBadToken, status.Error)
 	}
@@ -98,22 +100,8 @@ func (t *TokenReviewer) Ping(ctx context.Context) error {
 }
 
 func (t *TokenReviewer) knows(hash [sha256.Size]byte) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	_, known := t.known[hash]
+	_, known := t.known.Get(hash)
 	return known
-}
-
-func (t *TokenReviewer) remember(hash [sha256.Size]byte, isOfSender bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !isOfSender {
-		delete(t.known, hash)
-		return
-	}
-	now := t.now()
-	maps.DeleteFunc(t.known, func(_ [sha256.Size]byte, valid time.Time) bool { return now.Sub(valid) > forgetAfter })
-	t.known[hash] = now
 }
 
 // checkClaimedAudience refuses what cannot be a token for the function, without a request. It proves nothing.

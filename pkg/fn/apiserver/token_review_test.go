@@ -12,6 +12,7 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/util/flowcontrol"
 	clocktesting "k8s.io/utils/clock/testing"
 
@@ -114,14 +115,14 @@ func TestOtherTokensNeitherFloodTheAPIServerNorCrowdOutASender(t *testing.T) {
 }
 
 func TestUnusedTokensAreForgotten(t *testing.T) {
-	issuer, now := newIssuer(t), time.Now()
+	issuer, clock := newIssuer(t), clocktesting.NewFakeClock(time.Now())
 	_, reviewer := startReviewer(t, reviewedAs(triggerUser, fn.TokenAudience))
-	reviewer.now = func() time.Time { return now }
+	reviewer.known = cache.NewLRUExpireCacheWithClock(maxKnown, clock)
 	for i := range 3 {
-		now = now.Add(forgetAfter + time.Second)
+		clock.Step(forgetAfter + time.Second)
 		_, err := reviewer.UserOf(t.Context(), issuer.newToken(func(c *jwt.Claims) { c.ID = strconv.Itoa(i) }))
-		if err != nil || len(reviewer.known) != 1 {
-			t.Errorf("error %v, %d known tokens", err, len(reviewer.known))
+		if known := len(reviewer.known.Keys()); err != nil || known != 1 {
+			t.Errorf("error %v, %d known tokens", err, known)
 		}
 	}
 }
