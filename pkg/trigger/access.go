@@ -98,7 +98,7 @@ func (c *Cache) preflight(ctx context.Context, namespace string) error {
 // informers alone would notice a loss up to ten minutes later.
 func (c *Cache) doubt(namespace string) {
 	if i := c.informersOf(namespace); i != nil {
-		offer(i.doubts, struct{}{})
+		i.doubt(nil)
 	}
 }
 

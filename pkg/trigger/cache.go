@@ -3,7 +3,6 @@ package trigger
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -69,8 +68,9 @@ type watchedNamespace struct {
 type informers struct {
 	sets, pods cache.SharedIndexInformer
 	stop       func()
-	refusals   chan error    // of their own lists and watches; only counts until they are filled
-	doubts     chan struct{} // receives each sign that the trigger may have lost a permission
+	// doubts receives each sign that the trigger may have lost a permission. Until the informers are filled, these are
+	// only the refusals of their own lists and watches.
+	doubts chan error
 }
 
 // newCache returns an empty cache. After Sync, it follows all changes until ctx ends.
@@ -84,35 +84,18 @@ func newCache(ctx context.Context, clients apiClients, scope Scope) *Cache {
 
 // Sync fills the cache with each namespace that the trigger may read, and fails if there is none. Before it returns, it
 // calls changed for each StatefulSet. From then on, changed is called whenever a StatefulSet or one of its pods has
-// changed. byRollFn says that roll-fn itself made the change.
+// changed. byRollFn says that roll-fn itself made the change. The timeout counts for each namespace.
 func (c *Cache) Sync(ctx context.Context, timeout time.Duration, changed func(key string, byRollFn bool)) error {
-	started := map[*watchedNamespace]*informers{}
 	for _, name := range c.scope.namespaces() {
 		n := c.namespaces[name]
-		i, err := c.startInformers(ctx, name)
-		switch {
-		case err == nil:
-			started[n] = i
-		case isRefusal(err):
-			n.refusal = err
-		default:
+		err := c.fill(ctx, n, timeout)
+		if err == nil {
+			err = c.serve(ctx, n, changed)
+		}
+		if err != nil && !isRefusal(err) {
 			return err
 		}
-	}
-	filling, cancel := withSyncTimeout(ctx, timeout)
-	defer cancel()
-	for n, i := range started {
-		err := n.fill(filling, i)
-		switch {
-		case err == nil:
-			if err := c.serve(ctx, n, changed); err != nil {
-				return err
-			}
-		case isRefusal(err):
-			n.refusal = err
-		default:
-			return err
-		}
+		n.refusal = err
 	}
 	if c.servesNone() {
 		return c.namespaces[c.scope.namespaces()[0]].refusal
@@ -120,60 +103,59 @@ func (c *Cache) Sync(ctx context.Context, timeout time.Duration, changed func(ke
 	return nil
 }
 
-func withSyncTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("the caches were not filled within %s; if there is a proxy "+
-		"in front of the API server, try the environment variable KUBE_FEATURE_WatchListClient=false", timeout))
-}
-
-// startInformers starts to read a namespace, if the trigger may.
-func (c *Cache) startInformers(ctx context.Context, namespace string) (*informers, error) {
-	if err := c.preflight(ctx, namespace); err != nil {
-		return nil, err
-	}
-	i := &informers{refusals: make(chan error, 1), doubts: make(chan struct{}, 1)}
+// startInformers starts to read a namespace.
+func (c *Cache) startInformers(namespace string) *informers {
+	i := &informers{doubts: make(chan error, 1)}
 	i.sets = dynamicinformer.NewFilteredDynamicInformer(c.clients.dynamic, setsResource, namespace, 0, nil,
 		func(o *metav1.ListOptions) { o.LabelSelector = events.ManagedSelector }).Informer()
 	i.pods = metadatainformer.NewFilteredMetadataInformer(c.clients.metadata, podsResource, namespace, 0, nil,
 		func(o *metav1.ListOptions) { o.LabelSelector = c.scope.PodSelector }).Informer()
-	if err := errors.Join(
-		i.sets.SetTransform(slimSet), i.sets.SetWatchErrorHandlerWithContext(i.watchFailed),
-		i.pods.SetTransform(slimPod), i.pods.SetWatchErrorHandlerWithContext(i.watchFailed),
-	); err != nil {
-		return nil, err
-	}
 	watching, stop := context.WithCancel(wait.ContextForChannel(c.ended))
 	i.stop = stop
-	go i.sets.RunWithContext(watching)
-	go i.pods.RunWithContext(watching)
-	return i, nil
+	go i.run(watching, i.sets, slimSet)
+	go i.run(watching, i.pods, slimPod)
+	return i
+}
+
+func (i *informers) run(ctx context.Context, informer cache.SharedIndexInformer, slim cache.TransformFunc) {
+	// Both fail only for an informer that has started already.
+	_ = informer.SetTransform(slim)
+	_ = informer.SetWatchErrorHandlerWithContext(i.watchFailed)
+	informer.RunWithContext(ctx)
 }
 
 // watchFailed is called when a list or a watch fails. It reports a refusal. The informer tries again in any case.
 func (i *informers) watchFailed(ctx context.Context, r *cache.Reflector, err error) {
 	cache.DefaultWatchErrorHandler(ctx, r, err)
 	if refusal := permissionError(err); refusal != nil {
-		offer(i.refusals, refusal)
-		offer(i.doubts, struct{}{})
+		i.doubt(refusal)
 	}
 }
 
-// offer drops the value if an earlier one has not been handled yet.
-func offer[T any](to chan<- T, value T) {
+// doubt drops the sign if an earlier one has not been handled yet.
+func (i *informers) doubt(refusal error) {
 	select {
-	case to <- value:
+	case i.doubts <- refusal:
 	default:
 	}
 }
 
-// fill waits until the informers have all objects, and only then lets Observe see them. It gives up at once if the API
-// server refuses a request.
-func (n *watchedNamespace) fill(ctx context.Context, i *informers) error {
+// fill starts informers for the namespace, waits until they have all objects, and only then lets Observe see them. It
+// gives up at once if the API server refuses a request.
+func (c *Cache) fill(ctx context.Context, n *watchedNamespace, timeout time.Duration) error {
+	if err := c.preflight(ctx, n.name); err != nil {
+		return err
+	}
+	i := c.startInformers(n.name)
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("the caches were not filled within %s; if there is a proxy "+
+		"in front of the API server, try the environment variable KUBE_FEATURE_WatchListClient=false", timeout))
+	defer cancel()
 	for _, informer := range []cache.SharedIndexInformer{i.sets, i.pods} {
 		select {
 		case <-informer.HasSyncedChecker().Done():
-		case err := <-i.refusals:
+		case refusal := <-i.doubts:
 			i.stop()
-			return err
+			return refusal
 		case <-ctx.Done():
 			i.stop()
 			return context.Cause(ctx)

@@ -69,18 +69,12 @@ func (t *Trigger) awaitReturn(ctx context.Context, c *Cache, n *watchedNamespace
 
 // takeUp adds a namespace while events are being sent.
 func (t *Trigger) takeUp(ctx context.Context, c *Cache, n *watchedNamespace, syncTimeout time.Duration) error {
-	i, err := c.startInformers(ctx, n.name)
-	if err != nil {
-		return err
-	}
-	filling, cancel := withSyncTimeout(ctx, syncTimeout)
-	defer cancel()
-	if err := n.fill(filling, i); err != nil {
+	if err := c.fill(ctx, n, syncTimeout); err != nil {
 		return err
 	}
 	// The trigger must know all rollouts of the namespace before it queues the first. Otherwise that one could begin
 	// beside a running one, over the limit.
-	for _, key := range i.sets.GetStore().ListKeys() {
+	for _, key := range n.informers.Load().sets.GetStore().ListKeys() {
 		t.refresh(key)
 	}
 	if err := c.serve(ctx, n, t.Changed); err != nil {

@@ -85,7 +85,7 @@ func (o *Options) addFlags(f *flag.FlagSet) {
 	f.IntVar(&o.Workers, "workers", 8, "how many events are sent at the same time")
 	f.IntVar(&o.Limits.MaxRolling, "max-rolling", 0, "how many rollouts may run at the same time, 0 for any number; they start in the order of the annotations "+events.AnnotationWave+" and "+events.AnnotationPriority+", then of their waiting time")
 	f.BoolVar(&o.Limits.RequireApproval, "require-approval", false, "start a rollout only when the annotation "+events.AnnotationApproved+" of the StatefulSet contains its status.updateRevision")
-	f.DurationVar(&o.SyncTimeout, "sync-timeout", 30*time.Second, "exit if the caches are not filled by then; if a proxy in front of the API server delays watches, try KUBE_FEATURE_WatchListClient=false")
+	f.DurationVar(&o.SyncTimeout, "sync-timeout", 30*time.Second, "exit if the caches of a namespace are not filled by then; if a proxy in front of the API server delays watches, try KUBE_FEATURE_WatchListClient=false")
 	f.BoolVar(&o.LeaderElect, "leader-elect", true, "send events only while holding a Lease, so that several replicas can run")
 	f.StringVar(&o.LeaseNamespace, "lease-namespace", "", "`namespace` of the Lease (default: the pod's own)")
 	f.StringVar(&o.LeaseName, "lease-name", "etcdroll-trigger", "`name` of the Lease")
