@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -300,9 +301,9 @@ func slimSet(object any) (any, error) {
 	}
 	set.TypeMeta = metav1.TypeMeta{}
 	set.Spec.Template, set.Spec.VolumeClaimTemplates, set.Spec.Selector = corev1.PodTemplateSpec{}, nil, nil
-	set.Labels = keepKeys(set.Labels, func(name string) bool { return name == events.LabelManaged })
-	set.Annotations = keepKeys(set.Annotations, func(name string) bool {
-		return strings.HasPrefix(name, events.Prefix) && name != events.AnnotationHistory
+	maps.DeleteFunc(set.Labels, func(name, _ string) bool { return name != events.LabelManaged })
+	maps.DeleteFunc(set.Annotations, func(name, _ string) bool {
+		return !strings.HasPrefix(name, events.Prefix) || name == events.AnnotationHistory
 	})
 	if !observe.Read(set, nil, time.Time{}).OwnsPartitionField {
 		set.ManagedFields = nil // they are only needed to see that roll-fn must change the owners of the lock
@@ -330,17 +331,6 @@ func slimPod(object any) (any, error) {
 		slim.revision = pod.Labels[events.PodRevisionLabel]
 	}
 	return slim, nil
-}
-
-// keepKeys returns the labels or annotations with the wanted names.
-func keepKeys(all map[string]string, wanted func(name string) bool) map[string]string {
-	kept := map[string]string{}
-	for name, value := range all {
-		if wanted(name) {
-			kept[name] = value
-		}
-	}
-	return kept
 }
 
 // Observe returns the StatefulSet, and what the cache knows about it. This is enough to decide whether roll-fn needs an event.
