@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
@@ -76,7 +75,7 @@ func (o *Options) addFlags(f *flag.FlagSet) {
 	f.StringVar(&o.Sink.TokenPath, "token-file", events.TokenPath, "`file` with the ServiceAccount token that is sent with each event; it may be renewed at any time")
 	f.StringVar(&o.Kubeconfig, "kubeconfig", "", "`file` with the API server's address and credentials (default: the pod's own service account)")
 	f.Func("namespaces", "comma-separated `list` of namespaces to watch (default: all)", func(s string) error {
-		o.Scope.Namespaces = splitList(s)
+		o.Scope.Namespaces = commandline.SplitList(s)
 		return nil
 	})
 	f.StringVar(&o.Scope.PodSelector, "pod-selector", "", "label `selector` of the pods to watch, which saves memory if the namespaces have many other pods (default: all pods)")
@@ -122,16 +121,6 @@ func (o *Options) validate() error {
 		return nil
 	}
 	return err
-}
-
-// splitList splits at commas, and removes spaces, empty parts and repeated parts.
-func splitList(s string) (list []string) {
-	for part := range strings.SplitSeq(s, ",") {
-		if part = strings.TrimSpace(part); part != "" && !slices.Contains(list, part) {
-			list = append(list, part)
-		}
-	}
-	return list
 }
 
 const helpHead = `trigger watches the StatefulSets labelled etcdroll.dev/managed=true and their pods, and posts one CloudEvent

@@ -1,4 +1,5 @@
-// Package commandline reads the flags, the environment variables and the kubeconfig of the trigger and the function.
+// Package commandline reads the flags, the environment variables and the kubeconfig of the trigger and the function, and
+// gives both the same exit codes.
 package commandline
 
 import (
@@ -56,6 +57,16 @@ func (f Flags) Read(args []string, getenv func(string) string, help io.Writer) e
 		}
 	})
 	return err
+}
+
+// SplitList splits at commas, and removes spaces, empty parts and repeated parts.
+func SplitList(s string) (list []string) {
+	for part := range strings.SplitSeq(s, ",") {
+		if part = strings.TrimSpace(part); part != "" && !slices.Contains(list, part) {
+			list = append(list, part)
+		}
+	}
+	return list
 }
 
 // serviceLink matches the variables that Kubernetes sets for each Service, such as etcdroll-roll-fn.

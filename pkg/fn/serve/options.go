@@ -136,17 +136,12 @@ func parseNamespaces(list string) (fn.Namespaces, error) {
 		}
 	}
 	n := fn.Namespaces{Named: map[string]bool{}}
-	for name := range strings.SplitSeq(list, ",") {
-		switch name = strings.TrimSpace(name); name {
-		case "":
-		case "*":
-			n.All = true
-		default:
-			n.Named[name] = true
-		}
+	for _, name := range commandline.SplitList(list) {
+		n.Named[name] = true
 	}
-	if !n.All && len(n.Named) == 0 {
+	if len(n.Named) == 0 {
 		return fn.Namespaces{}, fmt.Errorf("--namespaces %q contains no name: write names separated by commas, or * for all", list)
 	}
+	n.All = n.Named["*"]
 	return n, nil
 }

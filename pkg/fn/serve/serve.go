@@ -3,7 +3,6 @@ package serve
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -12,7 +11,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -40,10 +38,6 @@ const (
 	// gcPercent is the value of GOGC. A low value saves memory and costs CPU time. The
 	// function needs little CPU time.
 	gcPercent = 30
-
-	// The exit codes.
-	exitFailed        = 1
-	exitWrongSettings = 2
 )
 
 // Version is the version of this process. main sets it.
@@ -59,23 +53,12 @@ func Main(args []string, getenv func(string) string, stdout, stderr io.Writer, c
 // Run runs roll-fn until ctx ends, and returns the exit code. checkpoint is nil except in tests.
 func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer, checkpoint fn.Checkpoint) int {
 	options, err := Parse(args, getenv, stdout)
-	switch {
-	case errors.Is(err, flag.ErrHelp):
-		return 0
-	case err != nil:
-		return fail(stderr, err, exitWrongSettings)
+	if err != nil {
+		return commandline.Finish(stderr, "roll-fn", err, commandline.WrongSettings)
 	}
 	log := server.SetUpLogging(stderr, options.LogLevel)
-	if err := run(ctx, options, log, checkpoint); err != nil {
-		return fail(stderr, err, exitFailed)
-	}
-	return 0
-}
-
-// fail writes the error in one line, and returns the exit code.
-func fail(stderr io.Writer, err error, code int) int {
-	fmt.Fprintln(stderr, "roll-fn: "+strings.Join(strings.Fields(err.Error()), " "))
-	return code
+	err = run(ctx, options, log, checkpoint)
+	return commandline.Finish(stderr, "roll-fn", err, commandline.Failed)
 }
 
 // run serves events until ctx ends. For a fast cold start, it opens the port first and
