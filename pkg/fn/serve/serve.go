@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,19 +87,18 @@ func run(ctx context.Context, options Options, log *slog.Logger, checkpoint fn.C
 		return err
 	}
 	defer spans.CloseAndLog(log)
-	stopping := make(chan struct{})
-	startCheck := pinger(api)
+	ping := api.Ping
 	switch {
 	case options.Senders.Anyone:
 	case options.TokenReview:
 		tokens := api.NewTokenReviewer(options.Senders)
-		options.Senders.Tokens, startCheck = tokens, tokens
+		options.Senders.Tokens, ping = tokens, tokens.Ping
 	default:
 		tokens := api.NewTokenVerifier()
 		options.Senders.Tokens = tokens
-		startCheck = tokens // it asks the API server for the keys with which tokens are checked
+		ping = tokens.Ping // it asks the API server for the keys with which tokens are checked
 	}
-	handler, err := newHandler(options, api, log, checkpoint, stopping)
+	handler, err := newHandler(options, api, log, checkpoint, ctx.Done())
 	if err != nil {
 		return err
 	}
@@ -110,13 +110,14 @@ func run(ctx context.Context, options Options, log *slog.Logger, checkpoint fn.C
 		log.Warn("events are not authenticated: anybody who reaches this port may start rollouts (--authentication=none)")
 	}
 
-	health := &healthHandler{stopping: stopping}
-	drainer := &handlers.Drainer{Inner: handler, HealthCheck: health.ServeHTTP, QuietPeriod: quietPeriod}
-	s := server.New(health.before(drainer), options.MaxWait, log)
+	var apiServerAnswered atomic.Bool
+	health := healthHandler(ctx, &apiServerAnswered)
+	drainer := &handlers.Drainer{Inner: handler, HealthCheck: health, QuietPeriod: quietPeriod}
+	s := server.New(routes(health, drainer), options.MaxWait, log)
 	ended := make(chan error, 2)
 	go func() { ended <- s.Serve(listener) }()
 	go func() {
-		if err := health.waitForAPIServer(ctx, startCheck); err != nil {
+		if err := waitForAPIServer(ctx, ping, &apiServerAnswered); err != nil {
 			ended <- fmt.Errorf("cannot start without the API server %s: %w", config.Host, err)
 		}
 	}()
@@ -125,14 +126,13 @@ func run(ctx context.Context, options Options, log *slog.Logger, checkpoint fn.C
 		return err
 	case <-ctx.Done():
 	}
-	return drain(s, drainer, stopping, log)
+	return drain(s, drainer, log)
 }
 
-// drain shuts the server down without losing an event. It ends the requests in which roll-fn still waits for the
-// next step of a rollout. Then it waits until no new requests arrive, and gives the last ones time to finish.
-func drain(server *http.Server, drainer *handlers.Drainer, stopping chan struct{}, log *slog.Logger) error {
+// drain shuts the server down without losing an event. The requests in which roll-fn only waited for the next step of a
+// rollout have ended with the context. drain waits until no new requests arrive, and gives the last ones time to finish.
+func drain(server *http.Server, drainer *handlers.Drainer, log *slog.Logger) error {
 	log.Info("shutting down")
-	close(stopping)
 	drainer.Drain()
 	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()
@@ -144,10 +144,7 @@ func drain(server *http.Server, drainer *handlers.Drainer, stopping chan struct{
 
 // newHandler connects the parts of roll-fn.
 func newHandler(options Options, api fn.API, log *slog.Logger, checkpoint fn.Checkpoint, stopping <-chan struct{}) (*fn.Handler, error) {
-	host, err := os.Hostname()
-	if err != nil {
-		host = "roll-fn"
-	}
+	host, _ := os.Hostname()
 	h := &fn.Handler{
 		Observer: observe.Observer{
 			API: api, Clock: time.Now, Log: log, Unauthenticated: options.Senders.Anyone, Rehearse: options.Rehearse,
@@ -156,7 +153,7 @@ func newHandler(options Options, api fn.API, log *slog.Logger, checkpoint fn.Che
 		},
 		Actor:      fn.Actor{API: api, Checkpoint: checkpoint, Home: server.PodNamespace()},
 		Namespaces: options.Namespaces, Senders: options.Senders, MaxWait: options.MaxWait,
-		Clock: time.Now, Log: log, Instance: host, Stopping: stopping, Started: time.Now(),
+		Clock: time.Now, Log: log, Instance: cmp.Or(host, "roll-fn"), Stopping: stopping, Started: time.Now(),
 	}
 	if options.ToSink {
 		sender, err := events.NewSender(events.SinkFromEnv(options.Getenv))
@@ -168,27 +165,17 @@ func newHandler(options Options, api fn.API, log *slog.Logger, checkpoint fn.Che
 	return h, nil
 }
 
-// healthHandler answers /healthz and /readyz. roll-fn is ready after the API server
-// has answered once, and until the process shuts down.
-type healthHandler struct {
-	apiServerAnswered atomic.Bool
-	stopping          <-chan struct{}
-}
-
-// pinger checks that the API server answers.
-type pinger interface{ Ping(context.Context) error }
-
 // waitForAPIServer tries until the API server answers. It returns the last error after
 // apiServerTimeout.
-func (h *healthHandler) waitForAPIServer(ctx context.Context, api pinger) error {
+func waitForAPIServer(ctx context.Context, ping func(context.Context) error, answered *atomic.Bool) error {
 	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
 	defer cancel()
 	for {
 		oneTry, cancel := context.WithTimeout(ctx, apiServerTimeout/2) // leaves time for another try if this one hangs
-		err := api.Ping(oneTry)
+		err := ping(oneTry)
 		cancel()
 		if err == nil {
-			h.apiServerAnswered.Store(true)
+			answered.Store(true)
 			return nil
 		}
 		select {
@@ -202,28 +189,26 @@ func (h *healthHandler) waitForAPIServer(ctx context.Context, api pinger) error 
 	}
 }
 
-// ServeHTTP answers one health probe.
-func (h *healthHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	select {
-	case <-h.stopping:
-		http.Error(w, "shutting down", http.StatusServiceUnavailable)
-		return
-	default:
+// healthHandler answers /healthz and /readyz. roll-fn is ready after the API server has answered once, and until ctx ends.
+func healthHandler(ctx context.Context, apiServerAnswered *atomic.Bool) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case ctx.Err() != nil:
+			http.Error(w, "shutting down", http.StatusServiceUnavailable)
+		case r.URL.Path == "/readyz" && !apiServerAnswered.Load():
+			http.Error(w, "the API server has not answered yet", http.StatusServiceUnavailable)
+		default:
+			w.WriteHeader(http.StatusOK)
+		}
 	}
-	if r.URL.Path == "/readyz" && !h.apiServerAnswered.Load() {
-		http.Error(w, "the API server has not answered yet", http.StatusServiceUnavailable)
-		return
-	}
-	w.WriteHeader(http.StatusOK)
 }
 
-// before answers health probes itself and gives all other requests to next, the drainer. At
-// shutdown, the drainer waits until no more requests arrive. Health probes never stop, so
-// they must not reach it.
-func (h *healthHandler) before(next http.Handler) http.Handler {
+// routes gives all requests but the health probes to the drainer. At shutdown, the drainer waits until no more requests
+// arrive. Health probes never stop, so they must not reach it.
+func routes(health, drainer http.Handler) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /healthz", h)
-	mux.Handle("GET /readyz", h)
-	mux.Handle("/", next)
+	mux.Handle("GET /healthz", health)
+	mux.Handle("GET /readyz", health)
+	mux.Handle("/", drainer)
 	return mux
 }
