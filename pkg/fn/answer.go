@@ -41,7 +41,7 @@ func (v *Reconciliation) continueEvent(intent roll.Intent, at time.Time, parent 
 	switch {
 	case intent.Kind == roll.Evict, intent.Kind == roll.Hint, v.Decision.Reason == roll.ReasonFoundUnlocked:
 		return nil
-	case v.gaveWay:
+	case v.gaveWay, v.Err != nil:
 		return nil
 	case v.hasWritten():
 		wanted = v.Decision.Outcome == roll.Stepped || v.Decision.Outcome == roll.Waiting
@@ -130,33 +130,16 @@ func (v *Reconciliation) response(intent roll.Intent, withEvent, withText bool, 
 // nextEvent returns the event that requests the next step. If there is none, it returns the
 // event that reports the change, or nil.
 func (v *Reconciliation) nextEvent(intent roll.Intent, at time.Time, parent *event.Event) *event.Event {
-	if v.Err != nil {
-		return nil
-	}
 	if e := v.continueEvent(intent, at, parent); e != nil {
 		return e
 	}
 	return v.reportEvent(at, parent)
 }
 
-// reportEvent returns the event that reports the change, or nil if nothing was written.
-func (v *Reconciliation) reportEvent(at time.Time, parent *event.Event) *event.Event {
-	change := v.reportedChange()
-	if change == nil {
-		return nil
-	}
-	return new(events.NewReport(v.Observation.Target, change, at, parent))
-}
-
 // send writes the whole response at once, with its length. So the sender need not wait
 // until the handler has written the Kubernetes Events.
 func (r Response) send(ctx context.Context, w http.ResponseWriter) {
-	r.write(ctx, w)
-	_ = http.NewResponseController(w).Flush() // without support for this, the response is sent when the handler ends
-}
-
-// write writes the status, the headers and the body. The headers always have the length of the body.
-func (r Response) write(ctx context.Context, w http.ResponseWriter) {
+	defer http.NewResponseController(w).Flush() // without support for this, the response is sent when the handler ends
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set(events.HeaderHandled, "true")
 	if r.Event != nil {

@@ -77,7 +77,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		h.Log.Log(r.Context(), level, "event ignored or refused", "status", refusal.Status,
 			"type", safetext.OneLine(refusal.Type, 80), "why", safetext.OneLine(refusal.Text, 300))
-		refusal.write(r.Context(), w)
+		refusal.send(r.Context(), w)
 		return
 	}
 	intent := toIntent(parent, request)
@@ -264,9 +264,6 @@ func (h *Handler) waitForNextCheck(ctx context.Context, turn *turn, wait time.Du
 // postToSink sends the events of a step to the sink. Errors are only logged, because the
 // trigger sends a new event if the rollout does not continue.
 func (h *Handler) postToSink(ctx context.Context, result *Reconciliation, intent roll.Intent, parent *event.Event) {
-	if result.Err != nil {
-		return
-	}
 	ctx, cancel := context.WithTimeout(ctx, postTimeout)
 	defer cancel()
 	const wantReply = false

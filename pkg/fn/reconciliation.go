@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cloudevents/sdk-go/v2/event"
+
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -44,28 +46,30 @@ func (v *Reconciliation) seq() int64 {
 	return v.Observation.Record.Seq
 }
 
-// reportedChange describes what was written, for the event that reports it; nil if nothing
-// was written. Each write succeeds only once, so each change is reported only once.
-func (v *Reconciliation) reportedChange() events.Report {
+// reportEvent returns the event that reports what was written, or nil if nothing was. Each write succeeds only once, so
+// each change is reported only once.
+func (v *Reconciliation) reportEvent(at time.Time, parent *event.Event) *event.Event {
 	if !v.hasWritten() {
 		return nil
 	}
-	decision := v.Decision
-	switch decision.Outcome {
+	var change events.Report
+	switch decision := v.Decision; decision.Outcome {
 	case roll.Stepped:
-		return v.stepped()
+		change = v.stepped()
 	case roll.Blocked:
-		return v.blocked()
+		change = v.blocked()
 	case roll.Halted:
-		return events.Halted{
+		change = events.Halted{
 			Seq: v.seq(), TargetRevision: v.Observation.Set.UpdateRevision, HaltID: decision.Write.Status.HaltID,
 			Reason: string(decision.Reason), Message: decision.Message, Remedy: v.haltRemedy().String(),
 			Pod: v.podName(), Node: v.Observation.Pod(decision.Pod).Node,
 		}
 	case roll.Converged:
-		return v.converged()
+		change = v.converged()
+	default:
+		return nil
 	}
-	return nil
+	return new(events.NewReport(v.Observation.Target, change, at, parent))
 }
 
 // blocked describes what is missing for the next step, or for an eviction.
