@@ -20,10 +20,7 @@ import (
 func (v *Reconciliation) span(r events.Request, parent, next *event.Event, start, end time.Time) events.Span {
 	s := events.Span{
 		Name: "reconciliation", Parent: events.TraceOf(parent), Produced: events.TraceOf(next), Start: start, End: end,
-		Attrs: []slog.Attr{slog.String("set", r.Target.String()), slog.String("event", string(r.Kind))},
-	}
-	if v.Observation != nil {
-		s.Attrs = append(s.Attrs, decisionAttrs(v)...)
+		Attrs: v.attrs(r),
 	}
 	if err := cmp.Or(v.Err, v.Execution.CallErr); err != nil {
 		s.Failure = safetext.OneLine(err.Error(), 300)
@@ -33,15 +30,9 @@ func (v *Reconciliation) span(r events.Request, parent, next *event.Event, start
 
 // logReconciliation writes one log line per event. It shortens texts that come from outside.
 func logReconciliation(log *slog.Logger, r events.Request, v *Reconciliation, status int, took time.Duration) {
-	attrs := []slog.Attr{
-		slog.String("set", r.Target.String()),
-		slog.String("event", string(r.Kind)),
-		slog.Int("status", status),
-		slog.Int64("durationMs", took.Milliseconds()),
-	}
+	attrs := append(v.attrs(r), slog.Int("status", status), slog.Int64("durationMs", took.Milliseconds()))
 	level := slog.LevelInfo
 	if v.Observation != nil {
-		attrs = append(attrs, decisionAttrs(v)...)
 		if notes := v.notes(); notes != "" {
 			attrs = append(attrs, slog.String("notes", safetext.OneLine(notes, 500)))
 		}
@@ -73,16 +64,20 @@ func (v *Reconciliation) notes() string {
 	return strings.Join(list, "; ")
 }
 
-// decisionAttrs describes the decision and the state of the cluster, for logs and tracing.
+// attrs describes the event, the decision and the state of the cluster, for logs and tracing.
 // The outcome is what was decided, and the result is what came of it.
-func decisionAttrs(v *Reconciliation) []slog.Attr {
+func (v *Reconciliation) attrs(r events.Request) []slog.Attr {
+	ofEvent := []slog.Attr{slog.String("set", r.Target.String()), slog.String("event", string(r.Kind))}
+	if v.Observation == nil {
+		return ofEvent
+	}
 	decision, observed := v.Decision, v.Observation
 	partition := observed.Set.Partition
 	if v.hasWritten() && decision.Write.SetPartition {
 		partition = decision.Write.Partition
 	}
 	leader, term := leaderAndTerm(observed.Snapshot)
-	return []slog.Attr{
+	return append(ofEvent,
 		slog.String("target", observed.Set.UpdateRevision),
 		slog.String("step", string(decision.Step)),
 		slog.String("reason", string(decision.Reason)),
@@ -95,5 +90,5 @@ func decisionAttrs(v *Reconciliation) []slog.Attr {
 		slog.String("rule", decision.Rule),
 		slog.String("pod", v.podName()),
 		slog.String("message", safetext.OneLine(decision.Message, 500)),
-	}
+	)
 }
