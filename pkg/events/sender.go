@@ -7,7 +7,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"os"
@@ -50,7 +49,6 @@ type Sender struct {
 	url             string
 	extraAttributes map[string]string // what Knative adds to each event, or replaces in it (K_CE_OVERRIDES)
 	tokenPath       string
-	timeout         time.Duration
 	client          *http.Client
 }
 
@@ -65,11 +63,11 @@ func NewSender(c SinkConfig) (*Sender, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.TLSClientConfig = &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	transport.MaxIdleConnsPerHost = 16 // the trigger sends several events at once, and the default is 2
-	timeout := cmp.Or(max(c.TryTimeout, 0), DefaultTryTimeout)
 	return &Sender{
-		url: sink.String(), extraAttributes: extraAttributes, tokenPath: c.TokenPath, timeout: timeout,
+		url: sink.String(), extraAttributes: extraAttributes, tokenPath: c.TokenPath,
 		client: &http.Client{
 			Transport: transport,
+			Timeout:   cmp.Or(max(c.TryTimeout, 0), DefaultTryTimeout),
 			// A redirect could send the token to a host that is not configured, and turn the POST into a GET.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
@@ -82,8 +80,6 @@ func (s *Sender) URL() string { return s.url }
 // Send posts an event once. With wantReply, it asks the sink to put the next event into its response instead of posting
 // that event elsewhere. After an error, the event may or may not have arrived.
 func (s *Sender) Send(ctx context.Context, e event.Event, wantReply bool) (Response, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.timeout)
-	defer cancel()
 	req, err := s.request(ctx, e, wantReply)
 	if err != nil {
 		return Response{}, err
@@ -92,7 +88,7 @@ func (s *Sender) Send(ctx context.Context, e event.Event, wantReply bool) (Respo
 	if err != nil {
 		return Response{}, fmt.Errorf("post %s: %w", e.Type(), err)
 	}
-	defer drain(resp.Body)
+	defer resp.Body.Close()
 	return readResponse(resp), nil
 }
 
@@ -165,10 +161,4 @@ func oneLine(raw []byte) string {
 		}
 		return r
 	}, string(raw))
-}
-
-// drain reads the rest of the body, up to a limit, so that the connection can be used again.
-func drain(body io.ReadCloser) {
-	_, _ = io.Copy(io.Discard, io.LimitReader(body, maxResponse))
-	_ = body.Close()
 }
