@@ -75,7 +75,9 @@ func (t *Trigger) takeUp(ctx context.Context, c *Cache, n *watchedNamespace, syn
 	// The trigger must know all rollouts of the namespace before it queues the first. Otherwise that one could begin
 	// beside a running one, over the limit.
 	for _, key := range n.informers.Load().sets.GetStore().ListKeys() {
+		t.mu.Lock()
 		t.refresh(key)
+		t.mu.Unlock()
 	}
 	if err := c.serve(ctx, n, t.Changed); err != nil {
 		return err

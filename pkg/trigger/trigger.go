@@ -100,33 +100,28 @@ func (t *Trigger) Changed(key string, byRollFn bool) {
 		t.outage.End()
 	}
 	t.mu.Lock()
+	defer t.mu.Unlock()
 	if state := t.states[key]; state != nil {
 		state.unseen = true
 	}
-	t.mu.Unlock()
 	_, _, idle := t.refresh(key)
 	t.delay.Forget(key)
 	if idle {
 		return
 	}
-	t.mu.Lock()
-	state := t.states[key]
-	switch {
-	case state == nil: // the StatefulSet was deleted meanwhile
+	switch state := t.states[key]; {
 	case !byRollFn:
 		state.changed = true
 	case state.continueEvent == nil:
 		state.dueAt = time.Now().Add(t.delay.When(key)) // in case the response gets lost
 	}
-	t.mu.Unlock()
 	t.queue.Add(key)
 }
 
 // refresh updates what the trigger remembers about a StatefulSet, from the cache. It then makes the same decision as roll-fn.
-// idle says that there is nothing to do.
+// idle says that there is nothing to do. The caller holds the lock, so that two goroutines cannot read the cache in one
+// order and store their results in the other.
 func (t *Trigger) refresh(key string) (observed roll.Observed, decision roll.Decision, idle bool) {
-	t.mu.Lock() // before the cache is read, so that two goroutines cannot store their results in the wrong order
-	defer t.mu.Unlock()
 	set, observed, found := t.Store.Observe(key, time.Now())
 	state := t.states[key]
 	if !found {
@@ -205,15 +200,9 @@ func (t *Trigger) allRollouts() []*rollout {
 // sendIfDue sends an event about the StatefulSet if it is time to. In any case, it queues the StatefulSet for the next
 // check, unless there is nothing to do. The queue ensures that it never runs twice at the same time for one key.
 func (t *Trigger) sendIfDue(ctx context.Context, key string) {
-	observed, decision, idle := t.refresh(key)
-	if idle {
-		t.Health.forgetFailure(key)
-		t.reportIfLabelLost(ctx, key)
-		return
-	}
-	e, wait := t.takeDueEvent(key, observed, decision)
+	e, observed := t.takeDueEvent(key)
 	if e == nil {
-		t.queue.AddAfter(key, wait)
+		t.reportIfLabelLost(ctx, key)
 		return
 	}
 	begin := time.Now()
@@ -223,15 +212,17 @@ func (t *Trigger) sendIfDue(ctx context.Context, key string) {
 	t.queue.AddAfter(key, t.scheduleNext(key, *e, response, err))
 }
 
-// takeDueEvent returns the event that the caller must send now. If it is too early for the next event, or the StatefulSet shows
-// already why its rollout may not start, it returns nil and how long to wait.
-func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll.Decision) (*event.Event, time.Duration) {
+// takeDueEvent returns the event that the caller must send now, or nil. If it is too early for the next event, or the
+// StatefulSet shows already why its rollout may not start, it queues the StatefulSet again.
+func (t *Trigger) takeDueEvent(key string) (*event.Event, roll.Observed) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	state, now := t.states[key], time.Now()
-	if state == nil { // the StatefulSet was deleted meanwhile
-		return nil, 0
+	observed, decision, idle := t.refresh(key)
+	if idle {
+		t.Health.forgetFailure(key)
+		return nil, observed
 	}
+	state, now := t.states[key], time.Now()
 	sendAt := state.dueAt
 	if state.changed {
 		sendAt = state.lastSent.Add(minInterval)
@@ -239,7 +230,8 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 	quietEnds, pauseEnds := state.quiet.until(state.lastSent), state.pace.until(state.lastSent, observed, decision)
 	sendAt = slices.MaxFunc([]time.Time{sendAt, quietEnds, pauseEnds}, time.Time.Compare)
 	if wait := max(sendAt.Sub(now), state.memory.backOff(observed)); wait > 0 {
-		return nil, wait
+		t.queue.AddAfter(key, wait)
+		return nil, observed
 	}
 	hold := t.holdOrAllow(state, now)
 	held := hold.WaitsFor != "" || state.awaitsApproval
@@ -247,7 +239,8 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 	if held {
 		observed.Intent.Hold = &hold
 		if decision = roll.Next(observed); !state.needsEvent(decision) {
-			return nil, t.delay.When(key)
+			t.queue.AddAfter(key, t.delay.When(key))
+			return nil, observed
 		}
 		if !observed.Set.Unlocked() { // the lock must not depend on a type that a broker or a function may not know
 			newEvent = events.NewHeld
@@ -265,7 +258,7 @@ func (t *Trigger) takeDueEvent(key string, observed roll.Observed, decision roll
 	}
 	state.changed, state.unseen, state.lastSent = false, false, now
 	state.pace.noteEvent(observed, decision)
-	return e, 0
+	return e, observed
 }
 
 // holdOrAllow returns what restricts the rollout. If it waits to start and nothing does, it counts as running from now on.
