@@ -168,7 +168,7 @@ func toIntent(e *event.Event, r events.Request) roll.Intent {
 	if r.Eviction.PodUID != "" {
 		return roll.Intent{Kind: roll.Evict, PodUID: r.Eviction.PodUID, Request: r.Eviction.Request, CanWait: r.Eviction.OnlyReviewed}
 	}
-	return roll.Intent{Kind: roll.Check, Hold: new(roll.Hold(r.Hold)), Seen: seenBy(e, r), Dropped: droppedIn(e)}
+	return toCheck(e, r)
 }
 
 // handle waits until no other event for the StatefulSet is handled, and then takes one step. If

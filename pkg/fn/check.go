@@ -1,0 +1,67 @@
+package fn
+
+import (
+	"encoding/json"
+
+	"github.com/cloudevents/sdk-go/v2/event"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
+)
+
+// toCheck returns the intent of an event that asks for a check of the StatefulSet. Every released trigger names the
+// state of the StatefulSet that it has seen. An event without a UID, as from a script, names none, even if it has a
+// sequence number of 0.
+func toCheck(e *event.Event, r events.Request) roll.Intent {
+	check := roll.Intent{Kind: roll.Check, Hold: new(roll.Hold(r.Hold))}
+	var data struct {
+		events.Diverged
+		Seq *int64 `json:"seq"` // a missing one is not 0
+	}
+	if json.Unmarshal(e.Data(), &data) != nil {
+		return check
+	}
+	if _, given := events.Extension(*e, events.ExtSequence); given && data.Seq == nil {
+		data.Seq = &r.Seq
+	}
+	if data.UID != "" {
+		check.Seen = roll.Seen{UID: data.UID, Generation: data.Generation, Revision: data.TargetRevision, Seq: data.Seq}
+	}
+	check.Dropped = toDropped(data.Dropped)
+	return check
+}
+
+// seenEarlier says that a is certainly an older state of the same StatefulSet than b.
+func seenEarlier(a, b roll.Seen) bool {
+	olderSpec := a.Generation != 0 && a.Generation < b.Generation
+	olderRecord := a.Seq != nil && b.Seq != nil && *a.Seq < *b.Seq
+	return a.UID == b.UID && (olderSpec || olderRecord && a.Generation == b.Generation)
+}
+
+// toDropped returns what the trigger remembers of annotations that are gone. Its texts go into the record, so they are
+// kept short, and its reasons are ones that this version can explain.
+func toDropped(told events.Dropped) roll.Dropped {
+	const longestName = 100
+	short := func(text string) string { return safetext.OneLine(text, longestName) }
+	known := func(reason string, otherwise roll.Reason) roll.Reason {
+		if reason != "" && roll.Explain(roll.Reason(reason)).Reason == "" {
+			return otherwise
+		}
+		return roll.Reason(reason)
+	}
+	if len(validation.IsDNS1123Subdomain(told.FailedJob)) > 0 { // it becomes part of a printed command
+		told.FailedJob = ""
+	}
+	var mismatch roll.Mismatch
+	if json.Unmarshal([]byte(told.Mismatch), &mismatch) != nil {
+		mismatch = roll.Mismatch{}
+	}
+	return roll.Dropped{
+		ID: short(told.ID), UID: short(told.UID), Target: short(told.Target), Base: short(told.Base),
+		Finding: short(told.Finding), FailedJob: short(told.FailedJob),
+		Unknown: told.Unknown, Paused: told.Paused, OwesHook: told.OwesHook, Times: told.Times, Mismatch: mismatch,
+		Halt: known(told.Halt, roll.ReasonRecordLost), Refusal: known(told.Refusal, roll.ReasonGatesFailed),
+	}
+}
