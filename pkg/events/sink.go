@@ -50,10 +50,8 @@ func (c SinkConfig) parseURL() (*url.URL, error) {
 		return nil, ErrNoSink
 	}
 	u, err := url.Parse(c.URL)
-	if err != nil {
-		return nil, fmt.Errorf("K_SINK/--sink %s is not a URL", quote(c.URL))
-	}
-	if (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isHTTP || u.Host == "" {
 		return nil, fmt.Errorf("K_SINK/--sink %s must be an absolute http or https URL", quote(c.URL))
 	}
 	if u.User != nil {
