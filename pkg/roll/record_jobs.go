@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -280,12 +281,9 @@ func (v *view) jobName(kind JobKind) string {
 
 // rehearsalOverride is the reason for which a person has overridden the rehearsal, or "".
 func (o Observed) rehearsalOverride() string {
-	for _, override := range o.Overrides {
-		if o.Limits.Rehearse && override.Gate == RehearsalGate && override.ValidFor(o.Snapshot) {
-			return override.Reason
-		}
-	}
-	return ""
+	return lookup.First(o.Overrides, func(override guard.Override) bool {
+		return o.Limits.Rehearse && override.Gate == RehearsalGate && override.ValidFor(o.Snapshot)
+	}).Reason
 }
 
 // noteOverride keeps an override that was used for the history. Without a reason there is none.

@@ -100,13 +100,7 @@ func (r *Record) forgetWrites(kind writeKind) {
 }
 
 func (r *Record) keepWrites(keep func(repetition) bool) {
-	var kept []repetition
-	for _, w := range r.Repeats {
-		if keep(w) {
-			kept = append(kept, w)
-		}
-	}
-	r.Repeats = kept
+	r.Repeats = lookup.Where(r.Repeats, keep)
 }
 
 // revisionSettles is the time after which a current revision has lasted. A person who changes it later, for the next

@@ -196,14 +196,11 @@ func (v *view) workingRevision() string {
 	}
 	candidates = append(candidates, v.o.Set.CurrentRevision)
 	candidates = append(candidates, v.o.podRevisions()...)
-	for _, revision := range candidates {
+	return lookup.First(candidates, func(revision string) bool {
 		isReadyOnIt := func(p guard.Pod) bool { return p.Revision == revision && p.Usable() }
 		isTrusted := v.o.isBlind() && slices.ContainsFunc(v.o.Pods, isReadyOnIt)
-		if revision != v.target() && (v.worksOn(revision) || isTrusted) {
-			return revision
-		}
-	}
-	return ""
+		return revision != v.target() && (v.worksOn(revision) || isTrusted)
+	})
 }
 
 // worksOn says that a member serves on this revision. Without a quorum none can, so an answer is enough.

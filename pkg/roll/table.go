@@ -3,6 +3,7 @@ package roll
 import (
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -66,13 +67,9 @@ type task struct {
 // waitOf asks the table: it returns the first wait in the row of the task that applies now.
 func (v *view) waitOf(t task) wait { return v.firstWait(t.pod, table[t.cause]...) }
 
+// firstWait is noWait if none of them applies.
 func (v *view) firstWait(index int, waits ...wait) wait {
-	for _, w := range waits {
-		if v.applies(w, index) {
-			return w
-		}
-	}
-	return noWait
+	return lookup.First(waits, func(w wait) bool { return v.applies(w, index) })
 }
 
 func (v *view) applies(w wait, index int) bool {

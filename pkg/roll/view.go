@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -59,10 +60,7 @@ func (v *view) judge(p guard.Plan) guard.Verdict {
 
 // explain describes the gates that block the step.
 func explain(verdict guard.Verdict) string {
-	var parts []string
-	for _, f := range verdict.Causes() {
-		parts = append(parts, f.String())
-	}
+	parts := lookup.Map(verdict.Causes(), guard.Finding.String)
 	return cmp.Or(strings.Join(parts, "; "), "all gates pass")
 }
 
@@ -161,9 +159,7 @@ func (v *view) report(r Reason, index int, verdict guard.Verdict, message string
 	rec := &d.Write.Record
 	d.Write.Status.Phase, rec.About = PhaseBlocked, v.about(r, index, verdict)
 	rec.beginReport()
-	for _, f := range verdict.Objections() {
-		rec.BlockedBy = append(rec.BlockedBy, string(f.Gate))
-	}
+	rec.BlockedBy = lookup.Map(verdict.Objections(), func(f guard.Finding) string { return string(f.Gate) })
 	if v.trialRefuses() && r != ReasonRehearsalFailed { // another fault must not hide this from the tools that wait
 		rec.RehearsalSays = safetext.EachCause(rec.Jobs.Rehearsal.Failure, rehearsalRoom)
 	}
