@@ -3,16 +3,8 @@ package roll
 import "time"
 
 // A rollout that waits has its template judged meanwhile (rules_arrival.go). The annotations spread the result over
-// several flags. This file reads them into one named state, and writes those about the verdict.
-
-// waitState is what the annotations say about a rollout that waits.
-type waitState struct {
-	// reason names the window, or the hold by the last member or by another StatefulSet. It is empty if the rollout does
-	// not wait, or waits for a person.
-	reason  Reason
-	verdict verdict
-	trial   earlyTrial
-}
+// several flags. This file reads them into named states, and writes those about the verdict. Reading needs only the
+// StatefulSet, so the trigger and the function find the same.
 
 // verdict is how far the present template has been judged.
 type verdict uint8
@@ -38,16 +30,16 @@ const (
 	earlyOver                        // it has passed or was skipped, or a rehearsal in a window has made it pointless
 )
 
-// waitState needs only the StatefulSet, so the trigger and the function find the same.
-func (o Observed) waitState() waitState {
-	state := waitState{verdict: o.storedVerdict(), trial: o.Record.Jobs.earlyTrial()}
+// storedWait names the window, or the hold by the last member or by another StatefulSet. It is empty if the rollout does
+// not wait, or waits for a person.
+func (o Observed) storedWait() Reason {
 	switch o.Status.Phase {
 	case PhasePending:
-		state.reason = o.Status.Reason
+		return o.Status.Reason
 	case PhaseBlocked:
-		state.reason = o.Record.BlockedWhile
+		return o.Record.BlockedWhile
 	}
-	return state
+	return ""
 }
 
 // storedVerdict is the verdict that etcdroll has last written, if it is about the present template and overrides.
@@ -87,23 +79,23 @@ func (j Jobs) earlyTrial() earlyTrial {
 // restsFor names the window or the hold until whose end the trigger may send no event. It is empty while there is
 // something to look at: a template without a verdict, a trial, or an objection that may end by itself.
 func (o Observed) restsFor() Reason {
-	switch state := o.waitState(); {
-	case state.trial == earlyRuns:
+	switch reason, verdict, trial := o.storedWait(), o.storedVerdict(), o.Record.Jobs.earlyTrial(); {
+	case trial == earlyRuns:
 		return ""
-	case state.verdict == verdictRefused:
-		return state.reason
-	case state.verdict != verdictPassed:
+	case verdict == verdictRefused:
+		return reason
+	case verdict != verdictPassed:
 		return ""
-	case state.trial == earlyNotPassed && (state.reason == ReasonWaitingForWindow || o.Record.Jobs.failedForGood()):
+	case trial == earlyNotPassed && (reason == ReasonWaitingForWindow || o.Record.Jobs.failedForGood()):
 		// The status does not show that failure yet.
 		return ""
 	default:
-		return state.reason
+		return reason
 	}
 }
 
 // blockedWhileWaiting says that the template has not passed, and that a window or a hold would stop the rollout anyway.
-func (o Observed) blockedWhileWaiting() bool { return o.Blocked() && o.waitState().reason != "" }
+func (o Observed) blockedWhileWaiting() bool { return o.Blocked() && o.Record.BlockedWhile != "" }
 
 // verdictMayChange says that the rollout waits in another phase than Pending, and that a change of a pod or an override
 // could complete or end what the status says about the template.

@@ -107,7 +107,7 @@ func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
 // hasShownLastMemberHold also looks back in this rollout, because the report of unusable settings replaces that of the hold.
 func (v *view) hasShownLastMemberHold() bool {
 	isHold := func(s Stop) bool { return s.Reason == ReasonLastMemberHeld }
-	return v.o.waitState().reason == ReasonLastMemberHeld || slices.ContainsFunc(v.rec.Stops, isHold)
+	return v.o.storedWait() == ReasonLastMemberHeld || slices.ContainsFunc(v.rec.Stops, isHold)
 }
 
 // isLastMember says that this pod is the last outdated one, or the last one with the template of the last finished
