@@ -210,7 +210,7 @@ func (v *view) addSuccessor(pod *deletion.Pod, i int, verdict guard.Verdict) {
 // takes that pod first. So the answer holds for the only pod that has the new template.
 func (v *view) wasDownOnBase(index int) bool {
 	promotion := v.promotionOfTarget()
-	leftBase := promotion != nil && promotion.Writes > 0 && promotion.From == v.rec.Base
+	leftBase := promotion.Writes > 0 && promotion.From == v.rec.Base
 	wasForAnother := v.o.anyPod(func(i int) bool { return i != index && v.o.state(i) == podServing })
 	// A rollout that was given up may have left the pod on a third template.
 	for _, earlier := range slices.Backward(v.rec.History) {

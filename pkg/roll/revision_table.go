@@ -70,12 +70,12 @@ func (v *view) revisionInDoubt() bool {
 
 func (v *view) targetIsCurrent() bool { return v.o.Set.CurrentRevision == v.target() }
 
-// promotionOfTarget is nil unless etcdroll has changed the current revision during the rollout to this target.
-func (v *view) promotionOfTarget() *Promotion {
+// promotionOfTarget is the zero value unless etcdroll has changed the current revision during the rollout to this target.
+func (v *view) promotionOfTarget() Promotion {
 	if p := v.rec.Promotion; p != nil && p.To == v.target() {
-		return p
+		return *p
 	}
-	return nil
+	return Promotion{}
 }
 
 // stepNeedsTarget also undoes a late write of the StatefulSet controller, which would bring the old pod back.
@@ -85,7 +85,7 @@ func (v *view) stepNeedsTarget() bool {
 		return false
 	}
 	// A template that has come during the step has passed neither the table nor the gates.
-	wasPromoted := v.promotionOfTarget() != nil && step.Target == v.target()
+	wasPromoted := v.promotionOfTarget() != Promotion{} && step.Target == v.target()
 	pod := v.o.Pod(step.Index)
 	awaitsNewPod := pod.Missing() || step.isOldPod(pod)
 	return awaitsNewPod && (v.targetIsCurrent() || wasPromoted)
@@ -128,8 +128,7 @@ func (v *view) personMayBeDeleting() bool {
 // targetMayReturn gives a proven template to all pods that are deleted from now on: the old one has broken a pod, or has
 // been reverted.
 func (v *view) targetMayReturn() bool {
-	p := v.promotionOfTarget()
-	wasPromoted := p != nil && p.Writes > 0
+	wasPromoted := v.promotionOfTarget().Writes > 0
 	return (wasPromoted || v.target() == v.rec.Base) && v.proven()
 }
 

@@ -21,8 +21,7 @@ type Promotion struct {
 const maxPromotionWrites = 10
 
 func (v *view) mayPromote() bool {
-	p := v.promotionOfTarget()
-	return v.maySetRevision(v.target()) && (p == nil || p.Writes < maxPromotionWrites)
+	return v.maySetRevision(v.target()) && v.promotionOfTarget().Writes < maxPromotionWrites
 }
 
 // maySetRevision treats a revision that does not stay like a missing permission.
@@ -64,10 +63,7 @@ func (v *view) promote(index int) Decision {
 }
 
 func (v *view) setCurrentRevision(revision string, index int, message string) Decision {
-	p := Promotion{From: revision, To: v.target()}
-	if earlier := v.promotionOfTarget(); earlier != nil {
-		p.Writes = earlier.Writes
-	}
+	p := Promotion{From: revision, To: v.target(), Writes: v.promotionOfTarget().Writes}
 	if revision == p.To {
 		p.From, p.Writes = v.o.Set.CurrentRevision, p.Writes+1
 	} else if v.o.Set.CurrentRevision == p.To {
