@@ -146,8 +146,7 @@ func (v *view) proven() bool {
 	case v.target() == v.rec.Base:
 		return true // after a revert, the members that have run it all along are the proof
 	}
-	_, hookDue := v.dueAfterEach()
-	return !hookDue && !v.rec.Step.replaces()
+	return v.dueAfterEach() == nil && !v.rec.Step.replaces()
 }
 
 // withheld says that a pod that others delete must not get the target.

@@ -12,7 +12,7 @@ import (
 // of jobsBeforeMember, these do not depend on the gates for the next pod, and there may be no next pod.
 func hookAfterMember(v *view) (Decision, bool) {
 	current := v.rec.Jobs.Current
-	job, due := v.dueAfterEach()
+	due := v.dueAfterEach()
 	switch {
 	case !slices.Contains(table[v.next.cause], forJobs):
 		return Decision{}, false
@@ -20,10 +20,10 @@ func hookAfterMember(v *view) (Decision, bool) {
 		return Decision{}, false
 	case current != nil && (current.Kind != JobRehearsal || len(v.o.Outdated()) == 0):
 		return v.awaitJob(*current), true
-	case !due:
+	case due == nil:
 		return Decision{}, false
 	}
-	return v.onceSettled(job.Index, v.runJob(job))
+	return v.onceSettled(due.Index, v.runJob(*due))
 }
 
 // jobsBeforeMember lets no healthy member stop while a Job is due or exists. All gates pass at this point.
@@ -72,8 +72,8 @@ func (v *view) rehearseAhead() (Decision, bool) {
 // template costs no backup, and the backup is recent.
 func (v *view) dueJob(index int) (job Job, due bool) {
 	hooksCount := !v.skipsHooks(index)
-	if job, due := v.dueAfterEach(); due && hooksCount {
-		return job, true
+	if hook := v.dueAfterEach(); hook != nil && hooksCount {
+		return *hook, true
 	}
 	job = v.rehearsalFor(index)
 	result := v.lastRehearsal(job)
@@ -93,10 +93,7 @@ func (v *view) skipsHooks(index int) bool { return v.o.isStranded(index) && !v.m
 
 func (v *view) beforeIsDue() bool { return v.o.Limits.BeforeHook != "" && !v.beforeHasPassed() }
 
-func (v *view) hookIsDue() bool {
-	_, afterEach := v.dueAfterEach()
-	return afterEach || v.beforeIsDue()
-}
+func (v *view) hookIsDue() bool { return v.dueAfterEach() != nil || v.beforeIsDue() }
 
 // counts says that the result of a Job is still good. It does not expire while only a person can take the step, who may
 // come in a minute or in a week.
@@ -107,10 +104,7 @@ func (v *view) counts(at time.Time, lasts time.Duration) bool {
 }
 
 // owesAJob says that the rollout must not be reported as finished yet.
-func (v *view) owesAJob() bool {
-	_, due := v.dueAfterEach()
-	return due || v.rec.Jobs.Current != nil
-}
+func (v *view) owesAJob() bool { return v.dueAfterEach() != nil || v.rec.Jobs.Current != nil }
 
 func (v *view) rehearses() bool { return v.o.Limits.Rehearse && v.o.rehearsalOverride() == "" }
 
@@ -141,15 +135,18 @@ func (v *view) beforeHasPassed() bool {
 	})
 }
 
-// dueAfterEach returns the hook for a pod that this rollout has replaced, and that has not passed it yet.
-func (v *view) dueAfterEach() (job Job, due bool) {
+// dueAfterEach returns the hook for a pod that this rollout has replaced, and that has not passed it yet; nil if none is due.
+func (v *view) dueAfterEach() *Job {
+	if v.o.Limits.AfterEachHook == "" {
+		return nil
+	}
 	for i := range v.o.Set.PodCount() {
 		times, replaced := v.rec.Pods[i]
 		if (replaced && times.AfterEach.IsZero() || slices.Contains(v.rec.Jobs.Owed, i)) && v.hasNewPod(i) {
-			return Job{Kind: JobAfterEach, Index: i, CronJob: v.o.Limits.AfterEachHook}, v.o.Limits.AfterEachHook != ""
+			return &Job{Kind: JobAfterEach, Index: i, CronJob: v.o.Limits.AfterEachHook}
 		}
 	}
-	return Job{}, false
+	return nil
 }
 
 // runJob starts the Job, or waits for the one that exists. It ends a rehearsal that is not the one needed now.
