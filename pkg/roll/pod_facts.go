@@ -114,11 +114,10 @@ func (o *Observed) hasLasted(since time.Time, d time.Duration) bool {
 // chanceToStart is when etcd began to run, or else when the pod's node could last begin to start it. So a wait for a
 // node, or the reboot of one, uses up none of the pod's time. For a pod that still has no node, it is its creation.
 func chanceToStart(p guard.Pod) time.Time {
-	moments := []time.Time{p.Created, p.Started}
 	if p.Started.IsZero() {
-		moments = []time.Time{p.Created, p.CouldStart, p.ReadyChanged}
+		return latestOf(p.Created, p.CouldStart, p.ReadyChanged)
 	}
-	return slices.MaxFunc(moments, time.Time.Compare)
+	return latestOf(p.Created, p.Started)
 }
 
 // etcdMayRunIn is false if Kubernetes says that etcd has not started, or cannot. The trouble of a sidecar is not etcd's.

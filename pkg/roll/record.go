@@ -331,9 +331,7 @@ func (r Summary) replacedNothing() bool {
 func (r *Record) noteStop(now time.Time, s Status) {
 	open := r.openStop()
 	// Only the whole seconds of a time are the API server's, so within one, a later request can have the earlier time.
-	if now.Before(open.From) {
-		now = open.From
-	}
+	now = latestOf(now, open.From)
 	switch {
 	case open.Phase == s.Phase && open.Reason == s.Reason:
 		return // the same stop still lasts

@@ -68,10 +68,8 @@ func (r *Record) electionTime(s guard.Snapshot) time.Time {
 	if r.UnwatchedSince.IsZero() {
 		return s.Now
 	}
-	if leaderStarted := s.Pod(s.LeaderIndex()).Started; leaderStarted.After(r.UnwatchedSince) {
-		return leaderStarted
-	}
-	return r.UnwatchedSince
+	leaderStarted := s.Pod(s.LeaderIndex()).Started
+	return latestOf(r.UnwatchedSince, leaderStarted)
 }
 
 // noteUnwatched records when etcdroll stops asking the members. o has the new status.

@@ -2,7 +2,6 @@ package roll
 
 import (
 	"cmp"
-	"slices"
 	"time"
 )
 
@@ -73,7 +72,7 @@ func (v *view) retryIsDue(job Job) bool {
 	if last.PodUID != job.PodUID { // only the failures for this pod lengthen the wait
 		last.Retries = 0
 	}
-	tried := slices.MaxFunc([]time.Time{last.At, jobs.RefusedAt, jobs.Retried}, time.Time.Compare)
+	tried := latestOf(last.At, jobs.RefusedAt, jobs.Retried)
 	isBetweenTwoJobs := jobs.underWay() && v.since(jobs.Retried) >= time.Second
 	return v.o.ResumeToken != "" || isBetweenTwoJobs || v.since(tried) >= last.lasts()
 }

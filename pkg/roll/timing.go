@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"slices"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -19,6 +20,8 @@ const firstProbeWithin = 20 * time.Second // after the start of a pod; by defaul
 
 // since is the time from t to now; never negative.
 func (v *view) since(t time.Time) time.Duration { return max(0, v.o.Now.Sub(t)) }
+
+func latestOf(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
 // cooldownLeft is when to check again whether every pod has been Ready long enough. It is at most ten seconds,
 // because with a wrong clock the computed time can be much too long.

@@ -97,8 +97,8 @@ func (v *view) lastMemberHeld(index int) (held bool, until time.Time) {
 		return hold.Approval, time.Time{}
 	}
 	for i := range v.o.Set.PodCount() {
-		if end := v.o.Pod(i).UpSince().Add(hold.After); i != index && end.After(until) {
-			until = end
+		if i != index {
+			until = latestOf(until, v.o.Pod(i).UpSince().Add(hold.After))
 		}
 	}
 	return v.o.Now.Before(until), until
