@@ -49,7 +49,7 @@ func (d Dropped) Matters() bool {
 // AtStake is what must not be lost with the annotations: a pause, a halt, a refusal, an owed hook or a confirmed
 // mismatch. It has no ID.
 func (o Observed) AtStake() Dropped {
-	record, status := o.Record.onlyAtStake(), o.Status
+	record, status := o.Record, o.Status
 	d := Dropped{UID: record.UID, Paused: o.Paused}
 	if record.Mismatch.Confirmed {
 		d.Mismatch = record.Mismatch

@@ -38,7 +38,8 @@ const (
 	// replaced as a whole.
 	edited trait = 1 << iota
 	// atStake is dangerous to lose: without it, a rollout could go on that must not, or skip a hook. Observed.AtStake
-	// reads only these fields. The others are found out again, or only cost history, a wait or further attempts.
+	// reads only these fields, and a test compares the two. The others are found out again, or only cost history, a wait
+	// or further attempts.
 	atStake
 )
 
@@ -125,12 +126,6 @@ func (r *Record) reset(now occasion) {
 // clone returns a record that a decision can edit without changing the observation. Its edited maps are never nil.
 func (r Record) clone() Record {
 	r.eachField(func(l lifetime) bool { return l.traits&edited != 0 }, unshare)
-	return r
-}
-
-// onlyAtStake returns the record without the fields that are harmless to lose.
-func (r Record) onlyAtStake() Record {
-	r.eachField(func(l lifetime) bool { return l.traits&atStake == 0 }, reflect.Value.SetZero)
 	return r
 }
 
