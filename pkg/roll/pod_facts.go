@@ -29,7 +29,7 @@ type podFacts struct {
 	triedForReadyTimeout    bool // since its chance to start
 
 	// What the members say.
-	membersAsked           bool
+	seemsWell              bool // the pod is Ready, and its member serves or was not asked
 	someMemberServes       bool // so etcd has a quorum, and the network of etcdroll works
 	outOfSpace             bool
 	serves                 bool
@@ -68,9 +68,10 @@ func (o *Observed) factsOf(i int) podFacts {
 			missingForReadyTimeout:  o.hasLasted(o.Record.MissingSince, o.Limits.ReadyTimeout),
 		}
 	}
-	f := podFacts{exists: true, ready: pod.Ready, membersAsked: o.Probed, serves: serves(member)}
+	f := podFacts{exists: true, ready: pod.Ready, serves: serves(member)}
 	f.deletionChangesNothing = pod.Terminating || !pod.Owned || pod.NodeSilent
-	if f.ready && (f.serves || !f.membersAsked) {
+	f.seemsWell = f.ready && (f.serves || !o.Probed)
+	if f.seemsWell {
 		return f // the usual case needs no more
 	}
 

@@ -40,8 +40,8 @@ func (f podFacts) classify() diagnosis {
 		return f.classifyMissing()
 	case f.deletionChangesNothing:
 		return diagnosis{podWaiting, "is terminating, has another owner, or is on a node that does not report"}
-	case f.ready && !f.membersAsked:
-		// No pod is taken down on this assumption, because the gates need the answers of the members.
+	case f.seemsWell:
+		// If the members were not asked, no pod is taken down on this assumption, because the gates need their answers.
 		return diagnosis{podReady, "is Ready"}
 	case f.serves:
 		return f.classifyServing()
@@ -67,11 +67,9 @@ func (f podFacts) classifyMissing() diagnosis {
 	return diagnosis{podWaiting, "is about to be created"}
 }
 
-// classifyServing is for a pod whose member serves. Such a pod is never down.
+// classifyServing is for an unready pod whose member serves. Such a pod is never down.
 func (f podFacts) classifyServing() diagnosis {
 	switch {
-	case f.ready:
-		return diagnosis{podReady, "is Ready"}
 	case f.outOfSpace:
 		return diagnosis{podServing, "serves, but the alarm NOSPACE fails its readiness probe"}
 	case f.reportsTrouble, f.unreadyForHealthTimeout:
