@@ -18,11 +18,6 @@ func (o Observed) DeletionFacts() deletion.Facts {
 	return newView(o).deletionFacts(o.podsWhere(func(int) bool { return true })...)
 }
 
-// judgeDeletion asks the check about one pod.
-func (v *view) judgeDeletion(action deletion.Action, index int) deletion.Ruling {
-	return deletion.Judge(deletion.Proposal{Action: action, Pod: v.o.Set.PodName(index)}, v.deletionFacts(index))
-}
-
 const askStatusFirst = "First ask the plugin's command status, because etcdroll "
 
 func (v *view) deletionFacts(indexes ...int) deletion.Facts {

@@ -14,8 +14,3 @@ func UnseenSetsIn(namespace string) string { return namespace + "/" + unseenSet 
 func (h Hold) lostNamespace() (namespace string, isLost bool) {
 	return strings.CutSuffix(h.WaitsFor, "/"+unseenSet)
 }
-
-func lostNamespaceMessage(namespace string) string {
-	return "etcdroll may not read namespace " + namespace + ", where a lower wave may be unfinished; restore " + namespace +
-		" and etcdroll's permissions in it, or remove it from etcdroll's namespaces"
-}

@@ -154,7 +154,8 @@ func (v *view) describe(w wait, index int) (_ Phase, _ Reason, message string, u
 		return PhaseBlocked, ReasonNotReady, "rehearsals and hooks wait until " + name + " is up", until
 	case forWave:
 		if namespace, isLost := hold.lostNamespace(); isLost {
-			return PhasePending, ReasonWaitingForNamespace, lostNamespaceMessage(namespace), until
+			return PhasePending, ReasonWaitingForNamespace, fmt.Sprintf("etcdroll may not read namespace %s, where a lower wave may be "+
+				"unfinished; restore %[1]s and etcdroll's permissions in it, or remove it from etcdroll's namespaces", namespace), until
 		}
 		return PhasePending, ReasonWaitingForWave, hold.WaitsFor + " has a lower wave, and has not finished its rollout", until
 	case forLimit:

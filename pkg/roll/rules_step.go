@@ -84,7 +84,8 @@ func failedGates(v *view) (Decision, bool) {
 // forbiddenDeletion asks the check before anything is prepared for the next pod. The gates pass at this point, and a
 // busy member fails them, so only its claim can be in the way.
 func forbiddenDeletion(v *view) (Decision, bool) {
-	ruling := v.judgeDeletion(deletion.Step, v.next.pod)
+	proposal := deletion.Proposal{Action: deletion.Step, Pod: v.o.Set.PodName(v.next.pod)}
+	ruling := deletion.Judge(proposal, v.deletionFacts(v.next.pod))
 	if ruling.Answer == deletion.Safe {
 		return Decision{}, false
 	}
