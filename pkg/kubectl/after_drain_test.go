@@ -50,6 +50,14 @@ func TestADrainIsNoRollout(t *testing.T) {
 	}
 }
 
+func TestTheJSONOfTheHistoryHasARunningDrain(t *testing.T) {
+	history := jsonOf(t, newStatefulSet(drained), "history", "etcd")
+	current, _ := history["current"].(map[string]any)
+	if current["started"] != "2026-11-30T11:59:30Z" || len(history["rollouts"].([]any)) != 2 {
+		t.Errorf("%v", history)
+	}
+}
+
 func TestStatusCountsThePodsThatScalingToZeroHasLeft(t *testing.T) {
 	set := newStatefulSet(markConverged, func(set *appsv1.StatefulSet) { set.Spec.Replicas, set.Status.Replicas = new(int32(0)), 2 })
 	c := newTestCluster(append(installationIn("db"), set, newPod(0, oldRevision), newPod(1, oldRevision, runsUnready))...)

@@ -99,7 +99,8 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 			h.Last = &rollout
 		}
 	}
-	if r := observed.Record; report.HasRollout(observed) {
+	// To people, a running drain is no rollout. Programs have always found it here, and may wait until it is gone.
+	if r := observed.Record; report.HasRollout(observed) || c.Structured() && report.IsRolling(observed) {
 		h.Rollouts = append(h.Rollouts, r.Summary())
 		if len(r.RecentRevisions) > 1 {
 			h.Targets = r.RecentRevisions
