@@ -105,6 +105,19 @@ func TestStatusOfAnUnknownStatefulSet(t *testing.T) {
 	}
 }
 
+func TestAnInterruptedListHasNoEmptyRow(t *testing.T) {
+	cluster := newTestCluster(withPods(newStatefulSet(), oldRevision)...)
+	ctx, interrupt := context.WithCancel(t.Context())
+	cluster.client.PrependReactor("list", "statefulsets", func(clienttesting.Action) (bool, runtime.Object, error) {
+		interrupt()
+		return false, nil, nil
+	})
+	defer interrupt()
+	if _, failure := runCLI(ctx, cluster.cli(), "status"); !strings.Contains(cluster.out.String(), "\netcd ") {
+		t.Error(cluster.out.String(), failure)
+	}
+}
+
 // testLiveSet reads the StatefulSet etcd as `status -w` does.
 func testLiveSet(t *testing.T, c *testCluster) *report.LiveSet {
 	t.Helper()

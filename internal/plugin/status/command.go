@@ -76,7 +76,8 @@ func (o statusOptions) showAll(ctx context.Context, c *plugin.Cluster) error {
 		return err
 	}
 	sets := make([]report.Status, len(list.Items))
-	workqueue.ParallelizeUntil(ctx, 16, len(sets), func(i int) {
+	// After Ctrl-C the requests fail at once, but each row must still be filled.
+	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), 16, len(sets), func(i int) {
 		set := &list.Items[i]
 		sets[i] = report.Of(c, set)
 		if len(sets) <= askAllUpTo || !sets[i].Converged || sets[i].IsDegraded() {
