@@ -41,8 +41,6 @@ type history struct {
 	Current *currentRollout `json:"current,omitempty"`
 
 	observed roll.Observed
-	// shownEvents are those of the text.
-	shownEvents []rolloutEvent
 }
 
 type currentRollout struct {
@@ -89,10 +87,6 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 		return err
 	}
 	observed := observe.Read(set, nil, cluster.Clock())
-	dropOffers(observed.Record.Stops)
-	for _, rollout := range observed.Record.History {
-		dropOffers(rollout.Stops)
-	}
 	h := history{Namespace: set.Namespace, Name: set.Name, Rollouts: append([]roll.Summary{}, observed.Record.History...), observed: observed}
 	for _, rollout := range h.Rollouts {
 		if !rollout.Superseded {
@@ -110,6 +104,7 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 	templates, _ := revisions.Read(ctx, cluster, set) // without them, only the changes are missing
 	base := ""
 	for i, rollout := range h.Rollouts {
+		dropOffers(rollout.Stops)
 		from := base
 		if rollout.Target == base && i > 0 { // a revert
 			from = h.Rollouts[i-1].Target
@@ -124,12 +119,14 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 	if err != nil {
 		h.Notes = append(h.Notes, "earlier rollouts cannot be shown, because their annotation is damaged: "+terminal.OneLine(err.Error()))
 	}
-	all, err := readEvents(ctx, cluster, observed.Set)
+	found, err := readEvents(ctx, cluster, observed.Set)
 	if err != nil {
 		h.Notes = append(h.Notes, terminal.OneLine(plugin.WithRemedy("list events", err).Error()))
 	}
-	shown := slices.DeleteFunc(slices.Clone(all), func(e rolloutEvent) bool { return !alsoTold && h.tells(e) })
-	h.Events, h.shownEvents = latest(all, maxEvents), latest(shown, maxEvents)
+	if !alsoTold && !c.Structured() {
+		found = slices.DeleteFunc(found, h.tells)
+	}
+	h.Events = latest(found, maxEvents)
 	return c.Print(h, h.lines(c.Style()))
 }
 
@@ -193,10 +190,10 @@ func (h history) lines(style terminal.Style) []string {
 	for _, s := range h.Targets {
 		lines = append(lines, fmt.Sprintf("    the template became %s at %s", s.Target, timestamp(s.At)))
 	}
-	if len(h.shownEvents) > 0 {
+	if len(h.Events) > 0 {
 		lines = append(lines, "  latest Events")
 	}
-	for _, e := range h.shownEvents {
+	for _, e := range h.Events {
 		colour := terminal.Plain
 		if e.Type == corev1.EventTypeWarning {
 			colour = terminal.Warning
