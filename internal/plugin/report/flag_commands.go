@@ -18,9 +18,7 @@ type flag struct{ name, value string }
 
 func (f flag) String() string { return "--" + f.name + "=" + safetext.OneLine(f.value, 2000) }
 
-func (f flag) variable() string {
-	return "ETCD_" + strings.ToUpper(strings.ReplaceAll(f.name, "-", "_"))
-}
+func (f flag) variable() string { return podspec.VariableOf(f.name) }
 
 func (f flag) isSetIn(m podspec.Member) bool { return m.Value(f.name).Text == f.value }
 

@@ -87,9 +87,7 @@ func (e *Evidence) readServices(ctx context.Context, c *plugin.Cluster, set *app
 }
 
 func memberOf(set *appsv1.StatefulSet, template corev1.PodTemplateSpec) podspec.Member {
-	other := *set
-	other.Spec.Template = template
-	return podspec.MemberOf(&other, 0, podspec.NoConfigMaps)
+	return podspec.MemberOf(withTemplate(set, template), 0, podspec.NoConfigMaps)
 }
 
 // servedEarlierPods is false without the permission to list ControllerRevisions.

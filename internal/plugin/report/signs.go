@@ -51,10 +51,6 @@ func warningsOf(pod *corev1.Pod, history []corev1.Event) (signs diagnosis.Signs)
 	return signs
 }
 
-func containerNamed(spec corev1.PodSpec, name string) *corev1.Container {
-	return lookup.Find(spec.Containers, func(c corev1.Container) bool { return c.Name == name })
-}
-
 // editOf names a field that was changed in the pod itself. The template alone is no measure, because a webhook may change
 // every pod.
 func editOf(set *appsv1.StatefulSet, pod *corev1.Pod, all []*corev1.Pod) string {
@@ -66,7 +62,8 @@ func editOf(set *appsv1.StatefulSet, pod *corev1.Pod, all []*corev1.Pod) string 
 			hasLessThan := func(c *corev1.Container) bool {
 				return own.Resources.Limits.Memory().Cmp(*c.Resources.Limits.Memory()) < 0
 			}
-			switch usual, wanted := containerNamed(other.Spec, own.Name), containerNamed(set.Spec.Template.Spec, own.Name); {
+			usual, wanted := podspec.ContainerNamed(&other.Spec, own.Name), podspec.ContainerNamed(&set.Spec.Template.Spec, own.Name)
+			switch {
 			case usual == nil, wanted == nil:
 			case own.Image != usual.Image && own.Image != wanted.Image:
 				return "image"
@@ -80,7 +77,7 @@ func editOf(set *appsv1.StatefulSet, pod *corev1.Pod, all []*corev1.Pod) string 
 
 // memoryLimit is 0 unless the latest template has the limit with which the container has failed.
 func memoryLimit(set *appsv1.StatefulSet, pod *corev1.Pod, container string) int64 {
-	has, gets := containerNamed(pod.Spec, container), containerNamed(set.Spec.Template.Spec, container)
+	has, gets := podspec.ContainerNamed(&pod.Spec, container), podspec.ContainerNamed(&set.Spec.Template.Spec, container)
 	if has == nil || gets == nil || !has.Resources.Limits.Memory().Equal(*gets.Resources.Limits.Memory()) {
 		return 0
 	}
@@ -130,12 +127,8 @@ func (e *Evidence) readHazards(pod *corev1.Pod) {
 }
 
 func injectedInto(pod *corev1.Pod) string {
-	names := func(p *corev1.Pod) (list []string) {
-		for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
-			list = append(list, c.Name)
-		}
-		return list
-	}
-	own := names(podspec.WithoutInjected(pod))
-	return strings.Join(slices.DeleteFunc(names(pod), func(name string) bool { return slices.Contains(own, name) }), " ")
+	own := podspec.WithoutInjected(pod)
+	isInjected := func(c corev1.Container) bool { return podspec.ContainerNamed(&own.Spec, c.Name) == nil }
+	injected := lookup.Where(slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers), isInjected)
+	return strings.Join(lookup.Map(injected, func(c corev1.Container) string { return c.Name }), " ")
 }

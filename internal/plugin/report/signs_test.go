@@ -3,7 +3,9 @@ package report
 import (
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
@@ -19,5 +21,14 @@ func TestAnUnboundClaimHasTheWordsOfItsProvisioner(t *testing.T) {
 	)}
 	if got := whyUnbound(t.Context(), c, "db", "data"); got != "no capacity" {
 		t.Errorf("%q", got)
+	}
+}
+
+func TestTheMemoryLimitOfAnInitContainerIsKnownToo(t *testing.T) {
+	limits := corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("1Mi")}
+	spec := corev1.PodSpec{InitContainers: []corev1.Container{{Name: "restore", Resources: corev1.ResourceRequirements{Limits: limits}}}}
+	set := withTemplate(&appsv1.StatefulSet{}, corev1.PodTemplateSpec{Spec: spec})
+	if got := memoryLimit(set, &corev1.Pod{Spec: spec}, "restore"); got != 1<<20 {
+		t.Error(got)
 	}
 }
