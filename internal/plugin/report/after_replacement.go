@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -102,10 +103,7 @@ func (e *Evidence) unlocking(c diagnosis.Cluster, revert []guard.Advice) []guard
 	default:
 		return append(revert, guard.Say(keepLocked+why+" ("+flagsRunbook+").").Run("For the next step", status))
 	}
-	var restarted []string
-	for _, pod := range deletion.Restarted(unlock, facts) {
-		restarted = append(restarted, pod.Name)
-	}
+	restarted := lookup.Map(deletion.Restarted(unlock, facts), func(pod deletion.Pod) string { return pod.Name })
 	text, purpose := "The StatefulSet is still locked.", "To unlock it"
 	if c.Set.Strategy == guard.OnDelete {
 		text, purpose = "The StatefulSet still has the strategy OnDelete.", "Unless you want to keep that, to unlock it"

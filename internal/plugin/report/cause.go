@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -34,11 +35,8 @@ func describe(predicate string, list []diagnosis.Finding) cause {
 	if len(list) == 0 {
 		return cause{}
 	}
-	c := cause{predicate: predicate, code: string(list[0].Cause), advice: list[0].Remedy.Advice}
-	for _, f := range list {
-		c.evidence = append(c.evidence, f.String())
-	}
-	return c
+	evidence := lookup.Map(list, diagnosis.Finding.String)
+	return cause{predicate: predicate, code: string(list[0].Cause), evidence: evidence, advice: list[0].Remedy.Advice}
 }
 
 // setCause also fills the fields for programs, which have each part as one text.

@@ -9,6 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
@@ -48,10 +49,7 @@ func (d causeFinder) savesClaims() cause {
 
 // describeClaims gives the reason once, and then only names the pods.
 func describeClaims(list []diagnosis.Finding) string {
-	var others []string
-	for _, f := range list[1:] {
-		others = append(others, f.Subject)
-	}
+	others := lookup.Map(list[1:], func(f diagnosis.Finding) string { return f.Subject })
 	if len(others) == 0 {
 		return list[0].String()
 	}

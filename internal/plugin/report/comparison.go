@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -51,10 +52,7 @@ type hasher interface {
 // Renew makes each voter of the leader's cluster read its whole database.
 func (c *Comparison) Renew(ctx context.Context, now diagnosis.Cluster, o *observe.Observation) {
 	connection := o.Connection()
-	var voters []etcd.Endpoint
-	for _, r := range now.Hashable() {
-		voters = append(voters, connection.Endpoints[r.Index])
-	}
+	voters := lookup.Map(now.Hashable(), func(r diagnosis.Row) etcd.Endpoint { return connection.Endpoints[r.Index] })
 	if api, canHash := connection.API.(hasher); canHash {
 		c.hashes = api.Hashes(ctx, voters, connection.Login)
 	}

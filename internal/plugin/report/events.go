@@ -48,12 +48,10 @@ func mayBeFrom(component string, e corev1.Event) bool {
 // eventsOfPod leaves out those from before the pod got its node. It never has the scheduler's complaints, because the
 // state of the pod has the one that still holds.
 func eventsOfPod(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod) []corev1.Event {
-	var gotNode time.Time
-	for _, condition := range pod.Status.Conditions {
-		if condition.Type == corev1.PodScheduled && condition.Status == corev1.ConditionTrue {
-			gotNode = condition.LastTransitionTime.Time
-		}
+	isScheduled := func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodScheduled && c.Status == corev1.ConditionTrue
 	}
+	gotNode := lookup.First(pod.Status.Conditions, isScheduled).LastTransitionTime.Time
 	scheduler := cmp.Or(pod.Spec.SchedulerName, corev1.DefaultSchedulerName)
 	return slices.DeleteFunc(eventsOf(ctx, c, pod), func(e corev1.Event) bool {
 		return lastSeen(e).Before(gotNode) || e.Reason == "FailedScheduling" && mayBeFrom(scheduler, e)

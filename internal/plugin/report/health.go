@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -55,12 +56,10 @@ func (s Status) onlyRestarts() bool { return s.restarting != "" && len(s.Down) =
 
 // podInRestart is "" unless a pod is down for a restart that is within its time.
 func podInRestart(c diagnosis.Cluster) string {
-	for i, r := range c.Rows {
-		if diagnosis.WhyDown(c.Snapshot, r.Index) != "" && c.IsRestarting(i) {
-			return r.Name
-		}
+	restarts := func(r diagnosis.Row) bool {
+		return diagnosis.WhyDown(c.Snapshot, r.Index) != "" && c.IsRestarting(r.Index)
 	}
-	return ""
+	return lookup.First(c.Rows, restarts).Name
 }
 
 // phaseText is the phase, with its colour. Converged alone would look healthy.

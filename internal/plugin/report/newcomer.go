@@ -8,6 +8,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -165,10 +166,8 @@ const flagsRunbook = runbook.Address + "set-the-flags-for-a-new-member"
 // withoutFlags begins an order in which the other members never get the changed template.
 func withoutFlags(c diagnosis.Cluster, index int, next podspec.Member, lacked []flag) *diagnosis.Obstacle {
 	const pause = "kubectl etcdroll pause NAME"
-	why, names := "a new member needs", []string(nil)
-	for _, f := range lacked {
-		why, names = why+" "+f.String(), append(names, "--"+f.name)
-	}
+	why := "a new member needs " + strings.Join(lookup.Map(lacked, flag.String), " ")
+	names := lookup.Map(lacked, func(f flag) string { return "--" + f.name })
 	set := "Set " + strings.Join(names, " and ")
 	advice := guard.Say(set + " only for replace-member, so that no healthy member restarts (" + flagsRunbook + ").")
 	switch edit := flagCommand(next, index, lacked...); {

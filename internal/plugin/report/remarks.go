@@ -1,6 +1,7 @@
 package report
 
 import (
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -22,7 +23,7 @@ func (s *Status) addRemarks(observed roll.Observed) {
 	if s.Converged {
 		remarks.Notes = nil
 	}
-	s.Warnings, s.templateNotes = oneLineEach(remarks.Warnings), oneLineEach(remarks.Notes)
+	s.Warnings, s.templateNotes = lookup.Map(remarks.Warnings, terminal.OneLine), lookup.Map(remarks.Notes, terminal.OneLine)
 	s.Notes = append(s.Notes, s.templateNotes...)
 	for _, loop := range observed.Loops() {
 		s.addWarning(guard.Say(terminal.OneLine(loop.What+". "+loop.Advice.Text)).Run(loop.Advice.Purpose, loop.Advice.Command))
@@ -32,13 +33,6 @@ func (s *Status) addRemarks(observed roll.Observed) {
 	if blind := plugin.BlindFunction(observed); blind != "" && observed.Set.Managed && mayBeWell {
 		s.addWarning(guard.Say(blind+".").Run("To find the cause", s.Flags.DoctorCommand(s.Namespace)))
 	}
-}
-
-func oneLineEach(texts []string) (lines []string) {
-	for _, text := range texts {
-		lines = append(lines, terminal.OneLine(text))
-	}
-	return lines
 }
 
 // Remarks has a line for each warning and each note about the template.

@@ -15,6 +15,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
 	"github.com/etcdroll/etcdroll/internal/cluster/netpolicy"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -63,10 +64,7 @@ func readPolicies(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSe
 	if len(namespace.Policies) == 0 {
 		return nil
 	}
-	var members []netpolicy.Member
-	for _, pod := range pods {
-		members = append(members, netpolicy.MemberIn(pod))
-	}
+	members := lookup.Map(pods, netpolicy.MemberIn)
 	found := map[string]diagnosis.Policy{}
 	for i, pod := range pods {
 		if gap := namespace.FirstGap(members[i:i+1], members); gap != nil {

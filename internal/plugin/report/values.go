@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
@@ -345,9 +346,7 @@ func (s *Status) countPods(observed roll.Observed) {
 func (s *Status) addPrediction(observed roll.Observed) {
 	if !observed.Probed {
 		if s.Phase == roll.PhaseBlocked || s.objects {
-			for _, name := range observed.Record.BlockedBy {
-				s.Gates = append(s.Gates, failedGate{Name: name})
-			}
+			s.Gates = lookup.Map(observed.Record.BlockedBy, func(name string) failedGate { return failedGate{Name: name} })
 		}
 		return
 	}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
@@ -46,10 +48,7 @@ func (o statusOptions) watchAll(ctx context.Context, c *plugin.Cluster) error {
 		if !listed {
 			continue
 		}
-		list := make([]report.Status, len(sets))
-		for i, set := range sets {
-			list[i] = report.Of(c, set)
-		}
+		list := lookup.Map(sets, func(set *appsv1.StatefulSet) report.Status { return report.Of(c, set) })
 		lines := []string{"etcdroll manages no StatefulSet in " + plugin.NamespaceText(c.Namespace)}
 		if len(list) > 0 {
 			lines = report.Table(list, o.Style(), o.allNamespaces, o.Wide())

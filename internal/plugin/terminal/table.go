@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // Table is text in columns. It fits into the width of the terminal: it leaves out
@@ -40,10 +42,7 @@ func (t *Table) Drop(i int) {
 
 // Lines returns the table as text. If all is true, no column is left out.
 func (t *Table) Lines(s Style, all bool) []string {
-	titles := make([]Cell, len(t.Columns))
-	for i, c := range t.Columns {
-		titles[i] = Cell{c.Title, Faint}
-	}
+	titles := lookup.Map(t.Columns, func(c Column) Cell { return Cell{c.Title, Faint} })
 	t.Rows = slices.Insert(t.Rows, 0, titles)
 	for _, row := range t.Rows {
 		for i := range row {
