@@ -49,7 +49,7 @@ func (s Status) Lines(style terminal.Style, wide bool) []string {
 	if p.What != "" {
 		lines = append(lines, p.Lines(style)...)
 	} else {
-		add(s.question(), s.activity(p))
+		add("now", s.activity(p))
 		lines = append(lines, p.Quotes(style)...)
 		lines = append(lines, p.WhatToDo(style)...)
 		add("no action needed", s.whyNoAction())
@@ -171,14 +171,6 @@ func (s Status) leaderMoves() string {
 		text += fmt.Sprintf(", %d to come", *s.MovesToCome)
 	}
 	return fmt.Sprintf("%s; unplanned elections: %d", text, s.Unplanned)
-}
-
-// question is what a person wants to know first about the phase.
-func (s Status) question() string {
-	if s.WaitsFor != "" || s.Phase == roll.PhasePaused {
-		return "why"
-	}
-	return "now"
 }
 
 // String returns text such as "waiting for the cool-down of etcd-2 (at most 12s more)".
