@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,16 +47,10 @@ func newCluster(config *rest.Config, flags ClusterFlags, namespace, via string) 
 	config.QPS = -1 // no limit, because a command makes few requests
 	config.UserAgent = "kubectl-etcdroll"
 	config.WarningHandler = rest.NoWarnings{} // evict returns the only warning that matters
-	client, err := kubernetes.NewForConfig(config)
-	if err != nil {
-		return nil, err
-	}
-	dynamicClient, err := dynamic.NewForConfig(config)
-	if err != nil {
-		return nil, err
-	}
-	api, err := apiserver.New(config)
-	if err != nil {
+	client, clientErr := kubernetes.NewForConfig(config)
+	dynamicClient, dynamicErr := dynamic.NewForConfig(config)
+	api, apiErr := apiserver.New(config)
+	if err := cmp.Or(clientErr, dynamicErr, apiErr); err != nil {
 		return nil, err
 	}
 	membersIn := func(namespace string) func(guard.Limits) observe.EtcdAPI {

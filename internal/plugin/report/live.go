@@ -125,11 +125,8 @@ func (v *LiveSet) lookOnce(ctx context.Context, compared *Comparison) {
 }
 
 func (v *LiveSet) listPods(ctx context.Context) error {
-	selector, err := metav1.LabelSelectorAsSelector(v.Set.Spec.Selector)
-	if err != nil {
-		return fmt.Errorf("selector of statefulset %s: %w", v.Set.Name, err)
-	}
-	list, err := v.Cluster.Client.CoreV1().Pods(v.Set.Namespace).List(ctx, metav1.ListOptions{LabelSelector: selector.String()})
+	selected := metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(v.Set.Spec.Selector)}
+	list, err := v.Cluster.Client.CoreV1().Pods(v.Set.Namespace).List(ctx, selected)
 	if err != nil {
 		return plugin.WithRemedy("list pods in namespace "+v.Set.Namespace, err)
 	}
