@@ -44,13 +44,13 @@ func Watch(ctx context.Context, c *plugin.Cluster, name string, show func(Status
 			plugin.Notify(newAddresses)
 		}
 		show(live.Status())
-		readPods := false
+		var readErr error
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-redraw: // the durations have changed
 		case <-reread:
-			readPods = true // also the logs and the Services, which change without the StatefulSet
+			readErr = live.readPods(ctx) // also the logs and the Services, which change without the StatefulSet
 		case <-recheck:
 			live.checkInstallation(ctx)
 		case live.Answer = <-answers:
@@ -63,12 +63,9 @@ func Watch(ctx context.Context, c *plugin.Cluster, name string, show func(Status
 			} else if listed {
 				return fmt.Errorf("statefulset %s/%s was deleted", c.Namespace, name)
 			}
-			readPods = true
+			readErr = live.readPods(ctx)
 		}
-		live.watchErr = watch.Err()
-		if readPods {
-			live.watchErr = cmp.Or(live.watchErr, live.readPods(ctx))
-		}
+		live.watchErr = cmp.Or(watch.Err(), readErr)
 	}
 }
 
