@@ -61,9 +61,6 @@ func (s *Status) addWarning(warning guard.Advice) {
 // remember returns a note or a warning as text. It keeps the parts, so that the command is printed whole, and only once.
 func (s *Status) remember(note guard.Advice) string {
 	note.Command = s.Flags.Command(note.Command)
-	if s.noteParts == nil {
-		s.noteParts = map[string]guard.Advice{}
-	}
 	s.noteParts[note.String()] = note
 	return note.String()
 }

@@ -65,20 +65,19 @@ func claimsWarning(list []diagnosis.Finding, status string) *check.Finding {
 		Remedy: "restart and drain no such pod. For the way out, run: " + status}
 }
 
-// deletedClaimsOf reads only the pods and their claims. If it cannot, it finds none, and the claims count as unread.
-func deletedClaimsOf(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) ([]diagnosis.Finding, diagnosis.Cluster) {
+// readClaims reads only the pods and their claims. If it cannot, it finds none, and the claims count as unread.
+func readClaims(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) diagnosis.Cluster {
 	v := &LiveSet{Cluster: c, Set: set}
 	if v.listPods(ctx) != nil {
-		return nil, diagnosis.Cluster{Facts: diagnosis.Facts{Snapshot: guard.Snapshot{Claims: guard.Claims{Read: guard.No}}}}
+		return diagnosis.Cluster{Facts: diagnosis.Facts{Snapshot: guard.Snapshot{Claims: guard.Claims{Read: guard.No}}}}
 	}
 	e := Evidence{deleted: readDeletedClaims(ctx, c, set, slices.Collect(maps.Values(v.Pods)))}
-	cluster := e.Join(set, observe.Read(set, v.Pod, c.Clock()))
-	return cluster.DeletedClaims(), cluster
+	return e.Join(set, observe.Read(set, v.Pod, c.Clock()))
 }
 
 // CheckClaimsOf warns of claims that are being deleted.
 func CheckClaimsOf(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) []check.Finding {
-	list, _ := deletedClaimsOf(ctx, c, set)
+	list := readClaims(ctx, c, set).DeletedClaims()
 	if found := claimsWarning(list, c.Flags.PluginCommand("status", set.Namespace, set.Name)); found != nil {
 		return []check.Finding{*found}
 	}
@@ -104,8 +103,8 @@ func (s Status) GoOn(ctx context.Context, cli *plugin.CLI, c *plugin.Cluster, an
 // beforeGoingOn knows that a function that may not read claims would delete a pod whose claim is being deleted. That is
 // an error until the volume is retained, and from then on a warning.
 func beforeGoingOn(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (*check.Finding, error) {
-	list, cluster := deletedClaimsOf(ctx, c, set)
-	list = slices.DeleteFunc(list, func(f diagnosis.Finding) bool { return !cluster.Deletion.Pod(f.Subject).NeedsNew })
+	cluster := readClaims(ctx, c, set)
+	list := lookup.Where(cluster.DeletedClaims(), func(f diagnosis.Finding) bool { return cluster.Deletion.Pod(f.Subject).NeedsNew })
 	warning := claimsWarning(list, c.Flags.PluginCommand("status", set.Namespace, set.Name))
 	if warning == nil && cluster.Snapshot.Claims.Read == guard.No {
 		return &check.Finding{Severity: check.Note, Code: "NotChecked",

@@ -155,7 +155,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		Phase: phaseOf(observed), Paused: observed.Paused, Converged: IsConverged(observed),
 		Replicas: observed.Set.Replicas, Partition: observed.Set.Partition, Lock: "locked",
 		CurrentRevision: observed.Set.CurrentRevision, UpdateRevision: observed.Set.UpdateRevision, Release: observed.Release,
-		Sequence: observed.Record.Seq, Notes: notes,
+		Sequence: observed.Record.Seq, Notes: notes, noteParts: map[string]guard.Advice{},
 		Updated: int(set.Status.UpdatedReplicas), Ready: int(set.Status.ReadyReplicas),
 		set: set, observed: observed, now: observed.Now, Flags: flags, DrainRefused: plugin.RefusedDrain(set, observed.Now),
 	}
