@@ -17,8 +17,8 @@ import (
 // tryEviction evicts one managed pod of the namespace as a dry run. The webhook has the same rule for all of them.
 // The name is "" if there is no pod to try.
 func (e *examination) tryEviction(ctx context.Context) (name string, reviewed bool, err error) {
-	for _, set := range e.managed {
-		if set.Namespace != e.Namespace || set.DeletionTimestamp != nil {
+	for _, set := range e.managedHere() {
+		if set.DeletionTimestamp != nil {
 			continue
 		}
 		s := plugin.ReadSet(set)

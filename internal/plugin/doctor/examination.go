@@ -8,6 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
@@ -37,6 +38,11 @@ func (e *examination) exists(err error) guard.Answer {
 		e.err = cmp.Or(e.err, plugin.WithRemedy("check the installation", err))
 	}
 	return guard.Unknown
+}
+
+// managedHere leaves out the StatefulSets of other namespaces, which may have another installation.
+func (e *examination) managedHere() []*appsv1.StatefulSet {
+	return lookup.Where(e.managed, func(set *appsv1.StatefulSet) bool { return set.Namespace == e.Namespace })
 }
 
 // settingsOf leaves it to the check of the settings to say why they are not known.

@@ -40,10 +40,8 @@ func (e *examination) checkNetwork(ctx context.Context) (list []check.Finding) {
 		list = findingsOf(netpolicy.Connection{From: trigger, To: function, Port: functionPort}, "the trigger", "the function")
 	}
 	members, _ := netpolicy.ReadNamespace(ctx, e.Client, e.Namespace)
-	for _, set := range e.managed {
-		if set.Namespace == e.Namespace {
-			list = append(list, e.withReportOf(set, e.checkWayToMembers(ctx, function, members, set))...)
-		}
+	for _, set := range e.managedHere() {
+		list = append(list, e.withReportOf(set, e.checkWayToMembers(ctx, function, members, set))...)
 	}
 	return list
 }

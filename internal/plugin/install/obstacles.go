@@ -10,6 +10,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -48,17 +49,11 @@ func Obstacle(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, n
 	}
 	// People run status often, and an audit log notices each impersonation. So the command tries a write as the function
 	// only on suspicion.
-	if need != Overdue && !changesOwnWrite(ctx, c, set) {
+	if need != Overdue && changedInOwnWrite(ctx, c, set) == "" {
 		return nil
 	}
-	trial, possible := view.find().WriteTrial(ctx)
-	if !possible {
-		return nil
-	}
-	if found := trial.Judge(ctx, set); found.Severity == check.Stop || found.Severity == check.Warn {
-		return &found
-	}
-	return nil
+	isFault := func(f check.Finding) bool { return f.Severity == check.Stop || f.Severity == check.Warn }
+	return lookup.Find(view.find().TryWrites(ctx, set), isFault)
 }
 
 // Stopped says why etcdroll takes no step in the namespace, or returns nil. The programs may run outside the cluster or

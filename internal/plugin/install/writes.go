@@ -21,36 +21,35 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// WriteTrial sends empty writes as dry runs, which change nothing. Admission rules of other tools also run for the
-// function's writes. If one adds a label to the template, the policy function-changes refuses the write, and without
-// that policy the write starts a rollout. No permission and no object of etcdroll shows this.
-type WriteTrial struct {
-	client         *rest.RESTClient
-	function       string // its user name
-	mayImpersonate bool
-}
-
-// WriteTrial is not possible if the function's account is unknown, or if RBAC would refuse before admission is asked.
-func (in *Installation) WriteTrial(ctx context.Context) (trial WriteTrial, possible bool) {
-	client := admissionClient(in.cluster)
-	if client == nil || !in.KnowsAccount() {
-		return trial, false
+// TryWrites sends an empty write to each StatefulSet as a dry run, which changes nothing. Admission rules of other tools
+// also run for the function's writes. If one adds a label to the template, the policy function-changes refuses the write,
+// and without that policy the write starts a rollout. No permission and no object of etcdroll shows this.
+//
+// It finds nothing if the function's account is unknown, or if RBAC would refuse before admission is asked.
+func (in *Installation) TryWrites(ctx context.Context, sets ...*appsv1.StatefulSet) (list []check.Finding) {
+	if admissionClient(in.cluster) == nil || !in.KnowsAccount() {
+		return nil
 	}
 	if in.may(ctx, Right{Verb: "patch", Group: appsv1.GroupName, Resource: "statefulsets"}) == guard.No {
-		return trial, false
+		return nil
 	}
-	function := "system:serviceaccount:" + in.Namespace + ":" + FunctionName
-	return WriteTrial{client: client, function: function, mayImpersonate: in.mayImpersonateFunction(ctx)}, true
+	mayImpersonate := in.mayImpersonateFunction(ctx)
+	for _, set := range sets {
+		found := in.judgeWrite(ctx, set, mayImpersonate)
+		if !slices.ContainsFunc(list, func(f check.Finding) bool { return f.What == found.What }) {
+			list = append(list, found)
+		}
+	}
+	return list
 }
 
-// changesOwnWrite says that an admission rule changes an empty write of the user. It is false if the user may not write.
-func changesOwnWrite(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) bool {
-	trial := WriteTrial{client: admissionClient(c)}
-	if trial.client == nil {
-		return false
+// changedInOwnWrite names the fields that an admission rule changes in an empty write of the user. It is "" if the user
+// may not write.
+func changedInOwnWrite(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (changed string) {
+	if client := admissionClient(c); client != nil {
+		changed, _ = tryWrite(ctx, client, set, "")
 	}
-	changed, _ := trial.try(ctx, set, "")
-	return changed != ""
+	return changed
 }
 
 // admissionClient is nil for a clientset without an API server, which has no admission.
@@ -69,24 +68,24 @@ func (in *Installation) mayImpersonateFunction(ctx context.Context) bool {
 	return err == nil && review.Status.Allowed
 }
 
-// Judge says what admission does with a write of the function.
-func (t WriteTrial) Judge(ctx context.Context, set *appsv1.StatefulSet) check.Finding {
-	name := set.Namespace + "/" + set.Name
-	exempt := "exempt the user " + t.function
+// judgeWrite says what admission does with a write of the function.
+func (in *Installation) judgeWrite(ctx context.Context, set *appsv1.StatefulSet, mayImpersonate bool) check.Finding {
+	name, function := set.Namespace+"/"+set.Name, "system:serviceaccount:"+in.Namespace+":"+FunctionName
+	exempt := "exempt the user " + function
 	remedy := exempt + " from the rule that makes this change"
-	if !t.mayImpersonate {
-		if changed, _ := t.try(ctx, set, ""); changed != "" {
+	if !mayImpersonate {
+		if changed := changedInOwnWrite(ctx, in.cluster, set); changed != "" {
 			return check.Finding{Severity: check.Warn, Code: "WriteMutated", Remedy: remedy,
 				What: fmt.Sprintf("an admission rule changes %s when you write to %s. If it does that for etcdroll too, "+
 					"etcdroll's writes are refused, or start a rollout", changed, name)}
 		}
-		return writeNotTried("you may not impersonate " + t.function)
+		return writeNotTried("you may not impersonate " + function)
 	}
-	switch changed, err := t.try(ctx, set, t.function); {
+	switch changed, err := tryWrite(ctx, admissionClient(in.cluster), set, function); {
 	case isRefusal(err):
 		what := fmt.Sprintf("etcdroll cannot write to %s, so no rollout begins, and drains wait and then pass unreviewed: %v", name, err)
 		// The refusal of function-changes does not say what has changed. That policy lets the user's own write pass.
-		if changed, _ := t.try(ctx, set, ""); changed != "" {
+		if changed := changedInOwnWrite(ctx, in.cluster, set); changed != "" {
 			what += ". Another admission rule changes " + changed + " in each write"
 		} else {
 			remedy = exempt + " from the rule that is at fault. If the refusal names etcdroll-function-changes, keep that policy, " +
@@ -112,19 +111,20 @@ func isRefusal(err error) bool {
 	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
 }
 
-// try sends a patch without a change, as this user or, for "", as the caller. It names the fields that admission has changed.
-func (t WriteTrial) try(ctx context.Context, set *appsv1.StatefulSet, user string) (changed string, err error) {
+// tryWrite sends a patch without a change, as this user or, for "", as the caller. It names the fields that admission has
+// changed.
+func tryWrite(ctx context.Context, client *rest.RESTClient, set *appsv1.StatefulSet, user string) (changed string, err error) {
 	send := func(request *rest.Request, answer *appsv1.StatefulSet) error {
 		return request.Namespace(set.Namespace).Resource("statefulsets").Name(set.Name).Do(ctx).Into(answer)
 	}
 	const attempts = 3
 	for range attempts {
 		var before, after appsv1.StatefulSet
-		if err := send(t.client.Get(), &before); err != nil {
+		if err := send(client.Get(), &before); err != nil {
 			return "", fmt.Errorf("read it: %v", err) // not wrapped, because this is no refusal of the write
 		}
 		// With the version, a write of somebody else in between is a conflict, and does not look like a mutation.
-		patch := t.client.Patch(types.MergePatchType).Param("dryRun", metav1.DryRunAll).Param("fieldManager", events.FieldManager).
+		patch := client.Patch(types.MergePatchType).Param("dryRun", metav1.DryRunAll).Param("fieldManager", events.FieldManager).
 			Body(fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q}}`, before.ResourceVersion))
 		if user != "" {
 			patch.SetHeader(authenticationv1.ImpersonateUserHeader, user)
