@@ -80,23 +80,21 @@ func (e *examination) withReportOf(set *appsv1.StatefulSet, closed []check.Findi
 	case o.Blocked() && o.Status.Reason == roll.ReasonMemberUnreachable:
 		found.What = "the function reports that a member of " + set.Namespace + "/" + set.Name + " does not answer it, although its pod is Ready"
 		found.Remedy = "find out whether that member or the function's network is at fault: " + e.Flags.PluginCommand("status", set.Namespace, set.Name)
-		return append(closed, found)
 	case blind == "" && !blocks:
 		return closed
 	case !isCurrent: // the cause may be gone, and nothing has checked since
-		return append(closed, found)
-	case len(closed) == 0 && blind == "": // a member has refused the credentials, or the function has an older version
+	case len(closed) > 0:
+		for i := range closed {
+			closed[i].Severity = check.Stop
+			closed[i].What += ", and the function reports that no member answers"
+		}
+		return closed
+	case blind == "": // a member has refused the credentials, or the function has an older version
 		found.What = "the function reports that no member of " + set.Namespace + "/" + set.Name + " answers it"
-		return []check.Finding{found}
-	case len(closed) == 0:
+	default:
 		found.Severity = check.Stop
-		return []check.Finding{found}
 	}
-	for i := range closed {
-		closed[i].Severity = check.Stop
-		closed[i].What += ", and the function reports that no member answers"
-	}
-	return closed
+	return append(closed, found)
 }
 
 // findingsOf has one finding for each end whose policies forbid the connection.
