@@ -8,29 +8,25 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
-	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/internal/template/rehearsal"
-	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // checkRehearsal reports what the next rehearsal would lack, and what the last one has lacked. A dry run does not show
 // every cause, such as full nodes.
-func (e *examination) checkRehearsal(ctx context.Context, set *appsv1.StatefulSet) []check.Finding {
-	s, isKnown := e.settingsOf(ctx, set)
-	if !isKnown {
-		return lastRehearsal(set)
+func (e *examination) checkRehearsal(ctx context.Context, set *appsv1.StatefulSet) (list []check.Finding) {
+	if s, isKnown := e.settingsOf(ctx, set); isKnown {
+		list = e.installations[set.Namespace].RehearsalNotes(ctx, e.In(set.Namespace), set, s)
 	}
-	return append(e.installations[set.Namespace].RehearsalNotes(ctx, e.In(set.Namespace), set, s), lastRehearsal(set)...)
+	return append(list, e.lastRehearsal(set)...)
 }
 
 // lastRehearsal reports that the latest rollout with Jobs has gone on without its rehearsal, or without its trial.
-func lastRehearsal(set *appsv1.StatefulSet) []check.Finding {
-	// An annotation that is unreadable shows no rehearsal.
-	record, _ := stored.ParseRecord(set.Annotations[events.AnnotationRollout])
-	history, _ := stored.ParseHistory(set.Annotations[events.AnnotationHistory])
+func (e *examination) lastRehearsal(set *appsv1.StatefulSet) []check.Finding {
+	record := observe.Read(set, nil, e.Clock()).Record
 	var last roll.Jobs
-	for _, rollout := range append(history, record.Summary()) {
+	for _, rollout := range append(record.History, record.Summary()) {
 		if rollout.Jobs.Begun() {
 			last = rollout.Jobs
 		}
