@@ -29,6 +29,7 @@ const (
 // installer is the tool that has installed etcdroll, as the objects of the installation show it.
 type installer struct {
 	tool               tool
+	name               string // only for Flux and Argo CD
 	release, namespace string // only for Helm
 }
 
@@ -42,10 +43,10 @@ func installerOf(o metav1.Object) installer {
 	release := annotations["meta.helm.sh/release-name"]
 	switch {
 	case plugin.IsAppliedByFlux(o), labels["helm.toolkit.fluxcd.io/name"] != "":
-		return installer{tool: flux}
+		return installer{tool: flux, name: "Flux"}
 	// Before version 3, Argo CD's only label is app.kubernetes.io/instance, which other tools use too.
 	case annotations["argocd.argoproj.io/tracking-id"] != "", labels["argocd.argoproj.io/instance"] != "", writtenBy("argocd-"):
-		return installer{tool: argoCD}
+		return installer{tool: argoCD, name: "Argo CD"}
 	case managedBy == "pulumi", writtenBy("pulumi-"):
 		return installer{tool: pulumi}
 	case release != "":
@@ -112,10 +113,8 @@ func (in *Installation) Change(value, withKustomize string) string {
 		return value + " in the values of the Helm release " + in.installer.release + ", and upgrade it"
 	case pulumi:
 		return value + " in the chart values of the Pulumi program that installs etcdroll, and run pulumi up"
-	case argoCD:
-		return "in the source from which Argo CD installs etcdroll, " + either
-	case flux:
-		return "in the source from which Flux installs etcdroll, " + either
+	case argoCD, flux:
+		return "in the source from which " + in.installer.name + " installs etcdroll, " + either
 	default:
 		return either
 	}

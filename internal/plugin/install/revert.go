@@ -12,10 +12,8 @@ import (
 // StatefulSet would undo the work of kubectl.
 func Revert(set metav1.Object, number int64) guard.Advice {
 	switch by := installerOf(set); {
-	case by.tool == flux:
-		return guard.Say("Revert the change in the source from which Flux applies it.")
-	case by.tool == argoCD:
-		return guard.Say("Revert the change in the source from which Argo CD applies it.")
+	case by.tool == flux, by.tool == argoCD:
+		return guard.Say("Revert the change in the source from which " + by.name + " applies it.")
 	case by.tool == pulumi:
 		return guard.Say("Revert the change in your Pulumi program, and run pulumi up.")
 	case by.tool == helm:
