@@ -100,6 +100,21 @@ func TestASelectionOfOneSetEndsNoHalt(t *testing.T) {
 	}
 }
 
+func TestASelectionListsEachBlockThatItsNameAloneWouldEnd(t *testing.T) {
+	for _, reason := range []string{"RehearsalFailed", "HookFailed"} {
+		c := newTestCluster(withPods(newStatefulSet(changeTemplate, func(s *appsv1.StatefulSet) {
+			s.Annotations[events.AnnotationPhase], s.Annotations[events.AnnotationReason] = "Blocked", reason
+		}), oldRevision)...)
+		code, text := c.run(t, "resume", "--all")
+		if code != 1 || !strings.Contains(text, "kubectl etcdroll resume etcd") || c.setsWith(t, events.AnnotationResume) != "" {
+			t.Errorf("%s: exit code %d: %s", reason, code, text)
+		}
+		if code, text := c.run(t, "resume", "etcd"); code != 0 || c.setsWith(t, events.AnnotationResume) != "etcd" {
+			t.Errorf("%s by name: exit code %d: %s", reason, code, text)
+		}
+	}
+}
+
 func TestAnUnclearSelectionSendsNoRequest(t *testing.T) {
 	for _, args := range [][]string{
 		{"pause"}, {"pause", "a", ""}, {"pause", "-l", ""}, {"pause", "-l", " "}, {"wait", "-l", ""}, {"pause", "-l", "a b"},

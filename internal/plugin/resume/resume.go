@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -108,23 +109,20 @@ func resumeChanges(s report.Status, asked request) (changes map[string]any, line
 		pods := o.Record.Mismatch.Pods
 		lines = append(lines, fmt.Sprintf("%s: etcdroll forgets that %s and %s had different data. If it sees a difference again, it blocks again",
 			name, o.Set.PodName(pods[0]), o.Set.PodName(pods[1])))
-	case s.Reason == roll.ReasonWaitingForWindow, s.Reason == roll.ReasonLastMemberHeld:
+	case mayTryAgain(s):
 		// Any change of the StatefulSet causes an event. This value names no halt.
 		changes[events.AnnotationResume] = fmt.Sprint("settings-", o.Now.UnixMilli())
-		lines = append(lines, name+": etcdroll reads its settings again, and continues if they allow a restart now")
-	case s.Reason == roll.ReasonRehearsalFailed:
-		changes[events.AnnotationResume] = fmt.Sprint("rehearse-", o.Now.UnixMilli())
-		lines = append(lines, name+" is blocked by its rehearsal. etcdroll runs it again, unless one is running")
-	case s.Reason == roll.ReasonHookFailed:
-		changes[events.AnnotationResume] = fmt.Sprint("hook-", o.Now.UnixMilli())
-		lines = append(lines, name+" is blocked by its hook")
-	case o.Record.BlockedWhile != "":
-		changes[events.AnnotationResume] = fmt.Sprint("judge-", o.Now.UnixMilli())
-		lines = append(lines, name+" is blocked while it waits. etcdroll now judges the template again")
+		lines = append(lines, fmt.Sprintf("%s stands still (%s). etcdroll reads its settings, and tries again", name, s.Reason))
 	default:
 		return nil, nil, nothingToResume(s)
 	}
 	return changes, lines, nil
+}
+
+// mayTryAgain says that a resume may end the wait or the block, because etcdroll reads the settings or runs a Job again.
+func mayTryAgain(s report.Status) bool {
+	reasons := []roll.Reason{roll.ReasonWaitingForWindow, roll.ReasonLastMemberHeld, roll.ReasonRehearsalFailed, roll.ReasonHookFailed}
+	return slices.Contains(reasons, s.Reason) || s.Observed().Record.BlockedWhile != ""
 }
 
 func nothingToResume(s report.Status) error {

@@ -24,25 +24,20 @@ func endPause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name 
 			return err
 		}
 	}
-	o := s.Observed()
 	stays := func(state, purpose, command string) error {
 		return fmt.Errorf("%s/%s %s, and a selection ends only pauses. %s, run: %s", s.Namespace, name, state, purpose, command)
 	}
 	switch resume := s.Command("resume"); {
 	case s.HaltID != "":
 		return stays("is halted ("+string(s.Reason)+")", "When the cause is fixed", resume)
-	case o.MismatchToken() != "":
+	case s.Observed().MismatchToken() != "":
 		return stays("has had members with different data", "To compare them", s.Command("status"))
 	case s.Paused:
 		return nil
 	case s.Reason == roll.ReasonWaitingForWindow:
 		return stays("waits for a window", "To roll it out now", resume+" --now")
-	case s.Reason == roll.ReasonLastMemberHeld:
-		return stays("waits before its last member", "To let it read its settings again", resume)
-	case s.Reason == roll.ReasonRehearsalFailed:
-		return stays("is blocked by its rehearsal", "To repeat that", resume)
-	case o.Record.BlockedWhile != "":
-		return stays("is blocked while it waits", "To have its template judged again", resume)
+	case mayTryAgain(s):
+		return stays("stands still ("+string(s.Reason)+")", "To let etcdroll try again", resume)
 	}
 	return nothingToResume(s)
 }
