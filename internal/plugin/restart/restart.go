@@ -84,31 +84,31 @@ func restartPod(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, set
 	if err := requireEvictionWebhook(ctx, cluster, pod); err != nil {
 		return err
 	}
-	if err := evictOnceAllowed(ctx, c, cluster, set, pod); err != nil {
+	said := ""
+	say := func(progress string) {
+		if progress != said {
+			c.Printf("%s: %s", name, terminal.OneLine(progress))
+			said = progress
+		}
+	}
+	if err := evictOnceAllowed(ctx, cluster, set, pod, say); err != nil {
 		return err
 	}
-	c.Printf("%s: stopping", name)
-	printed := ""
+	say("stopping")
 	const immediate = false
 	return wait.PollUntilContextCancel(ctx, RestartRetry, immediate, func(ctx context.Context) (done bool, err error) {
-		current, err := pods.Get(ctx, name, metav1.GetOptions{})
-		reason := ""
-		switch {
+		switch current, err := pods.Get(ctx, name, metav1.GetOptions{}); {
 		case apierrors.IsNotFound(err):
-			reason = report.WhyNotReady("pod", guard.Pod{})
+			say(report.WhyNotReady("pod", guard.Pod{}))
 		case plugin.IsPermanent(err):
 			return false, plugin.WithRemedy("get pod "+name, err)
 		case err != nil:
-			reason = plugin.WithRemedy("get pod "+name, err).Error()
+			say(plugin.WithRemedy("get pod "+name, err).Error())
 		case current.UID != pod.UID && observe.Pod(current, set.UID).Usable():
-			c.Printf("%s: restarted", name)
+			say("restarted")
 			return true, nil
 		default:
-			reason = report.WhyNotReady("pod", observe.Pod(current, set.UID))
-		}
-		if reason != printed {
-			c.Printf("%s: %s", name, terminal.OneLine(reason))
-			printed = reason
+			say(report.WhyNotReady("pod", observe.Pod(current, set.UID)))
 		}
 		return false, nil
 	})
@@ -144,9 +144,8 @@ func requireSoundClaim(ctx context.Context, c *plugin.Cluster, set *appsv1.State
 }
 
 // evictOnceAllowed asks the API server again and again to evict the pod, until neither etcdroll
-// nor a PodDisruptionBudget refuses it. It prints each new reason for a refusal.
-func evictOnceAllowed(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, set *appsv1.StatefulSet, pod *corev1.Pod) error {
-	printed := ""
+// nor a PodDisruptionBudget refuses it. It says the reason for each refusal.
+func evictOnceAllowed(ctx context.Context, cluster *plugin.Cluster, set *appsv1.StatefulSet, pod *corev1.Pod, say func(string)) error {
 	const immediate, dryRun = true, false
 	return wait.PollUntilContextCancel(ctx, RestartRetry, immediate, func(ctx context.Context) (done bool, err error) {
 		if err := requireSoundClaim(ctx, cluster, set, pod); err != nil {
@@ -163,10 +162,7 @@ func evictOnceAllowed(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluste
 		if !byWebhook {
 			reason = err.Error()
 		}
-		if reason != printed {
-			c.Printf("%s: not stopped yet: %s", pod.Name, terminal.OneLine(reason))
-			printed = reason
-		}
+		say("not stopped yet: " + reason)
 		return false, nil
 	})
 }
