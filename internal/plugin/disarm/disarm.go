@@ -82,16 +82,12 @@ type NoSpaceAPI interface {
 // any member will do, and a repeated request does no harm.
 func disarmOne(ctx context.Context, s *observe.Observation, raisedBy guard.ID) error {
 	connection := s.Connection()
-	api, ok := connection.API.(NoSpaceAPI)
-	if !ok {
-		return errors.ErrUnsupported
-	}
 	err := errors.New("no member answers")
 	for _, e := range connection.Endpoints {
 		if !s.Member(e.Index).Reached {
 			continue
 		}
-		if err = api.DisarmNoSpace(ctx, e, connection.Login, raisedBy); err == nil {
+		if err = connection.API.(NoSpaceAPI).DisarmNoSpace(ctx, e, connection.Login, raisedBy); err == nil {
 			return nil
 		}
 	}
@@ -129,13 +125,9 @@ func quotaWarnings(ctx context.Context, cluster *plugin.Cluster, observed *obser
 		if quota == 0 {
 			quota = quotaOfPod(ctx, cluster, observed, i)
 		}
-		share, when := float64(m.DBSize)/float64(quota), "soon"
-		if share >= 1 {
-			when = "at the next write"
-		}
-		if share >= min(1, observed.Limits.QuotaStop) {
-			warnings = append(warnings, fmt.Sprintf("warning: %s uses %.0f %% of its quota, and will raise the alarm again %s",
-				observed.Set.PodName(i), 100*share, when))
+		if share := float64(m.DBSize) / float64(quota); share >= min(1, observed.Limits.QuotaStop) {
+			warnings = append(warnings, fmt.Sprintf("warning: %s uses %.0f %% of its quota, and will soon raise the alarm again",
+				observed.Set.PodName(i), 100*share))
 		}
 	}
 	return warnings
