@@ -138,11 +138,8 @@ func (c Cluster) DeletedClaims() (list []Finding) {
 	}
 	slices.SortStableFunc(doomed, func(a, b Row) int { return c.claimRank(a) - c.claimRank(b) })
 	for _, r := range doomed {
-		claims, reason := c.Deletion.ClaimsOf(r.Name), "the claim is"
-		if len(claims) > 1 {
-			reason = "they are"
-		}
-		evidence := "loses " + claims.String() + " when its pod ends, because " + reason + " being deleted"
+		claims := c.Deletion.ClaimsOf(r.Name)
+		evidence := "loses " + claims.String() + ", which " + claims.Are() + " being deleted, when its pod ends"
 		remedy := c.rebind(r)
 		if len(unretained) > 0 {
 			remedy = retain(unretained)
