@@ -16,9 +16,8 @@ var layers = [][]string{
 		"pkg/events", "pkg/observe/script", "pkg/server", "internal/server/commandline", "internal/state/oldnames",
 		"internal/advice/safetext", "internal/lookup", "internal/etcd/etcdflags", "internal/etcd/release",
 		"internal/state/window", "internal/state/repeat", "internal/advice/runbook", "internal/etcd/quorum",
-		"internal/advice/deletion",
 	},
-	{"pkg/guard"},
+	{"pkg/guard", "internal/advice/deletion"},
 	{
 		"pkg/roll", "pkg/etcd", "pkg/otlp", "internal/template/podspec", "internal/cluster/clusterdns",
 		"internal/state/ownership",

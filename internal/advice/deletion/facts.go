@@ -9,6 +9,8 @@ package deletion
 import (
 	"slices"
 	"strings"
+
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // Action is who wants a pod gone, and how.
@@ -152,11 +154,7 @@ func (list Claims) Retained() bool {
 
 // String names them, as in "claim data-etcd-0 and claim wal-etcd-0".
 func (list Claims) String() string {
-	var names []string
-	for _, c := range list {
-		names = append(names, "claim "+c.Deleted)
-	}
-	return strings.Join(names, " and ")
+	return strings.Join(lookup.Map(list, func(c Claim) string { return "claim " + c.Deleted }), " and ")
 }
 
 // Are is the verb that follows String.
@@ -169,12 +167,7 @@ func (list Claims) Are() string {
 
 // Pod returns the facts of the pod with this name; the zero value if there are none.
 func (f Facts) Pod(name string) Pod {
-	for _, p := range f.Pods {
-		if p.Name == name {
-			return p
-		}
-	}
-	return Pod{}
+	return lookup.First(f.Pods, func(p Pod) bool { return p.Name == name })
 }
 
 // ClaimsOf lists the claims of the pod that are being deleted.

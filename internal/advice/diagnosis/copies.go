@@ -105,12 +105,8 @@ func (c Cluster) otherCluster(r Row) string {
 
 // ownerOf returns the pod at whose address the member is listed, or "".
 func (c Cluster) ownerOf(id guard.ID) string {
-	for _, p := range c.Member(c.Leader).Peers {
-		if p.ID == id && slices.ContainsFunc(c.Rows, func(r Row) bool { return r.Name == hostOf(p) }) {
-			return hostOf(p)
-		}
-	}
-	return ""
+	listed := lookup.First(c.Member(c.Leader).Peers, func(p guard.Peer) bool { return p.ID == id })
+	return lookup.First(c.Rows, func(r Row) bool { return r.Name == hostOf(listed) }).Name
 }
 
 // judgeHash returns "" if the hash of the member speaks for it, or says nothing.

@@ -128,9 +128,5 @@ func (c Cluster) quorum() int {
 }
 
 func names(rows []Row) string {
-	var list []string
-	for _, r := range rows {
-		list = append(list, r.Name)
-	}
-	return strings.Join(list, ", ")
+	return strings.Join(lookup.Map(rows, func(r Row) string { return r.Name }), ", ")
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // Witnesses has what Kubernetes and the containers say about one pod, in their own words. No rule judges these.
@@ -61,12 +62,8 @@ var (
 
 // levelOf is nil for a line without a level.
 func levelOf(line string) *regexp.Regexp {
-	for _, level := range []*regexp.Regexp{errorLevel, warningWithError, warningLevel, routineLevel} {
-		if level.MatchString(line) {
-			return level
-		}
-	}
-	return nil
+	levels := []*regexp.Regexp{errorLevel, warningWithError, warningLevel, routineLevel}
+	return lookup.First(levels, func(level *regexp.Regexp) bool { return level.MatchString(line) })
 }
 
 // filtered takes the text between the lines with a level as a whole, because a trace or a key can take several lines.

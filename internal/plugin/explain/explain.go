@@ -49,12 +49,10 @@ func Command(c *plugin.CLI) *cobra.Command {
 doctor, or a name in the output of status. Without an argument, the command lists all of them.
 
 Exit codes: 0 explained, 1 unknown name.`,
-		Example: "  kubectl etcdroll explain Unschedulable",
-		Args:    cobra.MaximumNArgs(1),
-		RunE:    func(_ *cobra.Command, args []string) error { return explain(c, args) },
-	}
-	for _, e := range explanations() {
-		command.ValidArgs = append(command.ValidArgs, e.Name)
+		Example:   "  kubectl etcdroll explain Unschedulable",
+		Args:      cobra.MaximumNArgs(1),
+		ValidArgs: names(),
+		RunE:      func(_ *cobra.Command, args []string) error { return explain(c, args) },
 	}
 	c.AddOutputFlag(command, "json", "yaml")
 	return command
@@ -158,6 +156,10 @@ func explanations() []explanation {
 	return list
 }
 
+func names() []string {
+	return lookup.Map(explanations(), func(e explanation) string { return e.Name })
+}
+
 // overrideCommand lasts until midnight. It fails unless a person has set its variables.
 func overrideCommand(what string) string {
 	const revision = `$(kubectl get statefulset NAME -o jsonpath='{.status.updateRevision}')`
@@ -176,10 +178,7 @@ func parseEntry(line string) explanation {
 
 // unknownName suggests the closest name, and those of which the name is a part.
 func unknownName(name string) error {
-	var all []string
-	for _, e := range explanations() {
-		all = append(all, e.Name)
-	}
+	all := names()
 	closest := lookup.Closest(name, all)
 	similar := slices.Compact(lookup.Where(all, func(known string) bool {
 		isPart := len(name) >= 3 && strings.Contains(strings.ToLower(known), strings.ToLower(name))

@@ -2,7 +2,6 @@ package install
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
@@ -58,11 +57,11 @@ func (in *Installation) OffNotes(ctx context.Context) []check.Finding {
 		"evictions":           in.Found == guard.Yes && !in.Settings.ReviewsEvictions(),
 		"rehearse by default": seesFunction && !in.rehearses(),
 	}
-	maps.DeleteFunc(isOff, func(_ string, off bool) bool { return !off })
-	if len(isOff) == 0 {
+	off := lookup.Where(lookup.SortedKeys(isOff), func(name string) bool { return isOff[name] })
+	if len(off) == 0 {
 		return nil
 	}
-	return []check.Finding{{Severity: check.Note, Code: "ProtectionsOff", What: "these protections are off: " + strings.Join(lookup.SortedKeys(isOff), ", "),
+	return []check.Finding{{Severity: check.Note, Code: "ProtectionsOff", What: "these protections are off: " + strings.Join(off, ", "),
 		Remedy: "unless you have turned them off yourself, " + in.Change("set recommended=true", "add their components to your kustomization")}}
 }
 

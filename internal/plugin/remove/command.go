@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
@@ -102,13 +103,9 @@ func (o *removeOptions) run(ctx context.Context, names []string) error {
 // targets returns the named StatefulSets. Without names, it returns all that have a label or an
 // annotation of etcdroll. A StatefulSet that has lost the label can still be locked, so selecting by the
 // label would miss it.
-func (o *removeOptions) targets(ctx context.Context, c *plugin.Cluster, names []string) ([]events.Target, error) {
-	var list []events.Target
+func (o *removeOptions) targets(ctx context.Context, c *plugin.Cluster, names []string) (list []events.Target, err error) {
 	if len(names) > 0 {
-		for _, name := range names {
-			list = append(list, events.Target{Namespace: c.Namespace, Name: name})
-		}
-		return list, nil
+		return lookup.Map(names, func(name string) events.Target { return events.Target{Namespace: c.Namespace, Name: name} }), nil
 	}
 	if o.allNamespaces {
 		c = c.In(metav1.NamespaceAll)

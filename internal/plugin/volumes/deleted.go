@@ -2,7 +2,6 @@ package volumes
 
 import (
 	"context"
-	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -22,9 +21,7 @@ func Deleted(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, po
 	names := plugin.ReadSet(set)
 	byIndex := make([]*corev1.Pod, names.PodCount())
 	for i := range byIndex {
-		if at := slices.IndexFunc(pods, func(p *corev1.Pod) bool { return p != nil && p.Name == names.PodName(i) }); at >= 0 {
-			byIndex[i] = pods[at]
-		}
+		byIndex[i] = lookup.First(pods, func(p *corev1.Pod) bool { return p != nil && p.Name == names.PodName(i) })
 	}
 	get := func(ctx context.Context, namespace, name string) (*corev1.PersistentVolumeClaim, error) {
 		return c.Client.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{})
