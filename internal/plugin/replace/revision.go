@@ -6,11 +6,9 @@ import (
 	"encoding/json"
 	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/internal/state/patch"
-	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -50,11 +48,8 @@ func (f *facts) mustLendRevision() bool {
 	return !f.Set.Managed && f.needsNewPod() && getsAnother
 }
 
-// lendRevision notes the way back in the same write, so that no interruption can lose it.
 func (f *facts) lendRevision(ctx context.Context, dryRun ...string) error {
-	note := f.old
-	note.CurrentRevision = f.earlierRevision()
-	return f.send(ctx, currentRevisionPatch(f.Object, f.revision, note), dryRun...)
+	return f.setCurrentRevision(ctx, f.revision, dryRun...)
 }
 
 func (f *facts) earlierRevision() string { return cmp.Or(f.old.CurrentRevision, f.Set.CurrentRevision) }
@@ -71,7 +66,7 @@ func (f *facts) restoreRevision(ctx context.Context) error {
 	if f.row.Pod.Missing() {
 		return errNoNewPod
 	}
-	return f.send(ctx, currentRevisionPatch(f.Object, f.earlierRevision(), f.old))
+	return f.setCurrentRevision(ctx, f.earlierRevision())
 }
 
 // restoreAnyway is for a command that cannot go on, and so does not get to that step. It returns the revision that
@@ -87,11 +82,14 @@ func (r *request) restoreAnyway(ctx context.Context) (left string) {
 	return ""
 }
 
-func currentRevisionPatch(set *appsv1.StatefulSet, revision string, note stored.Replacement) patch.Patch {
+// setCurrentRevision notes the way back in the same write, so that no interruption can lose it.
+func (f *facts) setCurrentRevision(ctx context.Context, revision string, dryRun ...string) error {
+	note := f.old
+	note.CurrentRevision = f.earlierRevision()
 	annotations := map[string]string{events.AnnotationReplacing: note.Encode()}
 	body, _ := json.Marshal(map[string]any{ // strings always encode
-		"metadata": map[string]any{"uid": set.UID, "resourceVersion": set.ResourceVersion, "annotations": annotations},
+		"metadata": map[string]any{"uid": f.Object.UID, "resourceVersion": f.Object.ResourceVersion, "annotations": annotations},
 		"status":   map[string]any{"currentRevision": revision},
 	})
-	return patch.Patch{Type: types.MergePatchType, Body: body, Subresource: "status"}
+	return f.send(ctx, patch.Patch{Type: types.MergePatchType, Body: body, Subresource: "status"}, dryRun...)
 }
