@@ -45,11 +45,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		record("Namespaces", e.checkOtherNamespaces(ctx), "")
 		record("Versions", e.checkVersions(), "both run version "+e.version(install.TriggerName))
 		record("Sink", e.checkSink(ctx), "the trigger sends its events to the function")
-		pods := "the pods of both are available, and none runs an old version"
-		if in.Knative != nil {
-			pods = "the pods of the trigger are available and up to date, and the Knative Service is Ready, which needs no pod"
-		}
-		record("Pods", e.checkPods(), pods)
+		record("Pods", e.checkPods(), "both are available, and none of their pods runs an old version")
 	}
 	if installed && in.Settings.ElectsLeader() {
 		record("Lease", e.checkLease(ctx), "the trigger watches the StatefulSets")
