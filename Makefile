@@ -148,7 +148,9 @@ test-sim: test-differential # 20,000 random simulated rollouts, and all short st
 .PHONY: test-etcd
 test-etcd: # What etcdroll asks members of etcd, with each tested version of etcd
 	list=; for v in v3.5.24 v3.5.35 v3.6.16 v3.7.3; do list+=$$v=$$($(HEARTBEAT) go run -C test/nodes . build etcd-$$v),; done; \
-	  ETCDROLL_ETCD=$$list $(HEARTBEAT) $(GO_TEST) -count=1 -timeout 30m ./pkg/etcd/probe/ ./internal/template/rehearsal/ ./internal/etcd/etcdflags/
+	  export ETCDROLL_ETCD=$$list; \
+	  $(HEARTBEAT) $(GO_TEST) -count=1 -timeout 30m -run ^TestReal ./pkg/etcd/probe/; \
+	  $(HEARTBEAT) $(GO_TEST) -count=1 -timeout 30m ./internal/template/rehearsal/ ./internal/etcd/etcdflags/
 
 .PHONY: nodes-programs
 nodes-programs: # Download or build the programs of a cluster with real nodes (cached)
@@ -279,7 +281,8 @@ test-knative: nodes-programs knative-manifests release-tool # Rollouts with Knat
 
 .PHONY: test-knative-serving
 test-knative-serving: nodes-programs knative-manifests # One rollout with Knative Serving, from zero pods of the function and back to zero (root)
-	$(ON_NODES) ./test/knative -serving
+	@# These four tests mostly wait for Knative, so all run at once.
+	$(ON_NODES) -parallel 4 ./test/knative -serving
 
 .PHONY: test-network-policies
 test-network-policies: # A rollout and a drain in each mode, on nodes that enforce NetworkPolicies (root)

@@ -31,6 +31,9 @@ const binariesVariable = "ETCDROLL_ETCD"
 // it, and then a missing version is a failure.
 func etcdBinaries(t *testing.T) (versions []string, paths map[string]string) {
 	t.Helper()
+	if !strings.HasPrefix(t.Name(), "TestReal") {
+		t.Fatal("make test-etcd runs only the tests whose name begins with TestReal")
+	}
 	list, isSet := os.LookupEnv(binariesVariable)
 	if !isSet {
 		t.Skip("needs real etcd programs: run make test-etcd")
