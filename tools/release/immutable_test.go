@@ -47,6 +47,7 @@ func startStrictRegistry(t *testing.T, status int, repositories ...string) strin
 }
 
 func TestInstallUpgradesWithImmutableTagsAndTheManualsRepositories(t *testing.T) {
+	t.Parallel()
 	manual, err := os.ReadFile("../../docs/clouds.md")
 	must(t, err)
 	var repositories []string

@@ -85,6 +85,7 @@ func (w *workstation) wants(out string, texts ...string) {
 }
 
 func TestInstallPushesTheImagesThatHelmGets(t *testing.T) {
+	t.Parallel()
 	w, registry := newWorkstation(t, "production"), startRegistry(t)+"/etcdroll"
 	const text = "nodeSelector.a=$(shell echo make) `echo sh` 'b\" #c;d,tolerations={}"
 	bindir := filepath.Join(t.TempDir(), "my bin")
@@ -102,6 +103,7 @@ func TestInstallPushesTheImagesThatHelmGets(t *testing.T) {
 }
 
 func TestInstallLoadsTheImagesIntoALocalCluster(t *testing.T) {
+	t.Parallel()
 	for context, call := range map[string]string{
 		"kind-dev": "kind|load|image-archive|--name|dev|",
 		"k3d-dev":  "k3d|image|import|--cluster|dev|",
@@ -118,6 +120,7 @@ func TestInstallLoadsTheImagesIntoALocalCluster(t *testing.T) {
 }
 
 func TestInstallLoadsImagesForKnativeUnderANameThatItDoesNotResolve(t *testing.T) {
+	t.Parallel()
 	for program, script := range map[string]string{
 		// The user's values ask for Knative.
 		"helm": `echo --reset-then-reuse-values; [ "$1" != template ] || echo 'apiVersion: serving.knative.dev/v1'`,
@@ -132,6 +135,7 @@ func TestInstallLoadsImagesForKnativeUnderANameThatItDoesNotResolve(t *testing.T
 }
 
 func TestASecondInstallReplacesThePodsAfterAnUncommittedChange(t *testing.T) {
+	t.Parallel()
 	w := newWorkstation(t, "kind-dev")
 	_, first := w.install("VERSION=v1")
 

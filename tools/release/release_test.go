@@ -41,6 +41,7 @@ const changelog = `# Changelog
 // loopback. Then it reads each part as a user would. To save time, it builds for this machine's
 // platform only. CI also runs it with PLATFORMS and KREW_PLATFORMS for all platforms.
 func TestARelease(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("builds all programs")
 	}
@@ -177,6 +178,7 @@ func TestARelease(t *testing.T) {
 
 // The README tells users to push the images of their clone, and then to install the chart of that clone.
 func TestImagePushPushesTheImagesThatTheChartNames(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("builds all programs")
 	}
