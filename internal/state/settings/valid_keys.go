@@ -27,13 +27,15 @@ func ValidKeys(set *appsv1.StatefulSet, configYAML string, configMaps podspec.Co
 	}
 
 	// Some keys are valid alone, and contradict another one or the StatefulSet. So each is kept only if it adds no problem.
+	// Others are valid only together, such as a certificate and its key. So each group is first tried as a whole.
 	kept, problem := map[string]any{}, problemWith(nil)
-	for _, path := range lookup.SortedKeys(values) {
-		kept[path] = values[path]
-		if next := problemWith(kept); next == "" || next == problem {
-			problem = next
-		} else {
-			delete(kept, path)
+	paths := lookup.SortedKeys(values)
+	for _, groupOrKey := range append(lookup.Map(paths, parent), paths...) {
+		tried := maps.Clone(values)
+		maps.DeleteFunc(tried, func(path string, _ any) bool { return path != groupOrKey && parent(path) != groupOrKey })
+		maps.Copy(tried, kept)
+		if next := problemWith(tried); next == "" || next == problem {
+			kept, problem = tried, next
 		}
 	}
 	return asText(kept)
