@@ -22,6 +22,11 @@ func Where[T any](list []T, matches func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), func(element T) bool { return !matches(element) })
 }
 
+// Preferring returns the preferred elements and then the others, each in their order.
+func Preferring[T any](list []T, isPreferred func(T) bool) []T {
+	return append(Where(list, isPreferred), slices.DeleteFunc(slices.Clone(list), isPreferred)...)
+}
+
 // First returns the first element that matches, or the zero value if there is none.
 func First[T any](list []T, matches func(T) bool) T { return *cmp.Or(Find(list, matches), new(T)) }
 

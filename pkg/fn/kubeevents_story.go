@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -96,15 +97,5 @@ func (v *Reconciliation) result() string {
 		return v.Decision.Message
 	}
 	return fmt.Sprintf("converged in %s: %s, %s", ended.Ended.Sub(ended.Started).Round(time.Second),
-		counted(ended.LeaderMoves, "leader move"), counted(ended.UnplannedElections, "unplanned election"))
-}
-
-func counted(n int, thing string) string {
-	switch n {
-	case 0:
-		return "no " + thing
-	case 1:
-		return "1 " + thing
-	}
-	return fmt.Sprintf("%d %ss", n, thing)
+		safetext.Counted(ended.LeaderMoves, "leader move"), safetext.Counted(ended.UnplannedElections, "unplanned election"))
 }

@@ -71,7 +71,7 @@ func List(flags plugin.ClusterFlags, observed roll.Observed, forecast roll.Forec
 
 // FinalFirst keeps the order of the gates otherwise, because they are checked from the most basic one up.
 func FinalFirst(list []Finding) []Finding {
-	return append(lookup.Where(list, func(f Finding) bool { return f.Final }), lookup.Where(list, func(f Finding) bool { return !f.Final })...)
+	return lookup.Preferring(list, func(f Finding) bool { return f.Final })
 }
 
 // overrideEnds is a full hour after the end of the next window, because the gates are checked again before each restart.

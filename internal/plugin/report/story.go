@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -162,15 +163,5 @@ func (s Story) Result() string {
 
 // LeaderChanges counts what clients may have noticed.
 func (s Story) LeaderChanges() string {
-	return counted(s.LeaderMoves, "leader move") + ", " + counted(s.UnplannedElections, "unplanned election")
-}
-
-func counted(n int, thing string) string {
-	switch n {
-	case 0:
-		return "no " + thing
-	case 1:
-		return "1 " + thing
-	}
-	return fmt.Sprintf("%d %ss", n, thing)
+	return safetext.Counted(s.LeaderMoves, "leader move") + ", " + safetext.Counted(s.UnplannedElections, "unplanned election")
 }

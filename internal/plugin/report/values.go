@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
@@ -196,7 +197,7 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 	}
 	s.Health = healthOf(observed, s.Ready)
 	if left := int(set.Status.Replicas); s.Replicas == 0 && left > 0 { // no pod above the replicas is observed
-		s.Health = Health{healthUnknown, "the StatefulSet is scaled to 0, but still has " + counted(left, "pod")}
+		s.Health = Health{healthUnknown, "the StatefulSet is scaled to 0, but still has " + safetext.Counted(left, "pod")}
 	}
 	s.addHealth(observed)
 	if observed.Set.Managed {

@@ -79,7 +79,7 @@ func (pod Start) flagValue(value any) string {
 func (pod Start) mountedSettings(c *corev1.Container) []map[string]setting {
 	var all []map[string]setting
 	pod.simulations = pod.guesses // most of these texts are no scripts, so they must not use up the limits of the pod
-	for _, v := range preferring(pod.spec.Volumes, func(v corev1.Volume) bool { return Mounts(*c, v.Name) }) {
+	for _, v := range lookup.Preferring(pod.spec.Volumes, func(v corev1.Volume) bool { return Mounts(*c, v.Name) }) {
 		for _, p := range projections(&v) {
 			if p.kind != "ConfigMap" {
 				continue

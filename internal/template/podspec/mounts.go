@@ -81,12 +81,7 @@ func projections(v *corev1.Volume) []usedObject {
 			list = append(list, usedObject{"ConfigMap", s.ConfigMap.Name, s.ConfigMap.Items, s.ConfigMap.Optional, v.Projected.DefaultMode})
 		}
 	}
-	return preferring(list, func(p usedObject) bool { return len(p.items) > 0 })
-}
-
-// preferring returns the preferred elements and then the others, each in their order.
-func preferring[T any](list []T, isPreferred func(T) bool) []T {
-	return append(lookup.Where(list, isPreferred), slices.DeleteFunc(slices.Clone(list), isPreferred)...)
+	return lookup.Preferring(list, func(p usedObject) bool { return len(p.items) > 0 })
 }
 
 // Mounts reports whether the container mounts the volume.

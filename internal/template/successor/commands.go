@@ -105,9 +105,8 @@ func (c *comparison) runsWithTools(next *corev1.Container) bool {
 
 // provenFirst orders the lines of a container so that one with only a doubt hides none that cannot run.
 func (c *comparison) provenFirst(next *corev1.Container) []podspec.Line {
-	lines := podspec.LinesOf(next)
 	isProven := func(line podspec.Line) bool { return podspec.IsOfSystem(c.next.ToolFor(next, line)) }
-	return append(lookup.Where(lines, isProven), slices.DeleteFunc(lines, isProven)...)
+	return lookup.Preferring(podspec.LinesOf(next), isProven)
 }
 
 // program checks a container that has flags and no command. The rehearsal cannot, because it runs no entry point.

@@ -121,8 +121,7 @@ func (s *session) leads() bool { return s.member.Leader != 0 && s.member.Leader 
 // whole cluster go to the first one, because a follower often has to ask the leader itself.
 func leaderFirst(sessions []*session) []*session {
 	answering := lookup.Where(sessions, func(s *session) bool { return s.identified })
-	followers := lookup.Where(answering, func(s *session) bool { return !s.leads() })
-	return append(lookup.Where(answering, (*session).leads), followers...)
+	return lookup.Preferring(answering, (*session).leads)
 }
 
 // readAlarms asks one member for the alarms of the whole cluster. If this fails, it asks the
