@@ -60,7 +60,7 @@ func addCAs(signs *diagnosis.Signs, read func(flag string) ([]*x509.Certificate,
 
 // readPolicies has an entry for each pod that the policies separate from another.
 func readPolicies(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, pods []*corev1.Pod) map[string]diagnosis.Policy {
-	namespace := netpolicy.ReadAmongMembers(ctx, c.Client, set.Namespace)
+	namespace, _ := netpolicy.ReadNamespace(ctx, c.Client, set.Namespace)
 	if len(namespace.Policies) == 0 {
 		return nil
 	}
