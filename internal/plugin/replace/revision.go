@@ -3,10 +3,7 @@ package replace
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
-
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -86,10 +83,9 @@ func (r *request) restoreAnyway(ctx context.Context) (left string) {
 func (f *facts) setCurrentRevision(ctx context.Context, revision string, dryRun ...string) error {
 	note := f.old
 	note.CurrentRevision = f.earlierRevision()
-	annotations := map[string]string{events.AnnotationReplacing: note.Encode()}
-	body, _ := json.Marshal(map[string]any{ // strings always encode
-		"metadata": map[string]any{"uid": f.Object.UID, "resourceVersion": f.Object.ResourceVersion, "annotations": annotations},
-		"status":   map[string]any{"currentRevision": revision},
-	})
-	return f.send(ctx, patch.Patch{Type: types.MergePatchType, Body: body, Subresource: "status"}, dryRun...)
+	p, err := patch.CurrentRevision(f.Object, map[string]any{events.AnnotationReplacing: note.Encode()}, revision)
+	if err != nil {
+		return err
+	}
+	return f.send(ctx, p, dryRun...)
 }

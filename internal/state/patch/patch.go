@@ -37,12 +37,10 @@ func ForWrite(set *appsv1.StatefulSet, w *roll.Write, leaveOut ...string) (Patch
 	if !w.Record.Done && stored.RefusalWithin(0, set.Annotations, lastEviction) != nil { // no eviction has followed it
 		delete(annotations, events.AnnotationEvictionRefused)
 	}
-	metadata := map[string]any{"annotations": annotations}
-	if w.CurrentRevision != "" { // the subresource accepts annotations too, so this is still one write
-		p, err := merge(set, metadata, "status", map[string]any{"currentRevision": w.CurrentRevision})
-		p.Subresource = "status"
-		return p, err
+	if w.CurrentRevision != "" {
+		return CurrentRevision(set, annotations, w.CurrentRevision)
 	}
+	metadata := map[string]any{"annotations": annotations}
 	// The partition goes in the same request: once the annotations show the end of the rollout, a tool such as Argo CD
 	// may apply its own partition, and must get no conflict.
 	var givenUp []fieldpath.Path
@@ -56,6 +54,13 @@ func ForWrite(set *appsv1.StatefulSet, w *roll.Write, leaveOut ...string) (Patch
 		return merge(set, metadata, "spec", SpecWithPartition(w.Partition))
 	}
 	return merge(set, metadata, "spec", nil)
+}
+
+// CurrentRevision sets that field of the status. The subresource accepts annotations too, so this is still one write.
+func CurrentRevision(set *appsv1.StatefulSet, annotations map[string]any, revision string) (Patch, error) {
+	p, err := merge(set, map[string]any{"annotations": annotations}, "status", map[string]any{"currentRevision": revision})
+	p.Subresource = "status"
+	return p, err
 }
 
 // Owners replaces the managedFields. No value changes.
