@@ -71,6 +71,14 @@ func (f ClusterFlags) ForHelm() string {
 	return strings.NewReplacer(" --context=", " --kube-context=", " --server=", " --kube-apiserver=").Replace(string(f))
 }
 
+// ShellWord quotes a name that may come from an annotation, unless it is plain.
+func ShellWord(name string) string {
+	if guard.IsPlainName(name) {
+		return name
+	}
+	return ShellQuoted(name)
+}
+
 // ShellQuoted returns the text in single quotes, in which the shell replaces nothing. A single
 // quote in the text must stand outside of them, after a backslash.
 func ShellQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
@@ -92,16 +91,8 @@ func (in *Installation) Restore(found check.Finding) check.Finding {
 // the release back to its latest revision. If kubectl created the objects, the next helm upgrade could
 // end with a conflict.
 func (in *Installation) restoreRelease() string {
-	command := "helm" + in.cluster.Flags.ForHelm() + " -n " + shellWord(cmp.Or(in.installer.namespace, in.Namespace))
-	return fmt.Sprintf(`%[1]s rollback %[2]s "$(%[1]s history %[2]s --max 1 | awk 'END {print $1}')"`, command, shellWord(in.installer.release))
-}
-
-// shellWord quotes the value of an annotation, unless it is a plain name.
-func shellWord(text string) string {
-	if len(validation.IsDNS1123Subdomain(text)) == 0 {
-		return text
-	}
-	return plugin.ShellQuoted(text)
+	command := "helm" + in.cluster.Flags.ForHelm() + " -n " + plugin.ShellWord(cmp.Or(in.installer.namespace, in.Namespace))
+	return fmt.Sprintf(`%[1]s rollback %[2]s "$(%[1]s history %[2]s --max 1 | awk 'END {print $1}')"`, command, plugin.ShellWord(in.installer.release))
 }
 
 // Change says where to change a setting of the installation. value says what to do in the values of the chart, such as

@@ -5,6 +5,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -17,7 +18,7 @@ func Revert(set metav1.Object, number int64) guard.Advice {
 	case by.tool == pulumi:
 		return guard.Say("Revert the change in your Pulumi program, and run pulumi up.")
 	case by.tool == helm:
-		return guard.Say("Revert the change in the Helm release " + shellWord(by.release) + ", with helm upgrade or helm rollback.")
+		return guard.Say("Revert the change in the Helm release " + plugin.ShellWord(by.release) + ", with helm upgrade or helm rollback.")
 	case number == 0: // a plain undo may lead to another bad template
 		return guard.Say("Revert the template.").Run("To list the earlier ones", "kubectl rollout history statefulset NAME")
 	}

@@ -93,9 +93,7 @@ func (r *request) unfinished(err error, waitedFor string) error {
 }
 
 func commandFor(pod string, healthy bool) string {
-	if !guard.IsPlainName(pod) { // it may come from an annotation
-		pod = plugin.ShellQuoted(pod)
-	}
+	pod = plugin.ShellWord(pod)
 	if healthy {
 		pod += " --healthy"
 	}
