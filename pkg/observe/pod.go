@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
-	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -38,13 +37,13 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 	if p.Terminating {
 		p.StopsBy = pod.DeletionTimestamp.Time
 	}
-	if c := condition(pod, corev1.DisruptionTarget); c.Status == corev1.ConditionTrue {
+	if c := podspec.ConditionOf(pod, corev1.DisruptionTarget); c.Status == corev1.ConditionTrue {
 		p.Disruption = detail(cmp.Or(c.Message, c.Reason))
 	}
 	if grace := pod.DeletionGracePeriodSeconds; grace != nil && *grace == 0 { // as the kubelet sets it at the end
 		p.HeldBy = strings.Join(pod.Finalizers, ", ")
 	}
-	ready := condition(pod, corev1.PodReady)
+	ready := podspec.ConditionOf(pod, corev1.PodReady)
 	p.Ready = ready.Status == corev1.ConditionTrue && pod.Status.Phase == corev1.PodRunning
 	if !ready.LastTransitionTime.IsZero() {
 		p.ReadyChanged = ready.LastTransitionTime.Time
@@ -61,7 +60,7 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 		p.Trouble, p.Detail = trouble(pod)
 		p.CouldStart = couldStart(pod)
 		// For a silent node, Kubernetes changes only the condition Ready.
-		containers := condition(pod, corev1.ContainersReady)
+		containers := podspec.ConditionOf(pod, corev1.ContainersReady)
 		p.NodeSilent = containers.Status == corev1.ConditionTrue && len(pod.Spec.ReadinessGates) == 0
 	}
 	return p
@@ -95,7 +94,7 @@ func MemberIP(pod *corev1.Pod, now time.Time) string {
 // mayHaveLostIP reports whether another pod may have the IP address of this pod by now. That pod must
 // not receive the credentials.
 func mayHaveLostIP(pod *corev1.Pod, now time.Time) bool {
-	phase, sandbox := pod.Status.Phase, condition(pod, corev1.PodReadyToStartContainers)
+	phase, sandbox := pod.Status.Phase, podspec.ConditionOf(pod, corev1.PodReadyToStartContainers)
 	switch {
 	case phase == corev1.PodFailed, phase == corev1.PodSucceeded:
 		return true
@@ -105,11 +104,6 @@ func mayHaveLostIP(pod *corev1.Pod, now time.Time) bool {
 		return true // the grace period is over, so the pod was killed or its node is lost
 	}
 	return false
-}
-
-// condition is empty if the pod lacks it.
-func condition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
-	return lookup.First(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
 }
 
 // troubles lists the reasons why a container does not start, if waiting longer does not
@@ -132,7 +126,7 @@ var troubles = map[string]guard.Trouble{
 // trouble says why a pod that is not Ready needs help. It returns NoTrouble if the pod may only
 // need more time. The text says in both cases what the pod waits for.
 func trouble(pod *corev1.Pod) (guard.Trouble, string) {
-	if c := condition(pod, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
+	if c := podspec.ConditionOf(pod, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
 		why, _, _ := strings.Cut(c.Message, " preemption: ") // the rest only says that evicting others would not help
 		return guard.Unschedulable, detail(c.Reason + ": " + strings.TrimSuffix(why, ","))
 	}
@@ -162,11 +156,11 @@ func phaseOf(pod *corev1.Pod) string {
 func whyUnready(pod *corev1.Pod) string {
 	var causes []string
 	for _, gate := range pod.Spec.ReadinessGates {
-		if c := condition(pod, gate.ConditionType); c.Type != "" && c.Status != corev1.ConditionTrue {
+		if c := podspec.ConditionOf(pod, gate.ConditionType); c.Type != "" && c.Status != corev1.ConditionTrue {
 			causes = append(causes, fmt.Sprintf("readiness gate %s: %s", c.Type, cmp.Or(c.Message, c.Reason, string(c.Status))))
 		}
 	}
-	ready := condition(pod, corev1.PodReady)
+	ready := podspec.ConditionOf(pod, corev1.PodReady)
 	return cmp.Or(strings.Join(causes, "; "), ready.Message, ready.Reason)
 }
 

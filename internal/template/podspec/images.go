@@ -73,6 +73,11 @@ func StatusOf(pod *corev1.Pod, container string) corev1.ContainerStatus {
 	return lookup.First(all, isIt)
 }
 
+// ConditionOf is empty if the pod lacks that condition.
+func ConditionOf(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
+	return lookup.First(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
+}
+
 // PullPolicyOf is the API server's default if the container has none.
 func PullPolicyOf(c *corev1.Container) corev1.PullPolicy {
 	if image := ImageOf(c); image.Tag == "latest" || image.Tag+image.Digest == "" {

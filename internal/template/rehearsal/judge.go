@@ -115,7 +115,7 @@ func (r *reading) judgeJob() Result {
 
 // disturbance says how others have ended the pod; "" if they have not.
 func disturbance(pod *corev1.Pod) string {
-	switch target := condition(pod, corev1.DisruptionTarget); {
+	switch target := podspec.ConditionOf(pod, corev1.DisruptionTarget); {
 	case target.Status == corev1.ConditionTrue:
 		return cmp.Or(target.Message, target.Reason, "evicted")
 	case pod.Status.Reason == "Evicted":
@@ -261,7 +261,7 @@ const attemptsUntilStuck = 3
 
 // judgeSandbox looks for what keeps the kubelet from getting as far as the images. Only Events show it.
 func (r *reading) judgeSandbox() Result {
-	if condition(r.pod, corev1.PodReadyToStartContainers).Status != corev1.ConditionTrue {
+	if podspec.ConditionOf(r.pod, corev1.PodReadyToStartContainers).Status != corev1.ConditionTrue {
 		words, attempts := latest(r.Events, r.pod.UID, "FailedMount", "FailedCreatePodSandBox")
 		switch {
 		case attempts < attemptsUntilStuck:
@@ -278,10 +278,6 @@ func (r *reading) judgeSandbox() Result {
 
 func podOf(job *batchv1.Job, pods []corev1.Pod) *corev1.Pod {
 	return lookup.Find(pods, func(p corev1.Pod) bool { return metav1.IsControlledBy(&p, job) })
-}
-
-func condition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
-	return lookup.First(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
 }
 
 // latest returns the message of the last Event about the object with one of the reasons, and how often they occurred.

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 )
 
 // This file chooses the place of the pod, and the next one if the scheduler finds no node. Growth is tried only on the
@@ -44,7 +46,7 @@ func (b *builder) choosePlace(pod *corev1.PodSpec, wanted, growth corev1.Resourc
 const ownNodeAgainAfter = 10 * time.Minute
 
 func (r *reading) judgeUnscheduled() Result {
-	c, place := condition(r.pod, corev1.PodScheduled), r.template().Annotations[annotationPlace]
+	c, place := podspec.ConditionOf(r.pod, corev1.PodScheduled), r.template().Annotations[annotationPlace]
 	if c.Reason != corev1.PodReasonUnschedulable {
 		return Result{State: Running, Words: cmp.Or(c.Message, "the pod is not scheduled yet")}
 	}
