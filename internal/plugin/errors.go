@@ -46,6 +46,14 @@ func Fail(code int, format string, args ...any) error {
 
 func (f *Failure) Unwrap() error { return f.error }
 
+// ExitCode is the code that the error carries, or otherwise if it has none.
+func ExitCode(err error, otherwise int) int {
+	if failure, hasCode := errors.AsType[*Failure](err); hasCode {
+		return failure.Code
+	}
+	return otherwise
+}
+
 // ErrorText returns one line, the lines of a Problem, or a list if there are several errors.
 func ErrorText(err error) string {
 	var several *multierror.Error

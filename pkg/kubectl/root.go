@@ -3,7 +3,6 @@ package kubectl
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os/signal"
@@ -53,16 +52,13 @@ func Main(args []string, version string, streams genericiooptions.IOStreams) int
 // exitCode returns the code that the help of the command documents. For wait, 1
 // means that the time ran out, so all other errors of wait get a code of their own.
 func exitCode(command *cobra.Command, err error) int {
-	var f *plugin.Failure
 	switch {
 	case err == nil:
 		return plugin.ExitDone
-	case errors.As(err, &f):
-		return f.Code
 	case command != nil && command.Name() == "wait":
-		return plugin.ExitCannotWait
+		return plugin.ExitCode(err, plugin.ExitCannotWait)
 	}
-	return plugin.ExitError
+	return plugin.ExitCode(err, plugin.ExitError)
 }
 
 // kindPrefix matches a name as kubectl prints and takes it, such as sts/etcd.

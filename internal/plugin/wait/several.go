@@ -2,7 +2,6 @@ package wait
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -30,17 +29,10 @@ func (o options) waitForAll(ctx context.Context, cluster *plugin.Cluster, names 
 	code := plugin.ExitDone
 	for i, err := range errs {
 		if err != nil {
-			failed, code = append(failed, names[i]), worse(code, exitCodeOf(err))
+			failed, code = append(failed, names[i]), worse(code, plugin.ExitCode(err, plugin.ExitCannotWait))
 		}
 	}
 	return plugin.NotAll(code, o.goal, failed, len(names))
-}
-
-func exitCodeOf(err error) int {
-	if failure, hasCode := errors.AsType[*plugin.Failure](err); hasCode {
-		return failure.Code
-	}
-	return plugin.ExitCannotWait
 }
 
 // worse puts a halt first, because a pipeline may answer it with a revert, and a timeout last, which it may only retry.
