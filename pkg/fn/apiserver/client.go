@@ -137,7 +137,7 @@ func get[T any, P interface {
 }](ctx context.Context, client rest.Interface, resource, namespace, name string) (P, error) {
 	object := P(new(T))
 	if err := read(ctx, client.Get().NamespaceIfScoped(namespace, namespace != "").Resource(resource).Name(name)).Into(object); err != nil {
-		return nil, addMissingPermission(err, "get", resource, namespace)
+		return nil, addMissingPermission(err, "get", resource)
 	}
 	return object, nil
 }
@@ -146,14 +146,14 @@ func get[T any, P interface {
 func (c *Client) Budgets(ctx context.Context, namespace string) ([]policyv1.PodDisruptionBudget, error) {
 	var list policyv1.PodDisruptionBudgetList
 	err := read(ctx, c.policy.Get().Namespace(namespace).Resource("poddisruptionbudgets")).Into(&list)
-	return list.Items, addMissingPermission(err, "list", "poddisruptionbudgets", namespace)
+	return list.Items, addMissingPermission(err, "list", "poddisruptionbudgets")
 }
 
 // Events lists the Kubernetes Events of a namespace that match the selector.
 func (c *Client) Events(ctx context.Context, namespace, fieldSelector string) ([]corev1.Event, error) {
 	var list corev1.EventList
 	err := c.core.Get().Namespace(namespace).Resource("events").Param("fieldSelector", fieldSelector).Do(ctx).Into(&list)
-	return list.Items, addMissingPermission(err, "list", "events", namespace)
+	return list.Items, addMissingPermission(err, "list", "events")
 }
 
 // MayDeletePods reports whether roll-fn has the optional permission to delete pods. It needs this to replace
@@ -192,7 +192,7 @@ func (c *Client) may(ctx context.Context, request *authorizationv1.ResourceAttri
 func (c *Client) PatchSet(ctx context.Context, namespace, name string, patch fn.Patch) error {
 	err := c.apps.Patch(patch.Type).Namespace(namespace).Resource("statefulsets").Name(name).SubResource(strings.Fields(patch.Subresource)...).
 		Param("fieldManager", events.FieldManager).MaxRetries(0).Body(patch.Body).Do(ctx).Error()
-	return addMissingPermission(err, "patch", path.Join("statefulsets", patch.Subresource), namespace)
+	return addMissingPermission(err, "patch", path.Join("statefulsets", patch.Subresource))
 }
 
 // DeletePod deletes a pod if it has not changed. The pod keeps its own grace period.
@@ -200,7 +200,7 @@ func (c *Client) DeletePod(ctx context.Context, namespace, name string, expected
 	uid := types.UID(expected.UID)
 	options := &metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &uid, ResourceVersion: &expected.ResourceVersion}}
 	err := c.core.Delete().Namespace(namespace).Resource("pods").Name(name).MaxRetries(0).Body(options).Do(ctx).Error()
-	return addMissingPermission(err, "delete", "pods", namespace)
+	return addMissingPermission(err, "delete", "pods")
 }
 
 // RecordEvent writes a Kubernetes Event. Before Kubernetes 1.35, the owner of a namespace can allow this only in the core
@@ -213,7 +213,7 @@ func (c *Client) RecordEvent(ctx context.Context, e *eventsv1.Event) error {
 			Type: e.Type, Action: e.Action, Reason: e.Reason, Message: e.Note, InvolvedObject: e.Regarding, Related: e.Related,
 		}).Do(ctx).Error()
 	}
-	return addMissingPermission(err, "create", "events", e.Namespace)
+	return addMissingPermission(err, "create", "events")
 }
 
 // Ping checks that the API server answers. It reads /version, which needs no permission.

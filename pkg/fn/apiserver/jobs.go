@@ -38,18 +38,18 @@ func (c *Client) Volume(ctx context.Context, name string) (*corev1.PersistentVol
 func (c *Client) ListPods(ctx context.Context, namespace, labelSelector string) ([]corev1.Pod, error) {
 	var list corev1.PodList
 	err := read(ctx, c.core.Get().Namespace(namespace).Resource("pods").Param("labelSelector", labelSelector)).Into(&list)
-	return list.Items, addMissingPermission(err, "list", "pods", namespace)
+	return list.Items, addMissingPermission(err, "list", "pods")
 }
 
 // TryCreateJob creates the Job as a dry run.
 func (c *Client) TryCreateJob(ctx context.Context, job *batchv1.Job) error {
 	err := read(ctx, c.postJob(job).Param("dryRun", metav1.DryRunAll)).Error()
-	return addMissingPermission(err, "create", "jobs", job.Namespace)
+	return addMissingPermission(err, "create", "jobs")
 }
 
 // CreateJob creates the Job.
 func (c *Client) CreateJob(ctx context.Context, job *batchv1.Job) error {
-	return addMissingPermission(c.postJob(job).Do(ctx).Error(), "create", "jobs", job.Namespace)
+	return addMissingPermission(c.postJob(job).Do(ctx).Error(), "create", "jobs")
 }
 
 func (c *Client) postJob(job *batchv1.Job) *rest.Request {
@@ -60,5 +60,5 @@ func (c *Client) postJob(job *batchv1.Job) *rest.Request {
 func (c *Client) DeleteJob(ctx context.Context, namespace, name, uid string) error {
 	options := &metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(uid), PropagationPolicy: new(metav1.DeletePropagationBackground)}
 	err := c.batch.Delete().Namespace(namespace).Resource("jobs").Name(name).MaxRetries(0).Body(options).Do(ctx).Error()
-	return addMissingPermission(err, "delete", "jobs", namespace)
+	return addMissingPermission(err, "delete", "jobs")
 }

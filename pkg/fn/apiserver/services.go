@@ -15,7 +15,7 @@ func (c *Client) EachService(ctx context.Context, namespace string, visit func(*
 		var page corev1.ServiceList
 		request := c.core.Get().Namespace(namespace).Resource("services").Param("limit", servicesPerPage).Param("continue", next)
 		if err := read(ctx, request).Into(&page); err != nil {
-			return addMissingPermission(err, "list", "services", namespace)
+			return addMissingPermission(err, "list", "services")
 		}
 		for _, service := range page.Items { // a copy, so that one that is kept does not hold the page
 			visit(&service)
