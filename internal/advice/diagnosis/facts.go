@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/etcdroll/etcdroll/internal/advice/deletion"
+	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
@@ -23,8 +24,9 @@ type Facts struct {
 	// Hashes lacks the members that gave none. It is nil if none was asked.
 	Hashes map[guard.ID]etcd.Hash
 	// Changed has the paths of the fields in which the new template differs from the last working one.
-	Changed    []string
-	Note       Note
+	Changed []string
+	// Note is what an unfinished replacement has recorded. Anything may have happened since.
+	Note       stored.Replacement
 	Rollout    Rollout
 	QuorumLost bool // on evidence, and not because no member answers
 	// Deletion is for the remedies that delete a pod. Without it, none is offered.
@@ -77,14 +79,6 @@ type NewCA struct {
 
 // Policy says how NetworkPolicies separate a member from a peer, if they are enforced. The zero value: they do not.
 type Policy struct{ Gap, Remedy string }
-
-// Note is what an unfinished replacement has recorded. Anything may have happened since.
-type Note struct {
-	Pod      string
-	Member   guard.ID // that was to be removed
-	PeerURLs string
-	Healthy  bool // the member had no fault
-}
 
 // HasCorruptAlarm says that etcd has noticed a difference between two members.
 func (f Facts) HasCorruptAlarm() bool {

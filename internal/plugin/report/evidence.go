@@ -257,7 +257,7 @@ func (e *Evidence) Join(set *appsv1.StatefulSet, o roll.Observed) diagnosis.Clus
 		Deletion: deletionFacts(o),
 		Rollout:  rollout, QuorumLost: healthOf(o, 0).State == noQuorum,
 		Changed: e.templates.ChangedFields(base, o.Set.UpdateRevision),
-		Note:    diagnosis.Note{Pod: note.Pod, Member: note.Member, PeerURLs: note.PeerURLs, Healthy: note.Healthy},
+		Note:    note,
 	})
 	if leader := e.pods[o.Set.PodName(c.Leader)]; leader != nil && len(c.Runs) > 0 {
 		c.LeaderMisses = e.missedPeers(leader)
