@@ -27,13 +27,20 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
+// API has all that the rules may ask for.
+type API interface {
+	observe.API
+	observe.ServiceAccountReader
+	observe.ServiceReader
+}
+
 // Cluster is a Kubernetes cluster as the commands use it.
 type Cluster struct {
 	Namespace string       // of the command line or the kubeconfig
 	Flags     ClusterFlags // repeated in each printed command
 	Client    kubernetes.Interface
 	Dynamic   dynamic.Interface                  // for the objects of Knative
-	API       observe.API                        // reads as roll-fn does
+	API       API                                // reads as roll-fn does
 	Members   func(guard.Limits) observe.EtcdAPI // connects to etcd as the flag --via says
 	Evict     func(ctx context.Context, pod *corev1.Pod, dryRun bool) (warnings []string, err error)
 	Clock     func() time.Time // the local time
@@ -97,10 +104,9 @@ func ConfigMapsOf(set *appsv1.StatefulSet, read func(namespace, name string) (*c
 }
 
 // ServicesIn returns none if it cannot read all.
-func ServicesIn(ctx context.Context, api observe.API, namespace string) map[string]*corev1.Service {
+func ServicesIn(ctx context.Context, api API, namespace string) map[string]*corev1.Service {
 	byName := map[string]*corev1.Service{}
-	reader, canRead := api.(observe.ServiceReader)
-	if !canRead || reader.EachService(ctx, namespace, func(s *corev1.Service) { byName[s.Name] = s.DeepCopy() }) != nil {
+	if api.EachService(ctx, namespace, func(s *corev1.Service) { byName[s.Name] = s.DeepCopy() }) != nil {
 		return nil
 	}
 	return byName

@@ -78,6 +78,14 @@ func (pasteAPI) Secret(_ context.Context, _, name string) (*corev1.Secret, error
 	return nil, noSuch("secrets", name)
 }
 
+func (pasteAPI) ServiceAccount(_ context.Context, _, name string) (*corev1.ServiceAccount, error) {
+	return nil, apierrors.NewForbidden(corev1.Resource("serviceaccounts"), name, errors.New("no permission"))
+}
+
+func (pasteAPI) EachService(context.Context, string, func(*corev1.Service)) error {
+	return apierrors.NewForbidden(corev1.Resource("services"), "", errors.New("no permission"))
+}
+
 func (pasteAPI) CronJob(_ context.Context, _, name string) (*batchv1.CronJob, error) {
 	return nil, noSuch("cronjobs", name)
 }

@@ -3,6 +3,7 @@ package kubectl
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
@@ -176,6 +178,10 @@ func (a testAPI) Budgets(ctx context.Context, namespace string) ([]policyv1.PodD
 		return nil, err
 	}
 	return list.Items, nil
+}
+
+func (testAPI) ServiceAccount(_ context.Context, _, name string) (*corev1.ServiceAccount, error) {
+	return nil, apierrors.NewForbidden(corev1.Resource("serviceaccounts"), name, errors.New("no permission"))
 }
 
 func (testAPI) Events(context.Context, string, string) ([]corev1.Event, error) { return nil, nil }

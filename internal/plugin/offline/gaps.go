@@ -11,16 +11,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
-
-// Objects is an API with all that the rules may ask for.
-type Objects interface {
-	observe.API
-	observe.ServiceAccountReader
-	observe.ServiceReader
-}
 
 // gaps are the objects that were asked for, and whose content the files do not show.
 type gaps struct {
@@ -48,7 +41,7 @@ func (g *gaps) has(kind string) bool {
 
 // withGaps answers that an object cannot be read if the files lack it, because the cluster may well have it.
 type withGaps struct {
-	Objects
+	plugin.API
 	*gaps
 
 	// A ConfigMap of the new template that cannot be read would be a problem of its own, and hide every other one. For
@@ -57,7 +50,7 @@ type withGaps struct {
 }
 
 func (w withGaps) ConfigMap(ctx context.Context, namespace, name string) (*corev1.ConfigMap, error) {
-	m, err := w.Objects.ConfigMap(ctx, namespace, name)
+	m, err := w.API.ConfigMap(ctx, namespace, name)
 	if !apierrors.IsNotFound(err) {
 		return m, err
 	}
@@ -68,7 +61,7 @@ func (w withGaps) ConfigMap(ctx context.Context, namespace, name string) (*corev
 }
 
 func (w withGaps) Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
-	secret, err := w.Objects.Secret(ctx, namespace, name)
+	secret, err := w.API.Secret(ctx, namespace, name)
 	switch {
 	case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
 		return nil, w.add(w.missing, "Secret", name)
@@ -79,7 +72,7 @@ func (w withGaps) Secret(ctx context.Context, namespace, name string) (*corev1.S
 }
 
 func (w withGaps) ServiceAccount(ctx context.Context, namespace, name string) (*corev1.ServiceAccount, error) {
-	account, err := w.Objects.ServiceAccount(ctx, namespace, name)
+	account, err := w.API.ServiceAccount(ctx, namespace, name)
 	if apierrors.IsNotFound(err) {
 		return nil, w.add(w.missing, "ServiceAccount", name)
 	}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -29,7 +30,7 @@ type Observation struct {
 
 // Observe reads the cluster of a as the function would. after shows that cluster once the files are applied, and set
 // is the StatefulSet that it has. Observe may change set.
-func (a *API) Observe(ctx context.Context, after Objects, set *appsv1.StatefulSet, files manifest.Objects) (Observation, error) {
+func (a *API) Observe(ctx context.Context, after plugin.API, set *appsv1.StatefulSet, files manifest.Objects) (Observation, error) {
 	isGenerated := func(secret string) bool { return hasGeneratedCertificates(a.Objects, files, set.Namespace, secret) }
 	o := Observation{gaps: &gaps{isGenerated: isGenerated, missing: sets.New[string](), generated: sets.New[string]()}}
 	if name := set.Annotations[events.AnnotationConfig]; len(validation.IsDNS1123Subdomain(name)) == 0 {
@@ -38,9 +39,9 @@ func (a *API) Observe(ctx context.Context, after Objects, set *appsv1.StatefulSe
 			delete(set.Annotations, events.AnnotationConfig)
 		}
 	}
-	future := withGaps{Objects: after, gaps: o.gaps}
-	observer := a.Cluster().Observer(withGaps{Objects: after, gaps: o.gaps, reportsMissingConfigMaps: true})
-	observer.Optional, observer.Present, observer.Assumed = future, withGaps{Objects: a, gaps: o.gaps}, new(a.members())
+	future := withGaps{API: after, gaps: o.gaps}
+	observer := a.Cluster().Observer(withGaps{API: after, gaps: o.gaps, reportsMissingConfigMaps: true})
+	observer.Optional, observer.Present, observer.Assumed = future, withGaps{API: a, gaps: o.gaps}, new(a.members())
 	var err error
 	if o.Observation, _, err = observer.Measure(ctx, events.Target{Namespace: set.Namespace, Name: set.Name}); err != nil {
 		return o, err

@@ -20,7 +20,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // unappliedRevision stands for the name that Kubernetes will give to a new template.
@@ -58,7 +57,7 @@ func earlierRevision(list revisions.List, proposed *appsv1.StatefulSet) string {
 
 // overlay shows the cluster with the objects of the files in place of its own.
 type overlay struct {
-	observe.API
+	plugin.API
 	set   *appsv1.StatefulSet
 	files manifest.Objects
 }
@@ -99,10 +98,7 @@ func (o overlay) ServiceAccount(ctx context.Context, namespace, name string) (*c
 	if o.files.Creates("ServiceAccount", namespace, name) {
 		return &corev1.ServiceAccount{}, nil
 	}
-	if accounts, ok := o.API.(observe.ServiceAccountReader); ok {
-		return accounts.ServiceAccount(ctx, namespace, name)
-	}
-	return nil, apierrors.NewForbidden(corev1.Resource("serviceaccounts"), name, errUnreadable)
+	return o.API.ServiceAccount(ctx, namespace, name)
 }
 
 func (o overlay) EachService(ctx context.Context, namespace string, visit func(*corev1.Service)) error {
@@ -112,11 +108,7 @@ func (o overlay) EachService(ctx context.Context, namespace string, visit func(*
 		isReplaced[service.Name] = true
 		visit(service)
 	}
-	live, ok := o.API.(observe.ServiceReader)
-	if !ok {
-		return apierrors.NewForbidden(corev1.Resource("services"), "", errUnreadable)
-	}
-	return live.EachService(ctx, namespace, func(service *corev1.Service) {
+	return o.API.EachService(ctx, namespace, func(service *corev1.Service) {
 		if !isReplaced[service.Name] {
 			visit(service)
 		}

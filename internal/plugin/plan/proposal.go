@@ -130,12 +130,12 @@ func printNotes(c *plugin.CLI, notes []string, proposals []proposal) {
 
 // change is an apply of the files to one StatefulSet.
 type change struct {
-	present        observe.API // the cluster before it
+	present        plugin.API // the cluster before it
 	files          manifest.Objects
 	live, proposed *appsv1.StatefulSet
 }
 
-func newChange(present observe.API, files manifest.Objects, live, written *appsv1.StatefulSet) change {
+func newChange(present plugin.API, files manifest.Objects, live, written *appsv1.StatefulSet) change {
 	proposed := withFieldsOfOthers(live, written)
 	differences.AddDerivedDefaults(&proposed.Spec.Template.Spec, lastApplied(live).Spec.Template.Spec)
 	return change{present: present, files: files, live: live, proposed: proposed}
