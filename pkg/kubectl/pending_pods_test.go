@@ -116,7 +116,7 @@ func TestARehearsalWithoutANodeShowsTheZoneOfTheMembersVolume(t *testing.T) {
 			t.Error(out)
 		}
 		wantOnce(t, out, "east-1b", "pool=new", "memory 8Gi", "Insufficient memory")
-		wantOnce(t, outputOf(t, c, "wait", "etcd", "--timeout=0"), "east-1b")
+		wantOnce(t, outputOf(t, c, "wait", "etcd", "--timeout=0"), "east-1b", "Insufficient memory")
 	}
 }
 

@@ -299,8 +299,9 @@ func (s Status) awaited() (text, detail string) {
 		return "waiting until all members are healthy", ""
 	case restarts && o.Probed && guard.ReadyFor(o.Snapshot, index) <= o.Limits.ReadyTime(o.Set.MinReady)+believedAfter:
 		return "", ""
-	case s.Job != nil:
-		return "waiting for " + s.Job.For, "Job " + s.Job.Name
+	case s.Reason == roll.ReasonRehearsing, s.Reason == roll.ReasonRunningHook:
+		// Only the function's message says why the pod of a Job does not start.
+		return "waiting: " + terminal.OneLine(s.Message), ""
 	case s.Reason == roll.ReasonMovingLeader:
 		return "waiting until the leadership has moved, and clients have followed", ""
 	case s.Reason == roll.ReasonReconnecting:
