@@ -54,6 +54,7 @@ func checkMoves(t *testing.T, r observer.Report, want int) {
 // etcdroll replaces pod 2 first. It moves the leader once, or twice if pod 2 leads at the
 // start.
 func TestARolloutMovesTheLeaderAsLittleAsPossible(t *testing.T) {
+	t.Parallel()
 	for leader, moves := range map[int]int{0: 1, 1: 1, 2: 2} {
 		t.Run(fmt.Sprintf("leader at %d", leader), func(t *testing.T) {
 			t.Parallel()
