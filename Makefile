@@ -43,7 +43,7 @@ help:
 	  '  make generate    write the generated parts of the manual and of the chart' \
 	  '  make test        unit, property and compatibility tests, and short simulations (minutes; only Go)' \
 	  '  make verify      linters, and checks of the dependencies' \
-	  '  make test-ci     what CI runs besides make test, with real rollouts (an hour; root)' \
+	  '  make test-ci     what CI runs besides make test, with real rollouts (half an hour or more; root)' \
 	  '  make test-all    all suites (hours; root)' \
 	  'Ship it:' \
 	  '  make release     build and publish VERSION to REGISTRY' \
