@@ -95,7 +95,9 @@ func Connected(s Snapshot, i, j int) Answer {
 // pods that are down and members that do not answer, because hard gates report them.
 func othersReachable(s Snapshot, p Plan) Finding {
 	const threshold = "clients and peers have found the members that stay"
-	if p.PodBroken && !s.Pod(p.Pod).Ready && s.Member(p.Pod).Read != Yes { // waiting would only delay the repair
+	// An eviction calls every pod broken, and one lost answer does not show that its member is down.
+	isRepair := p.PodBroken && !p.Evicts
+	if isRepair && !s.Pod(p.Pod).Ready && s.Member(p.Pod).Read != Yes { // waiting would only delay it
 		return pass("the pod is down already", threshold)
 	}
 	staying := lookup.Indexes(s.Set.PodCount(), func(i int) bool { return i != p.Pod && s.Up(i) })

@@ -125,4 +125,7 @@ func TestOnlyAPodThatIsDownNeedNotWaitForClients(t *testing.T) {
 	if f := JudgeGate(OthersReachable, s, Plan{Pod: 1, PodBroken: true}); !f.Passed {
 		t.Errorf("a pod that is down: %+v", f)
 	}
+	if f := JudgeGate(OthersReachable, s, Plan{Pod: 1, PodBroken: true, Evicts: true}); f.Passed {
+		t.Errorf("an eviction, for which the answer may only be lost: %+v", f)
+	}
 }
