@@ -121,7 +121,7 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 		switch {
 		case i == pod, evictsNoVoter && healthy > w.replicas/2:
 		case costsNoVoter && f.sawDown(i) && healthy > w.replicas/2: // neither pod is Ready, and a quorum of members is healthy
-		case f.sawServeUnderAlarm(i):
+		case w.sawServeUnready(f, i):
 			w.members[i].downBecause = notDown // it votes again, and only its probe is late
 		case !f.asked[i] || !f.wasHealthy[i] || !f.pods[i].usable():
 			w.violated(othersWereHealthy, "%s is taken down although %s was not healthy", podName(pod), podName(i))
@@ -131,15 +131,19 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 	}
 }
 
-// sawServeUnderAlarm says that a drain has found a healthy member in an unready pod, under the alarm NOSPACE. That alarm can
-// fail the probe, so only the member's answer counts.
-func (f *rollFn) sawServeUnderAlarm(i int) bool {
+// sawServeUnready says that a drain has found a healthy member in a pod that is unready for a lasting cause: the alarm
+// NOSPACE can fail the probe, or the health timeout has passed. Then only the member's answer counts.
+func (w *world) sawServeUnready(f *rollFn, i int) bool {
 	p := &f.pods[i]
 	runsUnready := p.running && !p.terminating && !p.usable()
 	hasAlarm := slices.ContainsFunc(f.observed.Alarms, func(a guard.Alarm) bool { return a.Kind == guard.AlarmNoSpace })
+	hasLasted := time.Duration(w.tick-p.readyChange)*tickLength >= w.limits.HealthTimeout-tolerance
 	servesUnready := runsUnready && f.wasHealthy[i]
-	return f.intent.Kind == roll.Evict && hasAlarm && servesUnready
+	return f.intent.Kind == roll.Evict && servesUnready && (hasAlarm || hasLasted)
 }
+
+// tolerance is for rounded times, and clocks that differ.
+const tolerance = 2 * time.Second
 
 func (w *world) movesAwayFrom(uid int) (moves int) {
 	for _, from := range w.invariants.movesFrom {
@@ -150,22 +154,31 @@ func (w *world) movesAwayFrom(uid int) (moves int) {
 	return moves
 }
 
-// evictsBlindly says that the function allows the eviction of a Ready pod, although every answer was lost.
+// evictsBlindly says that the function allows an eviction, although a pod is Ready and every answer was lost.
 func (f *rollFn) evictsBlindly() bool {
 	answered := slices.ContainsFunc(f.observed.Members, func(m guard.Member) bool { return m.Reached })
 	askedInVain := f.observed.Probed && !answered
-	return f.intent.Kind == roll.Evict && askedInVain && f.pods[f.decision.Pod].usable()
+	hasReadyPod := slices.ContainsFunc(f.pods[:], func(p pod) bool { return p.usable() })
+	return f.intent.Kind == roll.Evict && askedInVain && hasReadyPod
 }
 
-// checkOthersWereReady is all that can be demanded of a blind eviction.
+// checkOthersWereReady is all that can be demanded of a blind eviction: each other pod was Ready, or a quorum of them if
+// the evicted one was not.
 func (w *world) checkOthersWereReady(f *rollFn, pod int) {
 	w.countSituation("a pod was evicted although no member had answered")
-	w.drains[pod].ofNoVoter = false
+	needed := w.replicas - 1
+	if w.drains[pod].ofNoVoter = !f.pods[pod].usable(); w.drains[pod].ofNoVoter {
+		needed = w.replicas/2 + 1
+	}
 	w.checkNamesWereSettled(f, pod)
+	ready := 0
 	for i := range w.replicas {
-		if i != pod && !f.pods[i].usable() {
-			w.violated(othersWereHealthy, "%s is evicted blindly although %s was not Ready", podName(pod), podName(i))
+		if i != pod && f.pods[i].usable() {
+			ready++
 		}
+	}
+	if ready < needed {
+		w.violated(othersWereHealthy, "%s is evicted blindly although only %d other pods were Ready", podName(pod), ready)
 	}
 }
 
@@ -174,7 +187,6 @@ func (w *world) checkNamesWereSettled(f *rollFn, pod int) {
 	if w.overridesGates || f.sawDown(pod) || w.ailment.full { // under the alarm, readiness says nothing about names
 		return
 	}
-	const tolerance = 2 * time.Second // for rounded times, and clocks that differ
 	for i := range w.replicas {
 		if ready := time.Duration(w.tick-f.pods[i].readyChange) * tickLength; i != pod && !f.pods[i].onlySidecarFails && ready < w.limits.DNSCache-tolerance {
 			w.violated(namesWereSettled, "%s is taken down although %s has been Ready for only %s", podName(pod), podName(i), ready)

@@ -84,7 +84,6 @@ func (w *world) lastMemberMustWait(f *rollFn, before *set) bool {
 	if before.lastMemberApproved == target || w.invariants.waits.finished == target || goesBack(before) {
 		return false
 	}
-	const tolerance = 2 * time.Second // for rounded times, and clocks that differ
 	waits := w.lastMember.Approval
 	for i := range w.replicas {
 		if i == f.decision.Pod {
