@@ -189,7 +189,9 @@ func (w *world) askMember(f *rollFn, i int) {
 	f.wasHealthy[i] = m.up() && m.lag <= maxHealthyLag
 	f.podReplaced[i] = w.podReplacedSinceRead(f, i)
 	answer := &f.observed.Members[i]
-	if !m.up() || w.happens(loseMemberAnswer) {
+	// The pod may have got a node since it was read, but the function does not know its address.
+	hadNoNode := f.pods[i].trouble == guard.Unschedulable
+	if !m.up() || w.happens(loseMemberAnswer) || hadNoNode {
 		answer.Problem = guard.Unreachable
 		return
 	}

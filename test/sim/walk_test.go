@@ -36,10 +36,10 @@ func TestRandomWalks(t *testing.T) {
 	}
 }
 
-// These walks are beyond those of a short run, and reach evictions that are rare: beside a member that is back before its
-// pod is Ready, of an unready pod by a blind function, and of a pod with a failing sidecar whose answer is lost.
+// These walks are beyond those of a short run, and reach evictions that are rare: beside a member that starts or returns
+// after its pod was read, of an unready pod by a blind function, and of a pod with a failing sidecar whose answer is lost.
 func TestRareEvictionsKeepTheInvariants(t *testing.T) {
-	for _, seed := range []uint64{5272, 9006, 11812, 15900, 18936} {
+	for _, seed := range []uint64{5272, 9006, 11812, 15900, 18936, 19587} {
 		if r := walk(seed, realProduct(), false); r.violation != nil {
 			report(t, []result{r})
 		}
