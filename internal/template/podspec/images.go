@@ -2,13 +2,11 @@ package podspec
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
-	"github.com/etcdroll/etcdroll/internal/lookup"
 )
 
 // This file has what the scripts of well-known images do with a container, and no pod spec shows.
@@ -61,21 +59,6 @@ func (pod Start) useDataDirOfBitnami(p *Process) {
 // StartsWithFlag says that the container names no program, and leaves it to the entry point of its image to take flags.
 func StartsWithFlag(c *corev1.Container) bool {
 	return len(c.Command) == 0 && len(c.Args) > 0 && strings.HasPrefix(c.Args[0], "-")
-}
-
-// StatusOf returns what the runtime reports of a container or init container; it is empty if the pod is nil or lacks it.
-func StatusOf(pod *corev1.Pod, container string) corev1.ContainerStatus {
-	if pod == nil {
-		return corev1.ContainerStatus{}
-	}
-	isIt := func(s corev1.ContainerStatus) bool { return s.Name == container }
-	all := slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses)
-	return lookup.First(all, isIt)
-}
-
-// ConditionOf is empty if the pod lacks that condition.
-func ConditionOf(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
-	return lookup.First(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
 }
 
 // PullPolicyOf is the API server's default if the container has none.
