@@ -122,6 +122,7 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 		case i == pod, evictsNoVoter && healthy > w.replicas/2:
 		case costsNoVoter && f.sawDown(i) && healthy > w.replicas/2: // neither pod is Ready, and a quorum of members is healthy
 		case w.sawServeUnready(f, i):
+			w.countSituation(evictedBesideUnready)
 			w.members[i].downBecause = notDown // it votes again, and only its probe is late
 		case !f.asked[i] || !f.wasHealthy[i] || !f.pods[i].usable():
 			w.violated(othersWereHealthy, "%s is taken down although %s was not healthy", podName(pod), podName(i))
@@ -130,6 +131,12 @@ func (w *world) checkOthersWereHealthy(f *rollFn, pod int) {
 		}
 	}
 }
+
+// These situations are so rare that a test has seeds for them.
+const (
+	evictedBesideUnready  = "a pod was evicted beside a member that serves in an unready pod"
+	unreadyEvictedBlindly = "an unready pod was evicted although no member had answered"
+)
 
 // sawServeUnready says that a drain has found a healthy member in a pod that is unready for a lasting cause: the alarm
 // NOSPACE can fail the probe, or the health timeout has passed. Then only the member's answer counts.
@@ -167,7 +174,10 @@ func (f *rollFn) evictsBlindly() bool {
 func (w *world) checkOthersWereReady(f *rollFn, pod int) {
 	w.countSituation("a pod was evicted although no member had answered")
 	needed := w.replicas - 1
-	if w.drains[pod].ofNoVoter = !f.pods[pod].usable(); w.drains[pod].ofNoVoter {
+	wasUnready := !f.pods[pod].usable()
+	w.drains[pod].ofNoVoter = wasUnready
+	if wasUnready {
+		w.countSituation(unreadyEvictedBlindly)
 		needed = w.replicas/2 + 1
 	}
 	w.checkNamesWereSettled(f, pod)

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"flag"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -39,9 +40,17 @@ func TestRandomWalks(t *testing.T) {
 // These walks are beyond those of a short run, and reach evictions that are rare: beside a member that starts or returns
 // after its pod was read, of an unready pod by a blind function, and of a pod with a failing sidecar whose answer is lost.
 func TestRareEvictionsKeepTheInvariants(t *testing.T) {
+	reached := map[string]int{}
 	for _, seed := range []uint64{5272, 9006, 11812, 15900, 18936, 19587} {
-		if r := walk(seed, realProduct(), false); r.violation != nil {
+		r := walk(seed, realProduct(), false)
+		if r.violation != nil {
 			report(t, []result{r})
+		}
+		maps.Copy(reached, r.coverage.situations)
+	}
+	for _, situation := range []string{evictedBesideUnready, unreadyEvictedBlindly} {
+		if reached[situation] == 0 {
+			t.Errorf("these seeds no longer reach this, so find others: %s", situation)
 		}
 	}
 }
