@@ -318,6 +318,9 @@ func (w *world) judgeWrite(write *roll.Write) {
 
 func (w *world) setCurrent(revision int) {
 	w.current, w.currentByEtcdroll = revision, true
+	if revision != w.update {
+		return // taking the template back is no repair, and does not undo one
+	}
 	for i := range w.replicas {
 		lacksIt := w.alive(i) && w.slots[i].revision != revision
 		needsIt := w.innocence(i) == "" || w.stranded(i)

@@ -81,7 +81,7 @@ func (w *world) templateHoldsDrain(i int) bool {
 		return true
 	case next == w.slots[i].revision:
 		return false
-	case w.flawed(next), w.blind() && w.bringsNewMinor(next):
+	case w.flawed(next), t.placement == nowhere, w.blind() && w.bringsNewMinor(next):
 		return true
 	}
 	return next == w.update && (w.heldAsLast(i) || w.keepsWayBack(i) || w.status.HaltID != "")
