@@ -78,14 +78,12 @@ func (r *Record) noteUnguardedRestarts(o Observed) {
 // replacing says that etcdroll has taken the pod down or allowed its eviction, and that its successor is not Ready yet.
 func (r Record) replacing(i int) bool {
 	times, begun := r.Pods[i]
-	return r.awaitsPod(i) || begun && times.Ready.IsZero()
+	isEvicted := r.Eviction != nil && r.Eviction.Index == i
+	return r.awaitsPod(i) || isEvicted || begun && times.Ready.IsZero()
 }
 
-// awaitsPod says that a step or an eviction watches this pod. After a halt and its resume, neither does.
-func (r Record) awaitsPod(i int) bool {
-	hasStep := r.Step.replaces() && r.Step.Index == i
-	return hasStep || r.Eviction != nil && r.Eviction.Index == i
-}
+// awaitsPod says that a step watches this pod, and has a deadline for it. After a halt and its resume, none does.
+func (r Record) awaitsPod(i int) bool { return r.Step.replaces() && r.Step.Index == i }
 
 // revisionsBeforeTheRecordWasLost is for a StatefulSet that a tool has replaced or created again, which drops the lock
 // and the record together. Its young and its missing pods ran what the outdated ones still run.

@@ -91,10 +91,12 @@ func (v *view) stepNeedsTarget() bool {
 	return awaitsNewPod && (v.targetIsCurrent() || wasPromoted)
 }
 
-// evictionUnderWay keeps the revision that the gates have judged for the evicted pod.
+// evictionUnderWay keeps the revision that the gates have judged for the evicted pod. The record has the eviction until a
+// new pod is Ready, which may never be, so it counts only for as long as a pod may take to start.
 func (v *view) evictionUnderWay() bool {
 	e := v.rec.Eviction
-	return e != nil && (v.o.Pod(e.Index).Missing() || v.o.Pod(e.Index).UID == e.PodUID)
+	isRecent := e != nil && v.since(e.At) < v.o.Limits.ReadyTimeout
+	return isRecent && (v.o.Pod(e.Index).Missing() || v.o.Pod(e.Index).UID == e.PodUID)
 }
 
 // awaitsDeletion bridges the time between a promotion and the new pod, if no step covers it.

@@ -24,6 +24,14 @@ func TestStoriesAboutRepairsEndRight(t *testing.T) {
 		"rolling parallel all-rights rehearsal: cut-off-2 sidecars-crash settle apply-good +341s oom-0": func(w *world) bool {
 			return !w.lostQuorum
 		},
+		// An eviction whose pod never became Ready must not keep a template current from which no pod can be created.
+		"rolling parallel all-rights webhook: oom-2 settle drain-2 settle apply-not-admitted settle delete-0": func(w *world) bool {
+			return w.quorum
+		},
+		// The old template is refused when the evicted pod is to come back, and only the new one can end that.
+		"rolling parallel all-rights webhook: drain-0 no-pods-10m apply-good": func(w *world) bool {
+			return w.repairedWith == w.update || w.mistakenWith == w.update
+		},
 		"rolling parallel all-rights: apply-not-admitted": func(w *world) bool {
 			const threePodsAndOneRestart = 4
 			return w.serves(2) && w.status.HaltID != "" && w.uids == threePodsAndOneRestart
