@@ -106,7 +106,7 @@ func (f podFacts) classifyNotServing() diagnosis {
 func (f podFacts) classifySilent() diagnosis {
 	switch {
 	case !f.someMemberServes:
-		return diagnosis{podSilent, "does not serve, and neither does any other member"}
+		return diagnosis{podSilent, "is not seen to serve, and neither is any other member"}
 	case !f.silenceConfirmed:
 		return diagnosis{podSilent, "has only just failed to serve"}
 	case f.reverted:
