@@ -25,7 +25,7 @@ func (v *view) withWayOut(d Decision) Decision {
 	d.Write.Status.Message = d.Message
 	candidates := v.podsForAPerson()
 	switch {
-	case len(candidates) == 0 && len(v.surplusPods()) > 0:
+	case len(candidates) == 0 && v.o.cannotScaleDown():
 		return v.withScaleDown(d)
 	case v.o.membersWereExchanged():
 		return v.withAcceptance(d)
@@ -79,7 +79,9 @@ func (v *view) offerRepair(d Decision, index int) (_ Decision, isAllowed bool) {
 	offer := v.offerFor(action, index)
 	// A blind function could never take a promotion back, because that needs a member that is seen to work.
 	seesQuorumLost := v.o.quorumIsLost() && !v.o.isBlind()
-	onlyLacksQuorum := seesQuorumLost && v.waitOf(v.next) == noWait && v.flawFor(index) == ""
+	// A turn and an approval are awaited only while a pod is outdated. If all are missing, nothing has asked for them.
+	knowsItsWaits := len(v.o.Outdated()) > 0 || v.o.Running()
+	onlyLacksQuorum := seesQuorumLost && knowsItsWaits && v.waitOf(v.next) == noWait && v.flawFor(index) == ""
 	switch {
 	case offer.Answer == deletion.Forbidden, !gatesPass && !urgent && !v.o.isStranded(index):
 		return d, false
