@@ -2,6 +2,7 @@ package story
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -40,14 +41,14 @@ var Exceptions = []Exception{
 	{
 		"an unready pod holds Kubernetes back", endsAsWell,
 		"Under OrderedReady, Kubernetes creates no pod above an unready one. While a pod is missing, " +
-			"etcdroll stops no member that serves. The twin had only finished its update before the faults came.",
+			"etcdroll stops no member that serves or only lacks its peers. The twin had only finished its update before the faults came.",
 		func(w *world, _ int) bool {
 			unready := false
 			for i := range w.replicas {
 				if !w.parallel && unready && !w.votes(i) {
 					return true
 				}
-				unready = unready || w.serves(i) && !w.slots[i].ready
+				unready = unready || w.votes(i) && !w.slots[i].ready
 			}
 			return false
 		},
@@ -121,6 +122,16 @@ var Exceptions = []Exception{
 			}
 			e := w.record.Eviction
 			return e != nil && e.Index == i && !w.haltedAsUnhealthy()
+		},
+	},
+	{
+		"the function is blind, and no pod has the template that worked", keepsQuorum,
+		"That looks like a new template on which no member answers, which only a deletion ends. The message offers one, " +
+			"says that it can cost a quorum, and sends the reader to the plugin first.",
+		func(w *world, i int) bool {
+			hasOldTemplate := slices.ContainsFunc(w.slots[:], func(p slot) bool { return p.exists && p.revision == w.finished })
+			namesTheRisk := strings.Contains(w.status.Message, "can cost a quorum that still works")
+			return i == nobody && w.blind() && !hasOldTemplate && namesTheRisk
 		},
 	},
 }
