@@ -29,14 +29,15 @@ func (v *view) withWayOut(d Decision) Decision {
 		return v.withScaleDown(d)
 	case v.o.membersWereExchanged():
 		return v.withAcceptance(d)
-	case len(candidates) == 0 && v.wokeOnOldTemplate():
-		d.Message += "; " + wokeOnOldTemplate
-		d.Write.Status.Message = d.Message
 	}
 	for _, index := range candidates {
 		if offered, isAllowed := v.offerRepair(d, index); isAllowed {
 			return offered
 		}
+	}
+	if v.wokeOnOldTemplate() {
+		d.Message += "; " + wokeOnOldTemplate
+		d.Write.Status.Message = d.Message
 	}
 	return v.unlessReported(d)
 }
