@@ -111,6 +111,15 @@ var Exceptions = []Exception{
 		func(w *world, i int) bool { return w.fates[i].revision == 0 && i >= w.partition && w.now == w.scaledAt },
 	},
 	{
+		"no pod has the current revision", waitsForEvidence,
+		"A template came before the last pod of the rollout before it was Ready, and etcdroll lacks the permission for the " +
+			"status. The evicted pod would go back to a template that nothing shows any more, perhaps with an older etcd.",
+		func(w *world, _ int) bool {
+			hasCurrent := slices.ContainsFunc(w.slots[:], func(p slot) bool { return p.exists && p.revision == w.current })
+			return w.answer.reason == roll.ReasonRevisionNotCurrent && !hasCurrent && !w.maySetRevision()
+		},
+	},
+	{
 		"the function is blind", keepsQuorum,
 		"If no member answers, a drain may take one pod at a time. Nothing shows that the member of another Ready pod has no " +
 			"vote, and the twin lets the pod go too. Not after a halt about an unhealthy member.",
