@@ -112,7 +112,7 @@ var Exceptions = []Exception{
 	},
 	{
 		"no pod has the current revision", waitsForEvidence,
-		"A template came before the last pod of the rollout before it was Ready, and etcdroll lacks the permission for the " +
+		"A new template came while the last pod of a rollout was starting, and etcdroll lacks the permission for the " +
 			"status. The evicted pod would go back to a template that nothing shows any more, perhaps with an older etcd.",
 		func(w *world, _ int) bool {
 			hasCurrent := slices.ContainsFunc(w.slots[:], func(p slot) bool { return p.exists && p.revision == w.current })
