@@ -5,7 +5,7 @@
 version: 2
 updates:
 - package-ecosystem: gomod
-  directories: [/, /test/compat/apidiff, /test/docs/schemas, /test/nodes, /tools, /tools/release]
+  directories: [/, /test/docs/schemas, /test/nodes, /tools, /tools/release]
   schedule: {interval: weekly}
   groups:
     go: {patterns: ['*']}
