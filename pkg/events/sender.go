@@ -61,6 +61,7 @@ func NewSender(c SinkConfig) (*Sender, error) {
 		return nil, err
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.Proxy = nil // some clusters give each pod HTTP_PROXY, and that proxy would get the token
 	transport.TLSClientConfig = &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	transport.MaxIdleConnsPerHost = 16 // the trigger sends several events at once, and the default is 2
 	return &Sender{

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -135,6 +136,32 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	})
 	if err != nil || response.Status != http.StatusTemporaryRedirect || followed {
 		t.Errorf("%+v, %v, followed %t", response, err, followed)
+	}
+}
+
+// Go reads HTTP_PROXY once in a process, so the test runs again in a process that has the variable from its start.
+// Case ET-42 in test/cases.
+func TestNoProxyGetsAnEventOrItsToken(t *testing.T) {
+	const sinkVariable = "SINK_BEHIND_PROXY"
+	if sink := os.Getenv(sinkVariable); sink != "" {
+		sender, err := NewSender(SinkConfig{URL: sink})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if response, err := sender.Send(t.Context(), NewDiverged(etcd, diverged(), noon), wantReply); !response.Accepted() {
+			t.Fatal(response.Status, err)
+		}
+		return
+	}
+	sink := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer sink.Close()
+	proxy := httptest.NewServer(http.NotFoundHandler())
+	defer proxy.Close()
+	again := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+	// Go takes no proxy for 127.0.0.1. This address leads to the same server.
+	again.Env = []string{"HTTP_PROXY=" + proxy.URL, sinkVariable + "=" + strings.Replace(sink.URL, "127.0.0.1", "0.0.0.0", 1)}
+	if out, err := again.CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
 	}
 }
 
