@@ -5,9 +5,13 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 func TestPlanShowsTheJobsAndCreatesNone(t *testing.T) {
@@ -36,4 +40,27 @@ func TestTheCommandsShowTheJobAndWhatWasNotRehearsed(t *testing.T) {
 			t.Errorf("%s: exit code %d %s:\n%s", command, code, text, out)
 		}
 	}
+}
+
+func TestStatusQuotesTheOutputOfAFailedHookWithTheRightsOfItsUser(t *testing.T) {
+	const failure = "container snapshot ended with exit code 1: Error"
+	set := newStatefulSet(markHalted, reportedAs(roll.PhaseHalted, roll.ReasonHookFailed,
+		"hooks.before (CronJob backup) has failed: "+failure+"; to see its log, run: kubectl -n db logs job/etcd-before-1"),
+		recording(`"jobs":{"current":{"kind":"before","name":"etcd-before-1","target":"`+newRevision+`","index":-1,"cronJob":"backup",`+
+			`"failure":"`+failure+`"}}`))
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "db", Name: "etcd-before-1-x7k2p", Labels: map[string]string{batchv1.JobNameLabel: "etcd-before-1"},
+	}}
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{
+		{Name: "snapshot", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1}}},
+		{Name: "upload", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}},
+	}
+	c := newTestCluster(append(withPods(set, oldRevision), pod)...)
+	for _, command := range []string{"status", "wait"} {
+		out := outputOf(t, c, command, "etcd")
+		if !strings.Contains(out, "log of snapshot: fake logs") || strings.Contains(out, "upload") { // the words of client-go's fake
+			t.Errorf("%s:\n%s", command, out)
+		}
+	}
+	wantOutput(t, "status-hook-failed", outputOf(t, c, "status", "etcd"))
 }

@@ -4,13 +4,19 @@ import (
 	"strings"
 	"testing"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-func TestAFailedHookShowsTheEndOfItsLog(t *testing.T) {
-	end := &corev1.ContainerStateTerminated{ExitCode: 1, Message: strings.Repeat("fetching snapshot\n", 100) + "no space left on device\n"}
+// Case ET-42 in test/cases.
+func TestOfAFailedHookOnlyItsEndIsStored(t *testing.T) {
+	end := &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled", Message: "copying /customers/acme\n"}
 	pod := corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{State: corev1.ContainerState{Terminated: end}}}}}
-	if words := hookTrouble([]corev1.Pod{pod}, nil); len(words) > maxWords || !strings.HasSuffix(words, "no space left on device") {
-		t.Error(words)
+	job := &batchv1.Job{Status: batchv1.JobStatus{Conditions: []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue}}}}
+	state, words, _ := judgeHook(job, []corev1.Pod{pod}, nil)
+	if state != roll.JobFailed || strings.Contains(words, "acme") || !strings.HasSuffix(words, "exit code 137: OOMKilled") {
+		t.Error(state, words)
 	}
 }

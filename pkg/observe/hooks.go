@@ -89,12 +89,15 @@ func ownContainersEnded(job *batchv1.Job, pod *corev1.Pod) (ended, failed bool) 
 }
 
 // hookTrouble says what is wrong with the latest pod, or why there is none. It is "" if nothing is.
+//
+// It leaves out the termination message, which is the hook's own output. Whoever may read the StatefulSet or its Events
+// would get that, also without the permission to read logs.
 func hookTrouble(pods []corev1.Pod, warnings []corev1.Event) string {
 	if len(pods) > 0 {
 		pod := slices.MaxFunc(pods, func(a, b corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 		for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 			if end := c.State.Terminated; end != nil && end.ExitCode != 0 {
-				return strings.TrimSuffix(fmt.Sprintf("container %s ended with exit code %d: %s", c.Name, end.ExitCode, lastLines(end.Message)), ": ")
+				return strings.TrimSuffix(fmt.Sprintf("container %s ended with exit code %d: %s", c.Name, end.ExitCode, end.Reason), ": ")
 			}
 			if wait := c.State.Waiting; wait != nil && wait.Message != "" {
 				return fmt.Sprintf("container %s: %s: %s", c.Name, wait.Reason, wait.Message)
@@ -105,13 +108,4 @@ func hookTrouble(pods []corev1.Pod, warnings []corev1.Event) string {
 		}
 	}
 	return latestOf(warnings).Message
-}
-
-// lastLines keeps the end of a long termination message. It is then the tail of a log, whose last line has the cause.
-func lastLines(message string) string {
-	message = strings.TrimSpace(safetext.Foreign(message))
-	for len(message) > detailLength && strings.Contains(message, "\n") {
-		_, message, _ = strings.Cut(message, "\n")
-	}
-	return message
 }

@@ -8,16 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	resources "k8s.io/component-helpers/resource"
 
 	"github.com/etcdroll/etcdroll/internal/advice/diagnosis"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 // The scheduler only counts the nodes that it has turned down, and names no label, zone or amount. This file takes those
@@ -60,27 +57,4 @@ func describeNodes(selector *corev1.NodeSelector) string {
 		terms = append(terms, strings.Join(rules, " and "))
 	}
 	return strings.Join(terms, ", or ")
-}
-
-// demandsOfJob is for the pod of a rehearsal or a hook, whose other troubles the function reports. A rehearsal mounts no
-// claim of the member, so its own node affinity has the zone of that volume.
-func demandsOfJob(ctx context.Context, c *plugin.Cluster, namespace string, job *roll.Job) (list []diagnosis.Witnesses) {
-	if job == nil || job.Over {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	pods, err := c.Client.CoreV1().Pods(namespace).List(ctx, metav1.ListOptions{LabelSelector: batchv1.JobNameLabel + "=" + job.Name})
-	if err != nil {
-		return nil
-	}
-	findsNoNode := func(c corev1.PodCondition) bool { return c.Reason == corev1.PodReasonUnschedulable }
-	for _, pod := range pods.Items {
-		if slices.ContainsFunc(pod.Status.Conditions, findsNoNode) {
-			w := diagnosis.Witnesses{Pod: pod.Name, Command: describePod}
-			quoteDemands(ctx, c, &w, &pod)
-			list = append(list, w)
-		}
-	}
-	return list
 }

@@ -85,7 +85,7 @@ func readOwnEvidence(ctx context.Context, c *plugin.Cluster, set *appsv1.Statefu
 	}
 	e.services = e.readServices(ctx, c, set, pods)
 	e.deleted = readDeletedClaims(ctx, c, set, pods)
-	e.jobPods = demandsOfJob(ctx, c, set.Namespace, observe.Read(set, nil, c.Clock()).Record.Jobs.Current)
+	e.jobPods = witnessesOfJob(ctx, c, set.Namespace, observe.Read(set, nil, c.Clock()).Record.Jobs.Current)
 	for _, pod := range pods {
 		if pod == nil {
 			continue

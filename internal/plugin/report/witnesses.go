@@ -21,7 +21,7 @@ import (
 
 const describePod = "kubectl describe pod POD"
 
-// witnesses quotes each pod that is down or late, or whose Warning repeats, and a Job's pod that finds no node.
+// witnesses quotes each pod that is down or late, or whose Warning repeats, and a Job's pod that finds no node or has failed.
 func (e *Evidence) witnesses(c diagnosis.Cluster) (list []diagnosis.Witnesses) {
 	for _, r := range c.Rows {
 		if !c.IsDownOrLate(r) && e.warnings[r.Name] == "" {
@@ -78,7 +78,7 @@ func (e *Evidence) readWitnesses(ctx context.Context, c *plugin.Cluster, pod *co
 		case !hasRun, state.NodeSilent:
 			continue
 		case s.Name != failure.Container:
-			words = diagnosis.ReadLog(readLog(ctx, c, pod, corev1.PodLogOptions{Container: s.Name, TailLines: new(int64(1000))})).LastWords
+			words = lastWordsOf(ctx, c, pod, s.Name)
 		case s.State.Running != nil:
 			command += " --previous"
 		}
@@ -94,6 +94,10 @@ func (e *Evidence) readWitnesses(ctx context.Context, c *plugin.Cluster, pod *co
 		}
 	}
 	return w
+}
+
+func lastWordsOf(ctx context.Context, c *plugin.Cluster, pod *corev1.Pod, container string) []string {
+	return diagnosis.ReadLog(readLog(ctx, c, pod, corev1.PodLogOptions{Container: container, TailLines: new(int64(1000))})).LastWords
 }
 
 // stateOf is "" for a container that runs for the first time, or only waits for those before it.
