@@ -3,6 +3,7 @@ package kubectl
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -54,6 +55,49 @@ func TestThePlanOfAPullRequestShowsNoPassword(t *testing.T) {
 				t.Errorf("%s: %s", field, out)
 			}
 		}
+	}
+}
+
+// Case ET-42 in test/cases.
+func TestNoCommandPrintsThePasswordOfAURL(t *testing.T) {
+	plain := exampleWith(t)
+	urls := regexp.MustCompile(`https?://`).FindAllStringIndex(plain, -1)
+	if len(urls) < 5 {
+		t.Fatalf("the example has only %d URLs", len(urls))
+	}
+	file := func(text string) string {
+		name := filepath.Join(t.TempDir(), "etcd.yaml")
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return name
+	}
+	// With the long one, a message is cut before the @. With the others, etcd cannot parse the URL, or finds another host.
+	for _, login := range []string{"root:sesame7@", "root:sesame" + strings.Repeat("7", 600) + "@", "root:sesame%zz@", "root:a/sesame@"} {
+		for _, at := range urls {
+			secret := file(plain[:at[1]] + login + plain[at[1]:])
+			for _, args := range [][]string{
+				{"plan", "-f", secret, "--against", oldExample}, {"plan", "-f", oldExample, "--against", secret}, {"adopt", "-f", secret},
+			} {
+				got := withoutCluster(t, "", append(args, "-o", "json")...)
+				if out := got.out + got.errOut + got.err; strings.Contains(out, "sesame") {
+					t.Errorf("%s, with %.20s in %.40q: %s", args[0], login, plain[at[0]:], out)
+				}
+			}
+		}
+	}
+}
+
+// Case ET-42 in test/cases.
+func TestThePasswordOfAListedPeerURLIsNeitherStoredNorPrinted(t *testing.T) {
+	c := newTestCluster(withPods(newStatefulSet(markConverged, changeTemplate), oldRevision)...)
+	for i := range c.members {
+		c.members[i].Peers = append(peers(3), guard.Peer{ID: 0xb0, URLs: "http://root:sesame7@etcd-3.etcd:2380"})
+	}
+	functionChecks(t, c, 12)
+	out := storedMessage(t, c) + everyOutput(t, c)
+	if strings.Contains(out, "sesame") || !strings.Contains(out, "@etcd-3.etcd:2380") {
+		t.Error(out)
 	}
 }
 

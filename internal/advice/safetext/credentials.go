@@ -10,9 +10,7 @@ const Hidden = "(hidden)"
 
 // mask hides the values that their form or their name shows to be credentials.
 func mask(text string) string {
-	for _, form := range credentialForms {
-		text = form.ReplaceAllString(text, "${before}"+Hidden+"${after}")
-	}
+	text = WithoutLogins(hide(text, credentialForms))
 	text = lineOfBase64.ReplaceAllStringFunc(text, func(line string) string {
 		if isPathOrDigest := line == strings.ToLower(line); isPathOrDigest {
 			return line
@@ -21,6 +19,21 @@ func mask(text string) string {
 	})
 	for _, place := range credentialPlaces {
 		text = place.mask(text)
+	}
+	return text
+}
+
+// WithoutLogins hides the password or token of each URL in the text.
+func WithoutLogins(text string) string {
+	if !strings.Contains(text, "@") { // nearly each message, and patterns are slow
+		return text
+	}
+	return hide(text, loginForms)
+}
+
+func hide(text string, forms []*regexp.Regexp) string {
+	for _, form := range forms {
+		text = form.ReplaceAllString(text, "${before}"+Hidden+"${after}")
 	}
 	return text
 }
@@ -34,6 +47,9 @@ var credentialForms = []*regexp.Regexp{
 	regexp.MustCompile(`(?P<before>\b(?:key|range_end):\\")[^"]*(?P<after>\\")`),
 	// etcdctl also reads a password from its standard input.
 	regexp.MustCompile(`(?P<before>\b(?:echo|printf) )[^|;&$\n]+(?P<after> \|[^|;&\n]*(?:--user|user add|passw))`),
+}
+
+var loginForms = []*regexp.Regexp{
 	// In a URL, the digits after a colon may be a port, and an @ may lead the digest of an image.
 	regexp.MustCompile(`(?P<before>://[^\s/:@\[]*:)(?:[^\s/]+|\d*[^\d\s/,@"][^\s@"]*)(?P<after>@)`),
 	regexp.MustCompile(`(?P<before>\b(?:https?|s3|ssh|git)://)[^\s/:@]+(?P<after>@)`),

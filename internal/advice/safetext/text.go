@@ -11,6 +11,7 @@ import (
 // Quoted makes a value that a person wrote safe and short enough for a message. Spaces
 // stay, and invisible characters are spelled out, because they may be the mistake.
 func Quoted(value string) string {
+	value = WithoutLogins(value)
 	if runes := []rune(value); len(runes) > 80 {
 		value = string(runes[:77]) + "..."
 	}
@@ -32,9 +33,9 @@ func JoinErrors(errs ...error) error {
 }
 
 // OneLine makes a text from another program or person safe for a message: printable, on one
-// line, and with at most maxLength characters.
+// line, without the password of a URL, and with at most maxLength characters.
 func OneLine(text string, maxLength int) string {
-	text = strings.Join(strings.FieldsFunc(text, func(r rune) bool {
+	text = strings.Join(strings.FieldsFunc(WithoutLogins(text), func(r rune) bool {
 		return unicode.IsSpace(r) || unicode.IsControl(r) || r == unicode.ReplacementChar
 	}), " ")
 	if runes := []rune(text); len(runes) > maxLength {

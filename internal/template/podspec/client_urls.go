@@ -95,6 +95,7 @@ func parseClientURL(text string) (ClientURL, bool) {
 		return ClientURL{}, false
 	}
 	rest, _, _ = strings.Cut(rest, "/")
+	rest = rest[strings.LastIndexByte(rest, '@')+1:] // a login is no part of the host, which messages quote
 	colon := strings.LastIndexByte(rest, ':')
 	if colon < 0 {
 		return ClientURL{}, false
