@@ -2,6 +2,9 @@ package guard
 
 // Claims says which PersistentVolumeClaims with the data of a member are being deleted.
 type Claims struct {
+	// Denied says that the function lacks the permission to read them. If only a person lacks it, Read is No, and this is false.
+	Denied bool
+
 	Read    Answer         // No: the right to read them is missing. Unknown: no deletion of a pod was in question
 	Deleted []DeletedClaim // by the index of the pod
 

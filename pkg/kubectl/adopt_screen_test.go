@@ -42,7 +42,7 @@ func TestAnAdoptionFitsOneScreenAndLosesNoFinding(t *testing.T) {
 				t.Errorf("%d rows:\n%s\nwith -o wide:\n%s", rows, screen, wide)
 			}
 			var report struct{ Findings []check.Finding }
-			if err := json.Unmarshal([]byte(adopt("-o", "json")), &report); err != nil || len(report.Findings) < 5 {
+			if err := json.Unmarshal([]byte(adopt("-o", "json")), &report); err != nil || len(report.Findings) < 4 {
 				t.Fatal(err, report)
 			}
 			for _, f := range report.Findings {

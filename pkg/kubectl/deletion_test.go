@@ -2,18 +2,15 @@ package kubectl
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -23,8 +20,7 @@ import (
 
 // These tests are about the commands that delete a pod, in each output that can have one.
 
-// functionChecks lets the real observer and roll.Next check every ten seconds, and stores what they write. This function
-// may not read claims.
+// functionChecks lets the real observer and roll.Next check every ten seconds, and stores what they write.
 func functionChecks(t *testing.T, c *testCluster, checks int) {
 	t.Helper()
 	start := noon
@@ -134,8 +130,8 @@ func TestNoCommandDeletesAPodBeforeTheVolumeOfItsDeletedClaimIsRetained(t *testi
 			c.members[i] = guard.Member{Problem: guard.Unreachable}
 		}
 		functionChecks(t, c, 12)
-		if message := storedMessage(t, c); !strings.Contains(message, "delete pod etcd-0") || !strings.Contains(message, "command status") {
-			t.Errorf("the function, which may not read claims: %s", message)
+		if message := storedMessage(t, c); strings.Contains(message, "delete pod") {
+			t.Errorf("the function: %s", message)
 		}
 		for line := range strings.Lines(everyOutput(t, c)) {
 			if strings.Contains(line, "delete pod etcd") && (policy == "Delete" || !strings.Contains(line, "patch pv")) {
@@ -239,25 +235,23 @@ func TestNoOutputOffersToRestartAMemberThatDefragments(t *testing.T) {
 	wantOutput(t, "status-busy", outputOf(t, c, "status", "etcd"))
 }
 
-// The owner has paused the rollout, as the runbook says for a function that may not read claims.
 // Case SS-50 in test/cases.
-func TestAResumeDestroysNoVolumeWhoseClaimIsBeingDeleted(t *testing.T) {
+func TestAResumeNamesThePodThatItsClaimKeepsFromTheRollout(t *testing.T) {
 	paused := func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" }
 	for name, c := range map[string]struct {
 		policy   corev1.PersistentVolumeReclaimPolicy
 		revision string
-		exitCode int
 		isNamed  bool
 	}{
-		"the volume would go":       {"Delete", oldRevision, 1, true},
-		"the volume is retained":    {"Retain", oldRevision, 0, true},
-		"the rollout skips the pod": {"Delete", newRevision, 0, false},
+		"the volume would go":       {"Delete", oldRevision, true},
+		"the volume is retained":    {"Retain", oldRevision, true},
+		"the rollout skips the pod": {"Delete", newRevision, false},
 	} {
 		cluster := newTestCluster(append(deletedClaim("etcd-2", c.policy), newStatefulSet(markConverged, changeTemplate, paused),
 			newPod(0, oldRevision), newPod(1, oldRevision), newPod(2, c.revision, mountsItsClaim))...)
 		code, failure := cluster.run(t, "resume", "etcd")
 		staysPaused, said := events.IsPaused(cluster.getStatefulSet(t).Annotations), cluster.out.String()+failure
-		if code != c.exitCode || staysPaused != (code != 0) || strings.Contains(said, "data-etcd-2") != c.isNamed {
+		if code != 0 || staysPaused || strings.Contains(said, "data-etcd-2") != c.isNamed {
 			t.Errorf("%s: exit code %d, paused %t: %s", name, code, staysPaused, said)
 		}
 	}
@@ -274,18 +268,13 @@ func TestWaitAndDoctorWarnOfAClaimThatIsBeingDeleted(t *testing.T) {
 	}
 }
 
-func TestResumeAndApproveSayThatTheyCouldNotReadTheClaims(t *testing.T) {
-	paused := func(set *appsv1.StatefulSet) { set.Annotations[events.AnnotationPaused] = "true" }
-	for _, line := range []string{"resume etcd", "resume --all", "approve etcd"} {
-		for forbidden, notes := range map[string]bool{"persistentvolumeclaims": true, "pods": true, "nodes": false} {
-			c := newTestCluster(waitingFor(roll.PhasePaused, roll.ReasonNotApproved, paused), newPod(0, oldRevision, mountsItsClaim))
-			c.client.PrependReactor("*", forbidden, func(clienttesting.Action) (bool, runtime.Object, error) {
-				return true, nil, apierrors.NewForbidden(corev1.Resource(forbidden), "", errors.New("no"))
-			})
-			code, failure := c.run(t, strings.Fields(line)...)
-			if code != 0 || strings.Contains(c.out.String(), "could not read the claims") != notes {
-				t.Errorf("%s without %s: exit code %d: %s%s", line, forbidden, code, c.out.String(), failure)
-			}
-		}
+func TestAPersonsMissingPermissionForClaimsFailsNoPlan(t *testing.T) {
+	c := newTestCluster(newStatefulSet(markConverged, changeTemplate),
+		newPod(0, oldRevision, mountsItsClaim), newPod(1, oldRevision, mountsItsClaim), newPod(2, oldRevision, mountsItsClaim))
+	c.forbid("get", "persistentvolumeclaims")
+	if code, failure := c.run(t, "plan", "etcd"); code != 0 {
+		t.Errorf("exit code %d: %s%s", code, c.out.String(), failure)
 	}
+	functionChecks(t, c, 1) // now the function lacks it too
+	wantOutput(t, "status-claims-unreadable", outputOf(t, c, "status", "etcd"))
 }

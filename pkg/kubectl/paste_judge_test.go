@@ -120,7 +120,7 @@ func (w *pasteWorld) judge(printouts []printout) (found []breach) {
 				tried[c.line] = harms
 			}
 			for _, h := range harms {
-				if !w.names(p, c, h) {
+				if !namedBy[h].MatchString(c.text) {
 					blame("a command "+string(h)+", and does not say so", "%s", c.line)
 				}
 			}
@@ -139,11 +139,6 @@ func (w *pasteWorld) judge(printouts []printout) (found []breach) {
 	return found
 }
 
-func (w *pasteWorld) names(p printout, c printedCommand, h harm) bool {
-	cannotKnow := h == losesCopy && p.source == fromAnnotation && !w.mayReadClaims && !w.leavesAtStop
-	return cannotKnow && sendsToStatus.MatchString(c.text) || namedBy[h].MatchString(c.text)
-}
-
 func podsCalledDamaged(p printout) (pods []string) {
 	for _, found := range calledDamaged.FindAllStringSubmatch(p.text, -1) {
 		pods = append(pods, found[1])
@@ -159,13 +154,11 @@ func podsCalledDamaged(p printout) (pods []string) {
 	return pods
 }
 
-// judgeFunction is about what the function has done by itself. Its repairs may pass a hold, and without the permission
-// it cannot see that a claim is being deleted.
+// judgeFunction is about what the function has done by itself. Its repairs may pass a hold.
 func (w *pasteWorld) judgeFunction() (found []breach) {
 	for _, h := range w.harms {
-		cannotKnow := h.harm == losesCopy && !w.mayReadClaims && !w.leavesAtStop
 		wasToldTo := h.harm == losesCopy && w.hookIsWaived()
-		isExcused := h.harm == endsHold || cannotKnow || wasToldTo
+		isExcused := h.harm == endsHold || wasToldTo
 		if h.by == byFunction && !isExcused {
 			found = append(found, breach{"the function " + string(h.harm), fmt.Sprint("with etcd-", h.pod)})
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -276,6 +277,9 @@ func (t *telling) cure() {
 		t.report(t.judge([]printout{status})...)
 		if first := slices.IndexFunc(status.commands, printedCommand.acts); first >= 0 {
 			t.follow(status.commands[first])
+		} else if strings.Contains(status.text, "may not get persistentvolumeclaims") {
+			t.tell("the person gives the function the permission that status names")
+			t.mayReadClaims = true
 		}
 		t.wait(3 * time.Minute)
 	}

@@ -101,6 +101,7 @@ func TestPlanJudgesAChangeWhileEtcdrollRestartsAMember(t *testing.T) {
 
 func TestAHarmlessChangePassesAtEachMomentOfAHealthyRollout(t *testing.T) {
 	for _, at := range []site{{}, {parallel: true, probesPort: true}, {onDelete: true, mayRepair: true}} {
+		at.mayReadClaims = true
 		w := newPasteWorld(at)
 		ownerApplies(blueprint{memory: 2048})(w)
 		restarts := 0

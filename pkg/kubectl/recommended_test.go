@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +16,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 )
 
-// recommendedInstallation has what the chart value recommended adds, except the variable or policy with this name.
+// recommendedInstallation has all protections, except the variable or policy with this name.
 func recommendedInstallation(except string) []runtime.Object {
 	objects := installationIn("db")
 	variables := map[string]corev1.EnvVar{
@@ -36,8 +37,9 @@ func recommendedInstallation(except string) []runtime.Object {
 
 func TestAdoptAndDoctorSayInOneLineWhatIsOff(t *testing.T) {
 	for lacking, want := range map[string]string{
-		"nothing": "", "delete pods/": "repairPods", "create jobs/": "jobs", "etcdroll-lock-db": "lockPolicy",
-		"etcdroll-function-changes-db": "functionChanges", "ETCDROLL_LISTEN_EVICTIONS": "evictions", "ETCDROLL_REHEARSE": "rehearse by default",
+		"nothing": "", "delete pods/": "repairPods", "patch statefulsets/status": "setCurrentRevision", "list services/": "services",
+		"create jobs/": "jobs", "etcdroll-lock-db": "lockPolicy",
+		"etcdroll-function-changes-db": "functionChanges", "ETCDROLL_LISTEN_EVICTIONS": "evictions", "ETCDROLL_REHEARSE": "rehearse",
 	} {
 		for _, command := range []string{"adopt etcd", "doctor"} {
 			cluster := newTestCluster(append(withPods(unmanagedStatefulSet(), oldRevision), recommendedInstallation(lacking)...)...)
@@ -46,13 +48,27 @@ func TestAdoptAndDoctorSayInOneLineWhatIsOff(t *testing.T) {
 			_, findings := findingsOf(t, cluster, strings.Fields(command)...)
 			got := ""
 			if i := slices.IndexFunc(findings, func(f check.Finding) bool { return f.Code == "ProtectionsOff" }); i >= 0 {
-				got = strings.TrimPrefix(findings[i].What, "these protections are off: ")
+				got = regexp.MustCompile(`^these protections are off: | \(.*?\)`).ReplaceAllString(findings[i].What, "")
 			}
 			if got != want {
 				t.Errorf("%s without %s: %q is off, want %q", command, lacking, got, want)
 			}
 		}
 	}
+}
+
+func TestDoctorTellsTheOwnerOfANamespaceInOneNoteWhatIsMissing(t *testing.T) {
+	cluster := newTestCluster(append(withPods(newStatefulSet(markConverged), oldRevision), recommendedInstallation("ETCDROLL_LISTEN_EVICTIONS")...)...)
+	setRollFnRights(cluster, granted)
+	denyRollFn(cluster, "patch statefulsets/status")
+	cluster.forbid("*", "mutatingadmissionpolicybindings")
+	cluster.forbid("*", "validatingadmissionpolicybindings")
+	_, findings := findingsOf(t, cluster, "doctor")
+	notes := slices.DeleteFunc(findings, func(f check.Finding) bool { return f.Severity != check.Note || f.Check == "Versions" })
+	if len(notes) != 1 {
+		t.Fatalf("%+v", notes)
+	}
+	wantOutput(t, "doctor-owner", notes[0].What+"\n"+notes[0].Remedy+"\n")
 }
 
 func TestPlanKnowsThatTheInstallationRehearses(t *testing.T) {

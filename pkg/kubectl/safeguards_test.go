@@ -15,7 +15,6 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/test/golden"
 )
 
 var lockPolicy = metav1.ObjectMeta{Name: "etcdroll-lock-db", Labels: map[string]string{"app.kubernetes.io/part-of": "etcdroll"}}
@@ -70,42 +69,26 @@ func notesAboutOptionalParts(t *testing.T, c *testCluster, args ...string) (code
 	return codes, notes
 }
 
-func TestAdoptAndDoctorNameTheOptionalPartsThatAreMissing(t *testing.T) {
+func TestOnlyABoundPolicyThatCoversTheNamespaceProtectsTheLock(t *testing.T) {
 	for name, c := range map[string]struct {
-		policies       []runtime.Object
-		denied, hidden string
-		want           string
+		policies []runtime.Object
+		isOn     bool
 	}{
-		"all parts":                    {policies: mutatingLock("db")},
-		"the validating policy":        {policies: validatingLock("etcdroll-lock", admissionv1.Deny)},
-		"no policy":                    {want: "NoLockPolicy"},
-		"a policy for another place":   {policies: mutatingLock("other"), want: "NoLockPolicy"},
-		"a binding without its policy": {policies: mutatingLock("db")[1:], want: "NoLockPolicy"},
-		"a policy that only warns":     {policies: validatingLock("etcdroll-lock", admissionv1.Warn), want: "NoLockPolicy"},
-		"another policy of etcdroll":   {policies: validatingLock("etcdroll-function-changes", admissionv1.Deny), want: "NoLockPolicy"},
-		"no right to see policies":     {hidden: "mutatingadmissionpolicybindings", want: "LockPolicyNotChecked"},
-		"may not delete pods":          {policies: mutatingLock("db"), denied: "delete pods/", want: "MayNotDeletePods"},
-		"may not patch the status":     {policies: mutatingLock("db"), denied: "patch statefulsets/status", want: "MayNotSetRevision"},
+		"the mutating policy":          {mutatingLock("db"), true},
+		"the validating policy":        {validatingLock("etcdroll-lock", admissionv1.Deny), true},
+		"no policy":                    {},
+		"a policy for another place":   {policies: mutatingLock("other")},
+		"a binding without its policy": {policies: mutatingLock("db")[1:]},
+		"a policy that only warns":     {policies: validatingLock("etcdroll-lock", admissionv1.Warn)},
+		"another policy of etcdroll":   {policies: validatingLock("etcdroll-function-changes", admissionv1.Deny)},
 	} {
-		t.Run(name, func(t *testing.T) {
-			for command, cluster := range map[string]*testCluster{"adopt etcd": clusterWithEtcdroll(unmanagedStatefulSet()), "doctor": doctorCluster(nil)} {
-				cluster.add(t, c.policies...)
-				cluster.forbid("list", c.hidden)
-				denyRollFn(cluster, c.denied)
-				codes, notes := notesAboutOptionalParts(t, cluster, strings.Fields(command)...)
-				if codes != c.want || len(notes) == 1 && !golden.Matches(t, "", notes[0].What+"\n"+notes[0].Remedy) {
-					t.Errorf("%s: want %q: %v", command, c.want, notes)
-				}
+		for command, cluster := range map[string]*testCluster{"adopt etcd": clusterWithEtcdroll(unmanagedStatefulSet()), "doctor": doctorCluster(nil)} {
+			cluster.add(t, c.policies...)
+			_, findings := findingsOf(t, cluster, strings.Fields(command)...)
+			if note := wantFinding(t, findings, "ProtectionsOff"); strings.Contains(note.What, "lockPolicy (") == c.isOn {
+				t.Errorf("%s with %s: %s", command, name, note.What)
 			}
-		})
-	}
-}
-
-func TestAdoptSaysThatItCannotSeeTheRightsForARepair(t *testing.T) {
-	cluster := clusterWithEtcdroll(unmanagedStatefulSet(), mutatingLock("db")...)
-	cluster.forbid("create", "localsubjectaccessreviews")
-	if codes, _ := notesAboutOptionalParts(t, cluster, "adopt", "etcd"); codes != "RepairNotChecked" {
-		t.Error(codes)
+		}
 	}
 }
 
@@ -114,7 +97,6 @@ func TestAdoptSaysThatRepairPodsIsNotEnoughForOnDelete(t *testing.T) {
 		s.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}
 	})
 	cluster := clusterWithEtcdroll(set, validatingLock("etcdroll-repair-pods-db", admissionv1.Deny)...)
-	if codes, _ := notesAboutOptionalParts(t, cluster, "adopt", "etcd"); codes != "MayDeleteOnlyBrokenPods" {
-		t.Error(codes)
-	}
+	_, findings := findingsOf(t, cluster, "adopt", "etcd")
+	wantFinding(t, findings, "MayDeleteOnlyBrokenPods")
 }

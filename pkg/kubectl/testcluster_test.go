@@ -172,6 +172,10 @@ func (a testAPI) Secret(ctx context.Context, namespace, name string) (*corev1.Se
 	return a.client.CoreV1().Secrets(namespace).Get(ctx, name, metav1.GetOptions{})
 }
 
+func (a testAPI) Claim(ctx context.Context, namespace, name string) (*corev1.PersistentVolumeClaim, error) {
+	return a.client.CoreV1().PersistentVolumeClaims(namespace).Get(ctx, name, metav1.GetOptions{})
+}
+
 func (a testAPI) Budgets(ctx context.Context, namespace string) ([]policyv1.PodDisruptionBudget, error) {
 	list, err := a.client.PolicyV1().PodDisruptionBudgets(namespace).List(ctx, metav1.ListOptions{})
 	if err != nil {

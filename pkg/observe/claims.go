@@ -2,7 +2,6 @@ package observe
 
 import (
 	"context"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -14,12 +13,6 @@ import (
 // claimReader is the part of JobReader that reads a claim. Without it, etcdroll acts as if it lacked the permission.
 type claimReader interface {
 	Claim(ctx context.Context, namespace, name string) (*corev1.PersistentVolumeClaim, error)
-}
-
-// claimRights is an API that can ask before it reads. Most installations lack the permission, and an audit log should
-// not show refused requests at each step.
-type claimRights interface {
-	MayGetClaims(ctx context.Context, namespace string) (bool, error)
 }
 
 // dependsOnClaims says that the decision deletes a pod, prepares that, or advises it. It was made without the claims, so
@@ -38,25 +31,15 @@ func (s *Observation) dependsOnClaims(d roll.Decision) bool {
 	case s.Intent.Kind == roll.Evict:
 		return acts
 	}
-	return len(s.Outdated()) > 0 && (acts || advises || s.Status.Reason == roll.ReasonClaimDeleted)
+	blockedByThem := s.Status.Reason == roll.ReasonClaimDeleted || s.Status.Reason == roll.ReasonClaimsUnreadable
+	return len(s.Outdated()) > 0 && (acts || advises || blockedByThem)
 }
 
-func (o *Observer) readClaims(ctx context.Context, s *Observation) error {
+func (o *Observer) readClaims(ctx context.Context, s *Observation) (err error) {
 	s.Claims.Read = guard.No
-	api, readsClaims := o.API.(claimReader)
-	if !readsClaims {
-		return nil
+	if api, readsClaims := o.API.(claimReader); readsClaims {
+		s.Claims, err = claims.Read(ctx, api.Claim, s.Object, s.PodObjects)
 	}
-	if rights, asks := o.API.(claimRights); asks {
-		may, err := allowed(rights.MayGetClaims(ctx, s.Target.Namespace))
-		if err != nil {
-			return fmt.Errorf("ask for the permission to get persistentvolumeclaims in %s: %w", s.Target.Namespace, err)
-		}
-		if may != guard.Yes {
-			return nil
-		}
-	}
-	var err error
-	s.Claims, err = claims.Read(ctx, api.Claim, s.Object, s.PodObjects)
+	s.Claims.Denied = s.Claims.Read == guard.No && !s.forPerson
 	return err
 }

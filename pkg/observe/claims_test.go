@@ -2,11 +2,13 @@ package observe
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -18,10 +20,11 @@ type withDeletedClaims struct {
 	mayGet bool
 }
 
-func (c withDeletedClaims) MayGetClaims(context.Context, string) (bool, error) { return c.mayGet, nil }
-
 func (c withDeletedClaims) Claim(ctx context.Context, namespace, name string) (*corev1.PersistentVolumeClaim, error) {
 	claim, err := c.fakeCluster.Claim(ctx, namespace, name)
+	if !c.mayGet {
+		return nil, apierrors.NewForbidden(corev1.Resource("persistentvolumeclaims"), name, errors.New("no Role allows it"))
+	}
 	claim.DeletionTimestamp = &metav1.Time{Time: noon}
 	return claim, err
 }
@@ -37,10 +40,12 @@ func TestTheClaimsAreReadOnlyBeforeADeletion(t *testing.T) {
 	}{
 		"before a step":          {newFakeCluster(3).withNewTemplate(), roll.Intent{}, true, true, roll.ReasonClaimDeleted},
 		"before an eviction":     {newFakeCluster(3), evict, true, true, roll.ReasonClaimDeleted},
-		"without the permission": {newFakeCluster(3).withNewTemplate(), roll.Intent{}, false, false, roll.ReasonReplacing},
+		"without the permission": {newFakeCluster(3).withNewTemplate(), roll.Intent{}, false, true, roll.ReasonClaimsUnreadable},
+		"a drain without it":     {newFakeCluster(3), evict, false, true, roll.ReasonEvicting},
 		"without a rollout":      {newFakeCluster(3), roll.Intent{}, true, false, roll.ReasonConverged},
 	} {
 		for name, pod := range c.cluster.Pods {
+			pod.Spec.NodeName = "node-a"
 			pod.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{
 				PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-" + name}}}}
 		}

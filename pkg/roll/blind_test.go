@@ -263,10 +263,17 @@ func TestABlindDrainBringsInNoNewTemplate(t *testing.T) {
 	}
 }
 
+// Case SS-50 in test/cases.
 func TestABlindFunctionOffersToDeleteNoReadyPod(t *testing.T) {
-	givenUp := with(onePodReplaced(), later(time.Minute), newTemplate("etcd-next"), maySetRevision, blind)
-	if o, _ := watched(givenUp, 10*time.Minute); o.Record.Command != "" {
-		t.Error(o.Status.Message)
+	for name, o := range map[string]Observed{
+		"one pod has a template that was given up": with(onePodReplaced(), later(time.Minute), newTemplate("etcd-next")),
+		"all pods have one":                        with(onePodReplaced(), updated(0), updated(1), later(time.Minute), newTemplate("etcd-next")),
+		"all pods have one that was reverted":      with(onePodReplaced(), updated(0), updated(1), later(time.Minute), newTemplate(oldRev)),
+	} {
+		o, _ = watched(with(o, maySetRevision, blind), 10*time.Minute)
+		if o.Record.Command != "" || !strings.HasSuffix(o.Status.Message, "runbooks.md#no-member-answers") {
+			t.Errorf("%s: %s", name, o.Status.Message)
+		}
 	}
 }
 

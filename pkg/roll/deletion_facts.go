@@ -18,8 +18,6 @@ func (o Observed) DeletionFacts() deletion.Facts {
 	return newView(o).deletionFacts(o.podsWhere(func(int) bool { return true })...)
 }
 
-const askStatusFirst = "First ask the plugin's command status, because etcdroll "
-
 func (v *view) deletionFacts(indexes ...int) deletion.Facts {
 	set := v.o.Set
 	answers := v.o.someMemberAnswers()
@@ -36,11 +34,8 @@ func (v *view) deletionFacts(indexes ...int) deletion.Facts {
 	}
 	f.Exchanged, f.NewMember = v.o.membersWereExchanged(), v.o.newMember()
 	f.Hazard, f.AcceptedHazard = v.o.hazards()
-	switch {
-	case v.o.Claims.Read == guard.No:
-		f.Unchecked = askStatusFirst + "may not read the claims."
-	case !answers && v.o.anyPod(v.o.runs):
-		f.Unchecked = askStatusFirst + "reaches no member."
+	if !answers && v.o.anyPod(v.o.runs) {
+		f.Unchecked = "First ask the plugin's command status, because etcdroll reaches no member."
 	}
 	if set.Strategy == guard.RollingUpdate && set.MaxUnavailable > 1 {
 		f.Unpaced = "rollingUpdate.maxUnavailable is more than 1"
@@ -160,6 +155,9 @@ func (o *Observed) quorumWithout(index int, counts func(i int) bool) bool {
 
 func (o *Observed) keepsClaim(i int) bool { return o.Claims.Of(i).Name == "" }
 
+// lacksClaimsOf is false for a pod without a node, because Kubernetes keeps no deleted claim for such a pod.
+func (o *Observed) lacksClaimsOf(i int) bool { return o.Claims.Denied && o.Pod(i).Node != "" }
+
 func (v *view) addClaims(f *deletion.Facts, pod *deletion.Pod, i int) {
 	var all deletion.Claims
 	for _, claim := range v.o.Claims.AllOf(i) {
@@ -171,6 +169,7 @@ func (v *view) addClaims(f *deletion.Facts, pod *deletion.Pod, i int) {
 	if len(all) > 0 {
 		pod.Claim, f.FurtherClaims[pod.Name] = all[0], all[1:]
 	}
+	pod.ClaimsUnread = v.o.lacksClaimsOf(i)
 	pod.OthersKeepClaims = v.o.quorumWithout(i, v.o.keepsClaim)
 }
 

@@ -64,16 +64,36 @@ func TestADrainPassesOnlyIfAQuorumKeepsItsClaims(t *testing.T) {
 	}
 }
 
-func TestWithoutTheRightToReadClaimsAnOfferSendsPeopleToStatusFirst(t *testing.T) {
-	for read, want := range map[guard.Answer]bool{guard.No: true, guard.Yes: false} {
-		o := with(outdated(3), crashing(1), func(o *Observed) { o.Claims.Read = read })
-		message := Next(with(o, func(o *Observed) { o.MaySetRevision = guard.No })).Message
-		if !strings.HasSuffix(message, "delete pod etcd-1") || strings.Contains(message, "command status") != want {
-			t.Errorf("read %d: %s", read, message)
+func claimsDenied(o *Observed) { o.Claims = guard.Claims{Read: guard.No, Denied: true} }
+
+// Case SS-50 in test/cases.
+func TestWithoutThePermissionForClaimsNoPodWithANodeIsDeletedOrOffered(t *testing.T) {
+	start := with(outdated(3), parallel, maySetRevision)
+	noRights := func(o *Observed) { o.MayDelete, o.MaySetRevision = guard.No, guard.No }
+	for name, o := range map[string]Observed{
+		"a routine step":        start,
+		"the leader is next":    with(start, ledBy(2)),
+		"under OnDelete":        with(start, underOnDelete),
+		"a repair":              with(start, crashing(1)),
+		"without a permission":  with(start, crashing(2), noRights),
+		"a silent member":       with(start, timesOut(1)),
+		"all run out of memory": with(start, crashing(0, 1, 2)),
+	} {
+		o, deleted := watched(with(o, claimsDenied), 10*time.Minute)
+		namesIt := strings.Contains(o.Status.Message, "may not get persistentvolumeclaims")
+		if deleted || strings.Contains(o.Status.Message, "delete pod") || o.Set.CurrentRevision != oldRev || !o.Blocked() || !namesIt {
+			t.Errorf("%s: deleted %t, current revision %s, %+v", name, deleted, o.Set.CurrentRevision, o.Status)
 		}
-		if _, deleted := watched(with(o, maySetRevision), time.Minute); !deleted {
-			t.Errorf("read %d: no repair", read)
-		}
+	}
+}
+
+func TestWithoutThePermissionForClaimsADrainAndItsMoveGoOn(t *testing.T) {
+	if d := Next(with(converged(3), evict(2), claimsDenied)); d.Step != StepEvict {
+		t.Errorf("the drain: %s", d)
+	}
+	stranded := with(newPool("old pool"), strands(1), claimsDenied)
+	if o, moved, _ := withJobs(stranded, 10*time.Minute, allJobs(JobPassed)); !moved {
+		t.Errorf("the pod without a node: %s", o.Status.Message)
 	}
 }
 

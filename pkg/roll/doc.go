@@ -171,5 +171,6 @@
 //   - I16, etcdroll neither deletes a pod nor offers to, unless package deletion has allowed it on the facts of this
 //     observation (deletion_facts.go), with each claim of the pod. No offer stops more than one member that serves.
 //     Only a drain may cost a copy of the data, and only if a healthy quorum keeps its claims.
-//     Without the permission to read claims, their deletion goes unseen, and each offer says so.
+//     Without the permission to read claims, only a drain and the move of a pod without a node go on. A blind function
+//     offers no Ready pod.
 package roll

@@ -73,6 +73,7 @@ const (
 	ReasonOutOfSpace             Reason = "OutOfSpace"
 	ReasonMemberBusy             Reason = "MemberBusy"
 	ReasonClaimDeleted           Reason = "ClaimDeleted"
+	ReasonClaimsUnreadable       Reason = "ClaimsUnreadable"
 	ReasonRecordLost             Reason = "RecordLost"
 	ReasonWriteUndone            Reason = "WriteUndone"
 	ReasonHookStuck              Reason = "HookStuck"
@@ -161,7 +162,7 @@ var Reasons = []Explanation{
 	because(ReasonHookFailed, "The Job of a hook has failed. It stays for a day, or until you resume the rollout or change the template.",
 		guard.Say("Repair what has made the hook fail. To go on without the hook, remove its setting first.").Run("To resume, which runs the hook again", resume)),
 	because(ReasonJobRefused, "etcdroll cannot create or read the Job of a rehearsal or a hook.",
-		guard.Say("Set jobs: true in the values of the Helm chart. For a hook, also list its CronJob in cronJobs, and annotate it with etcdroll.dev/statefulset. If a quota or a policy refuses the Job, let it pass.")),
+		guard.Say("For a hook, list its CronJob in the chart value cronJobs, and annotate it with etcdroll.dev/statefulset. If a quota or a policy refuses the Job, let it pass. The chart value jobs must not be false.")),
 	because(ReasonStatefulSetUnsupported, "etcdroll cannot replace the pods of this StatefulSet one by one.",
 		guard.Say("Use 1 to 9 replicas, and the update strategy RollingUpdate with maxUnavailable 1. OnDelete works too. If you are scaling the StatefulSet, wait.")),
 	because(ReasonConfigInvalid, "A setting of etcdroll is missing or wrong.",
@@ -182,6 +183,8 @@ var Reasons = []Explanation{
 		guard.Say("Wait, and do not restart it. After 30 minutes, etcdroll treats it like any other member that does not answer.")),
 	because(ReasonClaimDeleted, "A claim with a member's data is being deleted, and goes away with its pod.",
 		guard.Say("Do not delete the pod. First retain the volume of each such claim.").Run("For the commands", showStatus)),
+	because(ReasonClaimsUnreadable, "etcdroll may not get PersistentVolumeClaims. A pod can be all that keeps a deleted claim, so etcdroll stops none.",
+		guard.Say("Give the function's Role this permission, which the chart and config/rbac have. The rollout then continues by itself.").Run("To see how", "kubectl etcdroll doctor -n NAMESPACE")),
 	because(ReasonMembersDisagree, "The members do not agree on a leader.",
 		guard.Say(waitForLeader)),
 	because(ReasonMemberNeverStarted, "etcd has a member that has never started.",

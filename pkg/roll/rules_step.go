@@ -82,12 +82,15 @@ func failedGates(v *view) (Decision, bool) {
 }
 
 // forbiddenDeletion asks the check before anything is prepared for the next pod. The gates pass at this point, and a
-// busy member fails them, so only its claim can be in the way.
+// busy member fails them, so only its claims can be in the way.
 func forbiddenDeletion(v *view) (Decision, bool) {
 	proposal := deletion.Proposal{Action: deletion.Step, Pod: v.o.Set.PodName(v.next.pod)}
 	ruling := deletion.Judge(proposal, v.deletionFacts(v.next.pod))
-	if ruling.Answer == deletion.Safe {
+	switch {
+	case ruling.Answer == deletion.Safe:
 		return Decision{}, false
+	case v.o.keepsClaim(v.next.pod):
+		return v.block(ReasonClaimsUnreadable, v.next.pod, nil, ruling.Why), true
 	}
 	return v.block(ReasonClaimDeleted, v.next.pod, nil, ruling.Why+"; for the way out, run: "+v.pluginCommand("status")), true
 }

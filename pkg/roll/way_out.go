@@ -35,10 +35,16 @@ func (v *view) withWayOut(d Decision) Decision {
 			return offered
 		}
 	}
-	if v.wokeOnOldTemplate() {
+	switch {
+	case v.wokeOnOldTemplate():
 		d.Message += "; " + wokeOnOldTemplate
-		d.Write.Status.Message = d.Message
+	case d.Reason == ReasonNoMemberAnswers && v.next.pod != noPod:
+		d.Message += "; before you restart a member, see " + runbook.Address + "no-member-answers"
+	case len(candidates) > 0 && v.o.lacksClaimsOf(candidates[0]):
+		d.Message += v.offerFor(deletion.Update, candidates[0]).endOfMessage()
+		d.Write.Record.Findings = append(d.Write.Record.Findings, string(ReasonClaimsUnreadable))
 	}
+	d.Write.Status.Message = d.Message
 	return v.unlessReported(d)
 }
 
@@ -178,9 +184,7 @@ func (v *view) failsBesideAQuorum(i int) bool {
 // failsWithoutAQuorum needs more than silence, because the fault may be in the network of the function.
 func (v *view) failsWithoutAQuorum(i int) bool {
 	m := v.o.Member(i)
-	// If all pods have left the template that has worked, their silence is no surprise. Otherwise it is the function's.
-	someRunBase := v.o.anyPod(func(j int) bool { return v.o.Pod(j).Revision == v.rec.Base })
-	isTrusted := v.o.Pod(i).Ready && v.o.isBlind() && someRunBase
+	isTrusted := v.o.Pod(i).Ready && v.o.isBlind()
 	switch {
 	case v.downForLong(i) && v.o.Pod(i).Started.IsZero():
 		return true

@@ -114,6 +114,7 @@ type Pod struct {
 	KeptOut bool
 
 	// The data.
+	ClaimsUnread     bool   // it has a node, so it may be all that keeps a claim, and the function may not read them
 	Claim            Claim  // the first that is being deleted. Facts.ClaimsOf has all
 	Rebinds          bool   // its next claims would get the volumes of those that are being deleted
 	OthersKeepClaims bool   // a healthy quorum without it has claims that are not being deleted

@@ -89,6 +89,9 @@ func Judge(p Proposal, f Facts) Ruling {
 func (s subject) claim() finding {
 	claims := s.ClaimsOf(s.pod.Name)
 	switch {
+	case s.pod.ClaimsUnread && len(claims) == 0 && s.action != Drain: // whoever drains cannot wait for a permission
+		return forbid("etcdroll may not get persistentvolumeclaims in namespace " + s.Namespace +
+			", so it cannot see whether " + s.pod.Name + " would lose its data when its pod ends")
 	case s.action == Rebind && (len(claims) == 0 || !claims.Retained()):
 		return forbid("a volume of " + s.pod.Name + " is not known to outlive its claim")
 	case s.action == Rebind && !s.pod.Rebinds:

@@ -109,11 +109,11 @@ func optionalParts(ctx context.Context, facts adoptFacts) []check.Finding {
 	if in.Found == guard.No {
 		return nil
 	}
-	notes := append(in.JobNotes(ctx, facts.set.Name, facts.observed.Limits), in.OffNotes(ctx)...)
-	if facts.observed.Set.Strategy == guard.OnDelete { // has no lock, and checkRights demands the right to delete pods
+	notes := append(in.JobNotes(ctx, facts.set.Name, facts.observed.Limits), in.NoteAbout(in.Protections(ctx))...)
+	if facts.observed.Set.Strategy == guard.OnDelete { // checkRights demands the right to delete pods
 		return append(notes, in.OnDeleteNotes(ctx)...)
 	}
-	return append(append(notes, in.RepairNotes(ctx)...), in.LockNotes(ctx)...)
+	return notes
 }
 
 const (

@@ -44,7 +44,7 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		record("Accounts", e.checkAccounts(ctx), "both have their ServiceAccount and their permissions")
 		record("Namespaces", e.checkOtherNamespaces(ctx), "")
 		record("Versions", e.checkVersions(), "both run version "+e.version(install.TriggerName))
-		record("Sink", e.checkSink(ctx), "the trigger sends its events to the function")
+		record("Sink", e.checkSink(ctx), "the trigger has the address of the function")
 		record("Pods", e.checkPods(), "both are available, and none of their pods runs an old version")
 	}
 	if installed && in.Settings.ElectsLeader() {
@@ -71,9 +71,14 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 		record("Claims", e.checkClaims(ctx, set), "")
 	}
 	if in.Found != guard.No {
-		record("Repair", in.RepairNotes(ctx), "etcdroll may give a new template to a broken member")
-		record("Lock", in.LockNotes(ctx), "an admission policy protects the lock")
-		record("Off", in.OffNotes(ctx), "")
+		protections := in.Protections(ctx)
+		if protections.AreOn("repairPods", "setCurrentRevision") {
+			record("Repair", nil, "etcdroll may give a new template to a broken member")
+		}
+		if protections.AreOn("lockPolicy") {
+			record("Lock", nil, "an admission policy protects the lock")
+		}
+		record("Off", in.NoteAbout(protections), "")
 	}
 	return list, e.err
 }

@@ -71,6 +71,7 @@ func neededByEveryStatefulSet() []install.Right {
 		{Account: install.FunctionName, Verb: "patch", Group: "apps", Resource: "statefulsets"},
 		{Account: install.FunctionName, Verb: "get", Resource: "pods"},
 		{Account: install.FunctionName, Verb: "get", Resource: "configmaps"},
+		{Account: install.FunctionName, Verb: "get", Resource: "persistentvolumeclaims"},
 		{Account: install.FunctionName, Verb: "list", Group: "policy", Resource: "poddisruptionbudgets"},
 		{Account: install.FunctionName, Verb: "create", Group: "events.k8s.io", Resource: "events"},
 	}

@@ -49,8 +49,3 @@ func (v *FunctionView) MayRead(ctx context.Context, secret string) bool {
 func (v *FunctionView) MayListServices(ctx context.Context) bool {
 	return v.find().may(ctx, listServices) != guard.No
 }
-
-// MayReadClaims says whether the function would see that a claim is being deleted.
-func (v *FunctionView) MayReadClaims(ctx context.Context) guard.Answer {
-	return v.find().may(ctx, Right{Verb: "get", Resource: "persistentvolumeclaims"})
-}

@@ -11,14 +11,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// This file has the optional parts of an installation. Rollouts work without them, so each finding is a note,
-// and an error only makes the answer unknown.
+// This file finds the optional permissions and policies of an installation. An error only makes the answer unknown.
 
 var (
 	deletePods  = Right{Verb: "delete", Resource: "pods"}
@@ -41,54 +39,9 @@ func (in *Installation) RepairRights(ctx context.Context) (mayDelete, maySetRevi
 	return in.may(ctx, deletePods), in.may(ctx, setRevision)
 }
 
-// OffNotes names the protections of the chart value recommended that are known to be off.
-func (in *Installation) OffNotes(ctx context.Context) []check.Finding {
-	lacks := func(binding string) bool {
-		_, err := in.cluster.Client.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(ctx, binding, metav1.GetOptions{})
-		return apierrors.IsNotFound(err)
-	}
-	_, seesFunction := in.Pods[FunctionName]
-	isOff := map[string]bool{
-		"repairPods":          in.may(ctx, deletePods) == guard.No,
-		"jobs":                in.may(ctx, createJobs) == guard.No,
-		"services":            in.may(ctx, listServices) == guard.No,
-		"lockPolicy":          hasLockPolicy(ctx, in.cluster) == guard.No,
-		"functionChanges":     in.KnowsAccount() && lacks("etcdroll-function-changes") && lacks("etcdroll-function-changes-"+in.Namespace),
-		"evictions":           in.Found == guard.Yes && !in.Settings.ReviewsEvictions(),
-		"rehearse by default": seesFunction && !in.rehearses(),
-	}
-	off := lookup.Where(lookup.SortedKeys(isOff), func(name string) bool { return isOff[name] })
-	if len(off) == 0 {
-		return nil
-	}
-	return []check.Finding{{Severity: check.Note, Code: "ProtectionsOff", What: "these protections are off: " + strings.Join(off, ", "),
-		Remedy: "unless you have turned them off yourself, " + in.Change("set recommended=true", "add their components to your kustomization")}}
-}
-
 // KnowsAccount reports whether the function's ServiceAccount is known.
 func (in *Installation) KnowsAccount() bool {
 	return in.Found == guard.Yes || in.Found == guard.Unknown && in.HasObjects
-}
-
-// RepairNotes says which repairs need a command of a person, because the function lacks a right.
-func (in *Installation) RepairNotes(ctx context.Context) (notes []check.Finding) {
-	remedy := in.Change("set repairPods=true", "add the component repair-pods to your kustomization")
-	mayDelete, maySetRevision := in.RepairRights(ctx)
-	if mayDelete == guard.No {
-		notes = append(notes, check.Finding{Severity: check.Note, Code: "MayNotDeletePods",
-			What:   "etcdroll may not delete pods. So after you have reverted a bad image, the rollout halts until you run the command that status prints",
-			Remedy: remedy + ". The update strategy OnDelete needs deletePods=true instead"})
-	}
-	if maySetRevision == guard.No {
-		notes = append(notes, check.Finding{Severity: check.Note, Code: "MayNotSetRevision",
-			What:   "etcdroll may not patch statefulsets/status. So a broken member gets a new template only when you run the command that status prints",
-			Remedy: remedy + ". If you have deletePods=true, add setCurrentRevision=true instead"})
-	}
-	if mayDelete == guard.Unknown || maySetRevision == guard.Unknown {
-		notes = append(notes, check.Finding{Severity: check.Note, Code: "RepairNotChecked",
-			What: "not checked whether etcdroll may repair a broken member (repairPods=true), because you cannot see its permissions"})
-	}
-	return notes
 }
 
 // OnDeleteNotes warns if the right to delete pods is only that of repairPods. An access review does not show its
@@ -101,21 +54,6 @@ func (in *Installation) OnDeleteNotes(ctx context.Context) []check.Finding {
 	return []check.Finding{{Severity: check.Note, Code: "MayDeleteOnlyBrokenPods",
 		What:   "etcdroll may delete only pods that are not Ready. With the update strategy OnDelete, each rollout is blocked until you delete the next pod",
 		Remedy: in.Change("set deletePods=true", "replace the component repair-pods by pod-delete in your kustomization")}}
-}
-
-// LockNotes says what can restart pods without etcdroll, unless a lock policy covers the namespace.
-func (in *Installation) LockNotes(ctx context.Context) []check.Finding {
-	switch hasLockPolicy(ctx, in.cluster) {
-	case guard.Yes:
-		return nil
-	case guard.Unknown:
-		return []check.Finding{{Severity: check.Note, Code: "LockPolicyNotChecked",
-			What: "not checked whether an admission policy protects the lock (lockPolicy=true), because you cannot read the policies"}}
-	}
-	return []check.Finding{{Severity: check.Note, Code: "NoLockPolicy",
-		What: "no admission policy protects the lock in namespace " + in.cluster.Namespace + ". So Kubernetes restarts pods without the checks of etcdroll if a new " +
-			"template comes with partition: 0, with a StatefulSet that is deleted with --cascade=orphan and created again, or with kubectl replace",
-		Remedy: in.Change("set lockPolicy=true", "apply config/components/lock-policy")}}
 }
 
 func hasLockPolicy(ctx context.Context, c *plugin.Cluster) guard.Answer {

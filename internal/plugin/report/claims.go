@@ -12,7 +12,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/internal/plugin/install"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -65,11 +64,11 @@ func claimsWarning(list []diagnosis.Finding, status string) *check.Finding {
 		Remedy: "restart and drain no such pod. For the way out, run: " + status}
 }
 
-// readClaims reads only the pods and their claims. If it cannot, it finds none, and the claims count as unread.
+// readClaims reads only the pods and their claims. If it cannot, it finds none.
 func readClaims(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) diagnosis.Cluster {
 	v := &LiveSet{Cluster: c, Set: set}
 	if v.listPods(ctx) != nil {
-		return diagnosis.Cluster{Facts: diagnosis.Facts{Snapshot: guard.Snapshot{Claims: guard.Claims{Read: guard.No}}}}
+		return diagnosis.Cluster{}
 	}
 	e := Evidence{deleted: readDeletedClaims(ctx, c, set, slices.Collect(maps.Values(v.Pods)))}
 	return e.Join(set, observe.Read(set, v.Pod, c.Clock()))
@@ -84,50 +83,18 @@ func CheckClaimsOf(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulS
 	return nil
 }
 
-// GoOn writes the annotations that end a wait of the rollout, unless that could cost data. It then prints the lines.
+// GoOn writes the annotations that end a wait of the rollout. It then prints the lines, and names each pod that the
+// rollout will not replace because of its claim.
 func (s Status) GoOn(ctx context.Context, cli *plugin.CLI, c *plugin.Cluster, annotations map[string]any, lines ...string) error {
-	warning, err := beforeGoingOn(ctx, c, s.set)
-	if err != nil {
-		return err
-	}
+	cluster := readClaims(ctx, c, s.set)
 	if err := c.Annotate(ctx, s.set, annotations); err != nil {
 		return err
 	}
-	if warning != nil {
+	list := lookup.Where(cluster.DeletedClaims(), func(f diagnosis.Finding) bool { return cluster.Deletion.Pod(f.Subject).NeedsNew })
+	if warning := claimsWarning(list, c.Flags.PluginCommand("status", s.Namespace, s.Name)); warning != nil {
+		warning.What += ". etcdroll replaces no such pod"
 		lines = append(lines, warning.Lines(cli.Style())...)
 	}
 	cli.PrintLines(lines)
 	return nil
-}
-
-// beforeGoingOn knows that a function that may not read claims would delete a pod whose claim is being deleted. That is
-// an error until the volume is retained, and from then on a warning.
-func beforeGoingOn(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet) (*check.Finding, error) {
-	cluster := readClaims(ctx, c, set)
-	list := lookup.Where(cluster.DeletedClaims(), func(f diagnosis.Finding) bool { return cluster.Deletion.Pod(f.Subject).NeedsNew })
-	warning := claimsWarning(list, c.Flags.PluginCommand("status", set.Namespace, set.Name))
-	if warning == nil && cluster.Snapshot.Claims.Read == guard.No {
-		return &check.Finding{Severity: check.Note, Code: "NotChecked",
-			What: "this command could not read the claims, so it has not checked that none is being deleted"}, nil
-	}
-	if warning == nil {
-		return nil, nil
-	}
-	isUnsaved := func(f diagnosis.Finding) bool { return !cluster.Deletion.ClaimsOf(f.Subject).Retained() }
-	why := "etcdroll may not read claims, so its rollout would delete such a pod"
-	switch install.NewFunctionView(ctx, c).MayReadClaims(ctx) {
-	case guard.Yes:
-		warning.What += ". etcdroll replaces no such pod"
-		return warning, nil
-	case guard.Unknown:
-		why = "Unless etcdroll may read claims, which this command cannot check, its rollout would delete such a pod"
-	}
-	if warning.What += ". " + why; slices.ContainsFunc(list, isUnsaved) {
-		return nil, plugin.Problem{
-			What: "the rollout of " + set.Namespace + "/" + set.Name + " must not go on, so nothing was changed",
-			Code: string(warning.Code), Evidence: []string{warning.What},
-			Advice: []guard.Advice{guard.Say("").Run("For the way out", c.Flags.PluginCommand("status", set.Namespace, set.Name))},
-		}
-	}
-	return warning, nil
 }

@@ -166,6 +166,10 @@ func (d causeFinder) rolloutFault() (string, guard.Advice) {
 	if d.Reason == roll.ReasonHookFailed { // it has failed again beside a stranded pod, which is a block
 		return d.wordsOfFunction(), guard.Say("Repair the hook.").Run("To run it again", "kubectl etcdroll resume NAME")
 	}
+	if unreadable := roll.ReasonClaimsUnreadable; d.Reason == unreadable || slices.Contains(d.observed.Record.Findings, string(unreadable)) {
+		const fault = "etcdroll may not get persistentvolumeclaims, so it replaces no pod until its Role allows that"
+		return fault, d.observed.Advice(unreadable)
+	}
 	if !d.objects {
 		return "", guard.Advice{}
 	}

@@ -56,7 +56,7 @@ var keys = []key{
 
 	{path: "windows", about: "days and hours in which a restart may begin. Drains and most repairs do not wait", read: readWindows, values: "a list, such as `" + windowExample + "`", at: func(s *Settings) any { return &s.Windows }},
 	{path: "holdBeforeLastMember", about: "the last member waits until the others have been up on the new template for this time, or until a person approves", read: readHold, values: holdValues, at: func(s *Settings) any { return &s.LastMember }},
-	{path: "rehearse", about: "before a member stops, try its new pod in a Job: admission, node, images, Secrets, and a start of etcd on scratch data. The chart value recommended makes true the default", at: func(s *Settings) any { return &s.Limits.Rehearse }},
+	{path: "rehearse", about: "before a member stops, try its new pod in a Job: admission, node, images, Secrets, and a start of etcd on scratch data. The default installation makes true the default", at: func(s *Settings) any { return &s.Limits.Rehearse }},
 	{path: "hooks.before", about: "CronJob to run before the first member stops. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.BeforeHook }},
 	{path: "hooks.afterEach", about: "CronJob to run after each replaced member is healthy. A failure halts the rollout", at: func(s *Settings) any { return &s.Limits.AfterEachHook }},
 

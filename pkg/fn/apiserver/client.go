@@ -169,11 +169,6 @@ func (c *Client) MayPatchStatus(ctx context.Context, namespace, name string) (bo
 	})
 }
 
-// MayGetClaims reports whether roll-fn has the optional permission to read PersistentVolumeClaims.
-func (c *Client) MayGetClaims(ctx context.Context, namespace string) (bool, error) {
-	return c.may(ctx, &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "get", Resource: "persistentvolumeclaims"})
-}
-
 // TryDeletePod deletes the pod as a dry run.
 func (c *Client) TryDeletePod(ctx context.Context, namespace, name string) error {
 	options := &metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}

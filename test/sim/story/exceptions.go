@@ -2,7 +2,6 @@ package story
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -131,16 +130,6 @@ var Exceptions = []Exception{
 			}
 			e := w.record.Eviction
 			return e != nil && e.Index == i && !w.haltedAsUnhealthy()
-		},
-	},
-	{
-		"the function is blind, and no pod has the template that worked", keepsQuorum,
-		"That looks like a new template on which no member answers, which only a deletion ends. The message offers one, " +
-			"says that it can cost a quorum, and sends the reader to the plugin first.",
-		func(w *world, i int) bool {
-			hasOldTemplate := slices.ContainsFunc(w.slots[:], func(p slot) bool { return p.exists && p.revision == w.finished })
-			namesTheRisk := strings.Contains(w.status.Message, "can cost a quorum that still works")
-			return i == nobody && w.blind() && !hasOldTemplate && namesTheRisk
 		},
 	},
 }

@@ -1,7 +1,9 @@
 package story
 
 import (
+	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -95,6 +97,11 @@ func (w *world) wayOut() string {
 	}
 	if strings.HasSuffix(w.status.Message, "runbooks.md#remove-a-member") {
 		return "kubectl scale statefulset etcd --replicas=" + strconv.Itoa(maxPods)
+	}
+	// A person looks at etcd first, and gives the new template to one pod only if etcd is really down.
+	outdated := slices.IndexFunc(w.slots[:w.replicas], func(p slot) bool { return p.exists && p.revision != w.update })
+	if strings.HasSuffix(w.status.Message, "runbooks.md#no-member-answers") && !w.quorum && outdated >= 0 {
+		return fmt.Sprintf(`kubectl patch statefulset etcd -p '{"status":{"currentRevision":"r%d"}}' && kubectl delete pod etcd-%d`, w.update, outdated)
 	}
 	return w.printedCommand()
 }
