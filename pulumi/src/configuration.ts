@@ -49,9 +49,9 @@ export interface ConfigurationArgs {
   readyTimeoutSeconds?: pulumi.Input<number>;
   /** Seconds from Ready to a healthy member: 1 to 86400. Default: 60. */
   healthTimeoutSeconds?: pulumi.Input<number>;
-  /** Try each new pod before its member stops. etcdroll needs the chart value `jobs`. */
+  /** Try each new pod before its member stops. Default: true, unless the installation may create no Jobs. */
   rehearse?: pulumi.Input<boolean>;
-  /** CronJobs that run before the first restart, and after each member. etcdroll needs the chart values `jobs` and `cronJobs`. */
+  /** CronJobs that run before the first restart, and after each member. The chart value `cronJobs` must list them. */
   hooks?: { before?: pulumi.Input<string>; afterEach?: pulumi.Input<string> };
   /** When a restart may begin. Default: at any time. */
   windows?: pulumi.Input<WindowArgs[]>;

@@ -33,8 +33,8 @@ export interface EtcdRollingUpgradeArgs extends ConfigurationArgs {
   /** False creates no Role and no RoleBinding, for an etcdroll that may read the Secrets already. Default: true. */
   grantSecrets?: boolean;
   /**
-   * True lets `kubectl etcdroll plan -f` judge the planned StatefulSet in each preview, so that a harmful change fails
-   * before it is applied. `kubectl-etcdroll` must be in the PATH. Default: false.
+   * Each preview fails if it would replace the StatefulSet, or if `kubectl-etcdroll`, which must be in the PATH, finds a
+   * change harmful. False turns both checks off. Default: true.
    */
   checkInPreview?: boolean;
 }
@@ -103,7 +103,7 @@ async function createParts(parent: pulumi.Resource, name: string, args: EtcdRoll
       }
       access = found;
     }
-    if (args.checkInPreview) {
+    if (args.checkInPreview !== false) {
       const annotations = serverSide ? { [configAnnotation]: configName } : undefined;
       const sets = await setsNamed(before, await settled([{ namespace, name: stsName }]) ?? []);
       await checkPreview(parent, { owner: parent, sets, resources: [settings, ...before], annotations });
@@ -123,7 +123,8 @@ async function createParts(parent: pulumi.Resource, name: string, args: EtcdRoll
     const metadata = { name: stsName, namespace, labels: { [managedLabel]: "true" }, annotations };
     parts.push(new k8s.apps.v1.StatefulSetPatch(`${name}-release`, { metadata }, { parent, dependsOn: [settings, ...before] }));
   }
-  return new EtcdRollout(name, { statefulSet: { namespace, name: stsName }, timeoutSeconds }, { parent, dependsOn: parts });
+  // The preview was checked above, with what the patch adds.
+  return new EtcdRollout(name, { statefulSet: { namespace, name: stsName }, timeoutSeconds, checkInPreview: false }, { parent, dependsOn: parts });
 }
 
 /**

@@ -6,7 +6,7 @@ import { DependsOn, resourcesIn, waitUntilApplied } from "./dependencies";
 import { configAnnotation, managedLabel, skipAwaitAnnotation } from "./keys";
 import { Connection } from "./kubeconfig";
 import { underMocks } from "./mocks";
-import { checkPreview, setsNamed } from "./preview";
+import { checkPreview, setsLabelled, setsNamed } from "./preview";
 import { mistakesInSettings } from "./settings";
 import { Applied, noAnswer, waitUntilConverged } from "./wait";
 import { fail, messageOf, settled, Waiter } from "./waiter";
@@ -29,8 +29,8 @@ export interface EtcdRolloutArgs {
   /** How many seconds the rollout may take. Default: 1800. */
   timeoutSeconds?: number;
   /**
-   * True lets `kubectl etcdroll plan -f` judge the planned StatefulSet in each preview, so that a harmful change fails
-   * before it is applied. `kubectl-etcdroll` must be in the PATH. Default: false.
+   * Each preview fails if it would replace the StatefulSet, or if `kubectl-etcdroll`, which must be in the PATH, finds a
+   * change harmful. False turns both checks off. Default: true.
    */
   checkInPreview?: boolean;
 }
@@ -68,8 +68,9 @@ async function wait(self: pulumi.Resource, owner: pulumi.Resource, args: EtcdRol
     return;
   }
   const [sets, connection] = await Promise.all([setsOf(args.statefulSet), settled(connectionOf(owner))]);
-  if (args.checkInPreview) {
-    await checkPreview(self, { owner, resources, sets: await setsNamed(resources, sets ?? []) });
+  if (args.checkInPreview !== false) {
+    // One unknown annotation hides all names, but must not hide a replacement.
+    await checkPreview(self, { owner, resources, sets: await (sets ? setsNamed(resources, sets) : setsLabelled(resources)) });
   }
   if (pulumi.runtime.isDryRun()) {
     return;

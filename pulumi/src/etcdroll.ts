@@ -15,7 +15,7 @@ export interface EtcdrollArgs {
   namespaces?: pulumi.Input<pulumi.Input<string>[]>;
   /** `knative` needs Knative Serving in the cluster, and `broker` also Knative Eventing. Default: `direct`. */
   mode?: pulumi.Input<"direct" | "knative" | "broker">;
-  /** Any other values of the Helm chart, for example `{ recommended: true, image: { registry, digests } }`. */
+  /** Any other values of the Helm chart, for example `{ image: { registry, digests } }`. */
   values?: Record<string, unknown>;
 }
 

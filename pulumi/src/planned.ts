@@ -27,8 +27,8 @@ export function replaces(outputs: Manifest, live: Manifest): boolean {
 }
 
 /**
- * Returns the StatefulSet as the cluster will have it after the update. In both apply modes, the outputs of a preview are
- * one of three things:
+ * Returns the StatefulSet as the cluster will have it after the update, and whether the update changes it. In both apply
+ * modes, the outputs of a preview are one of three things:
  *
  * - The inputs, if Pulumi replaces the StatefulSet, or the API server forbids the dry run. See also originalName.
  * - The result of a dry run, if the inputs have changed.
@@ -37,19 +37,21 @@ export function replaces(outputs: Manifest, live: Manifest): boolean {
  *
  * @param live the StatefulSet in the cluster, read after the outputs.
  */
-export function planned(outputs: Manifest, live: Manifest): { set: Manifest; from: "program" | "cluster" } {
+export function planned(outputs: Manifest, live: Manifest): { set: Manifest; isChanged: boolean } {
   const generation = outputs.metadata?.generation;
   if (generation === undefined || outputs.metadata?.name !== live.metadata?.name) {
-    return { set: outputs, from: "program" };
+    return { set: outputs, isChanged: true };
   }
   const changesSpec = generation > (live.metadata?.generation ?? 0);
   const isCurrent = outputs.metadata?.resourceVersion === live.metadata?.resourceVersion; // a dry run keeps the version
-  const from = changesSpec || isCurrent ? "program" : "cluster";
-  const set = structuredClone(from === "program" ? outputs : live);
+  const marksOf = ({ metadata }: Manifest) => [{ ...metadata?.labels }, { ...metadata?.annotations }];
+  const changesMetadata = isCurrent && !isDeepStrictEqual(marksOf(outputs), marksOf(live));
+  const isChanged = changesSpec || changesMetadata;
+  const set = structuredClone(isChanged ? outputs : live);
   const rolling = set.spec?.updateStrategy?.rollingUpdate;
   // During a step, a dry run shows the partition that etcdroll has lowered. That is no fault of the program.
   if (rolling && rolling.partition === live.spec?.updateStrategy?.rollingUpdate?.partition) {
     delete rolling.partition;
   }
-  return { set, from };
+  return { set, isChanged };
 }

@@ -29,7 +29,7 @@ export interface Proposal {
 /** The plugin is missing or too old, so no preview on this machine can check anything. */
 export class UnusablePlugin extends Error {
   constructor(problem: string) {
-    super(`checkInPreview needs the plugin ${program}, but ${problem}. In the clone of etcdroll that this package is from, `
+    super(`the preview needs the plugin ${program}, but ${problem}. In the clone of etcdroll that this package is from, `
       + `run: go install ./cmd/${program}`);
   }
 }
@@ -44,7 +44,7 @@ const timeoutSeconds = 60;
 const exitBlocked = 2;
 
 /** @throws UnusablePlugin if it does not start. */
-export async function checkInstalled(): Promise<void> {
+async function checkInstalled(): Promise<void> {
   const { error } = await run(["--version"]);
   if (error) {
     throw new UnusablePlugin(error.code === "ENOENT" ? "it is not in the PATH" : `it does not start (${error.message.trim()})`);
@@ -54,7 +54,7 @@ export async function checkInstalled(): Promise<void> {
 /**
  * Lets the plugin judge one StatefulSet, and the objects that come with it, against the cluster of a provider.
  *
- * @throws if the plugin gives no verdict.
+ * @throws if the plugin gives no verdict, and UnusablePlugin if it never will.
  */
 export async function plan(connection: Connection, objects: object[]): Promise<Proposal> {
   const args = ["plan", "-f", "-", "-o", "json"];
@@ -69,6 +69,7 @@ export async function plan(connection: Connection, objects: object[]): Promise<P
   const hasVerdict = stdout.startsWith("[") && (!error || error.code === exitBlocked);
   const [proposal] = hasVerdict ? JSON.parse(stdout) as Proposal[] : [];
   if (!proposal) {
+    await inTurn(checkInstalled);
     throw new Error(stderr.trim() || `${program} has printed no verdict`);
   }
   if (proposal.findings.some((finding) => typeof finding.final !== "boolean")) {

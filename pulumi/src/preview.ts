@@ -6,8 +6,9 @@ import { managedLabel } from "./keys";
 import { Connection } from "./kubeconfig";
 import { underMocks } from "./mocks";
 import { Manifest, originalName, planned, replaces } from "./planned";
-import { checkInstalled, Finding, plan, Proposal, UnusablePlugin } from "./plugin";
-import { known, messageOf } from "./waiter";
+import { plan } from "./plugin";
+import { Answer, notChecked, Verdict, verdictOf } from "./verdict";
+import { known, messageOf, settled } from "./waiter";
 
 /** What a component knows about the update that is previewed. */
 export interface Update {
@@ -20,29 +21,16 @@ export interface Update {
   annotations?: Record<string, pulumi.Input<string>>;
 }
 
-/** An error fails the preview. The others are one line of its output. */
-interface Verdict {
-  level: "info" | "warn" | "error";
-  text: string;
-  /** Of the StatefulSet in the cluster that was judged. */
-  liveName?: string;
-}
-
 /**
- * In a preview, lets `kubectl etcdroll plan -f` judge the StatefulSets, and logs one line for each that it does not refuse.
+ * In a preview, lets `kubectl etcdroll plan -f` judge the StatefulSets, and logs one line for each that is not refused.
  *
- * @throws if a change is harmful whatever else the update does, or the plugin cannot be used.
+ * @throws if the update would replace a StatefulSet, or change it in a way that is harmful or that no plugin can judge.
  */
 export async function checkPreview(self: pulumi.Resource, update: Update): Promise<void> {
   if (!pulumi.runtime.isDryRun() || underMocks()) {
     return;
   }
-  await checkInstalled();
-  const verdicts = await Promise.all(update.sets.map(async (set): Promise<Verdict> => {
-    const { level, text, liveName } = await judge(set, update);
-    const name = await known(pulumi.interpolate`StatefulSet ${set.metadata.namespace}/${liveName ?? set.metadata.name}`);
-    return { level, text: `${name ?? "the StatefulSet"} ${text}` };
-  }));
+  const verdicts = await Promise.all(update.sets.map((set) => judge(set, update)));
   if (verdicts.length === 0) {
     const text = "the StatefulSet was not checked: this preview does not show it among the resources that the rollout depends on";
     verdicts.push({ level: "warn", text });
@@ -70,44 +58,47 @@ export async function setsNamed(resources: pulumi.Resource[], names: { namespace
   }));
 }
 
-function notChecked(why: string): Verdict {
-  return { level: "warn", text: `was not checked: ${why}` };
+/** Returns the StatefulSets among the resources that are known to have etcdroll's label. */
+export async function setsLabelled(resources: pulumi.Resource[]): Promise<Update["sets"]> {
+  const sets = resources.filter((resource) => k8s.apps.v1.StatefulSet.isInstance(resource));
+  const labels = await Promise.all(sets.map(({ metadata }) => known(metadata.labels[managedLabel])));
+  return sets.filter((_, i) => labels[i] === "true");
 }
 
-/** Pulumi marks a whole spec as secret if one value is, so we cannot tell which words of a message would reveal it. */
-const hidden = "the details are hidden, because the StatefulSet holds a Pulumi secret";
-
 async function judge(resource: k8s.apps.v1.StatefulSet, update: Update): Promise<Verdict> {
+  const about = (subject: string, { level, text }: Verdict): Verdict => ({ level, text: `${subject} ${text}` });
+  const place = await known({ namespace: resource.metadata.namespace, name: resource.metadata.name });
+  if (!place) {
+    return about("the StatefulSet", notChecked("its name is known only during the update"));
+  }
+  const subject = (name = place.name) => `StatefulSet ${place.namespace}/${name}`;
   const connection = await known(connectionOf(update.owner));
   if (!connection) {
-    return notChecked("Pulumi does not know its cluster yet");
+    return about(subject(), notChecked("Pulumi does not know its cluster yet"));
   }
   const values = pulumi.output({ metadata: resource.metadata, spec: resource.spec, added: update.annotations });
   const outputs = await known(values);
-  if (!outputs) {
-    return notChecked("it is new, or has a value that is known only during the update");
-  }
-  const { namespace } = outputs.metadata;
-  const live = await findLive(connection, namespace, outputs.metadata.name, outputs);
+  const live = await findLive(connection, place.namespace, place.name, { spec: await known(resource.spec) });
   if (typeof live === "string") {
-    return notChecked(live);
+    return about(subject(), notChecked(live));
   }
-  const name = live.metadata?.name;
-  const { set, from } = planned(outputs, live);
-  const labels = { ...set.metadata?.labels, ...outputs.added && { [managedLabel]: "true" } };
-  const annotations = { ...set.metadata?.annotations, ...outputs.added };
-  const manifest = { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name, namespace, labels, annotations }, spec: set.spec };
-  const secret = await pulumi.isSecret(values);
-  try {
-    const proposal = await plan(connection, [manifest, ...await configMapsIn(update.resources, namespace)]);
-    const { level, text } = verdictOf(proposal, secret);
-    return { level, text: from === "cluster" ? `(as it is in the cluster) ${text}` : text, liveName: name };
-  } catch (error) {
-    if (error instanceof UnusablePlugin) {
-      throw error;
-    }
-    return notChecked(secret ? `the plugin has failed, and ${hidden}` : messageOf(error));
-  }
+  const proposed = outputs && planned(outputs, live);
+  const answer = proposed && await ask(connection, { ...place, name: live.metadata?.name }, proposed.set, outputs.added, update.resources);
+  // In a preview, Pulumi gives no ID to a resource that it will create, also as a replacement. This needs neither the
+  // plugin nor any other value. It also covers fields that Kubernetes could update, such as revisionHistoryLimit.
+  const isReplaced = !await settled(resource.id);
+  const facts = { isReplaced, isChanged: proposed?.isChanged ?? true, isSecret: await pulumi.isSecret(values) };
+  return about(subject(live.metadata?.name), verdictOf(answer, facts));
+}
+
+/** @param added as in {@link Update.annotations}. */
+async function ask(connection: Connection, place: { namespace: string; name?: string }, set: Manifest,
+  added: Record<string, string> | undefined, resources: pulumi.Resource[]): Promise<Answer> {
+  const labels = { ...set.metadata?.labels, ...added && { [managedLabel]: "true" } };
+  const annotations = { ...set.metadata?.annotations, ...added };
+  const metadata = { name: place.name, namespace: place.namespace, labels, annotations };
+  const objects = [{ apiVersion: "apps/v1", kind: "StatefulSet", metadata, spec: set.spec }, ...await configMapsIn(resources, place.namespace)];
+  return plan(connection, objects).catch((error: unknown) => error instanceof Error ? error : new Error(messageOf(error)));
 }
 
 /** Returns the StatefulSet that the outputs update or replace, or why there is none. */
@@ -141,25 +132,4 @@ async function configMapsIn(resources: pulumi.Resource[], namespace: string): Pr
     return object?.metadata.namespace === namespace ? [{ apiVersion: "v1", kind: "ConfigMap", ...object }] : [];
   }));
   return objects.flat();
-}
-
-function verdictOf({ podsToReplace, findings, notes = [], warnings = [] }: Proposal, secret: boolean): Verdict {
-  const describe = ({ code, what }: Finding) => `${code}: ${secret ? hidden : what}`;
-  const advise = ({ code, remedy }: Finding) => remedy && !secret ? remedy : `run kubectl etcdroll explain ${code}`;
-  // A gate holds back only the replacement of a pod. A flaw that all members run with must not fail each preview of the stack.
-  const hasEffect = (finding: Finding) => finding.gate === undefined || podsToReplace.length > 0;
-  const final = findings.filter((finding) => finding.final && hasEffect(finding));
-  if (final.length > 0) {
-    const lines = final.flatMap((finding) => [`  ${describe(finding)}`, `  What to do: ${advise(finding)}`]);
-    if (final.every((finding) => finding.overridable)) {
-      lines.push("  Only an applied template can get an override. For that, run pulumi up --skip-preview, and then kubectl etcdroll status");
-    }
-    return { level: "error", text: ["is refused:", ...lines].join("\n") };
-  }
-  const listed = (title: string, texts: string[]) => texts.length === 0 ? "" : `. ${title}: ${secret ? hidden : texts.join("; ")}`;
-  const noted = listed("Warnings", warnings) + listed("Notes", notes.filter((note) => !warnings.includes(note)));
-  if (findings.length > 0) {
-    return { level: "warn", text: `may be blocked in its next rollout: ${findings.map(describe).join("; ")}${noted}` };
-  }
-  return { level: warnings.length > 0 ? "warn" : "info", text: `has no finding. Pods to replace: ${podsToReplace.join(", ") || "none"}${noted}` };
 }

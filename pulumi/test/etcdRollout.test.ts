@@ -70,8 +70,8 @@ for (const [kind, resources] of [
 }
 
 test("a preview does not wait", async () => {
-  await run(() => new EtcdRollout("etcd", { statefulSet: statefulSet({ provider: provider() }) }), { preview: true });
-  assert.deepEqual(api.requests, []);
+  const { problems } = await run(() => new EtcdRollout("etcd", { statefulSet: statefulSet({ provider: provider() }) }), { preview: true });
+  assert.deepEqual(problems, []); // a wait would fail, because the cluster has no StatefulSet
 });
 
 test("a halted rollout is a resource that cannot be created", async () => {

@@ -12,6 +12,11 @@ test("the arguments become values of the chart", async () => {
   assert.deepEqual({ namespace, values }, { namespace: "ops", values: { namespaces: ["a", "b"], mode: "knative", repairPods: true } });
 });
 
+test("the component overrides no default of the chart", async () => {
+  const { applied } = await run(() => new Etcdroll("it", { namespace: "ops" }));
+  assert.deepEqual(applied["Chart it"]?.values, {});
+});
+
 test("a value that is given twice is refused", () => {
   assert.throws(() => new Etcdroll("it", { namespace: "ops", mode: "knative", values: { mode: "direct" } }), /Etcdroll it: mode is also in values/);
 });

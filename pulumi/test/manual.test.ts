@@ -30,7 +30,7 @@ function compile(programs: string[]): string {
 test("the programs of the manual compile, and that of the guide also with its line for mutual TLS", () => {
   const [installation = "", rollout = "", tls = ""] = blocksOf("docs/pulumi.md");
   const program = `${installation}declare const statefulSet: import("@pulumi/kubernetes").apps.v1.StatefulSet;\n${rollout}`;
-  const lastArgument = "  checkInPreview: true,\n";
+  const lastArgument = "  dependsOnSts: statefulSet,\n";
   assert.ok(program.includes(lastArgument) && tls.includes("tls:"));
   const pages = ["docs/reference/pulumi-program.md", "docs/reference/pulumi.md", "README.md", "pulumi/README.md"];
   const others = pages.flatMap(blocksOf).filter((block) => block.startsWith("import "));

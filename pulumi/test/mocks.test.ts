@@ -31,12 +31,12 @@ for (const [preview, enableServerSideApply] of [[false, false], [false, true], [
     const etcdroll = new Etcdroll("etcdroll", { namespace: "prod" }, opts);
     const set = new k8s.apps.v1.StatefulSet("set", { metadata, spec: { selector: {}, template: { spec: pod } } }, opts);
     const file = new k8s.yaml.v2.ConfigFile("file", { file: "etcd.yaml" }, opts);
-    const args = { stsName: "etcd", namespace: "prod", versionHash: "v1", tls: { keyFile: "/tls/key", certFile: "/tls/cert" }, checkInPreview: true };
+    const args = { stsName: "etcd", namespace: "prod", versionHash: "v1", tls: { keyFile: "/tls/key", certFile: "/tls/cert" } };
     const releases = [
       new EtcdRollingUpgrade("of-set", { ...args, etcdroll, dependsOnSts: set }, opts).release,
       new EtcdRollingUpgrade("of-file", { ...args, dependsOnSts: file }, opts).release,
     ];
-    new EtcdRollout("rollout", { statefulSet: file, checkInPreview: true });
+    new EtcdRollout("rollout", { statefulSet: file });
     assert.deepEqual(await settled(releases), ["v1", "v1"]);
     await pulumi.runtime.disconnect();
     assert.match(JSON.stringify(inputsOf["Role of-set-secrets"]), /"resourceNames":\["certs"\]/);

@@ -57,15 +57,30 @@ interface Case {
   provider?: () => k8s.ProviderArgs;
   args?: { checkInPreview?: boolean; dependsOnSts?: never[] };
   update?: boolean;
+  /** Pulumi creates or replaces the StatefulSet. */
+  created?: boolean;
 }
 
 function preview(c: Case = {}): Promise<Result> {
   return run(() => {
     const opts = { provider: provider(c.provider?.()) };
     const dependsOnSts = new k8s.apps.v1.StatefulSet("set", c.outputs?.() ?? statefulSet(), opts);
-    const args = { stsName: "etcd", namespace: "prod", versionHash: "v1", dependsOnSts, cooldownSeconds: 9, checkInPreview: true };
+    const args = { stsName: "etcd", namespace: "prod", versionHash: "v1", dependsOnSts, cooldownSeconds: 9 };
     new EtcdRollingUpgrade("roll", { ...args, ...c.args }, opts);
-  }, { preview: !c.update });
+  }, { preview: !c.update, created: c.created ? "set" : undefined });
+}
+
+function previewOfRollout(c: Case = {}): Promise<Result> {
+  return run(() => {
+    const set = new k8s.apps.v1.StatefulSet("set", c.outputs?.() ?? statefulSet(), { provider: provider(c.provider?.()) });
+    new EtcdRollout("roll", { statefulSet: set, checkInPreview: c.args?.checkInPreview });
+  }, { preview: true, created: c.created ? "set" : undefined });
+}
+
+const components = [["EtcdRollingUpgrade", preview], ["EtcdRollout", previewOfRollout]] as const;
+
+function removePlugin(): void {
+  process.env.PATH = folder;
 }
 
 function assertOneLine({ problems, lines }: Result, line: RegExp): void {
@@ -94,11 +109,11 @@ test("a replacement is judged although its dry run has a generated name", async 
   const outputs = () => statefulSet({ name: "etcdhfs6r", generation: 1 }, 3, "new");
   api.answers[`${setPath}hfs6r`] = [404];
   pluginAnswers(recorded("moved"), 2);
-  assert.match((await preview({ outputs })).problems.join(), /prod\/etcd is refused/);
+  assert.match((await preview({ outputs, created: true })).problems.join(), /prod\/etcd is refused/);
   assert.match(noted("input"), /"name":"etcd","namespace".*"image":"new"/);
 
   const second = () => ({ ...outputs(), spec: { ...outputs().spec, serviceName: "second", selector: { matchLabels: { app: "second" } } } });
-  assertOneLine(await preview({ outputs: second }), /not in the cluster yet/);
+  assertOneLine(await preview({ outputs: second, created: true }), /not in the cluster yet/);
 });
 
 test("the line says what the plugin has not checked, unless that may reveal a secret", async () => {
@@ -119,7 +134,7 @@ test("EtcdRollout checks only the managed StatefulSet of a file", async () => {
     const parent = new pulumi.ComponentResource("test:index:File", "file", {}, { provider: provider() });
     const resources = pulumi.output([statefulSet(), statefulSet({ name: "redis", labels: {} })]
       .map((set) => new k8s.apps.v1.StatefulSet(set.metadata.name, set, { parent })));
-    new EtcdRollout("roll", { statefulSet: Object.assign(parent, { resources }), checkInPreview: true });
+    new EtcdRollout("roll", { statefulSet: Object.assign(parent, { resources }) });
   }, { preview: true });
   assert.match(problems.join(), /prod\/etcd is refused/);
   assert.doesNotMatch(lines.join(), /redis/);
@@ -144,12 +159,12 @@ test("the final finding of a gate fails the preview only while a pod is to be re
 });
 
 for (const [name, c, answer, line] of [
-  ["an unknown value", { outputs: () => statefulSet({}, 3, unknown()) }, 500, /known only during the update/],
+  ["an unknown value", { outputs: () => statefulSet({}, 3, unknown()) }, statefulSet(), /known only during the update/],
   ["a new cluster", { provider: () => ({ kubeconfig: unknown() }) }, 500, /does not know its cluster/],
-  ["a new StatefulSet", {}, 404, /not in the cluster yet/],
+  ["a new StatefulSet", { created: true }, 404, /not in the cluster yet/],
   ["a StatefulSet that cannot be read", {}, 403, /403/],
   ["a StatefulSet outside of the dependencies", { args: { dependsOnSts: [] } }, 500, /does not show it/],
-] satisfies [string, Case, number, RegExp][]) {
+] satisfies [string, Case, number | object, RegExp][]) {
   test(`${name} gets one line`, async () => {
     pluginAnswers(recorded("moved"), 2);
     api.answers[setPath] = [answer];
@@ -165,10 +180,74 @@ for (const code of [1, 2]) { // a panic also exits with 2
   });
 }
 
-test("a missing plugin is an error, even if there is nothing to check yet", async () => {
-  process.env.PATH = folder;
-  api.answers[setPath] = [404];
-  assert.match((await preview()).problems.join(), /kubectl-etcdroll, but it is not in the PATH.*go install/);
+const current = { generation: 7, resourceVersion: "70" };
+const earlier = { generation: 1, resourceVersion: "10" };
+
+for (const [component, previewOf] of components) {
+  for (const [change, metadata] of [
+    ["a change without a dry run", {}],
+    ["a new spec", { ...current, generation: 8 }],
+    ["a new annotation", { ...current, annotations: { ...statefulSet().metadata.annotations, team: "db" } }],
+    ["a new label", { ...current, labels: { "etcdroll.dev/managed": "true", team: "db" } }],
+  ] as const) {
+    test(`${component}: without the plugin, ${change} fails the preview with the command that installs it`, async () => {
+      removePlugin();
+      const { problems } = await previewOf({ outputs: () => statefulSet(metadata) });
+      assert.match(problems.join(), /^StatefulSet prod\/etcd would change, .*kubectl-etcdroll, but it is not in the PATH.*go install/);
+    });
+  }
+
+  for (const [state, metadata] of [["current", current], ["older than the cluster", earlier]] as const) {
+    test(`${component}: an unchanged program passes with a warning if its state is ${state}`, async () => {
+      const outputs = () => statefulSet(metadata);
+      pluginAnswers(recorded("applied"), 2);
+      assertOneLine(await previewOf({ outputs }), /^warn: .*as it is in the cluster.*DataMoves/);
+      rmSync(join(folder, "kubectl-etcdroll"));
+      removePlugin();
+      assertOneLine(await previewOf({ outputs }), /^warn: .*was not checked: .*not in the PATH/);
+    });
+  }
+
+  test(`${component}: a first update needs no plugin, whether or not its cluster exists`, async () => {
+    removePlugin();
+    api.answers[setPath] = [404];
+    assertOneLine(await previewOf({ created: true }), /not in the cluster yet/);
+    assertOneLine(await previewOf({ created: true, provider: () => ({ kubeconfig: unknown() }) }), /does not know its cluster/);
+    api.answers[setPath] = [503];
+    assertOneLine(await previewOf({ created: true }), /was not checked: .*503/);
+  });
+
+  const withUnknownAnnotation = () => statefulSet({ annotations: { ...statefulSet().metadata.annotations, checksum: unknown() } });
+  for (const [despite, prepare, outputs] of [
+    ["the plugin has no finding", () => pluginAnswers(recorded("nodes"), 0)],
+    ["the plugin's finding could be overridden", () => pluginAnswers(recorded("moved"), 2)],
+    ["the plugin lacks a permission", () => pluginAnswers("", 1, "pods is forbidden")],
+    ["the plugin is missing", removePlugin],
+    ["the image is unknown", removePlugin, () => statefulSet({}, 3, unknown())],
+    ["an annotation is unknown", removePlugin, withUnknownAnnotation],
+    ["its dry run changes nothing", removePlugin, () => statefulSet(current)],
+  ] satisfies [string, () => void, Case["outputs"]?][]) {
+    test(`${component}: a replacement fails the preview although ${despite}`, async () => {
+      prepare();
+      const problems = (await previewOf({ outputs, created: true })).problems.join();
+      assert.match(problems, /^StatefulSet prod\/etcd is refused:\n {2}Pulumi would delete it with all its pods.*#change-an-immutable-field/s);
+      assert.doesNotMatch(problems, /--skip-preview/);
+    });
+  }
+
+  test(`${component}: checkInPreview: false asks neither the cluster nor the plugin`, async () => {
+    pluginAnswers(recorded("moved"), 2);
+    const { problems, lines } = await previewOf({ created: true, args: { checkInPreview: false } });
+    assert.deepEqual([problems, lines, api.requests, wasAsked()], [[], [], [], false]);
+  });
+}
+
+test("the plugin names the field of a replacement, unless that may reveal a secret", async () => {
+  const finding = { code: "ImmutableField", what: "the storage grows", remedy: "keep the size", final: true };
+  pluginAnswers(JSON.stringify([{ podsToReplace: [], findings: [finding] }]), 2);
+  assert.match((await preview({ created: true })).problems.join(), /all its pods.*\n {2}ImmutableField: the storage grows\n {2}What to do: keep the size$/);
+  const outputs = () => statefulSet({}, 3, pulumi.secret("x"));
+  assert.match((await preview({ created: true, outputs })).problems.join(), /^(?!.*storage).*all its pods/s);
 });
 
 test("a plugin that does not say which findings are final is an error", async () => {
@@ -176,10 +255,8 @@ test("a plugin that does not say which findings are final is an error", async ()
   assert.match((await preview()).problems.join(), /too old/);
 });
 
-test("without the argument, and in an update, the plugin is not asked", async () => {
+test("in an update, the plugin is not asked", async () => {
   pluginAnswers(recorded("moved"), 2);
-  const { problems, lines } = await preview({ args: { checkInPreview: undefined } });
-  assert.deepEqual([problems, lines, api.requests], [[], [], []]);
   api.answers[setPath] = [(await recordedSets()).converged!];
   assert.deepEqual((await preview({ update: true })).problems, []);
   assert.ok(!wasAsked());
@@ -217,7 +294,7 @@ for (const [name, metadata, partition, want] of [
   ["the inputs", {}, 2, { image: "new", partition: 2 }],
   ["a dry run that keeps the partition", { generation: 8, resourceVersion: "69" }, 2, { image: "new", partition: undefined }],
   ["a dry run that lowers it", { generation: 8, resourceVersion: "70" }, 0, { image: "new", partition: 0 }],
-  ["a dry run for the metadata", { generation: 7, resourceVersion: "70" }, 2, { image: "new", partition: undefined }],
+  ["a dry run for the metadata", { generation: 7, resourceVersion: "70", labels: { team: "db" } }, 2, { image: "new", partition: undefined }],
   ["the state of an earlier update", { generation: 1, resourceVersion: "10" }, 0, { image: "old", partition: undefined }],
 ] as const) {
   test(`during a step, the plugin gets ${JSON.stringify(want)} if the outputs are ${name}`, async () => {

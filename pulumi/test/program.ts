@@ -76,9 +76,10 @@ const sdk = (module: string) => createRequire(__filename)(`@pulumi/pulumi/runtim
  *
  * @param o.outputs outputs that the provider adds to the resources of a type.
  * @param o.failing the name of a resource that the provider cannot apply.
+ * @param o.created the name of a resource that the preview creates or replaces. The engine gives it no ID.
  */
 export async function run(program: () => unknown,
-  o: { preview?: boolean; config?: Record<string, string>; outputs?: Record<string, object>; failing?: string } = {}): Promise<Result> {
+  o: { preview?: boolean; config?: Record<string, string>; outputs?: Record<string, object>; failing?: string; created?: string } = {}): Promise<Result> {
   const result: Result = { applied: {}, skipped: [], problems: [], lines: [] };
   for (const level of ["info", "warn"]) {
     sdk("../log")[level] = (text: string) => Promise.resolve(result.lines.push(`${level}: ${text}`));
@@ -89,7 +90,7 @@ export async function run(program: () => unknown,
   await pulumi.runtime.setMocks({
     newResource: ({ type, name, inputs }) => {
       result.applied[key(type, name)] = inputs as Record<string, unknown>;
-      return { id: name, state: { ...inputs as object, ...o.outputs?.[type] } };
+      return { id: name === o.created ? "" : name, state: { ...inputs as object, ...o.outputs?.[type] } };
     },
     call: () => ({}),
   }, "project", "stack", o.preview);
