@@ -10,7 +10,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 )
 
-// Without the refusal, Pulumi would wait for half an hour.
+// The preview would stop this template. Without it and without the refusal, Pulumi would wait for half an hour.
 func TestARefusedTemplateFailsWithoutWaitingForTheTimeout(t *testing.T) {
 	inBothModes(t, func(p *project) {
 		p.writeWithDependents("one", "")
@@ -19,7 +19,7 @@ func TestARefusedTemplateFailsWithoutWaitingForTheTimeout(t *testing.T) {
 		before := p.statefulSet().Generation
 		p.writeWithDependents("two", "")
 		p.edit("etcd.yaml", "--data-dir=/var/lib/etcd/data", "--data-dir=/var/lib/etcd/moved")
-		up := p.up()
+		up := p.start("up --yes --skip-preview --stack=dev")
 		p.waitUntil("Pulumi has not applied the template", func(s observer.SetState) bool { return s.Generation > before })
 		applied := time.Now()
 		up.mustFail(rolloutTimeout, "claim data-etcd-")

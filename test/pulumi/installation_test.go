@@ -27,14 +27,18 @@ func TestASecondInstallationTakesOverWhatTheFirstHasKept(t *testing.T) {
 			return p.kubectl("get validatingadmissionpolicy,validatingadmissionpolicybinding etcdroll-hooks-" + p.namespace +
 				"-home --output=jsonpath={.items[*]." + field + "}")
 		}
-		p.writeIndex(p.installation("first"))
+		write := func(cronJob string) {
+			p.writeIndex(p.installation(cronJob))
+			p.edit("index.ts", "jobs: true", "recommended: false, jobs: true") // other tests share the cluster, and no pod would serve the webhook
+		}
+		write("first")
 		p.start("stack init dev").mustSucceed(startTimeout)
 		p.up().mustSucceed(rolloutTimeout)
 		p.checkPreviewIsClean()
 		uids := kept("metadata.uid")
 		p.start("destroy --yes --stack=dev").mustSucceed(rolloutTimeout)
 
-		p.writeIndex(p.installation("second"))
+		write("second")
 		p.up().mustSucceed(rolloutTimeout)
 		p.checkPreviewIsClean()
 		p.start("destroy --yes --stack=dev").mustSucceed(rolloutTimeout)
@@ -59,7 +63,6 @@ func previewAStackOf(t *testing.T, commit string) {
 	inBothModes(t, func(p *project) {
 		p.createKeyspaceSecret()
 		p.writeFirstUser("v1")
-		p.edit("index.ts", "checkInPreview: true,", "")
 		p.edit("index.ts", "tls = {", "tls = { enabled: true,")
 		p.edit("index.ts", "{ EtcdRollingUpgrade,", "{ EtcdRollout, EtcdRollingUpgrade,")
 		p.edit("index.ts", "new EtcdRollingUpgrade", "const dependsOn = new EtcdRollingUpgrade")
@@ -78,7 +81,8 @@ func previewAStackOf(t *testing.T, commit string) {
 			p.Fatalf("the preview has no steps: %v\n%s", err, text)
 		}
 		for _, step := range preview.Steps {
-			updatesInstallation := step.Op == "update" && strings.Contains(step.URN, "etcdroll:index:Etcdroll$")
+			// The chart's defaults add protections, but nothing may be replaced or deleted.
+			updatesInstallation := (step.Op == "update" || step.Op == "create") && strings.Contains(step.URN, "etcdroll:index:Etcdroll$")
 			if step.Op != "same" && !updatesInstallation {
 				p.Errorf("the preview wants to %s %s", step.Op, step.URN)
 			}

@@ -55,7 +55,7 @@ func (p *project) useOldestPackages() {
 	p.link("node_modules", filepath.Join(os.Getenv(envProjects), "oldest", "node_modules"))
 }
 
-var releasedCommits = []string{"93d91fcb", "83a7a94b", "a277df0e", "8a63095a", "f483d313"}
+var releasedCommits = []string{"93d91fcb", "83a7a94b", "a277df0e", "8a63095a", "f483d313", "ce48ae04"}
 
 func releasedPackage(commit string) string {
 	return filepath.Join(os.Getenv(envProjects), commit, "pulumi")

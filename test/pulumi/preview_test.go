@@ -2,32 +2,59 @@ package pulumi
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
 
-func TestAMovedDataDirectoryFailsThePreview(t *testing.T) {
+func TestThePreviewRefusesHarmByDefault(t *testing.T) {
 	inBothModes(t, func(p *project) {
+		p.Log("without the plugin, only a change of the running StatefulSet fails")
+		restorePlugin := p.hidePlugin()
 		p.writeProgram("one")
-		p.edit("index.ts", "statefulSet: manifests", "statefulSet: manifests, checkInPreview: true")
 		p.create()
 		p.checkPreviewIsClean()
 		before := p.statefulSet().Generation
+		p.write("etcd.yaml", p.manifest("two"))
+		p.up().mustFail(startTimeout, "go install ./cmd/kubectl-etcdroll")
 
+		p.Log("Kubernetes could update this field, but Pulumi replaces the StatefulSet")
+		p.edit("etcd.yaml", "replicas: 3", "replicas: 3\n  revisionHistoryLimit: 5")
+		p.up().mustFail(startTimeout, "Pulumi would delete it with all its pods")
+
+		restorePlugin()
 		p.write("etcd.yaml", p.manifest("two"))
 		p.checkPreviewPasses("etcd")
-
-		p.edit("etcd.yaml", "{name: data", "{name: disk") // Pulumi would replace the StatefulSet
+		p.edit("etcd.yaml", "storage: 1Gi", "storage: 2Gi")
 		p.mustRefuseImmutableField()
 
 		p.write("etcd.yaml", p.manifest("two"))
 		p.edit("etcd.yaml", "/var/lib/etcd/data", "/var/lib/etcd/other")
-		p.start("preview --stack=dev").mustFail(startTimeout, "DataMoves")
 		p.up().mustFail(startTimeout, "DataMoves")
 		if after := p.statefulSet().Generation; after != before {
 			p.Errorf("the generation of the StatefulSet has risen from %d to %d", before, after)
 		}
+
+		p.hidePlugin()
+		p.start("destroy --yes --stack=dev").mustSucceed(rolloutTimeout)
 	})
+}
+
+// hidePlugin takes the project's plugin out of PATH, and any that is installed on this machine.
+func (p *project) hidePlugin() (restore func()) {
+	p.Helper()
+	const name = "kubectl-etcdroll"
+	others := slices.DeleteFunc(filepath.SplitList(os.Getenv("PATH")), func(folder string) bool {
+		_, err := os.Stat(filepath.Join(folder, name))
+		return err == nil
+	})
+	own := filepath.Join(p.dir, "bin")
+	p.env = append(p.env, "PATH="+strings.Join(append([]string{own}, others...), string(os.PathListSeparator)))
+	link := filepath.Join(own, name)
+	must(p.T, os.Rename(link, link+".hidden"))
+	return func() { must(p.T, os.Rename(link+".hidden", link)) }
 }
 
 // mustRefuseImmutableField also takes the error of Kubernetes 1.34. With server-side apply, the provider previews a
@@ -44,7 +71,6 @@ func (p *project) mustRefuseImmutableField() {
 func TestAnOrphanedStatefulSetGetsALargerVolumeAndKeepsItsPods(t *testing.T) {
 	inBothModes(t, func(p *project) {
 		p.writeProgram("one")
-		p.edit("index.ts", "statefulSet: manifests", "statefulSet: manifests, checkInPreview: true")
 		p.edit("etcd.yaml", "replicas: 3", "replicas: 3\n  updateStrategy: {rollingUpdate: {partition: 3}}")
 		p.create()
 		pods := "-n " + p.namespace + " get pods -l app=etcd -o jsonpath={.items[*].metadata.uid}"

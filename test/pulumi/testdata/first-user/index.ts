@@ -27,7 +27,6 @@ for (const { file, ...own } of [
       ...own,
       versionHash: sts.spec.apply(({ template }) => createHash("sha256").update(JSON.stringify(template)).digest("hex")),
       dependsOnSts: sts,
-      checkInPreview: true,
       cooldownSeconds: 5,
       readyTimeoutSeconds: 300,
       healthTimeoutSeconds: 60,
