@@ -13,7 +13,7 @@ const etcdroll = new Etcdroll("etcdroll", {
   namespace: namespace("etcdroll"),
   namespaces: [admin, tenants],
   mode: "knative",
-  values: { recommended: true, image: { registry: config.require("registry"), digests: config.getObject("digests") } },
+  values: { image: { registry: config.require("registry"), digests: config.getObject("digests") } },
 });
 
 const [cert, key] = [readFileSync("tls.crt", "utf8"), readFileSync("tls.key", "utf8")];
@@ -28,7 +28,6 @@ const rollouts = [
   namespace: set.namespace,
   dependsOnSts: etcd({ ...set, image, nodeSelector: { pool } }),
   versionHash: `${image}-${pool}`,
-  checkInPreview: true,
   tls: set.secretName && tlsFiles,
   readyTimeoutSeconds: config.requireNumber("readyTimeoutSeconds"),
 }));
