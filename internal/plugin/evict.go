@@ -15,20 +15,65 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// ReviewsEviction reports whether etcdroll's webhook would review the eviction of this pod. It asks with a dry run, to
-// which only the webhook adds the warning EvictionReviewed. The webhook does not pass a dry run on to the function,
-// so no leader moves.
-func (c *Cluster) ReviewsEviction(ctx context.Context, pod *corev1.Pod) (bool, error) {
+// DryEviction is the result of an eviction as a dry run. Only etcdroll's webhook adds its warnings to the answer. It
+// does not pass a dry run on to the function, so no leader moves.
+type DryEviction struct {
+	Pod      string // "" if there was no pod to try
+	Answered bool   // the API server reaches the webhook
+	Reviewed bool   // the webhook would also review a real eviction of this pod
+	Err      error  // why the dry run shows nothing about the webhook
+}
+
+func (c *Cluster) evictAsDryRun(ctx context.Context, pod *corev1.Pod) DryEviction {
 	const dryRun = true
 	warnings, err := c.Evict(ctx, pod, dryRun)
-	reviewed := slices.Contains(warnings, events.EvictionReviewed)
-	if reviewed || apierrors.IsTooManyRequests(err) { // a PodDisruptionBudget refuses only after the webhooks
-		return reviewed, nil
+	tried := DryEviction{Pod: pod.Name, Reviewed: slices.Contains(warnings, events.EvictionReviewed)}
+	tried.Answered = tried.Reviewed || slices.Contains(warnings, events.EvictionNotGuarded)
+	if !tried.Answered && !apierrors.IsTooManyRequests(err) { // a PodDisruptionBudget refuses only after the webhooks
+		tried.Err = err
 	}
-	return false, err
+	return tried
+}
+
+// ReviewsEviction reports whether etcdroll's webhook would review the eviction of this pod.
+func (c *Cluster) ReviewsEviction(ctx context.Context, pod *corev1.Pod) (bool, error) {
+	tried := c.evictAsDryRun(ctx, pod)
+	return tried.Reviewed, tried.Err
+}
+
+// TryEviction evicts one pod of these StatefulSets as a dry run. The webhook has the same rule for all pods of a namespace.
+func (c *Cluster) TryEviction(ctx context.Context, sets ...*appsv1.StatefulSet) DryEviction {
+	for _, set := range sets {
+		if set.DeletionTimestamp != nil {
+			continue
+		}
+		s := ReadSet(set)
+		for index := range s.PodCount() {
+			pod, err := c.Client.CoreV1().Pods(set.Namespace).Get(ctx, s.PodName(index), metav1.GetOptions{})
+			tried := DryEviction{Pod: s.PodName(index), Err: err}
+			if err == nil {
+				if p := observe.Pod(pod, set.UID); p.Missing() || !p.Owned { // the webhook does not review these
+					continue
+				}
+				tried = c.evictAsDryRun(ctx, pod)
+			}
+			if !apierrors.IsNotFound(tried.Err) && !apierrors.IsConflict(tried.Err) { // otherwise the pod is being replaced
+				return tried
+			}
+		}
+	}
+	return DryEviction{}
+}
+
+// Unanswered words a dry run that an installed webhook has not answered. triggerLog is the command that prints that log.
+func (d DryEviction) Unanswered(triggerLog string) (what, remedy string) {
+	return "the webhook did not answer a dry-run eviction of pod " + d.Pod + ", so a node drain would evict members without any check by etcdroll",
+		"let the API server reach the trigger's pods at the target port of Service etcdroll-trigger; check firewalls, security groups " +
+			"and NetworkPolicies. If it can, look for the reason in the log of the trigger: " + triggerLog
 }
 
 // evictor implements cluster.evict for a real cluster.

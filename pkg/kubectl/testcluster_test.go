@@ -27,6 +27,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
+	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/test/golden"
@@ -53,6 +54,12 @@ type testCluster struct {
 // index 2 leads.
 func newTestCluster(objects ...runtime.Object) *testCluster {
 	c := &testCluster{client: fake.NewClientset(objects...), knative: dynamicfake.NewSimpleDynamicClient(runtime.NewScheme())}
+	c.evict = func(_ context.Context, pod *corev1.Pod, dryRun bool) ([]string, error) {
+		if !dryRun {
+			panic("a command has evicted " + pod.Name)
+		}
+		return []string{events.EvictionNotGuarded}, nil
+	}
 	for i := range 3 {
 		c.members = append(c.members, guard.Member{
 			Reached: true, ID: memberID(i), Cluster: 77, Leader: memberID(2), Term: 5, Version: "3.6.16", Read: guard.Yes, Peers: peers(3),

@@ -25,6 +25,8 @@ type adoption struct {
 
 	// claimed tells what claimFields has moved, which a later attempt can no longer see.
 	claimed []check.Finding
+	// dryEviction is made only once, because it takes ten seconds if the webhook does not answer.
+	dryEviction *plugin.DryEviction
 	// configMapInCluster is the name of the ConfigMap for --config-file, once it exists. It stays even if the adoption fails.
 	configMapInCluster string
 	// answer belongs to the last attempt that has finished its checks. Until then, it is nil.
@@ -75,7 +77,7 @@ func (a *adoption) look(ctx context.Context) (adoptFacts, error) {
 	}
 	nodes := report.CheckNodes(ctx, a.cluster, facts.observed.Observed)
 	rehearsal := facts.installation.RehearsalNotes(ctx, a.cluster, set, facts.observed.Settings)
-	facts.notes = slices.Concat(a.claimed, facts.notes, nodes, rehearsal, optionalParts(ctx, facts))
+	facts.notes = slices.Concat(a.claimed, facts.notes, nodes, rehearsal, a.checkWebhook(ctx, facts), optionalParts(ctx, facts))
 	return facts, nil
 }
 

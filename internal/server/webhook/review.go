@@ -73,13 +73,16 @@ func (v *Reviewer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // Review allows the eviction of a pod, or says why it must wait.
 func (v *Reviewer) Review(ctx context.Context, r *admissionv1.AdmissionRequest) *admissionv1.AdmissionResponse {
 	allow := &admissionv1.AdmissionResponse{Allowed: true}
+	var eviction policyv1.Eviction
+	_ = json.Unmarshal(r.Object.Raw, &eviction) // the API server has checked it
 	observed, pod := v.guardedPod(r.Namespace, r.Name)
 	if pod == nil {
+		if isDryRun(r, eviction) {
+			allow.Warnings = []string{events.EvictionNotGuarded}
+		}
 		return allow
 	}
 	allow.Warnings = []string{events.EvictionReviewed}
-	var eviction policyv1.Eviction
-	_ = json.Unmarshal(r.Object.Raw, &eviction) // the API server has checked it
 	if isDryRun(r, eviction) {
 		return allow
 	}

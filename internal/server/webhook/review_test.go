@@ -126,3 +126,21 @@ func TestARequestThatWasRefusedBeginsNoOutage(t *testing.T) {
 		}
 	})
 }
+
+func TestADryRunShowsThatTheWebhookAnswersAndWhetherItGuardsThePod(t *testing.T) {
+	for _, c := range []struct {
+		pod    string
+		dryRun bool
+		want   []string
+	}{
+		{"etcd-0", true, []string{events.EvictionReviewed}},
+		{"unmanaged-0", true, []string{events.EvictionNotGuarded}},
+		{"unmanaged-0", false, nil},
+	} {
+		v := Reviewer{Store: silentFunction{}}
+		got := v.Review(t.Context(), &admissionv1.AdmissionRequest{Namespace: "db", Name: c.pod, DryRun: &c.dryRun})
+		if !got.Allowed || !slices.Equal(got.Warnings, c.want) {
+			t.Errorf("%+v: %+v", c, got)
+		}
+	}
+}
