@@ -213,8 +213,11 @@ func writeJSON(w http.ResponseWriter, code int, body any) {
 	_ = json.NewEncoder(w).Encode(body)
 }
 
-// isSelected reports whether the request asks for this object: by its namespace and its labels.
+// isSelected reports whether the request asks for this object: by its namespace, its name and its labels.
 func isSelected(r *http.Request, namespace string, object metav1.Object) bool {
+	if name, isByName := strings.CutPrefix(r.URL.Query().Get("fieldSelector"), "metadata.name="); isByName && name != object.GetName() {
+		return false
+	}
 	selector, err := labels.Parse(r.URL.Query().Get("labelSelector"))
 	return err == nil && (namespace == "" || namespace == object.GetNamespace()) && selector.Matches(labels.Set(object.GetLabels()))
 }

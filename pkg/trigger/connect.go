@@ -9,6 +9,7 @@ import (
 	"k8s.io/client-go/dynamic"
 	coordination "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	"k8s.io/client-go/metadata"
+	"k8s.io/client-go/rest"
 
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
 )
@@ -18,6 +19,7 @@ import (
 type apiClients struct {
 	dynamic      dynamic.Interface
 	metadata     metadata.Interface
+	reviews      metadata.Interface // for the pods that tools ask to evict
 	coordination coordination.CoordinationV1Interface
 	leaseOwner   []metav1.OwnerReference // the ServiceAccount of this process; Kubernetes deletes the lease together with it
 }
@@ -30,11 +32,15 @@ func connect(options Options, metrics *Metrics) (apiClients, error) {
 	}
 	config.UserAgent = "etcdroll-trigger"
 	c := apiClients{leaseOwner: leaseOwner(config, options.leaseNamespace())}
+	// Many nodes may be drained at once, and no review can wait for the rate limit of client-go.
+	unlimited := rest.CopyConfig(config)
+	unlimited.QPS = -1
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return syncRecorder{next, metrics.lastSync} })
-	var failures [3]error
+	var failures [4]error
 	c.dynamic, failures[0] = dynamic.NewForConfig(config)
 	c.metadata, failures[1] = metadata.NewForConfig(config)
 	c.coordination, failures[2] = coordination.NewForConfig(config)
+	c.reviews, failures[3] = metadata.NewForConfig(unlimited)
 	if err := errors.Join(failures[:]...); err != nil {
 		return apiClients{}, fmt.Errorf("prepare the API clients: %w", err)
 	}

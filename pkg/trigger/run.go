@@ -74,7 +74,9 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 		return nilIfStopped(ctx, err)
 	}
 	if options.ListenEvictions != "" {
-		stopReviewing, err := t.reviewer().Serve(ctx, options.ListenEvictions, options.leaseNamespace(), options.Scope.Namespaces, clients.dynamic)
+		reviewer := t.reviewer()
+		reviewer.ReadPod = clients.readPod
+		stopReviewing, err := reviewer.Serve(ctx, options.ListenEvictions, options.leaseNamespace(), options.Scope.Namespaces, clients.dynamic)
 		if err != nil {
 			return err
 		}

@@ -1,13 +1,15 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
-	"strings"
+	"sync"
 	"time"
 
 	"github.com/cloudevents/sdk-go/v2/event"
@@ -29,6 +31,8 @@ const (
 	Wait = 8 * time.Second
 	// evictionRetry is the pause between two events about the same request.
 	evictionRetry = time.Second
+	// cachePoll is the pause between two looks into the cache.
+	cachePoll = 50 * time.Millisecond
 	// OutageLimit is how long evictions are refused during an outage of roll-fn. After that, only the
 	// PodDisruptionBudget applies. Otherwise a broken etcdroll would stop the maintenance of all nodes.
 	OutageLimit = 2 * time.Minute
@@ -42,6 +46,9 @@ type Reviewer struct {
 	Store interface {
 		Observe(key string, now time.Time) (*appsv1.StatefulSet, roll.Observed, bool)
 	}
+	// ReadPod asks the API server for a pod of the StatefulSet. It may be nil only if Store is never late.
+	ReadPod func(ctx context.Context, set guard.Set, name string) (guard.Pod, error)
+
 	Sink interface {
 		Send(ctx context.Context, e event.Event, wantReply bool) (events.Response, error)
 	}
@@ -70,63 +77,89 @@ func (v *Reviewer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(review) // fails if the API server has hung up
 }
 
-// Review allows the eviction of a pod, or says why it must wait.
+// Review allows the eviction of a pod, or says why it must wait, or that the pod is gone.
 func (v *Reviewer) Review(ctx context.Context, r *admissionv1.AdmissionRequest) *admissionv1.AdmissionResponse {
-	allow := &admissionv1.AdmissionResponse{Allowed: true}
 	var eviction policyv1.Eviction
 	_ = json.Unmarshal(r.Object.Raw, &eviction) // the API server has checked it
-	observed, pod := v.guardedPod(r.Namespace, r.Name)
-	if pod == nil {
-		if isDryRun(r, eviction) {
-			allow.Warnings = []string{events.EvictionNotGuarded}
-		}
-		return allow
-	}
-	allow.Warnings = []string{events.EvictionReviewed}
+	s, observed := v.findSubject(r.Namespace, r.Name, eviction.DeleteOptions)
 	if isDryRun(r, eviction) {
-		return allow
+		if s != nil && observed.Pod(s.index).Owned && !observed.Pod(s.index).Missing() {
+			return allowWith(events.EvictionReviewed)
+		}
+		return allowWith(events.EvictionNotGuarded)
 	}
+	if s == nil {
+		return &admissionv1.AdmissionResponse{Allowed: true}
+	}
+	if answer := v.answerWithoutReview(ctx, s); answer != nil {
+		return answer
+	}
+	// If the pod could not be read, the UID of the cache will do, because roll-fn permits nothing for a pod that is gone.
+	uid := cmp.Or(s.uid, observed.Pod(s.index).UID)
 	onlyReviewed := eviction.Annotations[events.AnnotationOnlyReviewed] == "true"
-	result, why := v.waitForPermission(ctx, observed, &events.Eviction{PodUID: pod.UID, Request: string(r.UID), OnlyReviewed: onlyReviewed})
+	result, why := v.waitWhilePodStays(ctx, *s, observed, events.Eviction{PodUID: uid, Request: string(r.UID), OnlyReviewed: onlyReviewed})
+	if answer := v.answerWithoutReview(ctx, s); answer != nil { // a rollout may have stopped the pod meanwhile
+		return answer
+	}
+	if s.uid != "" && s.uid != uid { // only the second read has worked, and the result is about a predecessor
+		result, why = refused, r.Name+" is a new pod, which needs a review of its own"
+	}
 	if result == Unreviewed && onlyReviewed {
 		result = refused // kubectl etcdroll restart can wait until roll-fn answers again, but node drains must go on
 	}
 	v.Metrics.Evicted(result)
 	v.Log.Info("eviction reviewed", "pod", r.Namespace+"/"+r.Name, "user", r.UserInfo.Username, "result", result, "why", why)
-	if result == Unreviewed {
-		allow.Warnings = []string{"nobody has reviewed this eviction, because etcdroll's function does not answer"}
-	}
-	if result != refused {
-		return allow
+	switch result {
+	case allowed:
+		return allowWith(events.EvictionReviewed)
+	case Unreviewed:
+		return allowWith("nobody has reviewed this eviction, because etcdroll's function does not answer")
 	}
 	// After status 429, kubectl drain and other tools try again.
-	return &admissionv1.AdmissionResponse{Result: &metav1.Status{
-		Status: metav1.StatusFailure, Code: http.StatusTooManyRequests, Reason: metav1.StatusReasonTooManyRequests,
-		Message: stored.SaidBy(v.home, why),
-	}}
+	return v.deny(http.StatusTooManyRequests, metav1.StatusReasonTooManyRequests, why)
 }
 
-// guardedPod returns the pod if etcdroll must protect it from the eviction, and its StatefulSet. The pod is nil if it is
-// already being deleted, or belongs to no StatefulSet that etcdroll manages.
-func (v *Reviewer) guardedPod(namespace, name string) (roll.Observed, *guard.Pod) {
-	set := name[:max(0, strings.LastIndex(name, "-"))] // the pod etcd-2 belongs to the StatefulSet etcd
-	_, observed, found := v.Store.Observe(namespace+"/"+set, time.Now())
-	if !found || observed.Set.Deleting {
-		return observed, nil
-	}
-	for i := range observed.Pods {
-		pod := &observed.Pods[i]
-		if observed.Set.PodName(i) == name && !pod.Missing() && pod.Owned {
-			return observed, pod
-		}
-	}
-	return observed, nil
+func allowWith(warning string) *admissionv1.AdmissionResponse {
+	return &admissionv1.AdmissionResponse{Allowed: true, Warnings: []string{warning}}
+}
+
+func (v *Reviewer) deny(code int32, reason metav1.StatusReason, why string) *admissionv1.AdmissionResponse {
+	return &admissionv1.AdmissionResponse{Result: &metav1.Status{
+		Status: metav1.StatusFailure, Code: code, Reason: reason, Message: stored.SaidBy(v.home, why),
+	}}
 }
 
 // isDryRun says that the pod would not be evicted. kubectl drain --dry-run=server says so only in the object.
 func isDryRun(r *admissionv1.AdmissionRequest, eviction policyv1.Eviction) bool {
 	return ptr.Deref(r.DryRun, false) || eviction.DeleteOptions != nil && len(eviction.DeleteOptions.DryRun) > 0
 }
+
+// errPodLeaves ends the wait for a permission that is not needed any more.
+var errPodLeaves = errors.New("the pod has begun to terminate")
+
+// waitWhilePodStays waits for the permission, but stops as soon as the pod leaves, also while an event is under way. A
+// tool that is refused asks again only after a pause, and by then the name may be that of the successor.
+func (v *Reviewer) waitWhilePodStays(ctx context.Context, s subject, observed roll.Observed, eviction events.Eviction) (result, why string) {
+	if eviction.PodUID == "" {
+		return refused, "the trigger cannot read " + s.name() + " at the moment; its log has the error"
+	}
+	ctx, stop := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer stop(nil)
+	watching.Go(func() {
+		if v.leaves(ctx, s, eviction.PodUID) {
+			stop(errPodLeaves)
+		}
+	})
+	result, why = v.waitForPermission(ctx, observed, &eviction)
+	if hasLeft(ctx) {
+		return refused, s.name() + " has changed during its review"
+	}
+	return result, why
+}
+
+func hasLeft(ctx context.Context) bool { return errors.Is(context.Cause(ctx), errPodLeaves) }
 
 // waitForPermission asks roll-fn again and again, until it gives its permission or ctx ends. Most evictions need
 // one event. If the member leads, roll-fn first moves the leadership, which takes some seconds. After a long outage
@@ -153,7 +186,7 @@ func (v *Reviewer) waitForPermission(ctx context.Context, observed roll.Observed
 					return Unreviewed, why
 				}
 				return refused, why
-			case <-time.After(50 * time.Millisecond):
+			case <-time.After(cachePoll):
 			}
 		}
 	}
@@ -183,7 +216,7 @@ func (v *Reviewer) ask(ctx context.Context, observed roll.Observed, eviction *ev
 	begin := time.Now()
 	const wantReply = true
 	response, err := v.Sink.Send(ctx, e, wantReply)
-	if ctx.Err() != nil && time.Since(begin) < Wait/2 {
+	if hasLeft(ctx) || ctx.Err() != nil && time.Since(begin) < Wait/2 {
 		return lastReason // the review ended too early to say whether roll-fn answers
 	}
 	result := events.ResultOf(response, err)
