@@ -48,9 +48,11 @@ type blindWorld struct {
 	cached    roll.Observed
 }
 
-func newBlindWorld(t *testing.T, broker bool) *blindWorld {
+func newBlindWorld(t *testing.T, broker bool) *blindWorld { return newBlindWorldOf(t, 3, broker) }
+
+func newBlindWorldOf(t *testing.T, replicas int, broker bool) *blindWorld {
 	time.Sleep(time.Until(noon))
-	w := &blindWorld{fakeCluster: newFakeCluster(3), t: t, broker: broker}
+	w := &blindWorld{fakeCluster: newFakeCluster(replicas), t: t, broker: broker}
 	w.handler = newHandler(w.fakeCluster)
 	sendEvent(t, w.handler, divergedEvent()) // the last check that has reached the members
 	w.handler.Observer.API, w.handler.Actor.API, w.handler.Observer.Clock = w, w, time.Now

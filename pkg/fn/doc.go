@@ -12,6 +12,7 @@
 // two events: no cache, no connection to a member, no certificate.
 //
 // The files: handler.go reads the event, turns.go handles one event at a time for each
-// StatefulSet and keeps slots free, act.go carries out the decision, reconciliation.go,
+// StatefulSet and for each pod to evict, and keeps slots free, act.go carries out the decision,
+// refusals.go keeps a decision valid beside refused evictions, reconciliation.go,
 // kubeevents.go and log.go report what happened, and answer.go makes the response.
 package fn

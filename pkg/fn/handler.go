@@ -171,7 +171,7 @@ func toIntent(e *event.Event, r events.Request) roll.Intent {
 	return toCheck(e, r)
 }
 
-// handle waits until no other event for the StatefulSet is handled, and then takes one step. If
+// handle waits until no other event of its queue is handled, and then takes one step. If
 // a continue event must first wait, for example until a pod is Ready, handle checks again and
 // again until MaxWait is over, or until it must give way. Other events have their turn between these checks.
 func (h *Handler) handle(ctx context.Context, target events.Target, intent roll.Intent, start time.Time) *Reconciliation {
@@ -216,6 +216,9 @@ func (h *Handler) step(ctx context.Context, target events.Target, intent roll.In
 		result.excuseColdStart(h.Started)
 		result.nameFaults()
 		result.Execution, result.Err = h.act(ctx, result.Observation, result.Decision, end)
+		for result.Execution.Result == Conflict && h.followRefusal(observing, result.Observation) {
+			result.Execution, result.Err = h.act(ctx, result.Observation, result.Decision, end)
+		}
 		if result.Err != nil || result.Execution.Result != Conflict || try == maxTries {
 			return result
 		}

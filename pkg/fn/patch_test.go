@@ -152,7 +152,7 @@ func TestMissingStatefulSetCountsAsAConflict(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.Fails["patch statefulset"] = []error{notFound("statefulsets", "etcd"), apierrors.NewConflict(schema.GroupResource{}, "etcd", errors.New("x"))}
 	sendEvent(t, newHandler(cluster), divergedEvent())
-	if cluster.Count("get statefulset") != 3 || len(cluster.patches) != 1 {
+	if cluster.Probes != 3 || len(cluster.patches) != 1 {
 		t.Errorf("%d patches accepted; calls %v", len(cluster.patches), cluster.Calls)
 	}
 }

@@ -66,7 +66,7 @@ func TestAfterAConflictTheFunctionObservesAndDecidesAgain(t *testing.T) {
 		})
 	}
 	got := sendEvent(t, newHandler(cluster), divergedEvent(), preferReply)
-	if got.eventType() != events.TypeContinue || cluster.Count("patch statefulset") != 2 || cluster.Count("get statefulset") != 2 || len(cluster.patches) != 1 {
+	if got.eventType() != events.TypeContinue || cluster.Count("patch statefulset") != 2 || cluster.Probes != 2 || len(cluster.patches) != 1 {
 		t.Fatalf("status %d, event %q, calls %v", got.status, got.eventType(), cluster.Calls)
 	}
 	if !strings.Contains(string(cluster.patches[0].Body), "etcd-c") {

@@ -28,8 +28,10 @@ var errGaveWay = errors.New("a newer event checks the same StatefulSet")
 // kinds, only the newest must wait: it finds everything that the older ones would have found. An event about an
 // older state of the StatefulSet counts as the older one even if it arrives later, because it may begin no rollout.
 //
-// The same holds for the evictions of one pod. Behind a broker, one arrives each second, and a check takes longer if members
-// time out. In a queue, each permission would come after its request has ended.
+// The evictions of each pod have a queue of their own, in which also only the newest must wait. A check takes seconds if a
+// member times out, and a request lasts only for two or three of them. In a shared queue, the requests that must be refused
+// would use up the time of the one that can pass. Checks side by side are as safe as those of two instances of roll-fn: the
+// API server accepts only the first write.
 type turns struct {
 	mu      sync.Mutex
 	open    []*turn // the events that are not answered yet, for all StatefulSets
@@ -40,7 +42,7 @@ type turns struct {
 type turn struct {
 	turns      *turns
 	set        events.Target
-	queue      chan struct{} // shared by the events for one StatefulSet; holds one value while one of them has its turn
+	queue      chan struct{} // shared by the events for one StatefulSet, or the evictions of one pod; holds one value while one of them has its turn
 	intent     roll.Intent
 	givesWay   chan struct{} // closed when the event need not wait any more; never for a resume
 	giveWay    func()        // closes givesWay
@@ -56,7 +58,7 @@ func (t *turns) join(set events.Target, intent roll.Intent) *turn {
 	defer t.mu.Unlock()
 	joined := &turn{turns: t, set: set, queue: make(chan struct{}, 1), intent: intent, givesWay: make(chan struct{})}
 	joined.giveWay = sync.OnceFunc(func() { close(joined.givesWay) })
-	others := lookup.Where(t.open, func(other *turn) bool { return other.set == set })
+	others := lookup.Where(t.open, func(other *turn) bool { return other.set == set && other.intent.PodUID == intent.PodUID })
 	if len(others) > 0 {
 		joined.queue = others[0].queue
 	}
@@ -65,7 +67,7 @@ func (t *turns) join(set events.Target, intent roll.Intent) *turn {
 	if intent.Kind == roll.Resume || intent.Kind == roll.Hint {
 		return joined
 	}
-	switch other := lookup.First(others, func(other *turn) bool { return other.newest && asksTheSame(other.intent, intent) }); {
+	switch other := lookup.First(others, func(other *turn) bool { return other.newest && other.intent.Kind == intent.Kind }); {
 	case other == nil:
 		joined.newest = true
 	case intent.Seq < other.intent.Seq, seenEarlier(intent.Seen, other.intent.Seen):
@@ -77,8 +79,6 @@ func (t *turns) join(set events.Target, intent roll.Intent) *turn {
 	}
 	return joined
 }
-
-func asksTheSame(a, b roll.Intent) bool { return a.Kind == b.Kind && a.PodUID == b.PodUID }
 
 // makeRoom ends as many requests that only poll as there are too many. The trigger's own events then continue their
 // rollouts. The caller holds the lock.
