@@ -167,6 +167,9 @@ type Budget struct {
 	Name    string
 	Allowed int // how many pods may be taken down now
 
+	// Forbids is the part of its spec that never lets a pod stop, such as "maxUnavailable: 0"; "" if there is none.
+	Forbids string
+
 	AnotherBlocks bool // a second budget allows no disruption either
 
 	// Detail says in the words of its controller why the budget allows no disruption.
