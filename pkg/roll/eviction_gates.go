@@ -88,7 +88,7 @@ func (v *view) withBudget(verdict guard.Verdict, index int) guard.Verdict {
 	}
 	s := v.o.Snapshot
 	s.Serving = nil // a budget counts Ready pods
-	return append(verdict.Without(guard.DisruptionAllowed), guard.JudgeGate(guard.DisruptionAllowed, s, guard.Plan{Pod: index}))
+	return append(verdict.Without(guard.DisruptionAllowed), guard.JudgeGate(guard.DisruptionAllowed, s, guard.Plan{Pod: index, Evicts: true}))
 }
 
 // afterEviction returns the snapshot with the template that the evicted pod will get, and its revision; "" if it was not read.

@@ -63,7 +63,9 @@ func TestNextDecidesForEachState(t *testing.T) {
 		}), Blocked, StepNote, ReasonGatesFailed, unchanged},
 		{"SS-03", "a broken pod that is not next blocks", with(outdated(3), ledBy(1), down(0), later(2*time.Minute), silentFor(0, 2*time.Minute)), Blocked, StepNote, ReasonOtherPodBroken, unchanged},
 		{"SS-27", "no pod is replaced while another one is being evicted", with(outdated(5), ledBy(1), terminating(0)), Blocked, StepNote, ReasonGatesFailed, unchanged},
-		{"SS-28", "a budget that allows no disruption blocks", with(outdated(3), func(o *Observed) { o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "b"} }), Blocked, StepNote, ReasonGatesFailed, unchanged},
+		{"SS-28", "a budget that allows no disruption blocks", with(outdated(3), func(o *Observed) {
+			o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "b", Forbids: "maxUnavailable: 0"}
+		}), Blocked, StepNote, ReasonGatesFailed, unchanged},
 		{"ET-07", "a member that never started blocks", with(outdated(3), func(o *Observed) {
 			o.Members[1].Peers = append(o.Members[1].Peers, guard.Peer{ID: 9})
 		}), Blocked, StepNote, ReasonMemberNeverStarted, unchanged},

@@ -52,11 +52,10 @@ func TestARolloutContinuesAfterAMemberWasReplacedByHand(t *testing.T) {
 // member. Only without its record does the rollout accept the new member. docs/runbooks.md has the
 // command that removes the record.
 func TestABlockedRolloutAcceptsANewMemberWithoutItsRecord(t *testing.T) {
-	allowed := func(disruptions int) func(*Observed) {
-		return func(o *Observed) { o.Budget = guard.Budget{Read: guard.Yes, Found: true, Allowed: disruptions} }
-	}
-	blocked := afterStep(onePodReplaced(), later(time.Hour), allowed(0))
-	o := afterStep(blocked, memberReplaced, allowed(1))
+	strictBudget := func(o *Observed) { o.Budget = guard.Budget{Read: guard.Yes, Found: true, Forbids: "maxUnavailable: 0"} }
+	noBudget := func(o *Observed) { o.Budget = guard.Budget{Read: guard.Yes} }
+	blocked := afterStep(onePodReplaced(), later(time.Hour), strictBudget)
+	o := afterStep(blocked, memberReplaced, noBudget)
 	if d := Next(o); d.Outcome != Blocked || !golden.Matches(t, "", d.Message) {
 		t.Fatalf("setup: %s", d)
 	}

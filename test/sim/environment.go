@@ -165,7 +165,7 @@ func (w *world) endCondition() {
 func (c currentCondition) changeObjects(o *roll.Observed) {
 	switch c.kind {
 	case noBudget:
-		o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "etcd"}
+		o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "etcd", Forbids: "maxUnavailable: 0"}
 	case shortGrace:
 		o.Template.Grace = 0
 	case minorSkipped:
