@@ -148,34 +148,3 @@ func ReadyFor(s Snapshot, i int) time.Duration {
 	}
 	return max(0, s.Now.Sub(p.UpSince()))
 }
-
-// disruptionAllowed passes when the PodDisruptionBudgets allow one disruption. Kubernetes
-// checks budgets only for evictions, not for rolling updates, so etcdroll checks them
-// here. Without the right to list budgets the gate passes with a note, and the rollout
-// ignores them as Kubernetes does.
-func disruptionAllowed(s Snapshot, p Plan) Finding {
-	const threshold = "allows 1 disruption"
-	b := s.Budget
-	measured := fmt.Sprintf("PodDisruptionBudget %s allows %d", b.Name, b.Allowed)
-	switch {
-	case b.Read != Yes:
-		f := pass("not readable", threshold)
-		f.Note = `missing permission: verb "list" on resource "poddisruptionbudgets"; no budget is honoured`
-		return f
-	case !b.Found:
-		return pass("no budget selects the pods", threshold)
-	case p.PodBroken || b.Allowed >= 1 || len(s.Serving) > 0:
-		// Deleting a pod that is already down uses up no more of the budget. Unready pods whose members serve have
-		// used it up, and only the rollout gives it back.
-		return pass(measured, threshold)
-	}
-	advice := Say("Set maxUnavailable: 1 in PodDisruptionBudget " + b.Name + ", and remove its minAvailable.")
-	if b.HasLeeway {
-		advice = Say("PodDisruptionBudget "+b.Name+" has room for one pod. Check each pod that it selects, also those of other workloads.").
-			Run("To see its selector and its Events", "kubectl describe poddisruptionbudget "+b.Name+" -n NAMESPACE")
-	}
-	if !IsPlainName(b.Name) {
-		advice = Advice{}
-	}
-	return fail(safetext.WithDetail(measured, b.Detail), threshold).advising(advice)
-}

@@ -98,7 +98,9 @@ func TestEachFaultFailsItsGate(t *testing.T) {
 		{"ET-14", "NOSPACE", func(s *Snapshot) { s.Alarms = []Alarm{{102, AlarmNoSpace, "NOSPACE"}} }, []Gate{NoAlarms}},
 		{"", "alarms could not be read", func(s *Snapshot) { s.AlarmsRead = Unknown }, []Gate{NoAlarms}},
 		{"", "the database is nearly full", func(s *Snapshot) { s.Members[0].DBSize = 1020 << 20 }, []Gate{DatabaseBelowQuota}},
-		{"SS-27", "the budget allows no disruption", func(s *Snapshot) { s.Budget = Budget{Read: Yes, Found: true, Name: "pdb"} }, []Gate{DisruptionAllowed}},
+		{"SS-27", "the budget allows no disruption", func(s *Snapshot) {
+			s.Budget = Budget{Read: Yes, Found: true, Name: "pdb", Forbids: "maxUnavailable: 0"}
+		}, []Gate{DisruptionAllowed}},
 		{"ET-06", "data on an empty directory", func(s *Snapshot) { s.Template.Data = Ephemeral }, []Gate{TemplateSafe}},
 		{"ET-22", "a short grace period", func(s *Snapshot) { s.Template.Grace = time.Second }, []Gate{TemplateSafe}},
 		{"", "preStop removes the member", func(s *Snapshot) { s.Template.RestartRisk = "preStop removes the member" }, []Gate{TemplateSafe}},

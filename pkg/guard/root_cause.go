@@ -25,7 +25,7 @@ func (v Verdict) rootOf(f Finding, s Snapshot, p Plan) Gate {
 		return PodsReady
 	case f.Gate == MembersReachable && f.Pods.all(isUnready) && f.Pods.all(s.podExplainsSilence):
 		return PodsReady
-	case f.Gate == DisruptionAllowed:
+	case f.Gate == DisruptionAllowed && p.Evicts && len(s.Budget.Overlap) == 0: // only its count depends on the pods
 		return v.firstFailed(PodsReady)
 	case f.Gate == QuorumRemains && !s.needsDowntime():
 		return v.firstFailed(PodsReady, MembersReachable, LinearizableRead, MembershipMatches, NoLearners)

@@ -88,3 +88,22 @@ func TestAGateAdvisesOnlyWhatFitsItsEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestAPodThatIsDownExplainsOnlyTheCountOfABudget(t *testing.T) {
+	for name, c := range map[string]struct {
+		budget          Budget
+		evicts, isShown bool
+	}{
+		"its count":   {Budget{}, true, false},
+		"its spec":    {Budget{Forbids: "maxUnavailable: 0"}, false, true},
+		"two budgets": {Budget{Overlap: []string{"a", "b"}}, true, true},
+	} {
+		s := healthy(3)
+		crash(&s, 1)
+		s.Budget.Forbids, s.Budget.Overlap = c.budget.Forbids, c.budget.Overlap
+		verdict := Judge(s, Plan{Pod: 2, Evicts: c.evicts})
+		if isShown := len(verdict.Causes().Only(DisruptionAllowed)) > 0; isShown != c.isShown || verdict.Get(DisruptionAllowed).Passed {
+			t.Errorf("%s: %v", name, verdict.Causes())
+		}
+	}
+}

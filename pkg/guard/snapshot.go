@@ -160,22 +160,25 @@ const (
 	ConfigTrouble         // CreateContainerConfigError and similar errors
 )
 
-// Budget is what the PodDisruptionBudgets that select the pods allow.
+// Budget is what the PodDisruptionBudgets say about a rollout, or about the eviction of one pod.
 type Budget struct {
-	Read    Answer // No: the right to list them is missing
-	Found   bool
-	Name    string
-	Allowed int // how many pods may be taken down now
+	Read  Answer // No: the right to list them is missing
+	Found bool
+	Name  string // of one that selects the pods; if some forbid a rollout, the first of those
 
-	// Forbids is the part of its spec that never lets a pod stop, such as "maxUnavailable: 0"; "" if there is none.
-	Forbids string
+	// Overlap has the names of the budgets that select the same pod, if there are several.
+	Overlap []string
 
-	AnotherBlocks bool // a second budget allows no disruption either
+	// For a rollout: Forbids is the part of the spec that never lets a pod stop, such as "maxUnavailable: 0"; "" if there
+	// is none. AnotherBlocks says that a second budget has such a spec too.
+	Forbids       string
+	AnotherBlocks bool
 
-	// Detail says in the words of its controller why the budget allows no disruption.
-	Detail string
-	// HasLeeway says that its numbers leave room for a disruption, so that changing them would not help.
-	HasLeeway bool
+	// For an eviction: Allowed is the number of disruptions as Kubernetes has counted it, and Detail says why that is 0.
+	// HoldsUnready says that this number also decides about a pod that is not Ready.
+	Allowed      int
+	Detail       string
+	HoldsUnready bool
 }
 
 // Storage says where the data directory is stored.

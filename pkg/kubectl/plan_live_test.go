@@ -12,6 +12,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -67,7 +68,8 @@ func restartingEtcd2(phase roll.Phase, pod *corev1.Pod) *testCluster {
 	set.Annotations[events.AnnotationRollout] = fmt.Sprintf(
 		`{"uid":"uid-set","seq":3,"target":%[1]q,"step":{"kind":"replace","index":2,"podUID":"old","target":%[1]q,"started":"2026-11-30T11:59:55Z"}}`, newRevision)
 	usedUp := &policyv1.PodDisruptionBudget{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "b"}, Spec: policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "b"},
+		Spec:       policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}, MaxUnavailable: new(intstr.FromInt32(1))},
 	}
 	objects := []runtime.Object{set, usedUp, newPod(0, oldRevision), newPod(1, oldRevision)}
 	if pod != nil {

@@ -11,10 +11,6 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
@@ -185,60 +181,6 @@ func (s *Observation) explainRefusals(routes []route) {
 		}
 		s.ConfigProblem = cmp.Or(s.ConfigProblem, credentials.Invalid("no member accepts the credentials; %s", message).SolvedBy(setting.Key, setting.Value))
 	}
-}
-
-// budget reads the PodDisruptionBudgets of the pods. It is no error if etcdroll has no right to
-// list them.
-func (o *Observer) budget(ctx context.Context, s *Observation) (guard.Budget, error) {
-	list, err := o.API.Budgets(ctx, s.Target.Namespace)
-	if apierrors.IsForbidden(err) {
-		return guard.Budget{Read: guard.No}, nil
-	}
-	if err != nil {
-		return guard.Budget{}, fmt.Errorf("list poddisruptionbudgets in %s: %w", s.Target.Namespace, err)
-	}
-	if i := slices.IndexFunc(s.Pods, func(p guard.Pod) bool { return p.Exists && p.UID == s.Intent.PodUID }); i >= 0 && s.isForDrain() {
-		return toBudget(list, []labels.Set{s.PodObjects[i].Labels}), nil // as Kubernetes does
-	}
-	return toBudget(list, podLabels(s.Object.Spec.Template.Labels, s.PodObjects)), nil
-}
-
-// toBudget returns the budget that allows the fewest disruptions, among those that select
-// one of the pods. A budget with an outdated status allows none.
-func toBudget(list []policyv1.PodDisruptionBudget, pods []labels.Set) guard.Budget {
-	b := guard.Budget{Read: guard.Yes}
-	for _, pdb := range list {
-		selector, err := metav1.LabelSelectorAsSelector(pdb.Spec.Selector)
-		if err != nil || !slices.ContainsFunc(pods, func(l labels.Set) bool { return selector.Matches(l) }) {
-			continue
-		}
-		allowed := int(pdb.Status.DisruptionsAllowed)
-		if pdb.Status.ObservedGeneration < pdb.Generation {
-			allowed = 0
-		}
-		b.AnotherBlocks = b.AnotherBlocks || b.Found && max(allowed, b.Allowed) < 1
-		stricter := allowed < b.Allowed || (allowed == b.Allowed && pdb.Name < b.Name) // the order of the list must not matter
-		if !b.Found || stricter {
-			b.Found, b.Name, b.Allowed = true, pdb.Name, allowed
-			b.Detail, b.HasLeeway = "", false
-			if allowed < 1 {
-				b.Detail, b.HasLeeway = whyNoDisruption(pdb), hasLeeway(pdb)
-			}
-		}
-	}
-	return b
-}
-
-// podLabels returns all labels by which a PodDisruptionBudget may select the pods: those of the
-// template, and those of each pod, which may be from an older template.
-func podLabels(template map[string]string, pods []*corev1.Pod) []labels.Set {
-	sets := []labels.Set{template}
-	for _, pod := range pods {
-		if pod != nil {
-			sets = append(sets, pod.Labels)
-		}
-	}
-	return sets
 }
 
 // MayNeedLeaderMove reports whether the leadership may have to move to another member before

@@ -9,8 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
@@ -106,37 +104,6 @@ func TestNowIsTheTimeOfTheAPIServerPlusTheTimeThatPassed(t *testing.T) {
 	s, _, err = o.Decide(t.Context(), target, roll.Intent{})
 	if err != nil || s.Now.Year() != 2031 || s.SinceFullSecond != 0 { // Now is the local time, which has its fraction already
 		t.Errorf("without a Date: %v, %v", s.Now, err)
-	}
-}
-
-// Several PodDisruptionBudgets may select the pods of etcd. Each says how many pods may be
-// taken down.
-func TestTheStrictestBudgetOfThePodsCounts(t *testing.T) {
-	budget := func(name, app string, allowed int32) policyv1.PodDisruptionBudget {
-		return policyv1.PodDisruptionBudget{
-			ObjectMeta: metav1.ObjectMeta{Name: name},
-			Spec:       policyv1.PodDisruptionBudgetSpec{MinAvailable: new(intstr.FromInt32(2)), Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": app}}},
-			Status:     policyv1.PodDisruptionBudgetStatus{DisruptionsAllowed: allowed},
-		}
-	}
-	pods := []labels.Set{{"app": "etcd"}}
-	outdated, withoutPods, forAllPods := budget("outdated", "etcd", 5), budget("none", "", 0), budget("all", "", 1)
-	outdated.Generation = 2
-	outdated.Status.ObservedGeneration = 1
-	withoutPods.Spec.Selector, forAllPods.Spec.Selector = nil, &metav1.LabelSelector{}
-	for name, c := range map[string]struct {
-		list []policyv1.PodDisruptionBudget
-		want guard.Budget
-	}{
-		"no budget":            {nil, guard.Budget{Read: guard.Yes}},
-		"only for other pods":  {[]policyv1.PodDisruptionBudget{budget("x", "web", 0), withoutPods}, guard.Budget{Read: guard.Yes}},
-		"several":              {[]policyv1.PodDisruptionBudget{budget("b", "etcd", 1), budget("a", "etcd", 0), forAllPods}, guard.Budget{Read: guard.Yes, Found: true, Name: "a"}},
-		"with outdated status": {[]policyv1.PodDisruptionBudget{outdated}, guard.Budget{Read: guard.Yes, Found: true, Name: "outdated", Detail: "Kubernetes has not processed its latest change"}},
-		"for all pods":         {[]policyv1.PodDisruptionBudget{forAllPods}, guard.Budget{Read: guard.Yes, Found: true, Name: "all", Allowed: 1}},
-	} {
-		if got := toBudget(c.list, pods); got != c.want {
-			t.Errorf("%s: %+v", name, got)
-		}
 	}
 }
 

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/yaml"
 
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -33,28 +31,6 @@ func TestARefusedCertificateIsExplainedByTheCAInTheSecret(t *testing.T) {
 		}
 		if _, d := decide(t, cluster); !strings.Contains(d.Message, test.want) || strings.Contains(d.Message, "tls.secretName") {
 			t.Errorf("want %q: %s", test.want, d.Message)
-		}
-	}
-}
-
-func TestABudgetSaysWhyItAllowsNothing(t *testing.T) {
-	for manifest, test := range map[string]struct {
-		cause    string
-		isStrict bool
-	}{
-		"minAvailable: 3}, status: {currentHealthy: 3, expectedPods: 3, desiredHealthy: 3}":   {"it needs 3", true},
-		"maxUnavailable: 1}, status: {currentHealthy: 3, expectedPods: 4, desiredHealthy: 3}": {"3 of its 4 pods", false},
-		"maxUnavailable: 1}, status: {conditions: [{type: DisruptionAllowed, reason: SyncFailed, " +
-			"message: jobs.batch does not implement the scale subresource}]}": {"SyncFailed: jobs.batch does not", false},
-	} {
-		var pdb policyv1.PodDisruptionBudget
-		if err := yaml.Unmarshal([]byte("{metadata: {name: b}, spec: {selector: {}, "+manifest+"}"), &pdb); err != nil {
-			t.Fatal(err)
-		}
-		s := guard.Snapshot{Budget: toBudget([]policyv1.PodDisruptionBudget{pdb}, []labels.Set{{}})}
-		f := guard.JudgeGate(guard.DisruptionAllowed, s, guard.HealthOnly)
-		if !strings.Contains(f.Measured, test.cause) || strings.Contains(f.Advice.Text, "maxUnavailable") != test.isStrict {
-			t.Errorf("%s. %s", f.Measured, f.Advice)
 		}
 	}
 }

@@ -346,11 +346,14 @@ func (f adoptFacts) isAdoptedAndPaused() bool {
 	return !f.fromManifest && events.IsManaged(f.set.Labels) && events.IsPaused(f.set.Annotations)
 }
 
-// checkBudget recommends a PodDisruptionBudget if there is none.
+// checkBudget recommends a PodDisruptionBudget if there is none, and warns if a pod has several.
 func checkBudget(facts adoptFacts) []check.Finding {
 	budget := facts.observed.Budget
 	if budget.Read != guard.Yes {
 		return []check.Finding{{Severity: check.Note, Code: "BudgetNotChecked", Unproven: true, What: "you have no permission to see whether a PodDisruptionBudget selects the pods"}}
+	}
+	if why := budget.WhyEvictionsFail(); why != "" {
+		return []check.Finding{{Severity: check.Warn, Code: "BudgetsOverlap", What: why, Remedy: guard.KeepOneBudget}}
 	}
 	if hasNoOtherMember := facts.observed.Set.Replicas == 1; budget.Found || hasNoOtherMember {
 		return nil

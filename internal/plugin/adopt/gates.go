@@ -15,9 +15,6 @@ import (
 // must pass before a pod is taken down.
 func checkGates(facts adoptFacts) []check.Finding {
 	verdict := facts.gatesToReport()
-	// If a pod is not Ready, the PodDisruptionBudget allows no disruption because of this pod, and need not change.
-	budgetIsWrong := facts.fromManifest || verdict.Get(guard.PodsReady).Passed
-	budgetIsWrong = budgetIsWrong && !facts.observed.Budget.HasLeeway
 	causes := verdict.Without(guard.TemplateSafe).Causes() // checkTemplate reports that one
 	var list []check.Finding
 	for _, g := range causes.ByCause(facts.observed.Snapshot, guard.HealthOnly).Objections() {
@@ -30,15 +27,12 @@ func checkGates(facts adoptFacts) []check.Finding {
 		if why := reach.WhyNone(facts.observed.Snapshot); g.Gate == guard.MembersReachable && why != "" {
 			found.What, found.Remedy = why, cmp.Or(facts.howToConfigure(g.Setting), reach.Remedy)
 		}
-		if g.Gate == guard.DisruptionAllowed && budgetIsWrong {
+		if g.Gate == guard.DisruptionAllowed {
 			found.Unproven = facts.observed.Budget.AnotherBlocks
 			budget := facts.observed.Budget.Name
 			found.What = fmt.Sprintf("PodDisruptionBudget %s allows no disruption, so etcdroll could not replace any pod", budget)
 			found.Remedy = "set maxUnavailable: 1 in the PodDisruptionBudget, and remove minAvailable"
-			found.Commands = []string{
-				facts.kubectlPatch("poddisruptionbudget", budget, `{"spec":{"minAvailable":null,"maxUnavailable":1}}`),
-				facts.kubectl("wait poddisruptionbudget/%s --for=jsonpath='{.status.disruptionsAllowed}'=1", budget),
-			}
+			found.Commands = []string{facts.kubectlPatch("poddisruptionbudget", budget, `{"spec":{"minAvailable":null,"maxUnavailable":1}}`)}
 		}
 		list = append(list, found)
 	}

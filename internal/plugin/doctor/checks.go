@@ -66,9 +66,10 @@ func (e *examination) runChecks(ctx context.Context) (list []check.Finding, err 
 	for _, set := range e.managed {
 		record("Jobs", e.installations[set.Namespace].Mistakes(ctx, e.In(set.Namespace), set), "")
 		record("Rehearsal", e.checkRehearsal(ctx, set), "")
-		// These two never count as unknown, because that would change the exit code for a user who may not list pods.
+		// These three never count as unknown, because that would change the exit code for a user who may not list pods.
 		record("Nodes", report.CheckNodesOf(ctx, e.In(set.Namespace), set), "")
 		record("Claims", e.checkClaims(ctx, set), "")
+		record("Budgets", e.checkBudgets(ctx, set), "")
 	}
 	if in.Found != guard.No {
 		protections := in.Protections(ctx)

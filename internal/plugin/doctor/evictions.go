@@ -5,11 +5,15 @@ import (
 	"slices"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // checkEvictions passes only if the webhook has answered a dry run. Its failure policy is Ignore, so a webhook that
@@ -58,3 +62,24 @@ func (e *examination) checkEvictions(ctx context.Context) []check.Finding {
 }
 
 func lacksCertificate(w admissionv1.ValidatingWebhook) bool { return len(w.ClientConfig.CABundle) == 0 }
+
+// checkBudgets reports a pod that has several PodDisruptionBudgets. No drain of its node can finish.
+func (e *examination) checkBudgets(ctx context.Context, set *appsv1.StatefulSet) []check.Finding {
+	budgets, err := e.Client.PolicyV1().PodDisruptionBudgets(set.Namespace).List(ctx, metav1.ListOptions{})
+	if e.exists(err) != guard.Yes || len(budgets.Items) < 2 {
+		return nil
+	}
+	var pods []*corev1.Pod
+	s := plugin.ReadSet(set)
+	for i := range s.PodCount() {
+		pod, err := e.Client.CoreV1().Pods(set.Namespace).Get(ctx, s.PodName(i), metav1.GetOptions{})
+		if e.exists(err) == guard.Yes { // otherwise the labels of the template stand for it
+			pods = append(pods, pod)
+		}
+	}
+	why := observe.BudgetOfRollout(budgets.Items, set, pods).WhyEvictionsFail()
+	if why == "" {
+		return nil
+	}
+	return []check.Finding{{Severity: check.Stop, Code: "BudgetsOverlap", What: "in " + set.Namespace + "/" + set.Name + ", " + why, Remedy: guard.KeepOneBudget}}
+}
