@@ -80,15 +80,11 @@ func withoutHarmless(s guard.Snapshot, getsTarget bool) guard.Snapshot {
 	return s
 }
 
-// withBudget asks the PodDisruptionBudget, which only the eviction of a Ready pod uses up. Kubernetes would refuse the
-// eviction itself, but only after the leadership has moved in vain.
+// withBudget asks the PodDisruptionBudgets, whichever other gates are left out. Kubernetes would refuse the eviction
+// itself, but only after the leadership has moved in vain.
 func (v *view) withBudget(verdict guard.Verdict, index int) guard.Verdict {
-	if !v.o.Pod(index).Ready {
-		return verdict
-	}
-	s := v.o.Snapshot
-	s.Serving = nil // a budget counts Ready pods
-	return append(verdict.Without(guard.DisruptionAllowed), guard.JudgeGate(guard.DisruptionAllowed, s, guard.Plan{Pod: index, Evicts: true}))
+	budget := guard.JudgeGate(guard.DisruptionAllowed, v.o.Snapshot, guard.Plan{Pod: index, Evicts: true})
+	return append(verdict.Without(guard.DisruptionAllowed), budget)
 }
 
 // afterEviction returns the snapshot with the template that the evicted pod will get, and its revision; "" if it was not read.
