@@ -1,14 +1,11 @@
 package manifest
 
 import (
-	"cmp"
-
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // Objects are the objects in the files, as far as etcdroll needs their kinds.
@@ -97,34 +94,13 @@ func (o Objects) NetworkPolicies(namespace string) (list []networkingv1.NetworkP
 	return list, nil
 }
 
-// Budgets returns the PodDisruptionBudgets of the namespace. Manifests have no status, so
-// Budgets computes it as if that many pods were healthy.
-func (o Objects) Budgets(namespace string, pods int) []policyv1.PodDisruptionBudget {
+// Budgets returns the PodDisruptionBudgets of the namespace.
+func (o Objects) Budgets(namespace string) []policyv1.PodDisruptionBudget {
 	var list []policyv1.PodDisruptionBudget
 	for _, e := range o.entries {
 		if budget, ok := e.object.(*policyv1.PodDisruptionBudget); ok && e.fault == nil && budget.Namespace == namespace {
-			withStatus := *budget
-			withStatus.Status = policyv1.PodDisruptionBudgetStatus{
-				ObservedGeneration: budget.Generation,
-				DisruptionsAllowed: int32(allowedDisruptions(budget.Spec, pods)),
-			}
-			list = append(list, withStatus)
+			list = append(list, *budget)
 		}
 	}
 	return list
-}
-
-// allowedDisruptions returns how many pods may be down if all are healthy. It rounds
-// percentages up, as Kubernetes does.
-func allowedDisruptions(spec policyv1.PodDisruptionBudgetSpec, pods int) int {
-	limit := cmp.Or(spec.MaxUnavailable, spec.MinAvailable)
-	const roundUp = true
-	allowed, err := intstr.GetScaledValueFromIntOrPercent(limit, pods, roundUp)
-	if err != nil { // also without a limit
-		return 0
-	}
-	if spec.MaxUnavailable == nil { // the limit says how many must stay
-		allowed = pods - allowed
-	}
-	return max(0, allowed)
 }

@@ -295,7 +295,7 @@ func FuzzManifests(f *testing.F) {
 		for i := range o.byID {
 			_, _ = o.ConfigMap(i.namespace, i.name)
 			_, _ = o.Secret(i.namespace, i.name)
-			o.Budgets(i.namespace, 3)
+			o.Budgets(i.namespace)
 		}
 	})
 }

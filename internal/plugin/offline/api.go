@@ -96,7 +96,7 @@ func (a *API) EachService(_ context.Context, namespace string, visit func(*corev
 }
 
 func (a *API) Budgets(_ context.Context, namespace string) ([]policyv1.PodDisruptionBudget, error) {
-	return a.Objects.Budgets(namespace, plugin.ReadSet(a.Set).Replicas), nil
+	return a.Objects.Budgets(namespace), nil
 }
 
 func (*API) Events(context.Context, string, string) ([]corev1.Event, error) { return nil, nil }

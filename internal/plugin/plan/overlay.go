@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -117,7 +118,13 @@ func (o overlay) EachService(ctx context.Context, namespace string, visit func(*
 
 func (o overlay) Budgets(ctx context.Context, namespace string) ([]policyv1.PodDisruptionBudget, error) {
 	live, err := o.API.Budgets(ctx, namespace)
-	proposed := o.files.Budgets(namespace, plugin.ReadSet(o.set).Replicas)
+	proposed := o.files.Budgets(namespace)
+	for i, p := range proposed { // only the status shows that a budget also selects the pods of other workloads
+		selectsTheSame := func(b policyv1.PodDisruptionBudget) bool {
+			return equality.Semantic.DeepEqual(b.Spec.Selector, p.Spec.Selector)
+		}
+		proposed[i].Status = lookup.First(live, selectsTheSame).Status
+	}
 	isReplaced := func(b policyv1.PodDisruptionBudget) bool {
 		return slices.ContainsFunc(proposed, func(p policyv1.PodDisruptionBudget) bool { return p.Name == b.Name })
 	}

@@ -3,8 +3,6 @@ package plan
 import (
 	"slices"
 
-	policyv1 "k8s.io/api/policy/v1"
-
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
@@ -28,13 +26,8 @@ func restartingPod(o roll.Observed) int {
 // anyway. A fault of another member still counts.
 func (c change) despiteRestart(o roll.Observed, forecast roll.Forecast, pod int) roll.Forecast {
 	verdict := guard.Judge(o.Snapshot, guard.Plan{Pod: pod, PodBroken: true})
-	// With a pod that is down, these gates would compare no other pod, and accept any budget. The status of a budget in
-	// the cluster counts the restart, so only one of the files can be judged.
-	ofAllPods := []guard.Gate{guard.ChangeSafe}
-	isProposed := func(b policyv1.PodDisruptionBudget) bool { return b.Name == o.Budget.Name }
-	if slices.ContainsFunc(c.files.Budgets(o.Set.Namespace, o.Set.Replicas), isProposed) {
-		ofAllPods = append(ofAllPods, guard.DisruptionAllowed)
-	}
+	// With a pod that is down, these gates would compare no other pod, and accept any budget.
+	ofAllPods := []guard.Gate{guard.ChangeSafe, guard.DisruptionAllowed}
 	verdict = append(verdict.Without(ofAllPods...), guard.Judge(o.Snapshot, guard.HealthOnly).Only(ofAllPods...)...)
 	if costsQuorum := o.Set.Replicas-1 < quorum.OfPods(o.Set.Replicas); costsQuorum { // no member serves meanwhile
 		verdict = verdict.Only(append(guard.ForAdopt.Gates(guard.ReadsPods), guard.UpgradeSupported)...)

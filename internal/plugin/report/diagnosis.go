@@ -246,5 +246,5 @@ func (s Status) Explains(o roll.Observed, f guard.Finding, plan guard.Plan) bool
 			plan = plan.Despite(i)
 		}
 	}
-	return s.Health.State == noQuorum || f.Gate == guard.QuorumRemains || f.Gate == guard.DisruptionAllowed || guard.JudgeGate(f.Gate, o.Snapshot, plan).Passed
+	return s.Health.State == noQuorum || f.Gate == guard.QuorumRemains || guard.JudgeGate(f.Gate, o.Snapshot, plan).Passed
 }
