@@ -97,7 +97,7 @@ func TestOfEvictionsThatAreCheckedTogetherOnlyOnePasses(t *testing.T) {
 	}
 }
 
-// Case KN-04 in test/cases.
+// Case SS-52 in test/cases.
 func TestADecisionOutlastsARefusalButNoOtherChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*appsv1.StatefulSet)

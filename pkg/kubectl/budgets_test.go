@@ -37,3 +37,16 @@ func TestDoctorNamesBothBudgetsOfAPod(t *testing.T) {
 		t.Errorf("exit code %d", exit)
 	}
 }
+
+func TestPlanKnowsFromTheClusterThatABudgetSelectsOtherPodsToo(t *testing.T) {
+	const budget = `{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "b"},
+		"spec": {"minAvailable": 3, "selector": {"matchLabels": {"app": "etcd"}}}}`
+	for pods, want := range map[int32]string{3: "DisruptionAllowed", 4: ""} {
+		live := soundBudget("b", "etcd")
+		live.Status.ExpectedPods = pods
+		cluster := newTestCluster(append(withPods(newStatefulSet(markConverged), oldRevision), live)...)
+		if _, findings := propose(t, cluster, asManifest(withArguments("--log-level=debug"))+budget); findings != want {
+			t.Errorf("with %d pods: %s", pods, cluster.out.String())
+		}
+	}
+}

@@ -127,6 +127,7 @@ func TestARequestThatWasRefusedBeginsNoOutage(t *testing.T) {
 	})
 }
 
+// Case SS-52 in test/cases.
 func TestADryRunShowsThatTheWebhookAnswersAndWhetherItGuardsThePod(t *testing.T) {
 	for _, c := range []struct {
 		pod    string
