@@ -19,6 +19,7 @@ const (
 	rollPackage      = "./pkg/roll"
 	guardPackage     = "./pkg/guard"
 	fnPackage        = "./pkg/fn"
+	webhookPackage   = "./internal/server/webhook"
 	observePackage   = "./pkg/observe"
 	successorPackage = "./internal/template/successor"
 
@@ -96,7 +97,7 @@ var All = []Mutation{
 		Edit:        Edit{Func: "pkg/guard.Pod.Usable", First: "return p.Exists && p.Owned && p.Ready"},
 		TestPackage: observePackage, Test: "TestTerminatingPodIsNotUsableThoughStillReady"},
 
-	{Case: "SS-27", Rule: "The rollout is blocked if the PodDisruptionBudget allows no disruption.",
+	{Case: "SS-27", Rule: "The rollout is blocked if the spec of a PodDisruptionBudget never lets a pod stop.",
 		Edit:        Edit{Func: "pkg/guard.disruptionAllowed", First: noFault},
 		TestPackage: guardPackage, Test: gateTest + "SS-27 the budget allows no disruption"},
 	{Case: "SS-27", Rule: "No pod is replaced while another one is being evicted.",
@@ -458,6 +459,24 @@ var All = []Mutation{
 	{Case: "SS-52", Rule: "A drain goes before the next member of a rollout.",
 		Edit:        Edit{Func: "pkg/roll.drainGoesFirst", First: `return Decision{}, false`},
 		TestPackage: rollPackage, Test: "TestADrainThatAStepHasHeldGoesBeforeTheNextMember"},
+	{Case: "SS-52", Rule: "A request for a pod that is gone is not judged for its successor.",
+		Edit:        Edit{Func: "internal/server/webhook.Reviewer.answerWithoutReview", First: `s.uid = ""`},
+		TestPackage: webhookPackage, Test: "TestARequestIsAboutOnePod"},
+	{Case: "SS-52", Rule: "Only the API server shows that a pod to evict is terminating or gone.",
+		Edit:        Edit{Func: "internal/server/webhook.Reviewer.readPod", First: `v.ReadPod = nil`},
+		TestPackage: webhookPackage, Test: "TestARequestIsAboutOnePod"},
+	{Case: "SS-52", Rule: "A dry run promises a review only for a pod that the webhook guards.",
+		Edit:        Edit{Func: "internal/server/webhook.allowWith", First: `warning = events.EvictionReviewed`},
+		TestPackage: webhookPackage, Test: "TestADryRunShowsThatTheWebhookAnswersAndWhetherItGuardsThePod"},
+	{Case: "SS-52", Rule: "The evictions of different pods do not wait for each other.",
+		Edit:        Edit{Func: "pkg/fn.turns.join", First: `intent.PodUID = ""`},
+		TestPackage: fnPackage, Test: "TestRequestsThatComeTogetherDoNotStarveTheOneThatHelps"},
+	{Case: "SS-52", Rule: "A decision outlasts no other change of the StatefulSet than a stored refusal.",
+		Edit:        Edit{Func: "pkg/fn.withoutRefusal", First: `return nil`},
+		TestPackage: fnPackage, Test: "TestADecisionOutlastsARefusalButNoOtherChange"},
+	{Case: "SS-52", Rule: "No leader moves for a pod that has two budgets.",
+		Edit:        Edit{Func: "pkg/guard.budgetLetsEvict", First: `b.Overlap, b.Allowed = nil, 1`},
+		TestPackage: fnPackage, Test: "TestTwoBudgetsAreNamedInTheRefusalAndNoLeaderMoves"},
 	{Case: "SS-52", Rule: "The command restart never passes a blind function.",
 		Edit:        Edit{Func: "pkg/fn.toIntent", First: `r.Eviction.OnlyReviewed = false`},
 		TestPackage: fnPackage, Test: "TestTheCommandRestartWaitsForAFunctionThatSees"},
