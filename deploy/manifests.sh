@@ -18,4 +18,4 @@ for program in trigger roll-fn; do
   sed -i "s#\(\"$program\" \"defaultTag\"\) .Chart.AppVersion#\1 \"$version@$digest\"#" "$out"/etcdroll/templates/*.yaml
 done
 sed -i "s#^  registry: .*#  registry: ${repository%/*}#" "$out/etcdroll/values.yaml"
-go run -C "$root" ./deploy/kustomize "$out/config/install" >"$out/install.yaml"
+go run -C "$root" ./deploy/kustomize "$out/config/cluster-wide" >"$out/install.yaml"

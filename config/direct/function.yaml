@@ -15,7 +15,7 @@ spec:
       labels: *labels
     spec:
       serviceAccountName: etcdroll-roll-fn
-      priorityClassName: system-cluster-critical
+      priorityClassName: ""
       terminationGracePeriodSeconds: 30 # the function needs less than 10 s to finish a step
       securityContext:
         runAsNonRoot: true

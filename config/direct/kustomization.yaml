@@ -1,5 +1,4 @@
-# Trigger and function as Deployments, without Knative. config/README.md shows a kustomization with your namespace and
-# your registry.
+# Trigger and function as Deployments, without Knative. config/default adds the protections.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: etcd

@@ -15,7 +15,7 @@ spec:
       labels: *labels
     spec:
       serviceAccountName: etcdroll-trigger
-      priorityClassName: system-cluster-critical # without the trigger, an unlocked StatefulSet stays unlocked
+      priorityClassName: "" # with a class above that of etcd, this pod could preempt a member
       securityContext: &pod
         runAsNonRoot: true
         runAsUser: 65532

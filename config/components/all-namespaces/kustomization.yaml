@@ -5,7 +5,16 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
 - ../function-changes # kustomize adds a namespace to it, which Kubernetes ignores
+components:
+- ../../default/widen
 patches:
+- target: {kind: ValidatingAdmissionPolicy(Binding)?, name: etcdroll-function-changes-.*} # the policy above replaces it
+  patch: |-
+    $patch: delete
+    apiVersion: admissionregistration.k8s.io/v1
+    kind: ValidatingAdmissionPolicy
+    metadata:
+      name: any
 - target: {kind: Role, name: etcdroll-(trigger|roll-fn|pod-delete|repair-pods|set-current-revision|secrets|services|follow-settings|jobs)} # the Lease stays in one namespace
   patch: |-
     - {op: replace, path: /kind, value: ClusterRole}

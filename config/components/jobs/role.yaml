@@ -6,7 +6,6 @@ rules:
 - {apiGroups: [batch], resources: [jobs], verbs: [create, get, delete]}
 - {apiGroups: [batch], resources: [cronjobs], verbs: [get]}
 - {apiGroups: [""], resources: [pods], verbs: [list]} # Kubernetes chooses the names of a Job's pods
-- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

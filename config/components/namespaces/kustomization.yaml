@@ -10,6 +10,7 @@ kind: Component
 components:
 - ../../checks/installation
 - ../../checks/roles
+- ../../default/widen
 configurations:
 - references.yaml
 patches:

@@ -5,3 +5,11 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
 - role.yaml
+patches:
+- target: {kind: ValidatingAdmissionPolicy(Binding)?, name: etcdroll-repair-pods-.*} # it would still protect Ready pods
+  patch: |-
+    $patch: delete
+    apiVersion: admissionregistration.k8s.io/v1
+    kind: ValidatingAdmissionPolicy
+    metadata:
+      name: any

@@ -1,5 +1,5 @@
 # The function can give the new template to a broken pod. An admission policy lets it delete only pods of
-# StatefulSets that are not Ready. For the update strategy OnDelete, use pod-delete and set-current-revision instead.
+# StatefulSets that are not Ready. For the update strategy OnDelete, list pod-delete after it.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -13,7 +13,6 @@ spec:
     targetRevision: main
     helm:
       valuesObject:
-        recommended: true
         namespaces: [etcd] # they must exist
         image: {registry: registry.example/etcdroll} # add the digests that make image-push prints
   destination: {server: https://kubernetes.default.svc, namespace: etcdroll}

@@ -28,6 +28,5 @@ spec:
       sourceRef: {kind: GitRepository, name: etcdroll}
       reconcileStrategy: Revision # in Git, the version of the chart never changes
   values:
-    recommended: true
     namespaces: [etcd] # they must exist
     image: {registry: registry.example/etcdroll} # add the digests that make image-push prints

@@ -16,6 +16,9 @@ rules:
 - apiGroups: [""]
   resources: [serviceaccounts] # to check that Kubernetes can create the next pod
   verbs: [get]
+- apiGroups: [""]
+  resources: [persistentvolumeclaims] # a member whose claim is being deleted would lose its data in a restart
+  verbs: [get]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [list]

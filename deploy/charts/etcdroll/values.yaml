@@ -1,6 +1,6 @@
 # `make generate` copies the comment above each value into README.md.
-# A protection whose value is null is on with `recommended`, and otherwise off.
-# "(admin)" marks a value that creates cluster-scoped objects, which needs an administrator of the cluster.
+# templates/_protections.tpl decides about each protection whose value is null.
+# "(admin)" marks a value whose `true` needs an administrator of the cluster.
 
 # How the function runs. With `direct`, it is a Deployment. With `knative`, it is a Knative Service that scales to
 # zero, which needs Knative Serving. With `broker`, that Service is behind a Knative Broker, which also needs Knative
@@ -11,31 +11,30 @@ mode: direct
 clusterDomain: cluster.local
 
 # The namespaces whose StatefulSets etcdroll manages. They must exist. `[]` means the namespace of the release.
-# `["*"]` means all namespaces, and gives etcdroll ClusterRoles instead of Roles (admin).
+# `["*"]` means all namespaces, and gives etcdroll ClusterRoles instead of Roles, which needs an administrator.
 namespaces: []
 
 # The names of the Secrets that the function may read in those namespaces: etcd's client certificate, its peer
 # certificates or its password. etcdroll cannot read any other Secret. For example: `[etcd-certs, etcd-auth]`
 secrets: []
 
-# Turns on `repairPods`, `lockPolicy`, `functionChanges`, `services`, `jobs` and `evictions`, where you leave them at
-# null. With `jobs`, the setting `rehearse` then defaults to true. The trigger may also get ConfigMaps, so that a
-# waiting rollout notices changed settings. Needs Kubernetes 1.30 (admin).
-recommended: false
+# Turns on each protection below that you leave at null (admin). Set false if you own only a namespace. You then get
+# what a Role can carry: `repairPods` and `jobs` without their admission policies, and `services`.
+recommended: true
 
 # Lets etcdroll replace a broken pod, for example after you have reverted a bad image. etcdroll may then delete pods,
-# and an admission policy limits this to StatefulSet pods that are not Ready. Without this value, the rollout stops
-# and shows the command that you have to run (admin).
+# and an admission policy limits this to StatefulSet pods that are not Ready (admin). With false, the rollout stops and
+# shows the command that you have to run.
 repairPods: null
 
-# Lets etcdroll delete any pod, which the update strategy `OnDelete` needs. The admission policy of `repairPods` is
-# then left out, even with `recommended`.
-deletePods: false
+# With true, etcdroll may delete any pod, which the update strategy `OnDelete` needs. The admission policy of
+# `repairPods` is then left out. With false, etcdroll may delete pods only under that policy. So with
+# `recommended: false`, it may delete none, unless you set `repairPods: true`.
+deletePods: null
 
-# Lets etcdroll patch `statefulsets/status`, to repair a broken pod that the rollout has not reached yet. With null,
-# `repairPods` grants this permission. `deletePods` grants it on a first installation, and an upgrade only keeps it.
-# For `helm template` and Argo CD, each run is a first installation. The owner of a namespace cannot grant the
-# permission, and must set false.
+# Lets etcdroll patch `statefulsets/status`, to repair a broken pod that the rollout has not reached yet (admin). With
+# null, this permission comes with the policy of `repairPods`, and with `deletePods: true`. The owner of a namespace who
+# sets `deletePods: true` must set false here.
 setCurrentRevision: null
 
 # Keeps other tools, such as `kubectl replace`, from lowering the partition of a managed StatefulSet. An admission
@@ -43,30 +42,28 @@ setCurrentRevision: null
 lockPolicy: null
 
 # An admission policy lets the function change only the partition, the current revision and etcdroll's annotations of
-# a StatefulSet, and so not the image. With null, the policy is also installed if `namespaces` is `["*"]`.
-# Needs Kubernetes 1.30 (admin).
+# a StatefulSet, and so not the image (admin).
 functionChanges: null
 
 # Lets etcdroll list Services. etcdroll then refuses a template that would cut a Service of etcd's clients off from
-# the new pods, for example by a dropped label or a renamed port. The owner of a namespace can grant this.
+# the new pods, for example by a dropped label or a renamed port.
 services: null
 
-# Lets etcdroll create the Jobs of the settings `rehearse` and `hooks`. Admission policies refuse all other Jobs.
-# When you uninstall the release, Helm keeps one policy and its binding, which grant nothing.
-# Needs Kubernetes 1.30 (admin).
+# Lets etcdroll create the Jobs of rehearsals and hooks, and makes the setting `rehearse` default to true. Admission
+# policies refuse all other Jobs (admin). When you uninstall the release, Helm keeps one policy and its binding, which
+# grant nothing.
 jobs: null
 
-# With `jobs`, the names of the CronJobs that hooks may run. For example: `[etcd-snapshot, etcd-check]`
+# The names of the CronJobs that the policies of `jobs` let hooks run. For example: `[etcd-snapshot, etcd-check]`
 cronJobs: []
 
-# With `jobs`, the keys of labels and annotations that your policies add to the pod template of each Job. Rehearsals
-# are refused until you list these keys. Never list a key that a Service of etcd selects, or that asks a webhook for a
-# container or for credentials. For example: `[example.com/cost-center]`
+# The keys of labels and annotations that your policies add to the pod template of each Job. The policies of `jobs`
+# refuse rehearsals until you list these keys. Never list a key that a Service of etcd selects, or that asks a webhook
+# for a container or for credentials. For example: `[example.com/cost-center]`
 rehearsalKeys: []
 
 # A webhook makes node drains wait until etcd can lose the member. If the member is the leader, etcdroll first moves
-# the leadership. At least two triggers run, so that one is left while a node is drained.
-# Needs Kubernetes 1.30 (admin).
+# the leadership. At least two triggers run, so that one is left while a node is drained (admin).
 evictions: null
 
 webhook:
@@ -126,10 +123,10 @@ tolerations: []
 # The affinity of both programs. Knative needs its feature flag `kubernetes.podspec-affinity`.
 affinity: {}
 
-# The priority class of both programs. Set `""` on GKE, which allows the default class only in `kube-system`.
-# A Knative Service never gets the default class. For another class, Knative needs its feature flag
-# `kubernetes.podspec-priorityclassname`.
-priorityClassName: system-cluster-critical
+# The priority class of both programs. With a class above that of etcd, they can preempt a member. Knative needs its
+# feature flag `kubernetes.podspec-priorityclassname`, except for `system-cluster-critical`, which a Knative Service
+# never gets.
+priorityClassName: ""
 
 # More labels for the pods of both programs. You cannot set `app.kubernetes.io/name` or `app.kubernetes.io/part-of`.
 podLabels: {}
@@ -143,8 +140,8 @@ podAnnotations: {}
 fixedUser: true
 
 trigger:
-  # The number of triggers. Only the holder of the Lease sends events. With more than one trigger, a
-  # PodDisruptionBudget keeps the others running while a node is drained.
+  # The number of triggers; with `evictions`, at least two run. Only the holder of the Lease sends events. With more
+  # than one trigger, a PodDisruptionBudget keeps the others running while a node is drained.
   replicas: 1
   # The resources of the trigger. Set no CPU limit, because a throttled trigger leaves a StatefulSet unlocked for longer.
   resources:

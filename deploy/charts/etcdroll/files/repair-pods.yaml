@@ -25,7 +25,7 @@ spec:
   - expression: "!oldObject.?status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')"
     message: >-
       etcdroll deletes only pods that are not Ready. To allow more, set deletePods: true in the Helm chart,
-      or replace the component repair-pods by pod-delete and set-current-revision
+      or add the component pod-delete to your kustomization and delete this policy
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

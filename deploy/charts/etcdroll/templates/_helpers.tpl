@@ -1,5 +1,5 @@
-{{/* The values that older charts lack, and those that follow recommended, as JSON. After helm upgrade --reuse-values, Helm has
-only the defaults of the older chart. So these repeat those of values.yaml. */}}
+{{/* The values that older charts lack, as JSON. After helm upgrade --reuse-values, Helm has only the defaults of the older
+chart. So these repeat those of values.yaml. */}}
 {{- define "etcdroll.newValues" }}
 {{- $values := dict "mode" "direct" "clusterDomain" "cluster.local" "metricsPort" 8080 "authentication" "serviceaccount" "tokenReview" false
   "webhook" (dict "port" 10250 "hostNetwork" false) "monitoring" (dict "enabled" false "labels" dict)
@@ -12,14 +12,6 @@ only the defaults of the older chart. So these repeat those of values.yaml. */}}
     {{- $_ := set $values $name $given }}
   {{- end }}
 {{- end }}
-{{- $recommended := eq (toString (get .Values "recommended")) "true" }}
-{{- range $name, $default := dict "repairPods" $recommended "evictions" $recommended "lockPolicy" $recommended "jobs" $recommended
-  "services" $recommended "functionChanges" (or $recommended (has "*" .Values.namespaces)) }}
-  {{- $given := get $.Values $name }}
-  {{- $_ := set $values $name (ternary $given $default (kindIs "bool" $given)) }}
-{{- end }}
-{{- $_ := set $values "rehearse" (and $recommended $values.jobs) }}
-{{- $_ := set $values "followSettings" $recommended }}
 {{- toJson $values }}
 {{- end }}
 
@@ -87,36 +79,6 @@ securityContext:
 {{- end }}
 {{- end }}
 
-{{/* "true" if the function may patch statefulsets/status, else empty. Earlier charts had deletePods without this right.
-So an upgrade only keeps it: it must gain nothing silently, and the owner of a namespace could not grant it. */}}
-{{- define "etcdroll.setCurrentRevision" }}
-{{- $granted := get .Values "setCurrentRevision" }}
-{{- if not (kindIs "bool" $granted) }}
-  {{- $granted = or (include "etcdroll.newValues" . | fromJson).repairPods (and .Values.deletePods .Release.IsInstall) }}
-  {{- if and .Values.deletePods (not $granted) }}
-    {{- $all := has "*" .Values.namespaces }}
-    {{- range ternary (list "") (.Values.namespaces | default (list .Release.Namespace)) $all }}
-      {{- $granted = or $granted (lookup "rbac.authorization.k8s.io/v1" (ternary "ClusterRole" "Role" $all) . "etcdroll-set-current-revision") }}
-    {{- end }}
-  {{- end }}
-{{- end }}
-{{- if $granted }}true{{ end }}
-{{- end }}
-
-{{/* The API group in which the function creates Events. Arguments: the root, and the namespace of the Role, or "" for all. Before
-Kubernetes 1.35, the owner of a namespace can grant only the core group. So a Role that Helm is about to create in such a cluster gets
-that group. A Role that exists keeps its group, and a chart that is only rendered has the usual one: neither may need a new permission.
-With recommended, an administrator installs, so the Role has the usual group, which is the only one that an older doctor knows. */}}
-{{- define "etcdroll.eventsGroup" }}
-{{- $group := "events.k8s.io" }}
-{{- $ownerMayInstall := and .namespace (ne (toString (get .root.Values "recommended")) "true") }}
-{{- if and $ownerMayInstall (semverCompare "<1.35.0-0" .root.Capabilities.KubeVersion.Version) (lookup "v1" "ServiceAccount" .root.Release.Namespace "default") }}
-  {{- $role := lookup "rbac.authorization.k8s.io/v1" "Role" .namespace "etcdroll-roll-fn" }}
-  {{- $group = ternary $group "" (contains $group (toJson (get $role "rules"))) }}
-{{- end }}
-{{- quote $group }}
-{{- end }}
-
 {{/* The part of a policy's binding that limits it to the namespaces of the release. */}}
 {{- define "etcdroll.namespaceSelector" }}
 {{- if not (has "*" .Values.namespaces) }}
@@ -149,7 +111,7 @@ env:
 - name: ETCDROLL_TOKEN_REVIEW
   value: "true"
 {{- end }}
-{{- if and $new.rehearse (not (hasKey (.Values.function.env | default dict) "ETCDROLL_REHEARSE")) }}
+{{- if and (include "etcdroll.on" . | fromJson).jobs (not (hasKey (.Values.function.env | default dict) "ETCDROLL_REHEARSE")) }}
 - name: ETCDROLL_REHEARSE
   value: "true"
 {{- end }}

@@ -1,13 +1,14 @@
 {{- /* Values that the schema accepts one by one, but that cannot work together. */}}
 {{- $new := include "etcdroll.newValues" . | fromJson }}
+{{- $on := include "etcdroll.on" . | fromJson }}
 {{- $ports := dict "webhook.port" $new.webhook.port "metricsPort" $new.metricsPort }}
 
-{{- if and $new.evictions (eq (int $new.webhook.port) (int $new.metricsPort)) }}
+{{- if and $on.evictions (eq (int $new.webhook.port) (int $new.metricsPort)) }}
 {{- fail (printf "webhook.port and metricsPort are both %v. The trigger listens on both: change one of them" $new.metricsPort) }}
 {{- end }}
 
 {{- if $new.webhook.hostNetwork }}
-{{- if not $new.evictions }}
+{{- if not $on.evictions }}
 {{- fail "webhook.hostNetwork is set, but there is no webhook. Set evictions=true, or webhook.hostNetwork=false" }}
 {{- end }}
 {{- range $name, $port := $ports }}
@@ -24,8 +25,8 @@
 {{- fail "tokenReview is set, but with authentication=none the function checks no token. Remove one of them" }}
 {{- end }}
 
-{{- if and (get .Values "cronJobs") (not $new.jobs) }}
-{{- fail "cronJobs is set, but etcdroll may not create Jobs. Set jobs=true, or remove cronJobs" }}
+{{- if and (get .Values "cronJobs") (not $on.jobs) }}
+{{- fail "cronJobs is set, but etcdroll may not create Jobs. Remove jobs=false, or remove cronJobs" }}
 {{- end }}
 
 {{- if eq (get .Values.image "digests" | default dict | values | compact | len) 1 }}

@@ -1,6 +1,6 @@
-{{- /* What jobs=true adds, except the Roles of rights.yaml. config/components/jobs has the reasons, and `make generate` copies its files. */}}
-{{- $new := include "etcdroll.newValues" . | fromJson }}
-{{- if $new.jobs }}
+{{- /* The cluster-wide objects for Jobs. config/components/jobs has the reasons, and `make generate` copies its files. */}}
+{{- $on := include "etcdroll.on" . | fromJson }}
+{{- if $on.jobPolicies }}
 {{- $cronJobs := get .Values "cronJobs" | default list | uniq }}
 {{- $policy := printf "etcdroll-hooks-%s" .Release.Namespace }}
 {{- $lastKey := "'fluentbit.io/exclude'" }}

@@ -21,6 +21,7 @@ spec:
       containerConcurrency: 10 # this many StatefulSets can take a step at the same time
       timeoutSeconds: 60 # longest request: max-wait plus ten seconds
       {{- /* Without its feature flag, Knative refuses each of these but imagePullSecrets, even if it is empty. */}}
+      {{- /* The class system-cluster-critical is for the trigger, and must not need a flag. */}}
       {{- $class := ternary "" .Values.priorityClassName (eq .Values.priorityClassName "system-cluster-critical") }}
       {{- range $field, $value := dict "priorityClassName" $class "nodeSelector" .Values.nodeSelector "tolerations" .Values.tolerations
         "affinity" $new.affinity "imagePullSecrets" .Values.imagePullSecrets }}

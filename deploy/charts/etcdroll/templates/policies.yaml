@@ -1,10 +1,10 @@
 {{- /* Admission policies have no namespace, so their names contain that of the release. `make generate` copies the files. */}}
-{{- $new := include "etcdroll.newValues" . | fromJson }}
-{{- if and $new.repairPods (not .Values.deletePods) }}
+{{- $on := include "etcdroll.on" . | fromJson }}
+{{- if $on.repairPolicy }}
 ---
 {{ .Files.Get "files/repair-pods.yaml" | replace "$(REPAIR_NAMESPACE)" .Release.Namespace }}
 {{- end }}
-{{- if $new.functionChanges }}
+{{- if $on.functionChanges }}
 {{- $text := .Files.Get "files/function-changes.yaml" }}
 {{- if not (has "*" .Values.namespaces) }}{{/* a cluster may have several such releases, and the policy of config/ beside them */}}
 {{- $text = replace ": etcdroll-function-changes\n" (printf ": etcdroll-function-changes-%s\n" .Release.Namespace) $text }}
@@ -13,7 +13,7 @@
 ---
 {{ $text }}
 {{- end }}
-{{- if $new.lockPolicy }}
+{{- if $on.lockPolicy }}
 {{- $mutating := .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" }}
 ---
 {{ .Files.Get (ternary "files/lock-policy.yaml" "files/admission.yaml" $mutating) | replace ": etcdroll-lock\n" (printf ": etcdroll-lock-%s\n" .Release.Namespace) | trim }}

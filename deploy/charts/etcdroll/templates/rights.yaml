@@ -1,22 +1,23 @@
 {{- /* The rights in each namespace with StatefulSets. Rights in all namespaces need ClusterRoles, which have no namespace. */}}
-{{- $new := include "etcdroll.newValues" . | fromJson }}
+{{- $on := include "etcdroll.on" . | fromJson }}
 {{- $all := has "*" .Values.namespaces }}
 {{- $cluster := ternary "Cluster" "" $all }}
+{{- /* Before Kubernetes 1.35, the owner of a namespace can grant Events only in the core group. The function tries both. */}}
+{{- $eventsGroup := ternary "events.k8s.io" "" $on.policies }}
 {{- $optional := dict }}
-{{- if or .Values.deletePods $new.repairPods }}
-{{- $_ := set $optional (ternary "etcdroll-pod-delete" "etcdroll-repair-pods" (.Values.deletePods | default false)) `{apiGroups: [""], resources: [pods], verbs: [delete]}` }}
+{{- if $on.deletePods }}
+{{- $_ := set $optional (ternary "etcdroll-repair-pods" "etcdroll-pod-delete" $on.repairPolicy) `{apiGroups: [""], resources: [pods], verbs: [delete]}` }}
 {{- end }}
-{{- if include "etcdroll.setCurrentRevision" . }}
+{{- if $on.setCurrentRevision }}
 {{- $_ := set $optional "etcdroll-set-current-revision" `{apiGroups: [apps], resources: [statefulsets/status], verbs: [patch]}` }}
 {{- end }}
-{{- if $new.services }}
+{{- if $on.services }}
 {{- $_ := set $optional "etcdroll-services" `{apiGroups: [""], resources: [services], verbs: [list]}` }}
 {{- end }}
-{{- if $new.jobs }}
+{{- if $on.jobs }}
 {{- $_ := set $optional "etcdroll-jobs" `{apiGroups: [batch], resources: [jobs], verbs: [create, get, delete]}
 - {apiGroups: [batch], resources: [cronjobs], verbs: [get]}
-- {apiGroups: [""], resources: [pods], verbs: [list]}
-- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get]}` }}
+- {apiGroups: [""], resources: [pods], verbs: [list]}` }}
 {{- end }}
 {{- range $namespace := ternary (list "") (.Values.namespaces | default (list .Release.Namespace) | uniq) $all }}
 ---
@@ -41,8 +42,9 @@ rules:
 - {apiGroups: [""], resources: [pods], verbs: [get]}
 - {apiGroups: [""], resources: [configmaps], verbs: [get]}
 - {apiGroups: [""], resources: [serviceaccounts], verbs: [get]}
+- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list]}
-- {apiGroups: [{{ include "etcdroll.eventsGroup" (dict "root" $ "namespace" $namespace) }}], resources: [events], verbs: [create]}
+- {apiGroups: [{{ quote $eventsGroup }}], resources: [events], verbs: [create]}
 - {apiGroups: [""], resources: [events], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -64,7 +66,6 @@ metadata: {name: {{ $name }}, namespace: "{{ $namespace }}"}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $cluster }}Role, name: {{ $name }}}
 subjects: [{kind: ServiceAccount, name: etcdroll-roll-fn, namespace: "{{ $.Release.Namespace }}"}]
 {{- end }}
-{{- if $new.followSettings }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $cluster }}Role
@@ -77,7 +78,6 @@ kind: {{ $cluster }}RoleBinding
 metadata: {name: etcdroll-follow-settings, namespace: "{{ $namespace }}"}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $cluster }}Role, name: etcdroll-follow-settings}
 subjects: [{kind: ServiceAccount, name: etcdroll-trigger, namespace: "{{ $.Release.Namespace }}"}]
-{{- end }}
 {{- with $.Values.secrets }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

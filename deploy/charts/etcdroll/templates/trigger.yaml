@@ -1,11 +1,12 @@
 {{- $new := include "etcdroll.newValues" . | fromJson }}
+{{- $on := include "etcdroll.on" . | fromJson }}
 {{- /* Knative routes by the host name, and answers the short one with 404. */}}
 {{- $sink := get (dict
   "direct" "http://etcdroll-roll-fn"
   "knative" (printf "http://etcdroll-roll-fn.%s.svc.%s" .Release.Namespace $new.clusterDomain)
   "broker" (printf "http://broker-ingress.knative-eventing.svc.%s/%s/etcdroll" $new.clusterDomain .Release.Namespace)) $new.mode }}
 {{- $audience := ternary (printf "eventing.knative.dev/broker/%s/etcdroll" .Release.Namespace) "etcdroll-roll-fn" (eq $new.mode "broker") }}
-{{- $replicas := ternary (max 2 .Values.trigger.replicas) (int .Values.trigger.replicas) $new.evictions }}
+{{- $replicas := ternary (max 2 .Values.trigger.replicas) (int .Values.trigger.replicas) $on.evictions }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -34,7 +35,7 @@ spec:
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet # the resolver of the node does not know the sink
       {{- end }}
-      {{- if $new.evictions }}
+      {{- if $on.evictions }}
       topologySpreadConstraints: # one trigger must be left while a node is drained
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -68,7 +69,7 @@ spec:
         - name: ETCDROLL_LISTEN
           value: ":{{ $new.metricsPort }}"
         {{- end }}
-        {{- if $new.evictions }}
+        {{- if $on.evictions }}
         - name: ETCDROLL_LISTEN_EVICTIONS
           value: ":{{ $new.webhook.port }}"
         {{- end }}
