@@ -109,12 +109,24 @@ push_images() {
     "Some registries, such as ECR, need these repositories beforehand:" "$registry"/{trigger,roll-fn,kubectl-etcdroll}
 }
 
-install_chart() {
+# upgrade_release [FLAG...] installs or upgrades the release.
+upgrade_release() {
   local flags=(--kube-context "$context" --namespace "$namespace" --reset-then-reuse-values --wait) found
   # Only if it is missing: the owner of one namespace may not create any.
   if found=$(kube get namespace "$namespace" --ignore-not-found -o name 2>/dev/null) && [[ -z $found ]]; then flags+=(--create-namespace); fi
-  test/heartbeat.sh helm upgrade --install etcdroll deploy/charts/etcdroll "${flags[@]}" "${user_values[@]}" ||
-    fail "Helm failed. If the pods do not start, this shows why: kubectl describe pods --namespace $namespace --selector app.kubernetes.io/part-of=etcdroll"
+  test/heartbeat.sh helm upgrade --install etcdroll deploy/charts/etcdroll "${flags[@]}" "${user_values[@]}" "$@"
+}
+
+# check_roles tries one Role of each installation, which Helm's dry run does not. A Role can pass on only what its author
+# holds through RBAC, and an access policy of EKS grants outside RBAC. Other errors prove nothing: the namespace, for
+# example, may not exist yet. An upgrade may change no Role.
+check_roles() {
+  local answer
+  [[ $(helm history etcdroll --kube-context "$context" --namespace "$namespace" 2>&1) == *'release: not found'* ]] || return 0
+  answer=$(kube create role etcdroll-trigger-lease --verb=create --resource=leases.coordination.k8s.io --dry-run=server 2>&1) || true
+  [[ $answer != *'attempting to grant RBAC permissions not currently held'* ]] ||
+    fail "Kubernetes refuses etcdroll's Roles, because you do not hold their permissions through RBAC." \
+      "Ask an administrator for a RoleBinding to the ClusterRole admin in the namespace $namespace."
 }
 
 report_plugin() {
@@ -139,16 +151,15 @@ if [[ -n $loader ]]; then
 fi
 first_platform=${platforms:-linux/amd64} first_platform=${first_platform%% *}
 user_values=(${values:+"--values=$values"} ${SET:+"--set=$SET"} "--set-string=image.registry=$registry")
-helm template etcdroll deploy/charts/etcdroll --namespace "$namespace" "${user_values[@]}" >/dev/null ||
-  fail 'the chart refuses SET or VALUES. deploy/charts/etcdroll/README.md lists its values.'
+upgrade_release --dry-run=server >/dev/null ||
+  fail 'Helm refuses this installation; nothing has changed. Set a value with SET=NAME=VALUE. deploy/charts/etcdroll/README.md lists the values.'
+check_roles
 bindir=${bindir:-$(choose_bindir)}
 { mkdir -p -- "$bindir" && [[ -w $bindir ]]; } || fail "cannot write the plugin to $bindir. Set BINDIR to another directory."
 bindir=$(cd -- "$bindir" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-rights=$(deploy/first-rights.sh "$context" "$namespace" "${SET:-}" "$values")
-user_values+=(${rights:+"--set=$rights"})
 echo "Building etcdroll for the namespace $namespace of the cluster $context. The first build takes some minutes."
 tag=$VERSION-$(code_id)
 # Digests of the previous release, or of VALUES, would win over the tag.
@@ -156,7 +167,8 @@ user_values+=("--set-string=image.digests.trigger=,image.digests.roll-fn=" "--se
 build build COMMANDS=kubectl-etcdroll BIN="$work"
 install -m 755 "$work/kubectl-etcdroll" "$bindir/kubectl-etcdroll"
 if [[ -n $loader ]]; then load_images; else push_images; fi
-install_chart
+upgrade_release ||
+  fail "Helm failed. If the pods do not start, this shows why: kubectl describe pods --namespace $namespace --selector app.kubernetes.io/part-of=etcdroll"
 echo
 echo "etcdroll $tag runs in the namespace $namespace."
 report_plugin

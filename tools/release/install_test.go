@@ -162,7 +162,7 @@ func TestInstallRefusesBeforeItBuilds(t *testing.T) {
 		"cannot read the file":      {variable: "VALUES=none.yaml"},
 		"cannot write the plugin":   {variable: "BINDIR=go.mod/bin"},
 		"Helm is too old":           {program: "helm", script: "true"},
-		"refuses SET or VALUES":     {program: "helm", script: `[ "$2" = --help ] && echo --reset-then-reuse-values`},
+		"Helm refuses this":         {program: "helm", script: `[ "$2" = --help ] && echo --reset-then-reuse-values`},
 		"has no current context":    {program: "kubectl", script: "false"},
 		"kind-dev does not answer":  {program: "kubectl", script: `[ "$1" = config ] && echo kind-dev`},
 	} {
@@ -176,7 +176,21 @@ func TestInstallRefusesBeforeItBuilds(t *testing.T) {
 	}
 }
 
-// TestMakeInstallOptsInOnlyAtFirst in test/config has the answers of a real API server.
+func TestInstallSetsNoValueButTheImages(t *testing.T) {
+	t.Parallel()
+	out, _ := newWorkstation(t, "kind-dev").install()
+	settings := regexp.MustCompile(`\|--set[-a-z]*=([^|\n]*)`).FindAllStringSubmatch(out, -1)
+	if len(settings) == 0 {
+		t.Fatalf("Helm gets no value:\n%s", out)
+	}
+	for _, setting := range settings {
+		if !strings.HasPrefix(setting[1], "image.") {
+			t.Errorf("make install sets %s", setting[1])
+		}
+	}
+}
+
+// TestMakeInstallTellsTheOwnerOfANamespaceWhatToDo in test/config has the answers of a real API server.
 func TestInstallRefusesBeforeItBuildsOnlyAUserWhoCannotGrantItsRoles(t *testing.T) {
 	const (
 		notHeld   = `user "owner" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:`
