@@ -187,7 +187,7 @@ test-promises: nodes-programs release-tool # A real rollout for each guarantee i
 .PHONY: test-oldest
 test-oldest: # The rollouts of test-promises and test-argocd-flux, and the installations of an administrator and an owner, on the oldest supported Kubernetes (root)
 	KUBERNETES=oldest $(MAKE) test-promises test-argocd-flux
-	KUBERNETES=oldest $(ON_NODES) $(E2E_FLAGS) ./test/config -run 'TestTheReadmesInstallation|TestMakeInstall'
+	KUBERNETES=oldest $(ON_NODES) $(E2E_FLAGS) ./test/config -run 'TestTheReadmesInstallation|TestMakeInstall|TestNoEverydayMistake'
 	KUBERNETES=oldest $(ON_NODES) ./test/config -run TestEachReleasedPlugin -args -upgrade
 
 .PHONY: test-e2e
@@ -377,6 +377,7 @@ generate: # Write the generated parts of the manual and of the tests' READMEs, a
 	cp config/components/repair-pods/policy.yaml deploy/charts/etcdroll/files/repair-pods.yaml
 	cp config/components/evictions/webhook.yaml deploy/charts/etcdroll/files/evictions.yaml
 	cp config/components/token-review/role.yaml deploy/charts/etcdroll/files/token-review.yaml
+	cp config/components/jobs/role.yaml config/owner/jobs.yaml
 	cd config/components/jobs && cp nodes.yaml policy.yaml ../../../deploy/charts/etcdroll/files/jobs
 	cd config/broker && cp broker.yaml deadletters.yaml eventtypes.yaml policies.yaml triggers.yaml ../../deploy/charts/etcdroll/files/broker
 	cd config/monitoring && cp alerts.yaml dashboard.json podmonitor.yaml ../../deploy/charts/etcdroll/files/monitoring

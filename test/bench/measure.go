@@ -110,7 +110,7 @@ func (b *bench) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if out, err := b.Shell(ctx, helm+" install etcdroll deploy/charts/etcdroll --create-namespace --wait --set recommended=true --namespace "+namespace); err != nil {
+	if out, err := b.Shell(ctx, helm+" install etcdroll deploy/charts/etcdroll --create-namespace --wait --namespace "+namespace); err != nil {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
 	return nil

@@ -65,7 +65,8 @@ func scripts(t *testing.T) string {
 }
 
 // run runs a command of the documents in a shell. In place of make install, which test/config runs, it installs the
-// images that the nodes have: a build for each chart would starve the members of the others. Rehearsals are on.
+// images that the nodes have: a build for each chart would starve the members of the others. It has only
+// the protections that judge a template: rehearsals and Services.
 func run(ctx context.Context, command string) (string, error) {
 	if namespace, installs := strings.CutPrefix(command, "make install NAMESPACE="); installs {
 		helm, err := cluster.BuildProgram(ctx, "helm")
@@ -73,7 +74,7 @@ func run(ctx context.Context, command string) (string, error) {
 			return "", err
 		}
 		command = helm + " upgrade --install etcdroll deploy/charts/etcdroll --namespace " + namespace +
-			" --set jobs=true,services=true --set-string function.env.ETCDROLL_REHEARSE=true"
+			" --set recommended=false,jobs=true,repairPods=false"
 	}
 	return shared.Shell(ctx, command, bin())
 }

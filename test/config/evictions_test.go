@@ -96,7 +96,7 @@ func installWithEvictions(t *testing.T) *user {
 	u.types("kubectl kustomize config/etcd | sed 's/memory: 512Mi/memory: 2Gi/' | kubectl apply -f -")
 	must(u.T, product.LoadImages(u.ctx, shared))
 	u.types("go build -o \"$HOME/bin/kubectl-etcdroll\" ./cmd/kubectl-etcdroll")
-	u.types("helm install etcdroll deploy/charts/etcdroll --namespace etcd --set evictions=true --wait")
+	u.types("helm install etcdroll deploy/charts/etcdroll --namespace etcd --set " + noProtections + ",evictions=true --wait")
 	u.types("kubectl -n etcd rollout status statefulset/etcd --timeout=3m")
 	u.types("kubectl etcdroll adopt etcd -n etcd")
 	u.types("kubectl etcdroll wait etcd -n etcd --timeout=3m")

@@ -36,8 +36,7 @@ const rolloutTimeout = 5 * time.Minute
 // rollout of etcd.
 //
 // etcdroll's programs run in their Deployments, with the images that the chart names.
-// These images contain the programs of this repository. The earlier version of etcdroll is the
-// first chart that this repository had, with the same programs.
+// These images contain the programs of this repository.
 func TestTheReadmesCommands(t *testing.T) {
 	if !shared.OnNodes() {
 		t.Skip("a test cannot load images into the nodes of this cluster")
@@ -47,7 +46,7 @@ func TestTheReadmesCommands(t *testing.T) {
 		name string
 		does func(*session)
 	}{
-		{"Helm installs an earlier version of etcdroll", (*session).install},
+		{"Helm installs etcdroll", (*session).install},
 		{"doctor names what is missing, and its commands add it", (*session).repair},
 		{"one command adopts a running etcd", (*session).adopt},
 		{"a bad template is refused and reverted, and restarts no pod", (*session).tryBadTemplate},
@@ -94,6 +93,9 @@ func newSession(t *testing.T) *session {
 	must(t, product.LoadImages(t.Context(), shared)) // the members start meanwhile
 	s.types(waitForEtcd)
 	s.before = traces(t)
+	for _, kind := range []string{"validatingadmissionpolicies", "validatingadmissionpolicybindings"} {
+		s.before[kind+" /etcdroll-hooks-etcd"] = "kept, as the manual says"
+	}
 	var err error
 	s.watch, err = observer.Start(t.Context(), shared.Client, readmeNamespace, "etcd")
 	must(t, err)
@@ -125,16 +127,10 @@ func createForgottenSet(t *testing.T, ns string) {
 	must(t, err)
 }
 
-// install installs the plugin for kubectl, and then the earlier version of etcdroll. The command for
-// Helm runs in a directory with the chart of that version.
+// install installs the plugin for kubectl, and then the chart with its defaults.
 func (s *session) install() {
 	s.types("go build -o ~/bin/kubectl-etcdroll ./cmd/kubectl-etcdroll")
-	present := s.checkout
-	archive := filepath.Join(present, "test", "config", "testdata", "first-chart.tar.gz") // git archive 78ad7ff deploy/charts/etcdroll
-	s.checkout = s.TempDir()
-	s.types("tar -xzf '" + archive + "'")
 	s.reads(s.types("helm install etcdroll deploy/charts/etcdroll --namespace etcd --wait"), "kubectl etcdroll adopt NAME --namespace=etcd")
-	s.checkout = present
 }
 
 const doctorAsJSON = "kubectl etcdroll doctor -n etcd -o json 2>/dev/null"
@@ -254,7 +250,7 @@ func (s *session) removeTooEarly() {
 	}
 }
 
-// upgradeEtcdroll upgrades etcdroll to the present chart after the first pod, and rolls it back
+// upgradeEtcdroll upgrades etcdroll after the first pod, and rolls it back
 // after the second. Each time, all pods of etcdroll are replaced, because the log level changes.
 func (s *session) upgradeEtcdroll() {
 	s.types(blocks.Text(s, "upgrade-etcdroll") + " --set logLevel=debug")
@@ -371,11 +367,11 @@ func (s *session) restartNatively() {
 	}
 }
 
-// installPresentChart makes a new installation, because the first one began with the earlier chart. The second
+// installPresentChart makes a new installation, because the first one ran Helm by hand. The second
 // make install stands for other code: it must replace the pods, and keep the value of the first.
 func (s *session) installPresentChart() {
 	s.types("rm ~/bin/kubectl-etcdroll")
-	out := s.types(blocks.Text(s, "install") + ",logLevel=debug")
+	out := s.types(blocks.Text(s, "install") + " SET=logLevel=debug")
 	s.reads(out, "kubectl etcdroll adopt NAME --namespace=etcd", "/bin/kubectl-etcdroll")
 	if strings.Contains(out, "export PATH=") {
 		s.Errorf("the plugin is not in the PATH:\n%s", out)
@@ -389,9 +385,6 @@ func (s *session) installPresentChart() {
 	s.waitNoProblem()
 	if out := s.types(doctorAsJSON); strings.Contains(out, "ProtectionsOff") {
 		s.Errorf("after the README's installation: %s", out)
-	}
-	for _, kind := range []string{"validatingadmissionpolicies", "validatingadmissionpolicybindings"} {
-		s.before[kind+" /etcdroll-hooks-etcd"] = "kept, as the tutorial says"
 	}
 	s.remove()
 }
@@ -437,7 +430,7 @@ func checkEtcdrollPods(t *testing.T) {
 			}
 		}
 	}
-	if len(pods.Items) != 2 {
+	if len(pods.Items) != 3 { // two triggers and the function
 		t.Errorf("%d pods of etcdroll", len(pods.Items))
 	}
 }

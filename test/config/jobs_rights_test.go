@@ -5,7 +5,10 @@ import (
 	"strconv"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 )
@@ -40,10 +43,16 @@ func checkJobIsLeft(t *testing.T, p *product.Installation, r right) {
 	eventually(t, "the log does not name the right", func() bool { return lineAbout(read(t, function.Log()), r) != "" })
 }
 
-// checkZoneIsNotChecked checks that the rehearsal says what it leaves out, if it cannot find the member's volume.
-func checkZoneIsNotChecked(t *testing.T, p *product.Installation, _ right) {
-	startRolloutWith(t, p, withRehearsal)
-	eventually(t, "the rollout does not say that the zone is not checked", func() bool {
-		return containsAll(annotations(t, p)[events.AnnotationRollout], "the zone of the member's volume")
+// checkNoPodIsDeleted checks that a rollout is blocked before its first pod, and names the right.
+func checkNoPodIsDeleted(t *testing.T, p *product.Installation, r right) {
+	startRolloutWith(t, p, nil)
+	eventually(t, "the rollout is not blocked for the right", func() bool {
+		written := annotations(t, p)
+		return written[events.AnnotationPhase] == string(roll.PhaseBlocked) && containsAll(written[events.AnnotationMessage], r.resource)
 	})
+	set, err := shared.Client.AppsV1().StatefulSets(p.Namespace).Get(t.Context(), "etcd", metav1.GetOptions{})
+	must(t, err)
+	if set.Status.UpdatedReplicas > 0 || set.Status.ReadyReplicas == 0 {
+		t.Errorf("the pod was deleted: %+v", set.Status)
+	}
 }

@@ -25,7 +25,7 @@ func TestTheKustomizeCommandsInstallFromARegistry(t *testing.T) {
 
 	push, apply, adopt := blocks.Text(t, "kustomize-push"), blocks.Text(t, "kustomize-apply"), blocks.Text(t, "kustomize-adopt")
 	u.profile += fmt.Sprintf("REGISTRY=%s/etcdroll NAMESPACE=%s\nexport DIST='%s/dist' PLATFORMS=linux/%s\n", registry, namespace, work, runtime.GOARCH)
-	defer u.tries("kubectl delete -k '" + work + "'") // the admission policy has no namespace
+	defer u.tries("kubectl delete -k '" + work + "'") // some objects have no namespace
 	// The second step writes a file, so it runs outside of the checkout.
 	u.types(push + "\ncp -r config '" + work + "'\ncd '" + work + "'\n" + apply)
 
@@ -38,4 +38,8 @@ func TestTheKustomizeCommandsInstallFromARegistry(t *testing.T) {
 		registry+"/etcdroll/trigger:"+version, registry+"/etcdroll/roll-fn:"+version)
 	u.types(kubectl + `auth can-i delete pods --as="system:serviceaccount:$NAMESPACE:etcdroll-roll-fn"`)
 	u.types(`kubectl get validatingadmissionpolicy "etcdroll-repair-pods-$NAMESPACE"`)
+	eventually(t, "the webhook does not answer", func() bool { return reviewsEvictions(u, namespace) })
+	if out := u.types(`kubectl etcdroll doctor --namespace "$NAMESPACE" -o json`); strings.Contains(out, "ProtectionsOff") {
+		t.Errorf("config/default lacks a protection: %s", out)
+	}
 }

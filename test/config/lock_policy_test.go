@@ -17,14 +17,19 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
-// installChart installs the chart without pods until the end of the test, and returns Helm's output.
+// noProtections are the values for a test that turns on only what it tests.
+const noProtections = "recommended=false,repairPods=false,jobs=false,functionChanges=false,services=false"
+
+// installChart installs the chart without pods until the end of the test, and returns Helm's output. The chart has only
+// the protections that the values turn on.
 func installChart(u *user, ns, values string) string {
 	u.Helper()
 	u.Cleanup(func() {
 		u.ctx = context.WithoutCancel(u.ctx)
 		u.tries("helm uninstall etcdroll --namespace " + ns)
 	})
-	return u.types("helm install etcdroll deploy/charts/etcdroll --namespace " + ns + " --set 'trigger.replicas=0,function.replicas=0," + values + "'")
+	return u.types("helm install etcdroll deploy/charts/etcdroll --namespace " + ns +
+		" --set '" + noProtections + ",trigger.replicas=0,function.replicas=0," + values + "'")
 }
 
 // hasMutatingPolicies says whether the API server has MutatingAdmissionPolicy v1.
@@ -174,7 +179,7 @@ func TestTheMutatingLockPolicy(t *testing.T) {
 		t.Skip("this Kubernetes has no MutatingAdmissionPolicy v1")
 	}
 	ns := newNamespace(t)
-	installChart(newUser(t), ns, "deletePods=false")
+	installChart(newUser(t), ns, "lockPolicy=false")
 	function := functionClient(t, ns)
 	createSetsForAdmission(t, ns)
 	applyComponent(t, "lock-policy")

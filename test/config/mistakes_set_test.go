@@ -63,7 +63,7 @@ func (s *trialSet) create(before mistakes.Edit) {
 	_, err = shared.Client.AppsV1().StatefulSets(s.namespace).Create(s.ctx, set, metav1.CreateOptions{})
 	must(s.T, err)
 	s.types("helm install etcdroll deploy/charts/etcdroll -n " + s.namespace +
-		" --set 'recommended=true,secrets={etcd-certs,renewed,other-ca,other-names}' >/dev/null")
+		" --set 'secrets={etcd-certs,renewed,other-ca,other-names}' >/dev/null")
 	s.types("kubectl rollout status statefulset/etcd --timeout=3m >/dev/null -n " + s.namespace)
 	s.types("kubectl label statefulset etcd " + events.LabelManaged + "=true -n " + s.namespace)
 	s.await("the adoption", func(state trialState) bool { return state.converged })

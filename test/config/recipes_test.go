@@ -13,7 +13,7 @@ import (
 // writes the partition with the function's account, as a step does. Argo CD and Flux run in test/gitops/controllers.
 func TestTheRecipesWorkFromTheCreationOn(t *testing.T) {
 	ns, u := newNamespace(t), newUser(t)
-	installChart(u, ns, "deletePods=false")
+	installChart(u, ns, "lockPolicy=false")
 	function := functionClient(t, ns)
 	tools := []struct {
 		name, command string

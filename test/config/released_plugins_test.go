@@ -32,7 +32,7 @@ func useReleasedPlugin(u *user, program string) {
 	})
 	must(u.T, err)
 	defer u.tries("helm uninstall etcdroll --namespace " + ns)
-	u.types("helm install etcdroll deploy/charts/etcdroll --set recommended=true --wait --namespace " + ns)
+	u.types("helm install etcdroll deploy/charts/etcdroll --wait --namespace " + ns)
 	watch, err := observer.Start(u.ctx, shared.Client, ns, set.Name)
 	must(u.T, err)
 	defer watch.Stop()

@@ -42,14 +42,14 @@ var checksWithoutRight = map[right]func(*testing.T, *product.Installation, right
 	{"etcdroll-services", "services", "list"}:            checkServicesAreNotChecked,
 	{"etcdroll-pod-delete", "pods", "delete"}:            checkDeleteCommandIsShown,
 
+	{"etcdroll-roll-fn", "persistentvolumeclaims", "get"}:             checkNoPodIsDeleted,
 	{"etcdroll-set-current-revision", "statefulsets/status", "patch"}: checkRepairCommandIsShown,
 
-	{"etcdroll-jobs", "jobs", "create"}:                checkJobIsRefused(withRehearsal),
-	{"etcdroll-jobs", "jobs", "get"}:                   checkJobIsRefused(withRehearsal),
-	{"etcdroll-jobs", "jobs", "delete"}:                checkJobIsLeft,
-	{"etcdroll-jobs", "cronjobs", "get"}:               checkJobIsRefused(withHook),
-	{"etcdroll-jobs", "pods", "list"}:                  checkJobIsRefused(withRehearsal),
-	{"etcdroll-jobs", "persistentvolumeclaims", "get"}: checkZoneIsNotChecked,
+	{"etcdroll-jobs", "jobs", "create"}:  checkJobIsRefused(withRehearsal),
+	{"etcdroll-jobs", "jobs", "get"}:     checkJobIsRefused(withRehearsal),
+	{"etcdroll-jobs", "jobs", "delete"}:  checkJobIsLeft,
+	{"etcdroll-jobs", "cronjobs", "get"}: checkJobIsRefused(withHook),
+	{"etcdroll-jobs", "pods", "list"}:    checkJobIsRefused(withRehearsal),
 }
 
 func allRights(ns string) overlay.Overlay {

@@ -49,7 +49,7 @@ func directComponents(t *testing.T) []string {
 	must(t, err)
 	var names []string
 	for _, folder := range folders {
-		if !slices.Contains([]string{"admission", "lock-policy", "function-changes", "evictions", "token-review", "kafka-ordering", "elsewhere", "all-namespaces"}, folder.Name()) {
+		if !slices.Contains([]string{"admission", "lock-policy", "function-changes", "evictions", "protections", "token-review", "kafka-ordering", "elsewhere", "all-namespaces"}, folder.Name()) {
 			names = append(names, folder.Name())
 		}
 	}

@@ -24,9 +24,20 @@ import (
 var fromRelease = flag.Bool("upgrade", false, "also test the upgrade from each released commit, which needs the history of this repository")
 
 // The tags of the images. Kubernetes pulls no image that a node has, unless its tag is latest.
-var releasedCommits = []string{"c3e97f3", "93d91fcb", "83a7a94b", "a277df0e", "8a63095a", "f483d313"}
+var releasedCommits = []string{"c3e97f3", "93d91fcb", "83a7a94b", "a277df0e", "8a63095a", "f483d313", lastReleased}
 
-const presentTag = "present"
+const (
+	lastReleased = "ce48ae04"
+	presentTag   = "present"
+)
+
+// upgrade is an installation of a released commit, and the way to upgrade it.
+type upgrade struct {
+	commit  string
+	values  string // of the installation
+	reuse   string // the flag with which Helm keeps them
+	byOwner bool   // the user has only the ClusterRole admin, in the namespace
+}
 
 // The programs and the chart of the released version replace the first pod. Then Helm upgrades etcdroll, and the
 // present programs go on from the record of that step.
@@ -38,11 +49,19 @@ func TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt(t *testing.T) {
 		t.Fatal("a test cannot load images into the nodes of this cluster")
 	}
 	for _, commit := range releasedCommits {
-		t.Run(commit, func(t *testing.T) { upgradeDuringARollout(t, commit) })
+		t.Run(commit, func(t *testing.T) { upgradeDuringARollout(t, upgrade{commit: commit, reuse: "--reuse-values"}) })
+	}
+	for name, c := range map[string]upgrade{
+		"defaults":    {},
+		"recommended": {values: "recommended=true"},
+		"owner":       {values: "deletePods=true,setCurrentRevision=false", byOwner: true}, // as its make install has set them
+	} {
+		c.commit, c.reuse = lastReleased, "--reset-then-reuse-values"
+		t.Run(lastReleased+"-"+name, func(t *testing.T) { upgradeDuringARollout(t, c) })
 	}
 }
 
-func upgradeDuringARollout(t *testing.T, releasedCommit string) {
+func upgradeDuringARollout(t *testing.T, c upgrade) {
 	u, ns := newUser(t), newNamespace(t)
 	defer func() {
 		if t.Failed() {
@@ -54,8 +73,12 @@ func upgradeDuringARollout(t *testing.T, releasedCommit string) {
 		Namespace: ns, MoreArgs: []string{etcdset.LongElectionTimeout}, Config: map[string]any{"cooldownSeconds": 1},
 	})
 	must(t, err)
-	releasedChart := loadBothVersions(u, releasedCommit) // the members start meanwhile
-	u.types("helm install etcdroll '" + releasedChart + "' --namespace " + ns + " --set-string image.tag=" + releasedCommit + " --wait")
+	releasedChart := loadBothVersions(u, c.commit) // the members start meanwhile
+	helm := "helm --namespace " + ns
+	if c.byOwner {
+		helm = helmOfOwner(u, ns)
+	}
+	u.types(helm + " install etcdroll '" + releasedChart + "' --set '" + c.values + "' --set-string image.tag=" + c.commit + " --wait")
 	watch, err := observer.Start(u.ctx, shared.Client, ns, set.Name)
 	must(t, err)
 	defer watch.Stop()
@@ -80,8 +103,7 @@ func upgradeDuringARollout(t *testing.T, releasedCommit string) {
 	// The step cannot end during a long cooldown, however slow the upgrade is.
 	configure(u, watch, ns, map[string]any{"cooldownSeconds": 3600})
 
-	u.types("helm upgrade etcdroll deploy/charts/etcdroll --namespace " + ns + " --reuse-values --set-string image.tag=" + presentTag + " --wait")
-	waitOnlyPresentPods(u, ns)
+	c.run(u, helm, ns)
 	if v := watch.View(); v.Pods[0].Revision == v.Set.UpdateRevision {
 		t.Fatalf("the released version has replaced all pods, so this test proves nothing: %s", v)
 	}
@@ -97,6 +119,21 @@ func upgradeDuringARollout(t *testing.T, releasedCommit string) {
 	t.Logf("%d writes, %d failed, longest pause %s", stats.Sent, stats.Failed, stats.LongestPause.Took.Round(time.Millisecond))
 	if stats.Acked == 0 {
 		t.Error("no write was acknowledged")
+	}
+}
+
+// run upgrades the release, and waits until only the present programs run.
+func (c upgrade) run(u *user, helm, ns string) {
+	u.Helper()
+	command := helm + " upgrade etcdroll deploy/charts/etcdroll " + c.reuse + " --set-string image.tag=" + presentTag + " --wait"
+	if c.byOwner {
+		failsWithoutAChange(u, ns, command)
+		command += " --set recommended=false"
+	}
+	u.types(command)
+	waitOnlyPresentPods(u, ns)
+	if c.reuse != "--reuse-values" && !c.byOwner {
+		eventually(u.T, "the webhook does not answer", func() bool { return reviewsEvictions(u, ns) })
 	}
 }
 

@@ -49,9 +49,9 @@ func (s *stage) install() {
 	s.offerPool("v1")
 	s.run("kubectl apply -k test/demo")
 	say("The installation builds the images, and installs the chart. This can take a minute.")
-	install := "make install NAMESPACE=" + guarded + " SET=recommended=true"
+	install := "make install NAMESPACE=" + guarded
 	if s.knative {
-		s.run(install + ",mode=knative")
+		s.run(install + " SET=mode=knative")
 		s.run("kubectl -n " + guarded + " wait ksvc/etcdroll-roll-fn --for=condition=Ready --timeout=5m")
 	} else {
 		s.run(install)

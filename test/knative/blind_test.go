@@ -35,7 +35,7 @@ func TestABlindFunctionHoldsARolloutButNoDrain(t *testing.T) {
 	}
 	must(t, productImages())
 	s := newNamespace(t)
-	s.installChart("direct", "evictions=true,namespaces={"+s.namespace+"}")
+	s.installChart("direct", fewProtections+",evictions=true,namespaces={"+s.namespace+"}")
 	s.startSet(withoutProbe)
 	s.waitConverged()
 	function := s.kubectl("get", "pods", "--selector=app.kubernetes.io/name=etcdroll-roll-fn", "--output=jsonpath={.items[0].metadata.uid}")
@@ -77,7 +77,7 @@ func TestABlindFunctionBehindABrokerHoldsNoDrain(t *testing.T) {
 	needsEventing(t)
 	authenticate(t, true)
 	s := newNamespace(t)
-	s.installChart("broker", "evictions=true,namespaces={"+s.namespace+"}")
+	s.installChart("broker", fewProtections+",evictions=true,namespaces={"+s.namespace+"}")
 	s.startSet(withoutProbe, func(o *etcdset.Options) { o.Config["auth"] = map[string]string{"secretName": "unlisted"} })
 	must(t, s.observer.Until(s.ctx, startTimeout, "the function does not miss the Secret", func(v observer.View) bool {
 		return v.Set.Annotations[events.AnnotationReason] == "CredentialsInvalid"

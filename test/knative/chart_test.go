@@ -23,17 +23,17 @@ import (
 func TestTheChartWithKnativeRollsASetOfAnotherNamespace(t *testing.T) {
 	t.Parallel()
 	needsServing(t)
-	home, s := newRelease(t, "knative", "")
+	home, s := newRelease(t, "knative", fewProtections)
 	home.waitForNoFunction()
 	s.startRollout(etcdset.ToVersion("3.7.3"))
 	s.waitCleanRollout()
 	home.waitForNoFunction()
 }
 
-func TestRecommendedRehearsesAndReviewsEvictionsWithKnative(t *testing.T) {
+func TestTheDefaultsRehearseAndReviewEvictionsWithKnative(t *testing.T) {
 	t.Parallel()
 	needsServing(t)
-	home, s := newRelease(t, "knative", "recommended=true")
+	home, s := newRelease(t, "knative", "")
 	home.waitForNoFunction()
 	s.checkEvictionIsReviewed()
 	s.startRollout(etcdset.ToVersion("3.7.3"))
@@ -47,7 +47,7 @@ func TestRecommendedRehearsesAndReviewsEvictionsWithKnative(t *testing.T) {
 func TestTheChartWithABrokerRollsASetOfAnotherNamespace(t *testing.T) {
 	needsEventing(t)
 	authenticate(t, true)
-	home, s := newRelease(t, "broker", "")
+	home, s := newRelease(t, "broker", fewProtections)
 	s.startRollout(etcdset.ToVersion("3.7.3"))
 	s.waitCleanRollout()
 	if n := len(ofType(toFn.Requests(home.namespace, s.since), events.TypeContinue)); n < 3 {
@@ -60,7 +60,7 @@ func TestTheChartWithABrokerRollsASetOfAnotherNamespace(t *testing.T) {
 func TestAReleaseInTheHostNetworkChangesItsMode(t *testing.T) {
 	t.Parallel()
 	needsServing(t)
-	home, s := newRelease(t, "direct", "evictions=true,webhook.hostNetwork=true,webhook.port=10271,metricsPort=10272")
+	home, s := newRelease(t, "direct", fewProtections+",evictions=true,webhook.hostNetwork=true,webhook.port=10271,metricsPort=10272")
 	s.checkEvictionIsReviewed()
 
 	home.upgrade("mode=knative")
@@ -78,6 +78,9 @@ func TestAReleaseInTheHostNetworkChangesItsMode(t *testing.T) {
 }
 
 const chartFolder = "../../deploy/charts/etcdroll"
+
+// fewProtections are values without rehearsals, repairs, policies and the webhook, for tests of the way of the events.
+const fewProtections = "recommended=false,jobs=false,repairPods=false"
 
 // newRelease installs the chart in the namespace of home. It manages that namespace and the one of s, which has the
 // StatefulSet.

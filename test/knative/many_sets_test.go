@@ -31,7 +31,7 @@ func TestEightSetsChangeTogetherBehindABroker(t *testing.T) {
 func rollEightSets(t *testing.T, mode string) {
 	const count, timeout = 8, 10 * time.Minute
 	home := newNamespace(t)
-	home.installChart(mode, "logLevel=info")
+	home.installChart(mode, fewProtections)
 	var sets []*testbed
 	for i := range count {
 		s := &testbed{T: t, ctx: home.ctx, namespace: home.namespace}

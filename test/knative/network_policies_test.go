@@ -94,7 +94,7 @@ func (s *testbed) installBehindPolicies(home *testbed, mode, values string) {
 	must(s.T, productImages())
 	s.kubectl("apply", "--filename="+memberTraffic)
 	s.admitTestAsClient()
-	home.installChart(mode, "recommended=true,namespaces={"+s.namespace+"},"+values)
+	home.installChart(mode, "namespaces={"+s.namespace+"},"+values)
 	s.Cleanup(func() {
 		if s.Failed() {
 			s.saveFirewalls()

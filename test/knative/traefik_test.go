@@ -20,7 +20,7 @@ import (
 // is a setting of the whole cluster.
 func TestTheFunctionWorksBehindTraefik(t *testing.T) {
 	useTraefik(t)
-	home, s := newRelease(t, "knative", "evictions=true")
+	home, s := newRelease(t, "knative", fewProtections+",evictions=true")
 
 	home.waitForNoFunction()
 	s.startRollout(etcdset.ToVersion("3.7.3"))

@@ -1,4 +1,4 @@
-# Fails the build after all-namespaces, which config/install contains. A Role that is added later would cover only the
+# Fails the build after all-namespaces, which config/install and config/cluster-wide contain. A Role that is added later would cover only the
 # namespace of etcdroll. Kustomize prints the path of the failed test, so the path is the message.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

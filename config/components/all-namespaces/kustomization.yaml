@@ -8,7 +8,7 @@ resources:
 components:
 - ../../default/widen
 patches:
-- target: {kind: ValidatingAdmissionPolicy(Binding)?, name: etcdroll-function-changes-.*} # the policy above replaces it
+- target: {kind: "ValidatingAdmissionPolicy(Binding)?", name: etcdroll-function-changes-.*} # the policy above replaces it
   patch: |-
     $patch: delete
     apiVersion: admissionregistration.k8s.io/v1

@@ -6,7 +6,7 @@ kind: Component
 resources:
 - role.yaml
 patches:
-- target: {kind: ValidatingAdmissionPolicy(Binding)?, name: etcdroll-repair-pods-.*} # it would still protect Ready pods
+- target: {kind: "ValidatingAdmissionPolicy(Binding)?", name: etcdroll-repair-pods-.*} # it would still protect Ready pods
   patch: |-
     $patch: delete
     apiVersion: admissionregistration.k8s.io/v1

@@ -45,7 +45,7 @@ const (
 
 // Rights is config/rbac: the ServiceAccounts of etcdroll's trigger and function, and their Roles. The
 // function can read these Secrets. If mayDelete is true, it can also delete pods and set the current
-// revision, as after a first installation with deletePods=true. It does so if a pod is broken.
+// revision, as with the chart value deletePods=true. It does so if a pod is broken.
 func Rights(namespace string, mayDelete bool, secrets ...string) Overlay {
 	o := Overlay{Namespace: namespace, Resources: []string{"rbac"}}
 	if mayDelete {

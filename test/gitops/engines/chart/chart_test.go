@@ -29,21 +29,21 @@ const (
 	chartDir = root + "deploy/charts/etcdroll"
 )
 
-// Each case has values of the chart, and the kustomizations that install the same. The chart is rendered as for an upgrade.
+// Each case has values of the chart on top of noProtections, and the kustomizations that install the same.
 var cases = []struct {
 	name, values   string
 	kustomizations []string
 }{
-	{"default values", ``, []string{`
+	{"no protections", ``, []string{`
 namespace: etcdroll
 resources: [config/direct]`}},
 
-	{"pods may be deleted", `deletePods: true`, []string{`
+	{"pods may be deleted", `{deletePods: true, setCurrentRevision: false}`, []string{`
 namespace: etcdroll
 resources: [config/direct]
 components: [config/components/pod-delete]`}},
 
-	{"pods may be deleted and repaired", `{deletePods: true, repairPods: true}`, []string{`
+	{"pods may be deleted and repaired", `deletePods: true`, []string{`
 namespace: etcdroll
 resources: [config/direct]
 components: [config/components/pod-delete, config/components/set-current-revision]`}},
@@ -58,7 +58,7 @@ namespace: etcdroll
 resources: [config/direct]
 components: [config/components/repair-pods, config/components/evictions]`}},
 
-	{"pods may be repaired in all namespaces", `{repairPods: true, namespaces: ["*"]}`, []string{`
+	{"pods may be repaired in all namespaces", `{repairPods: true, functionChanges: true, namespaces: ["*"]}`, []string{`
 namespace: etcdroll
 resources: [config/direct]
 components: [config/components/repair-pods, config/components/all-namespaces]`}},
@@ -68,7 +68,7 @@ namespace: etcdroll
 resources: [config/direct]
 components: [config/components/jobs]`}},
 
-	{"Jobs in all namespaces", `{jobs: true, cronJobs: [etcd-snapshot, etcd-check], repairPods: true, namespaces: ["*"]}`, []string{`
+	{"Jobs in all namespaces", `{jobs: true, cronJobs: [etcd-snapshot, etcd-check], repairPods: true, functionChanges: true, namespaces: ["*"]}`, []string{`
 namespace: etcdroll
 resources: [config/direct]
 components: [config/components/jobs, config/components/repair-pods, config/components/all-namespaces]`}},
@@ -78,27 +78,17 @@ namespace: etcdroll
 resources: [config/direct]
 components: [config/components/services]`}},
 
-	{"Services in all namespaces", `{services: true, namespaces: ["*"]}`, []string{`
+	{"Services in all namespaces", `{services: true, functionChanges: true, namespaces: ["*"]}`, []string{`
 namespace: etcdroll
 resources: [config/direct]
 components: [config/components/services, config/components/all-namespaces]`}},
-
-	{"changed settings", `{recommended: true, repairPods: false, evictions: false, lockPolicy: false, jobs: false, services: false, functionChanges: false}`, []string{`
-namespace: etcdroll
-resources: [config/direct]
-components: [config/components/follow-settings]`}},
-
-	{"changed settings in all namespaces", `{recommended: true, repairPods: false, evictions: false, lockPolicy: false, jobs: false, services: false, namespaces: ["*"]}`, []string{`
-namespace: etcdroll
-resources: [config/direct]
-components: [config/components/follow-settings, config/components/all-namespaces]`}},
 
 	{"Secrets", `secrets: [etcd-certs, etcd-auth]`, []string{`
 namespace: etcdroll
 resources: [config/direct]
 components: [config/components/secrets]`}},
 
-	{"several namespaces", `{namespaces: [etcdroll, team-a], deletePods: true}`, []string{`
+	{"several namespaces", `{namespaces: [etcdroll, team-a], deletePods: true, setCurrentRevision: false}`, []string{`
 namespace: etcdroll
 resources: [config/direct]
 components: [config/components/pod-delete, config/components/namespaces]
@@ -108,10 +98,10 @@ namespace: team-a
 resources: [config/rbac/sets]
 components: [config/components/pod-delete, config/components/elsewhere]`}},
 
-	{"all namespaces", `namespaces: ["*"]`, []string{`
+	{"all namespaces", `{functionChanges: true, namespaces: ["*"]}`, []string{`
 resources: [config/install]`}},
 
-	{"all namespaces and all rights", `{namespaces: ["*"], deletePods: true, secrets: [etcd-certs, etcd-auth]}`, []string{`
+	{"all namespaces and all rights", `{functionChanges: true, namespaces: ["*"], deletePods: true, setCurrentRevision: false, secrets: [etcd-certs, etcd-auth]}`, []string{`
 namespace: etcdroll
 resources: [config/direct]
 components: [config/components/pod-delete, config/components/secrets, config/components/all-namespaces]`}},
@@ -126,7 +116,7 @@ patches:
 - target: {kind: Deployment}
   patch: "- {op: add, path: /spec/template/spec/imagePullSecrets, value: [{name: registry}]}"`}},
 
-	{"where the pods run", `{nodeSelector: {pool: system}, tolerations: [{key: system, operator: Exists}], priorityClassName: ""}`, []string{`
+	{"where the pods run", `{nodeSelector: {pool: system}, tolerations: [{key: system, operator: Exists}], priorityClassName: high}`, []string{`
 namespace: etcdroll
 resources: [config/direct]
 patches:
@@ -134,7 +124,7 @@ patches:
   patch: |-
     - {op: add, path: /spec/template/spec/nodeSelector, value: {pool: system}}
     - {op: add, path: /spec/template/spec/tolerations, value: [{key: system, operator: Exists}]}
-    - {op: remove, path: /spec/template/spec/priorityClassName}`}},
+    - {op: replace, path: /spec/template/spec/priorityClassName, value: high}`}},
 
 	{"no NetworkPolicies", `networkPolicy: false`, []string{`
 namespace: etcdroll
@@ -161,7 +151,7 @@ namespace: etcdroll
 resources: [config/direct, config/monitoring]`}},
 
 	{"many options in all namespaces",
-		`{namespaces: ["*"], secrets: [etcd-certs, etcd-auth], repairPods: true, evictions: true, tokenReview: true, monitoring: {enabled: true}}`, []string{`
+		`{functionChanges: true, namespaces: ["*"], secrets: [etcd-certs, etcd-auth], repairPods: true, evictions: true, tokenReview: true, monitoring: {enabled: true}}`, []string{`
 namespace: etcdroll
 resources: [config/direct, config/monitoring]
 components: [config/components/secrets, config/components/repair-pods, config/components/evictions, config/components/token-review,
@@ -217,12 +207,7 @@ patches:
 func TestTheChartInstallsTheSameAsConfig(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			manifest, _, err := render(load(t, chartDir), c.values)
-			must(t, err)
-			want := normalized(t, parse(t, kustomize(t, c.kustomizations...)))
-			if diff := cmp.Diff(want, normalized(t, parse(t, manifest))); diff != "" {
-				t.Errorf("config/ (-) and the chart (+) differ:\n%s", diff)
-			}
+			wantSameParts(t, "direct", c.values, c.kustomizations)
 		})
 	}
 }
@@ -231,8 +216,8 @@ func TestTheChartInstallsTheSameAsConfig(t *testing.T) {
 func TestTheChartHasTheLockPoliciesOfConfig(t *testing.T) {
 	for component, apis := range map[string][]string{"admission": nil, "lock-policy": {"admissionregistration.k8s.io/v1/MutatingAdmissionPolicy"}} {
 		c := load(t, chartDir)
-		values, err := chartutil.ToRenderValues(c, map[string]any{"lockPolicy": true, "functionChanges": false, "namespaces": []any{"*"}},
-			chartutil.ReleaseOptions{Namespace: "prod"}, &chartutil.Capabilities{APIVersions: apis})
+		values, err := chartutil.ToRenderValues(c, map[string]any{"lockPolicy": true, "functionChanges": false, "repairPods": false, "namespaces": []any{"*"}},
+			chartutil.ReleaseOptions{Namespace: "prod"}, &chartutil.Capabilities{APIVersions: apis, KubeVersion: chartutil.DefaultCapabilities.KubeVersion})
 		must(t, err)
 		files, err := engine.Render(c, values)
 		must(t, err)
@@ -253,7 +238,7 @@ func TestNetworkPoliciesSelectThePodsOfEachTopology(t *testing.T) {
 			PolicyTypes []string
 		}
 	}
-	for _, topology := range []string{"direct", "knative", "broker", "install"} {
+	for _, topology := range []string{"default", "cluster-wide", "owner", "direct", "knative", "broker", "install"} {
 		var objects []object
 		for document := range strings.SplitSeq(kustomize(t, "resources: [config/"+topology+"]"), "\n---\n") {
 			var o object
@@ -287,7 +272,7 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		`namespaces: ["prod,test"]`:              `at '/namespaces/0': 'prod,test' does not match pattern`,
 		`logLevel: trace`:                        `at '/logLevel': value must be one of 'debug', 'info', 'warn', 'error'`,
 		`image: ghcr.io/etcdroll`:                `at '/image': got string, want object`,
-		`deletePods: "yes"`:                      `at '/deletePods': got string, want boolean`,
+		`deletePods: "yes"`:                      `at '/deletePods': got string, want null or boolean`,
 	} {
 		if _, _, err := render(load(t, chartDir), values); err == nil || !strings.Contains(err.Error(), message) {
 			t.Errorf("%s: %v\nwant: %s", values, err, message)
@@ -314,8 +299,6 @@ func TestTheNotesNameTheNextCommand(t *testing.T) {
 		`mode: knative`:        "kubectl wait services.serving.knative.dev/etcdroll-roll-fn --for=condition=Ready",
 		`mode: broker`:         "authentication-oidc",
 		`authentication: none`: "Authentication is off",
-		`deletePods: false`:    "repairPods=true",
-		`deletePods: true`:     "setCurrentRevision=true",
 		`namespaces: ["*"]`:    "\n  kubectl etcdroll doctor --namespace=NAMESPACE\n",
 	} {
 		_, notes, err := render(load(t, chartDir), values)
@@ -338,7 +321,7 @@ func TestAReleaseNamesItsImages(t *testing.T) {
 	if released.Metadata.Version != "1.2.3" {
 		t.Errorf("the chart has version %s", released.Metadata.Version)
 	}
-	manifest, _, err := render(released, `namespaces: ["*"]`)
+	manifest, _, err := render(released, `{namespaces: ["*"], `+exampleHooks+`}`)
 	must(t, err)
 	install, err := os.ReadFile(filepath.Join(out, "install.yaml"))
 	must(t, err)

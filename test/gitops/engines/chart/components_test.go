@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -50,6 +51,16 @@ var components = map[string]struct {
 		in.wantRight("etcdroll", "create", "jobs")
 		in.wantRight("", "get", "persistentvolumes")
 		in.wantJobPolicies("etcdroll", "etcd-snapshot", "etcd-check")
+	}},
+	"protections": {map[string]string{"install": noRoles, "sample": noInstallation}, func(in installation) {
+		in.want("rehearsals", in.env(in.function(), "ETCDROLL_REHEARSE"), []string{"true"})
+		in.wantJobPolicies("etcdroll", "etcd-snapshot", "etcd-check")
+		in.get("ValidatingWebhookConfiguration /etcdroll-evictions-etcdroll")
+		for _, name := range []string{"lock", "function-changes", "repair-pods"} {
+			name = "etcdroll-" + name + "-etcdroll"
+			in.get(policyKey + name)
+			in.want("the policy", as[*admissionv1.ValidatingAdmissionPolicyBinding](in, bindingKey+name).Spec.PolicyName, name)
+		}
 	}},
 	"namespaces": {map[string]string{"install": noRoles, "sample": noInstallation}, func(in installation) {
 		in.want("the trigger's namespaces", in.env(in.trigger(), "ETCDROLL_NAMESPACES"), []string{"a,b"})

@@ -13,11 +13,11 @@ import (
 
 const permissionsPage = root + "docs/reference/permissions.md"
 
-// reviewedValues are the values that add objects. The page lists each object under the first value that adds it, so
-// recommended follows the values that it turns on.
+// reviewedValues are the values that add objects to noProtections. The page lists each object under the first value that
+// adds it.
 var reviewedValues = []string{
 	"", "repairPods: true", "jobs: true", "evictions: true", "lockPolicy: true", "functionChanges: true", "services: true",
-	"recommended: true", "secrets: [NAME]", "deletePods: true", "tokenReview: true", "monitoring: {enabled: true}",
+	"secrets: [NAME]", "deletePods: true", "tokenReview: true", "monitoring: {enabled: true}",
 }
 
 func TestTheDocumentListsWhatTheChartCreates(t *testing.T) {
@@ -25,7 +25,7 @@ func TestTheDocumentListsWhatTheChartCreates(t *testing.T) {
 	permissions := "| value | ServiceAccount | where | verbs | resources |\n|---|---|---|---|---|\n"
 	listed := map[string]bool{}
 	for _, value := range reviewedValues {
-		in := install(t, "direct", "namespaces: [db]\n"+value)
+		in := install(t, "direct", withOnly(t, "namespaces: [db]\n"+value))
 		label := "`" + strings.Split(value, ":")[0] + "`"
 		if value == "" {
 			label = "always"

@@ -53,8 +53,8 @@ func TestThePermissionForJobsComesWithItsPolicies(t *testing.T) {
 
 func TestWithoutJobsNothingMentionsThem(t *testing.T) {
 	for _, mode := range modes {
-		for key, text := range normalized(t, install(t, mode, `{repairPods: true, evictions: true, namespaces: ["*"]}`).objects) {
-			if strings.Contains(text, "jobs") || strings.Contains(text, "persistentvolume") {
+		for key, text := range normalized(t, install(t, mode, `{jobs: false, namespaces: ["*"]}`).objects) {
+			if strings.Contains(text, "jobs") || strings.Contains(text, "persistentvolumes") {
 				t.Errorf("%s:\n%s", key, text)
 			}
 		}

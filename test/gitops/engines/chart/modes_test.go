@@ -103,8 +103,7 @@ func TestEachModeInstallsTheSameAsItsFolderOfConfig(t *testing.T) {
 			t.Run(mode+"/"+c.name, func(t *testing.T) {
 				kustomizations := slices.Clone(c.kustomizations)
 				kustomizations[0] = strings.Replace(kustomizations[0], "config/direct", "config/"+mode, 1)
-				in := install(t, mode, c.values)
-				in.want("the objects", normalized(t, in.objects), normalized(t, parse(t, kustomize(t, kustomizations...))))
+				wantSameParts(t, mode, c.values, kustomizations)
 			})
 		}
 	}
@@ -112,7 +111,7 @@ func TestEachModeInstallsTheSameAsItsFolderOfConfig(t *testing.T) {
 
 func TestEachModeHasTheLockPolicy(t *testing.T) {
 	for _, mode := range modes {
-		install(t, mode, `lockPolicy: true`).get("ValidatingAdmissionPolicyBinding /etcdroll-lock-etcdroll")
+		install(t, mode, ``).get("ValidatingAdmissionPolicyBinding /etcdroll-lock-etcdroll")
 	}
 }
 

@@ -1,79 +1,57 @@
 package chart
 
 import (
-	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"testing"
-
-	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-const (
-	releases     = root + "test/compat/testdata/"
-	lastReleased = releases + "f483d313/"
-)
+const lastReleased = root + "test/compat/testdata/f483d313/"
 
-// needs lists what the installer of a manifest must be allowed: to create each kind of object, and whatever it grants.
-func needs(t *testing.T, manifest string) (list []string) {
-	for key, object := range parse(t, manifest) {
-		kind, _, _ := strings.Cut(key, " ")
-		namespace := object.(metav1.Object).GetNamespace()
-		list = append(list, fmt.Sprintf("create %s in %q", kind, namespace))
-		var rules []rbacv1.PolicyRule
-		switch role := object.(type) {
-		case *rbacv1.Role:
-			rules = role.Rules
-		case *rbacv1.ClusterRole:
-			rules = role.Rules
-		}
-		for _, r := range rules {
-			for _, verb := range r.Verbs {
-				for _, resource := range r.Resources {
-					list = append(list, fmt.Sprintf("%s %s of %q named %q in %q", verb, resource, r.APIGroups, r.ResourceNames, namespace))
-				}
+// The released chart had few protections by default. Who has asked for one keeps each permission.
+func TestTheValuesOfTheReleasedChartLoseNoPermission(t *testing.T) {
+	for _, values := range []string{
+		``, `recommended: true`, `recommended: false`, `repairPods: true`, `deletePods: true`, `setCurrentRevision: true`, `evictions: true`,
+		`services: true`, `{jobs: true, cronJobs: [backup]}`, `{repairPods: true, namespaces: ["*"]}`, `secrets: [a]`, `tokenReview: true`,
+		`{recommended: false, deletePods: true, setCurrentRevision: false}`, `{recommended: false, repairPods: true, jobs: true}`,
+	} {
+		before, _, err := render(load(t, lastReleased+"chart.tgz"), values)
+		must(t, err)
+		now := install(t, "direct", values).permissions()
+		for _, permission := range (installation{t, parse(t, before)}).permissions() {
+			if !slices.Contains(now, permission) {
+				t.Errorf("%s loses %s", values, permission)
 			}
 		}
 	}
-	return list
 }
 
-func TestTheSameValuesNeedNoMorePermissionsThanTheReleasedChart(t *testing.T) {
-	all := []string{`lockPolicy: true`, `mode: knative`, `mode: broker`}
-	var withServices []string // the releases before a277df0e lack this value
-	for _, c := range cases {
-		if strings.Contains(c.values, "services:") {
-			withServices = append(withServices, c.values)
-		} else {
-			all = append(all, c.values)
-		}
+// With --reuse-values, Helm replaces the defaults of the chart by those of the installed one.
+func TestAnUpgradeThatKeepsTheReleasedDefaultsSaysWhatItLacks(t *testing.T) {
+	reused := load(t, chartDir)
+	reused.Values = load(t, lastReleased+"chart.tgz").Values
+	for _, mode := range modes {
+		manifest, notes, err := render(reused, "mode: "+mode)
+		must(t, err)
+		in := installation{t, parse(t, manifest)}
+		in.wantRight("etcdroll", "get", "persistentvolumeclaims")
+		in.want("cluster-wide objects", in.clusterWide(), []string(nil))
+		in.want("may delete pods", in.may("delete pods"), false)
+		in.want("the function has a priority class", in.function().Spec.PriorityClassName != "", mode == "direct")
+		in.want(notes, strings.Contains(notes, "--reset-then-reuse-values"), true)
 	}
-	checkNeedsNoMore(t, releases+"93d91fcb/", all)
-	all = append(all, `recommended: true`, `functionChanges: true`)
-	checkNeedsNoMore(t, releases+"83a7a94b/", all)
-	all = append(all, withServices...)
-	checkNeedsNoMore(t, releases+"a277df0e/", all)
-	checkNeedsNoMore(t, releases+"8a63095a/", all)
-	checkNeedsNoMore(t, lastReleased, all)
 }
 
-func checkNeedsNoMore(t *testing.T, release string, all []string) {
-	t.Helper()
-	for _, values := range all {
-		before, _, err := render(load(t, release+"chart.tgz"), values)
-		must(t, err)
-		now, _, err := render(load(t, chartDir), values)
-		must(t, err)
-		allowed := needs(t, before)
-		if values == `recommended: true` { // it stands for all protections, and has always needed an administrator of the cluster
-			allowed = append(allowed, `list services of [""] named [] in "etcdroll"`)
-		}
-		if more := slices.DeleteFunc(needs(t, now), func(need string) bool { return slices.Contains(allowed, need) }); len(more) > 0 {
-			t.Errorf("%s also needs: %q", values, more)
-		}
-	}
+// The manual has told users of GKE to write this patch, which fails if the field is missing.
+func TestAPatchMayRemoveThePriorityClass(t *testing.T) {
+	in := installation{t, parse(t, kustomize(t, `
+namespace: etcdroll
+resources: [config/direct]
+patches:
+- target: {kind: Deployment}
+  patch: "- {op: remove, path: /spec/template/spec/priorityClassName}"`))}
+	in.want("the class", in.trigger().Spec.PriorityClassName, "")
 }
 
 // TestEveryComponentWorksWithEveryBaseOrFailsToBuild builds each pair that the table does not list as failing.

@@ -113,38 +113,38 @@ func TestMonitoringHasTheLabelsThatPrometheusSelects(t *testing.T) {
 }
 
 func TestARepeatedNamespaceGetsItsRolesOnce(t *testing.T) {
-	in := install(t, "direct", `namespaces: [a, a]`)
-	in.want("the Roles", in.keys("Role a/"), []string{"Role a/etcdroll-roll-fn", "Role a/etcdroll-trigger"})
+	in := install(t, "direct", `{namespaces: [a, a], repairPods: false, jobs: false, services: false}`)
+	in.want("the Roles", in.keys("Role a/"), []string{"Role a/" + followSettings, "Role a/etcdroll-roll-fn", "Role a/etcdroll-trigger"})
 }
 
 func TestValuesThatCannotWorkAreRefusedByName(t *testing.T) {
 	const host = `evictions: true, webhook: {hostNetwork: true, port: 10271}`
 	for values, message := range map[string]string{
-		`mode: Knative`:                                   `at '/mode': value must be one of 'direct', 'knative', 'broker'`,
-		`clusterDomain: .cluster.local`:                   `at '/clusterDomain'`,
-		`webhook: {port: 443}`:                            `at '/webhook/port': minimum`,
-		`metricsPort: 70000`:                              `at '/metricsPort': maximum`,
-		`monitoring: true`:                                `at '/monitoring': got boolean, want object`,
-		`authentication: false`:                           `at '/authentication'`,
-		`affinity: {nodeSelector: {}}`:                    `at '/affinity': additional properties 'nodeSelector' not allowed`,
-		`podLabels: {a: b c}`:                             `at '/podLabels/a'`,
-		`podAnnotations: {a: true}`:                       `at '/podAnnotations/a': got boolean, want string`,
-		`podLabels: {app.kubernetes.io/name: a}`:          `podLabels cannot set app.kubernetes.io/name`,
-		`podLabels: {app.kubernetes.io/part-of: a}`:       `podLabels cannot set app.kubernetes.io/part-of`,
-		`webhook: {hostNetwork: true, port: 10271}`:       `Set evictions=true`,
-		`{evictions: true, webhook: {hostNetwork: true}}`: `webhook.port cannot be 10250, because the kubelet listens there`,
-		`{evictions: true, webhook: {port: 8080}}`:        `webhook.port and metricsPort are both 8080`,
-		`{metricsPort: 10249, ` + host + `}`:              `metricsPort cannot be 10249, because kube-proxy listens there`,
-		`{authentication: none, ` + host + `}`:            `would let every pod start rollouts`,
-		`{authentication: none, tokenReview: true}`:       `the function checks no token`,
-		`image: {digests: {trigger: ` + digestA + `}}`:    `Set both trigger and roll-fn`,
-		`image: {digests: {trigger: latest}}`:             `at '/image/digests/trigger'`,
-		`image: {digests: {function: ""}}`:                `additional properties 'function' not allowed`,
-		`cronJobs: [backup]`:                              `Set jobs=true`,
-		`{jobs: true, cronJobs: [Backup]}`:                `at '/cronJobs/0'`,
-		`{mode: knative, function: {replicas: 0}}`:        `Knative reads 0 as no limit`,
-		`{mode: knative, image: {registry: localhost/e}}`: `Knative would look the image up on Docker Hub`,
-		`{mode: broker, function: {env: {PORT: "80"}}}`:   `function.env cannot set PORT`,
+		`mode: Knative`:                                    `at '/mode': value must be one of 'direct', 'knative', 'broker'`,
+		`clusterDomain: .cluster.local`:                    `at '/clusterDomain'`,
+		`webhook: {port: 443}`:                             `at '/webhook/port': minimum`,
+		`metricsPort: 70000`:                               `at '/metricsPort': maximum`,
+		`monitoring: true`:                                 `at '/monitoring': got boolean, want object`,
+		`authentication: false`:                            `at '/authentication'`,
+		`affinity: {nodeSelector: {}}`:                     `at '/affinity': additional properties 'nodeSelector' not allowed`,
+		`podLabels: {a: b c}`:                              `at '/podLabels/a'`,
+		`podAnnotations: {a: true}`:                        `at '/podAnnotations/a': got boolean, want string`,
+		`podLabels: {app.kubernetes.io/name: a}`:           `podLabels cannot set app.kubernetes.io/name`,
+		`podLabels: {app.kubernetes.io/part-of: a}`:        `podLabels cannot set app.kubernetes.io/part-of`,
+		`{evictions: false, webhook: {hostNetwork: true}}`: `Set evictions=true`,
+		`{evictions: true, webhook: {hostNetwork: true}}`:  `webhook.port cannot be 10250, because the kubelet listens there`,
+		`{evictions: true, webhook: {port: 8080}}`:         `webhook.port and metricsPort are both 8080`,
+		`{metricsPort: 10249, ` + host + `}`:               `metricsPort cannot be 10249, because kube-proxy listens there`,
+		`{authentication: none, ` + host + `}`:             `would let every pod start rollouts`,
+		`{authentication: none, tokenReview: true}`:        `the function checks no token`,
+		`image: {digests: {trigger: ` + digestA + `}}`:     `Set both trigger and roll-fn`,
+		`image: {digests: {trigger: latest}}`:              `at '/image/digests/trigger'`,
+		`image: {digests: {function: ""}}`:                 `additional properties 'function' not allowed`,
+		`{jobs: false, cronJobs: [backup]}`:                `Remove jobs=false`,
+		`{jobs: true, cronJobs: [Backup]}`:                 `at '/cronJobs/0'`,
+		`{mode: knative, function: {replicas: 0}}`:         `Knative reads 0 as no limit`,
+		`{mode: knative, image: {registry: localhost/e}}`:  `Knative would look the image up on Docker Hub`,
+		`{mode: broker, function: {env: {PORT: "80"}}}`:    `function.env cannot set PORT`,
 	} {
 		if _, _, err := render(load(t, chartDir), values); err == nil || !strings.Contains(err.Error(), message) {
 			t.Errorf("%s: %v\nwant: %s", values, err, message)
@@ -160,7 +160,7 @@ func TestAnUpgradeWithTheDefaultsOfAnOlderChartInstallsTheSame(t *testing.T) {
 	}
 	for _, values := range []string{
 		``, `evictions: true`, `mode: knative`, `{mode: broker, monitoring: {enabled: true}}`, `{evictions: true, webhook: {port: 9443}}`,
-		`jobs: true`, `{jobs: true, cronJobs: [backup]}`, `{recommended: true, evictions: true}`,
+		`jobs: true`, `{jobs: true, cronJobs: [backup]}`, `recommended: false`,
 	} {
 		want, _, err := render(load(t, chartDir), values)
 		must(t, err)
