@@ -1,6 +1,8 @@
 package story
 
 import (
+	"strconv"
+
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -30,6 +32,21 @@ func blindnessActions() (list []action) {
 				w.unwatchedChange()
 			}})
 		}
+		list = append(list, action{name: name + "-once", possible: awake, passes: true, do: func(w, _ *world) {
+			w.losesReading, w.barred = true, barred(by)
+		}})
+	}
+	return list
+}
+
+// unseenFaults cut a member off while its pod stays Ready, so that only a reading shows them. walk_drains.go tells them.
+func unseenFaults() (list []action) {
+	for i := range maxPods {
+		list = append(list, action{
+			name:     "cut-off-ready-" + strconv.Itoa(i),
+			possible: func(w *world) bool { return i < w.replicas && w.votes(i) },
+			do:       func(w, _ *world) { w.slots[i].cutOff, w.slots[i].probeMissesIt = w.alive(i), w.alive(i) },
+		})
 	}
 	return list
 }

@@ -50,6 +50,7 @@ type config struct {
 	onDelete, parallel, five bool
 	rights                   rights
 	features                 feature
+	noBudget                 bool // only etcdroll's side lacks the PodDisruptionBudget
 
 	startTime, rehearsalTime seconds // how long each takes; 0 is the usual time
 	punctual                 bool    // the trigger and the webhook keep their real pace, for stories in which seconds count
@@ -57,6 +58,13 @@ type config struct {
 
 func (c config) startTakes() seconds     { return cmp.Or(c.startTime, 5) }
 func (c config) rehearsalTakes() seconds { return cmp.Or(c.rehearsalTime, 10) }
+
+// byDefault returns the configuration with what the chart installs by default. The owner's other choices stay.
+func (c config) byDefault() config {
+	c.rights, c.noBudget = repairRights, true
+	c.features |= webhook | rehearsal
+	return c
+}
 
 func (c config) has(f feature) bool { return c.features&f != 0 }
 
@@ -77,6 +85,9 @@ func (c config) String() string {
 		if c.has(1 << bit) {
 			words = append(words, name)
 		}
+	}
+	if c.noBudget {
+		words = append(words, "no-budget")
 	}
 	if c.punctual {
 		words = append(words, "punctual")
@@ -106,6 +117,8 @@ func parseConfig(text string) (c config, err error) {
 			c.parallel = word == "parallel"
 		case word == "five":
 			c.five = true
+		case word == "no-budget":
+			c.noBudget = true
 		case word == "punctual":
 			c.punctual = true
 		case name == "start" && notNumber == nil:

@@ -8,6 +8,9 @@ import "strconv"
 type drainer struct {
 	name string
 
+	// byName says that its requests have no UID. If the pod is replaced during a pause, it asks for the successor.
+	byName bool
+
 	// The pause after a refusal doubles from pause up to longestPause.
 	pause, longestPause seconds
 
@@ -19,16 +22,16 @@ type drainer struct {
 
 var (
 	// kubectl has no limit of its own, so a person ends it.
-	kubectl = &drainer{name: "kubectl", pause: 5, longestPause: 5, limit: 15 * minute}
+	kubectl = &drainer{name: "kubectl", byName: true, pause: 5, longestPause: 5, limit: 15 * minute}
 	// Karpenter's limit is a terminationGracePeriod, and its first pauses are shorter than the second of this world.
 	karpenter   = &drainer{name: "karpenter", pause: 1, longestPause: 10, limit: 10 * minute, kills: true}
-	autoscaler  = &drainer{name: "autoscaler", pause: 10, longestPause: 10, limit: 2 * minute, returnsAfter: 10 * minute}
+	autoscaler  = &drainer{name: "autoscaler", byName: true, pause: 10, longestPause: 10, limit: 2 * minute, returnsAfter: 10 * minute}
 	eksUpdate   = &drainer{name: "eks-update", pause: minute, longestPause: minute, limit: 15 * minute}
 	eksDeletion = &drainer{name: "eks-deletion", pause: minute, longestPause: minute, limit: poolLasts, kills: true}
-	spotNotice  = &drainer{name: "spot", pause: 5, longestPause: 5, limit: 2 * minute, kills: true}
+	spotNotice  = &drainer{name: "spot", byName: true, pause: 5, longestPause: 5, limit: 2 * minute, kills: true}
 
-	// poolDrain has the deadline of EKS and the pace of kubectl.
-	poolDrain = &drainer{name: "drain", pause: 5, longestPause: 5, limit: poolLasts, kills: true}
+	// poolDrain has the deadline of EKS and the requests of kubectl.
+	poolDrain = &drainer{name: "drain", byName: true, pause: 5, longestPause: 5, limit: poolLasts, kills: true}
 	// briefDrain asks only six times, which keeps the enumeration cheap.
 	briefDrain = &drainer{name: "drain", pause: 6, longestPause: 96, limit: 3*minute + 10}
 )
@@ -45,6 +48,7 @@ type drain struct {
 	pause          seconds // after the next refusal
 	requestEnds    seconds // 0 between two requests
 	hasReturned    bool
+	ofSuccessor    bool // it asks for a later pod, which is on another node
 
 	noNode seconds // how long the new pod will wait for a node
 	patience
@@ -95,9 +99,14 @@ func (w *world) drainNodes(by *drainer, first int, takes func(i int) bool) {
 func (w *world) runDrainers() {
 	for n := range maxPods {
 		i := (w.firstDrained + n) % maxPods
-		switch d := &w.drains[i]; {
-		case d.next != w.now:
+		d := &w.drains[i]
+		if d.next != w.now {
 			continue
+		}
+		if d.by.byName && d.requestEnds == 0 && w.slots[i].uid != d.uid {
+			d.uid, d.ofSuccessor, d.patience = w.slots[i].uid, true, patience{}
+		}
+		switch {
 		case !w.alive(i) || w.slots[i].uid != d.uid:
 			*d = drain{}
 		case w.now >= d.deadline:
@@ -142,12 +151,15 @@ func (d *drain) pauseFrom(refusal seconds) {
 
 // budgetAllows is a PodDisruptionBudget with maxUnavailable 1. An unready pod may leave if it is the only one.
 func (w *world) budgetAllows(i int) bool {
-	return w.readyPods() >= w.replicas-pick(w.slots[i].ready, 0, 1)
+	return w.noBudget || w.readyPods() >= w.replicas-pick(w.slots[i].ready, 0, 1)
 }
 
 func (w *world) reachDeadline(i int) {
 	d := w.drains[i]
 	w.drains[i] = drain{}
+	if d.ofSuccessor {
+		return // the drained node is empty
+	}
 	if d.by.kills {
 		w.transcript.say(w, "> the node of pod %d is terminated", i)
 		w.noteKill(i, d.by)

@@ -85,7 +85,7 @@ func TestAChangeThatWaitsHoldsNoDrain(t *testing.T) {
 // The log has the figures for the manual.
 func TestRandomDrainsOfAHealthyEtcdHoldTheProperties(t *testing.T) {
 	r := walkAll(t, pick(testing.Short(), 150, 2000), func(seed uint64, r *report) { drainWalk(seed, false, r) })
-	if r.blindEvictions == 0 || r.twinAtDeadline == 0 {
+	if r.blindEvictions == 0 || r.deadlines[installedByDefault].twin == 0 {
 		t.Error("the stories reach no blind eviction, or no deadline that matters")
 	}
 }

@@ -80,7 +80,7 @@ func (h *hasher) world(w *world) {
 		h.add(int(t.flaw), t.minor, t.quota, t.placement, int(t.worksFor), pick(t.byDigest, 1, 0))
 	}
 	h.add(w.update, w.previous, w.current, w.replicas, w.partition, w.cluster, w.clusterMinor, w.fullQuota)
-	h.flags(w.alarm, w.alarmUnready)
+	h.flags(w.alarm, w.alarmUnready, w.losesReading)
 	h.remaining(w.blindness.until)
 	h.add(int(w.barred))
 	for _, d := range w.drains {
@@ -90,7 +90,7 @@ func (h *hasher) world(w *world) {
 	}
 	for i := range w.slots {
 		p := &w.slots[i]
-		h.flags(p.exists, p.ready, p.cutOff, p.hasRun, p.gone > 0, p.member, p.sidecarCrashes)
+		h.flags(p.exists, p.ready, p.cutOff, p.hasRun, p.gone > 0, p.member, p.sidecarCrashes, p.probeMissesIt)
 		h.add(p.revision, p.minor, p.tooSmall, p.badSidecar, p.badProbe, p.fitsFrom, int(p.loses))
 		h.remaining(p.starts, p.nodeAway.until, p.partitioned.until, p.mute.until, p.sidecarAway.until, w.noPods.until)
 		h.moments(max(p.starts, p.readyChanged), pick(p.noNodeUntil > w.now, p.noNodeUntil, 0))

@@ -62,7 +62,7 @@ func (w *world) probeFails(i int) bool { return w.slots[i].revision <= w.slots[i
 // passesProbes needs a quorum only under Parallel. Under OrderedReady such a probe would never let the second pod start.
 func (w *world) passesProbes(i int) bool {
 	unreadyAnyway := w.sidecarFails(i) || w.probeFails(i)
-	if !w.runs(i) || unreadyAnyway || w.lacksPeers(i) {
+	if !w.runs(i) || unreadyAnyway || w.lacksPeers(i) && !w.slots[i].probeMissesIt {
 		return false
 	}
 	return w.templateOf(i).flaw == neverJoins || (w.quorum || !w.parallel) && (!w.alarm || !w.alarmUnready)

@@ -70,7 +70,7 @@ func (w *world) observe(intent roll.Intent) roll.Observed {
 			seen.NodeSilent = w.during(p.nodeAway)
 			seen.CouldStart = pick(w.now < p.scheduled, p.created, max(p.scheduled, p.restarted)).time()
 			seen.SidecarFails = w.sidecarFails(i) && p.hasRun && !w.cannotRun(i)
-			seen.NodeDrained = intent.Kind == roll.Evict && (seen.UID == intent.PodUID || w.drains[i].uid == p.uid)
+			seen.NodeDrained = intent.Kind == roll.Evict && (seen.UID == intent.PodUID || w.drains[i].uid == p.uid && !w.drains[i].ofSuccessor)
 		}
 	}
 	o.Limits.AutoResume, o.Limits.Rehearse = w.has(autoResume), w.has(rehearsal)
@@ -122,7 +122,11 @@ func (w *world) maySetRevision() bool { return w.rights != noRights && !w.onDele
 func (w *world) askMembers(o *roll.Observed) {
 	const index = 1000 // nobody writes, so nobody lags
 	o.Probed, o.Auth, o.AlarmsRead, o.Members = true, guard.No, guard.Unknown, make([]guard.Member, w.replicas)
-	o.Budget = guard.Budget{Read: guard.Yes, Found: true, Name: "etcd", Allowed: pick(w.readyPods() == w.replicas, 1, 0)}
+	o.Budget = guard.Budget{Read: guard.Yes, Found: !w.noBudget, Name: "etcd", Allowed: pick(w.readyPods() == w.replicas, 1, 0)}
+	if w.losesReading {
+		w.losesReading = false
+		w.extend(&w.blindness, 1)
+	}
 	if w.blind() {
 		w.askInVain(o)
 		return

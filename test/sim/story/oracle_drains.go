@@ -55,17 +55,19 @@ func (w *world) mayHoldDrain(index int) bool {
 		}
 	}
 	mayStillBeUnhealthy := w.blind() && w.haltedAsUnhealthy()
-	return mayStillBeUnhealthy || w.allOthersAreNew(index) || w.templateHoldsDrain(index)
+	return mayStillBeUnhealthy || w.othersMayBeUnfound(index) || w.templateHoldsDrain(index)
 }
 
-// allOthersAreNew says that a client may not have found any member that stays.
-func (w *world) allOthersAreNew(index int) bool {
+// othersMayBeUnfound says that a client may not have found any member that stays, or that two of them may not have found
+// each other while no reading shows it.
+func (w *world) othersMayBeUnfound(index int) bool {
+	areNew := 0
 	for i, p := range w.slots[:w.replicas] {
-		if i != index && w.now-max(p.readyChanged, p.starts) >= clientsReturnWithin {
-			return false
+		if i != index && w.now-max(p.readyChanged, p.starts) < clientsReturnWithin {
+			areNew++
 		}
 	}
-	return true
+	return areNew == w.replicas-1 || areNew > 1 && w.blind()
 }
 
 func (w *world) haltedAsUnhealthy() bool {

@@ -19,8 +19,45 @@ type report struct {
 	failures             map[string]failure
 
 	// These count stories too.
-	blindEvictions             int
-	atDeadline, twinAtDeadline int // the first loss of the quorum was a drainer's kill
+	blindEvictions int
+	deadlines      [len(groupNames)]deadlines
+}
+
+// group is a kind of story whose losses at a deadline are counted apart.
+type group uint8
+
+const (
+	installedByDefault group = iota
+	heldByAPerson
+	installedOtherwise
+)
+
+var groupNames = [...]string{
+	installedByDefault: "the default installation",
+	heldByAPerson:      "the same, but a pause or an approval holds the template",
+	installedOtherwise: "other installations",
+}
+
+func (w *world) group() group {
+	switch {
+	case w.config != w.config.byDefault():
+		return installedOtherwise
+	case w.newest > 1 && (w.paused || w.has(approval)):
+		return heldByAPerson
+	}
+	return installedByDefault
+}
+
+// deadlines counts the stories of a group, and those in which the first loss of the quorum was a drainer's kill.
+type deadlines struct {
+	stories, ours, twin int
+	onlyOurs            int // the twin never lost its quorum
+	onlyOursOfThree     int // the same, with three members
+}
+
+func (d *deadlines) add(more deadlines) {
+	d.stories, d.ours, d.twin = d.stories+more.stories, d.ours+more.ours, d.twin+more.twin
+	d.onlyOurs, d.onlyOursOfThree = d.onlyOurs+more.onlyOurs, d.onlyOursOfThree+more.onlyOursOfThree
 }
 
 // failure is one kind of violation.
@@ -40,8 +77,11 @@ func (r *report) add(line string, s *story) {
 	r.twinLost += pick(s.twin.lostQuorum, 1, 0)
 	r.demanded += pick(s.demanded, 1, 0)
 	r.blindEvictions += min(s.ours.blindEvictions, 1)
-	r.atDeadline += pick(s.ours.lostAtDeadline, 1, 0)
-	r.twinAtDeadline += pick(s.twin.lostAtDeadline, 1, 0)
+	onlyOurs := pick(s.ours.lostAtDeadline && !s.twin.lostQuorum, 1, 0)
+	r.deadlines[s.ours.group()].add(deadlines{
+		stories: 1, ours: pick(s.ours.lostAtDeadline, 1, 0), twin: pick(s.twin.lostAtDeadline, 1, 0),
+		onlyOurs: onlyOurs, onlyOursOfThree: pick(s.ours.five, 0, onlyOurs),
+	})
 	if s.ours.lostQuorum && !s.twin.lostQuorum {
 		addFailure(r.onlyOurs, s.ours.lostBeside, failure{1, line, s.length})
 	}
@@ -79,7 +119,9 @@ func inParallel(n int, part func(i int) *report) *report {
 				}
 				sum.demanded += r.demanded
 				sum.blindEvictions += r.blindEvictions
-				sum.atDeadline, sum.twinAtDeadline = sum.atDeadline+r.atDeadline, sum.twinAtDeadline+r.twinAtDeadline
+				for g, d := range r.deadlines {
+					sum.deadlines[g].add(d)
+				}
 				mu.Unlock()
 			}
 		})
@@ -108,8 +150,11 @@ func (r *report) String() string {
 		}
 		fmt.Fprintf(&b, "%d stories; P1 applied to %d; the quorum was lost in %d with etcdroll, in %d without, and in %d only with it\n",
 			r.stories, r.demanded, r.lostQuorum, r.twinLost, onlyOurs)
-		fmt.Fprintf(&b, "at a drainer's deadline, it was lost in %d with etcdroll and in %d without; %d stories had a blind eviction\n",
-			r.atDeadline, r.twinAtDeadline, r.blindEvictions)
+		fmt.Fprintf(&b, "%d stories had a blind eviction; at a drainer's deadline, the quorum was lost:\n", r.blindEvictions)
+		for g, d := range r.deadlines {
+			fmt.Fprintf(&b, "  %s (%d stories): in %d with etcdroll, in %d without, in %d only with it, of which %d have three members\n",
+				groupNames[g], d.stories, d.ours, d.twin, d.onlyOurs, d.onlyOursOfThree)
+		}
 		list(r.onlyOurs)
 	}
 	fmt.Fprintf(&b, "%d kinds of failure\n", len(r.failures))

@@ -22,13 +22,14 @@ func walk(seed uint64, r *report) {
 	r.add(line, &s)
 }
 
+// randomConfig has the default installation two times in three.
 func randomConfig(random *rand.Rand) config {
 	c := config{onDelete: random.IntN(4) == 0, parallel: random.IntN(2) == 0, five: random.IntN(4) == 0}
 	c.rights = rights(max(0, random.IntN(5)-2))
 	for bit := range featureNames {
 		c.features |= pick[feature](random.IntN(5) == 0, 1<<bit, 0)
 	}
-	return c
+	return pick(random.IntN(3) > 0, c.byDefault(), c)
 }
 
 // wander takes random actions until the story has this length.

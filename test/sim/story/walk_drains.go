@@ -64,12 +64,16 @@ func eventsAroundADrain(random *rand.Rand, replicas int, withFaults bool) []stri
 		events = append(events, oneOf(random, noAction, "apply-good", "apply-good", "apply-minor"))
 	}
 	if random.IntN(3) == 0 {
-		events = append(events, oneOf(random, barredNames...)+"-"+oneOf(random, "90s", "30m", "30m"))
+		events = append(events, oneOf(random, barredNames...)+"-"+oneOf(random, "once", "90s", "30m", "30m"))
 	}
 	if withFaults {
 		events = append(events, anyAction, anyAction)
 	}
 	random.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
+	if withFaults && random.IntN(4) == 0 { // a drain meets a fault that Kubernetes does not show, and then a reading is lost
+		events = slices.Insert(events, 0, drainOf("cut-off-ready"))
+		events = append(events, oneOf(random, barredNames...)+"-"+oneOf(random, "once", "20s", "30m"))
+	}
 	return slices.DeleteFunc(events, func(event string) bool { return event == noAction })
 }
 

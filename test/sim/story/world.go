@@ -77,6 +77,7 @@ type pod struct {
 	restarted                     seconds // when etcd was last started again in this pod, or its node came back
 	readyChanged                  seconds
 	exists, ready, cutOff, hasRun bool
+	probeMissesIt                 bool // it stays Ready although it is cut off
 }
 
 // slot is what belongs to one index, and outlives its pods.
@@ -115,8 +116,9 @@ type world struct {
 
 	noPods span // admission refuses every pod
 
-	blindness span
-	barred    barred
+	blindness    span
+	barred       barred
+	losesReading bool // the next one only
 
 	opens              seconds // the window is open from then on
 	otherFirst         bool    // another StatefulSet comes first
@@ -157,7 +159,7 @@ func newWorld(c config, twin bool) world {
 	}
 	w.due = never
 	if twin {
-		w.onDelete, w.features = false, 0
+		w.onDelete, w.features, w.noBudget = false, 0, false
 		return w
 	}
 	w.changed()
