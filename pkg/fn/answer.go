@@ -74,11 +74,14 @@ func (v *Reconciliation) mayPoll(intent roll.Intent) bool {
 	return intent.Kind == roll.Continue && v.mustCheckAgain() && !changedMeanwhile && !mayHaveWritten
 }
 
-// mustResumeLater reports whether the rollout is still halted after the event that resumes it. For example,
+// mustResumeLater reports whether the halt or the doubt outlasts the event that resumes it. For example,
 // the StatefulSet has changed before each write. Only the sender can send this event again.
 func (v *Reconciliation) mustResumeLater(intent roll.Intent) bool {
 	if intent.Kind != roll.Resume || v.Observation == nil {
 		return false
+	}
+	if v.resumesDoubt(intent.HaltID) {
+		return !v.hasWritten()
 	}
 	haltEnded := v.hasWritten() && v.Decision.Write.Status.HaltID != intent.HaltID
 	return v.Observation.Halted() && v.Observation.Status.HaltID == intent.HaltID && !haltEnded

@@ -68,10 +68,18 @@ func TestADrainOfTheLeaderNeedsNoPermissionToReadNodes(t *testing.T) {
 	}
 }
 
+// notesSickMember lets a first refusal write down that etcd-1 does not answer, so that later ones have no news for the record.
+func notesSickMember(t *testing.T, cluster *fakeCluster) {
+	t.Helper()
+	*cluster.Members[1] = unreachable()
+	sendEvent(t, newHandler(cluster), evictEvent("etcd-2"), preferReply)
+	cluster.patches = nil
+}
+
 // The response has the reason, which kubectl drain then shows. The StatefulSet has it for the users of other tools.
 func TestARefusedEvictionHasAReasonAndTakesNoStep(t *testing.T) {
 	cluster := newFakeCluster(3)
-	*cluster.Members[1] = unreachable()
+	notesSickMember(t, cluster)
 	handler, record := newHandler(cluster), cluster.StatefulSet.Annotations[events.AnnotationRollout]
 	got := sendEvent(t, handler, evictEvent("etcd-2"), preferReply)
 	if got.eventType() != events.TypeBlocked || !golden.Matches(t, "", string(got.event.Data())) {
@@ -93,7 +101,7 @@ func TestARefusedEvictionHasAReasonAndTakesNoStep(t *testing.T) {
 func TestBehindABrokerTheStatefulSetHasTheReasonOfARefusal(t *testing.T) {
 	cluster := newFakeCluster(3)
 	healthy := *cluster.Members[1]
-	*cluster.Members[1] = unreachable()
+	notesSickMember(t, cluster)
 	handler, e := newHandler(cluster), events.Eviction{PodUID: "uid-etcd-2", Request: "review-1", NoResponse: true}
 	send := func() (refusal string) {
 		sendEvent(t, handler, events.NewDiverged(events.Target{Namespace: "db", Name: "etcd"}, events.Diverged{Eviction: &e}, noon), preferReply)
@@ -172,7 +180,7 @@ func TestInterruptedRequestBodyIsNotABadRequest(t *testing.T) {
 func TestARefusalOutlivesTheStepsOfARollout(t *testing.T) {
 	cluster := newFakeCluster(3)
 	cluster.Outdated()
-	*cluster.Members[1] = unreachable()
+	notesSickMember(t, cluster)
 	handler := newHandler(cluster)
 	sendEvent(t, handler, evictEvent("etcd-2"), preferReply)
 	sendEvent(t, handler, events.NewDiverged(events.Target{Namespace: "db", Name: "etcd"}, events.Diverged{}, noon), preferReply)

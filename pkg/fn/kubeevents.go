@@ -67,6 +67,9 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	if status := decision.Write.Status; v.endedHalt() && status.Reason == roll.ReasonResumed {
 		texts = append(texts, kubeEventText{"Resumed", "Resume", status.Message, normal})
 	}
+	if v.Observation.ResumesDoubt() {
+		texts = append(texts, kubeEventText{"Resumed", "Resume", "etcdroll forgets what it has seen against a drain", normal})
+	}
 	if decision.Reason == roll.ReasonRecordLost && decision.Outcome == roll.Stepped {
 		add(string(roll.ReasonRecordLost), "Observe", warning)
 	}
@@ -109,7 +112,7 @@ func (v *Reconciliation) kubeEvents() []kubeEventText {
 	return texts
 }
 
-// onlyNotesADrain is true for the write with which a refused eviction notes its request, or the function's blindness.
+// onlyNotesADrain is true for the write with which a refused eviction notes its request, or what the function has seen.
 func (v *Reconciliation) onlyNotesADrain() bool {
 	o, w := v.Observation, v.Decision.Write
 	return o.Intent.Kind == roll.Evict && w.Status == o.Status && w.Record.Mismatch == o.Record.Mismatch

@@ -23,6 +23,11 @@ func (v *Reconciliation) endedHalt() bool {
 	return v.hasWritten() && v.Observation.Halted() && v.Decision.Write.Status.Phase != roll.PhaseHalted
 }
 
+// resumesDoubt reports whether a resume with this ID is about what holds a drain, and not about a halt.
+func (v *Reconciliation) resumesDoubt(id string) bool {
+	return id != "" && id == v.Observation.DoubtID()
+}
+
 // resumeAnswer tells a person what came of the resume of this halt. It never has the ID or the cause of the present
 // halt: the resumer's token gives no permission to read the StatefulSet.
 func (v *Reconciliation) resumeAnswer(haltID string) string {
@@ -40,6 +45,8 @@ func (v *Reconciliation) resumeAnswer(haltID string) string {
 			"To let etcdroll manage it, %s", set, events.LabelManaged, run("adopt"))
 	case o.Set.Deleting:
 		return notResumed + "StatefulSet " + set + " is being deleted"
+	case v.resumesDoubt(haltID):
+		return fmt.Sprintf(resumed+"etcdroll has forgotten what it had seen against a drain of %s (%s). A halt or a pause stays", set, haltID)
 	case v.endedHalt() && v.Decision.Outcome == roll.Converged:
 		return fmt.Sprintf(resumed+"halt %s of %s is over, and the rollout has finished", haltID, set)
 	case v.endedHalt() && o.Paused:
@@ -64,7 +71,7 @@ const ignoredResumeEvery = 10 * time.Second
 // broker. It returns nil if the event was something else, will be retried, or names a StatefulSet that is not ours.
 func (v *Reconciliation) ignoredResumeEvent(intent roll.Intent, at time.Time, instance string) *eventsv1.Event {
 	if intent.Kind != roll.Resume || v.Err != nil || v.Observation == nil || v.endedHalt() || v.mustResumeLater(intent) ||
-		v.Decision.Reason == roll.ReasonNotManaged {
+		v.resumesDoubt(intent.HaltID) || v.Decision.Reason == roll.ReasonNotManaged {
 		return nil
 	}
 	text := kubeEventText{reason: "ResumeIgnored", action: "Resume", note: v.resumeAnswer(intent.HaltID), warning: true}

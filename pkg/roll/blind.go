@@ -13,7 +13,7 @@ import (
 // service mesh, a missing permission or a wrong password does that to a healthy etcd, so it is no evidence against a member.
 //
 // A rollout has no deadline, and stops. But for a drain, and for a pod that it has left without a node, each Ready pod
-// counts as a healthy member. What the function has seen before still counts against them.
+// counts as a healthy member. What the function has seen before still counts against them (record_doubt.go).
 
 // Blindness says that the function was blind at its last check. The plugin shows this to people.
 type Blindness struct {
@@ -144,13 +144,12 @@ func (v *view) bringsNewMinor() bool {
 // doubtBesideBlindness is what a blind function has seen against the members themselves; "" if nothing. Kubernetes shows
 // neither a member that hangs in a Ready pod, nor that its peers would turn a new connection away.
 func (v *view) doubtBesideBlindness() string {
-	hasExpired := func(m guard.Member) bool { return m.CertificateExpired || m.OutdatedCA }
 	switch problem := v.o.ConfigProblem; {
 	case v.o.Halted() && v.o.Status.Reason == ReasonNotHealthy:
 		return "the rollout has halted because a member was not healthy, and etcdroll cannot see whether it has recovered"
 	case v.rec.Mismatch.Confirmed:
 		return "two members have had different data, and etcdroll cannot see whether they agree again"
-	case problem != nil && problem.Expired, slices.ContainsFunc(v.o.Members, hasExpired):
+	case problem != nil && problem.Expired, slices.ContainsFunc(v.o.Members, hasOldCertificate):
 		return "a certificate of etcd is out of date, so the new pod may not be able to join"
 	}
 	return ""

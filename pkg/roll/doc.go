@@ -36,6 +36,7 @@
 //     liveness probe, which kills a container only after a while.
 //   - What is at stake is the part of the annotations whose loss would let a rollout go on that must not.
 //   - The function is blind if Kubernetes calls a pod Ready, and no member tells the function how it is.
+//   - The doubt is what earlier readings have shown against a drain. It holds one while the function is blind.
 //   - A mismatch is a sign that two members have different data. It is a suspicion until a second reading confirms it.
 //
 // Templates and pods:
@@ -68,9 +69,9 @@
 //
 // Unless the event is stale, etcdroll first locks the StatefulSet, except if a missing pod would then get the old template.
 // When it sleeps, etcdroll sets the partition to 0 and forgets the members. If another tool has dropped the annotations, a
-// halt or a pause returns as a halt, and a confirmed mismatch blocks again (dropped.go). Next, etcdroll finishes what is
-// under way: an eviction, a leader move or a step. Only then does it classify, permit and act. writes.go says whether a
-// decision that takes no step is worth a write.
+// halt or a pause returns as a halt, and a confirmed mismatch or a doubt holds again (dropped.go). Next, etcdroll
+// finishes what is under way: an eviction, a leader move or a step. Only then does it classify, permit and act. writes.go
+// says whether a decision that takes no step is worth a write.
 //
 // # Classify (pod_state.go)
 //
@@ -144,7 +145,8 @@
 //   - I6, for guarantee 6. Missing or worse data never turns an objection into a pass, except where package guard says
 //     so. A member that stays silent can be repaired, and one whose probe fails too can be evicted, if the others are a
 //     quorum without it. A blind function (blind.go) takes the members of Ready pods on trust for a drain, and for a
-//     pod without a node, but never to restart a member in a rollout.
+//     pod without a node, but never to restart a member in a rollout. A lost reading does not end what an earlier one
+//     has shown against a drain (record_doubt.go).
 //   - I8, for guarantee 7. Only markConverged writes the annotation: locked, healthy, and after the last hook.
 //   - I9, for guarantee 8. The leader moves only away from the next pod, and to one on the new revision if there is one.
 //   - I10, for guarantee 10. alreadyConverged asks no member and writes nothing.

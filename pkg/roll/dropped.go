@@ -34,6 +34,9 @@ type Dropped struct {
 	// Mismatch is a confirmed difference between two members. It is about their data, so it outlasts any template.
 	Mismatch Mismatch `json:"mismatch,omitzero"`
 
+	// Doubt is what holds the drain of a blind function.
+	Doubt *Doubt `json:"doubt,omitempty"`
+
 	// Times is how often they were dropped, once that is a loop.
 	Times int `json:"times,omitempty"`
 }
@@ -41,16 +44,16 @@ type Dropped struct {
 // Matters says that there is something to deal with.
 func (d Dropped) Matters() bool {
 	stoodStill := d.Paused || d.Halt != "" || d.Refusal != ""
-	mustBeRemembered := d.OwesHook || d.Mismatch.Confirmed
+	mustBeRemembered := d.OwesHook || d.Mismatch.Confirmed || d.Doubt != nil
 	isWorthAWarning := d.Unknown || d.Times > 0
 	return stoodStill || mustBeRemembered || isWorthAWarning
 }
 
-// AtStake is what must not be lost with the annotations: a pause, a halt, a refusal, an owed hook or a confirmed
-// mismatch. It has no ID.
+// AtStake is what must not be lost with the annotations: a pause, a halt, a refusal, an owed hook, a confirmed
+// mismatch or a Doubt. It has no ID.
 func (o Observed) AtStake() Dropped {
 	record, status := o.Record, o.Status
-	d := Dropped{UID: record.UID, Paused: o.Paused}
+	d := Dropped{UID: record.UID, Paused: o.Paused, Doubt: record.Doubt}
 	if record.Mismatch.Confirmed {
 		d.Mismatch = record.Mismatch
 	}
@@ -97,7 +100,8 @@ func (r *Record) noteDropped(o Observed) {
 	if r.Dropped.Mismatch.Confirmed && !r.Mismatch.Confirmed {
 		r.Mismatch = r.Dropped.Mismatch
 	}
-	r.Dropped.Mismatch = Mismatch{}
+	r.Doubt = cmp.Or(r.Doubt, r.Dropped.Doubt)
+	r.Dropped.Mismatch, r.Dropped.Doubt = Mismatch{}, nil
 	if o.Set.StatusCurrent() {
 		r.Dropped = r.Dropped.stillAtStake(o)
 	}

@@ -97,6 +97,9 @@ func TestAnEvictionIsAllowedOnlyIfTheOthersCanDoWithoutTheMember(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			o := with(c.o, evict(c.pod))
 			d := Next(o)
+			if d.Step == StepNote && d.Write.Record.Doubt != nil && d.Write.Record.Eviction == nil && d.Write.Status == o.Status {
+				d = Next(with(o, written(d))) // the first refusal notes a sick member
+			}
 			if d.Step != c.step || !golden.Matches(t, "", d.Message) || d.Pod != c.pod {
 				t.Fatalf("step %q for pod %d (rule %q): %s", d.Step, d.Pod, d.Rule, d)
 			}
@@ -234,7 +237,7 @@ func TestEachRequestGetsItsOwnPermission(t *testing.T) {
 	if d := Next(o); d.Step != StepEvict || d.Write.Record.Eviction.AllowedRequest != "request-2" {
 		t.Errorf("the second request: %s", d)
 	}
-	if d := Next(with(o, down(1))); d.Write != nil {
+	if d := Next(with(o, down(1))); d.Outcome != Blocked || d.Write.Record.Eviction.AllowedRequest != "request-1" {
 		t.Errorf("the second request, while another member is down: %s", d)
 	}
 }

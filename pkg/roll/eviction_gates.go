@@ -72,7 +72,7 @@ func withoutHarmless(s guard.Snapshot, getsTarget bool) guard.Snapshot {
 	s.Baseline.Members = nil
 	// Only an alarm that was read can put the data in doubt, and a full database does not.
 	s.AlarmsRead = guard.Yes
-	s.Alarms = slices.DeleteFunc(slices.Clone(s.Alarms), func(a guard.Alarm) bool { return a.Kind == guard.AlarmNoSpace })
+	s.Alarms = slices.DeleteFunc(slices.Clone(s.Alarms), func(a guard.Alarm) bool { return !isAboutData(a) })
 	// etcd survives being killed. But a new template with too short a grace period is refused, and stays so.
 	if !getsTarget {
 		s.Limits.MinGrace = 0

@@ -91,7 +91,7 @@ func (v *view) finish(d Decision) Decision {
 		w.ClearLastMemberApproval = v.o.LastMemberApproved != "" && v.o.LastMemberApproved != v.target()
 		w.ClearWindowWaiver = v.o.WindowWaived != "" && !v.o.SkipsWindows()
 	}
-	w.ClearResume = w.ClearResume || v.forgetsMismatch()
+	w.ClearResume = w.ClearResume || v.o.forgetsMismatch() || v.o.ResumeToken != "" && v.o.ResumeToken == v.o.DoubtID()
 	v.countWrite(&d)
 	v.encodeWait(w)
 	if r.Command == "" {
@@ -132,11 +132,13 @@ func (v *view) watchesPods() bool {
 }
 
 // staleEvent ignores a request for a step that was already taken, and a resume that does not name the present halt.
-// Otherwise a person who may only resume could also start a rollout.
+// Otherwise a person who may only resume could also start a rollout. So a resume that names the Doubt ends only that.
 func staleEvent(v *view) (Decision, bool) {
 	switch intent := v.o.Intent; {
 	case intent.Kind == Continue && intent.Seq != v.o.Record.Seq:
 		return v.done(ReasonStaleEvent, "another step has been taken since"), true
+	case intent.Kind == Resume && intent.HaltID != "" && intent.HaltID == v.o.DoubtID() && v.doubtChanged():
+		return v.done(ReasonResumed, "etcdroll forgets what it has seen against a drain"), true
 	case intent.Kind == Resume && v.o.Set.Managed && !v.o.Set.Deleting && !v.o.resumedByEvent():
 		return v.done(ReasonStaleEvent, "the rollout is not halted with this ID"), true
 	}

@@ -163,6 +163,7 @@ func TestADrainDoesNotRepeatAMoveThatWasUndone(t *testing.T) {
 	}
 	o = afterStep(o, later(5*time.Second))
 	o.Members = with(outdated(3), elected(2), elected(0)).Members
+	o = afterStep(o) // notes that the follower has recovered
 	if d := Next(o); d.Reason != ReasonNoCandidate || d.Write != nil || d.Effect.Kind != NoEffect {
 		t.Errorf("the next request: %s", d)
 	}

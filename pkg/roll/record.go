@@ -255,6 +255,9 @@ type Record struct {
 	Blind  Blindness  `json:"blind,omitzero"`
 	Drains heldDrains `json:"drains,omitzero"`
 
+	// Doubt holds a drain while the function cannot read the members. It is nil unless a reading has shown a fault.
+	Doubt *Doubt `json:"doubt,omitempty"`
+
 	Remarks  guard.Remarks `json:"remarks,omitzero"`   // about Target
 	Remarked bool          `json:"remarked,omitempty"` // this rollout has had remarks, so their one Event is written
 

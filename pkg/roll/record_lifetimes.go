@@ -60,6 +60,7 @@ func (r *Record) lifetimes() []lifetime {
 		{never, plain, []any{&r.SilentSince, &r.SilenceChecked, &r.Busy, &r.Blind, &r.Placements, &r.OldEntries}},
 		{sleep, plain, []any{&r.Eviction, &r.Starts}},
 		{sleep | manualResume, plain, []any{&r.BrokenLink}},
+		{sleep | manualResume, atStake, []any{&r.Doubt}},
 
 		// The members and their elections. A template that interrupts a rollout must hide no change of them. But before a
 		// resume, a person may have replaced a member.

@@ -39,6 +39,7 @@ func TestEachFieldThatIsDangerousToLoseIsAtStake(t *testing.T) {
 		{UID: "set", Target: newRev, Base: oldRev, BlockedBy: []string{"ChangeSafe"}, Findings: []string{"DataMoves"}},
 		{Target: newRev, Done: true, Mismatch: Mismatch{Confirmed: true}},
 		{Target: newRev, Jobs: Jobs{Current: &Job{Name: "backup"}, Owed: []int{2}}},
+		{Target: newRev, Done: true, Doubt: &Doubt{ID: "doubt-1"}},
 		{Jobs: Jobs{Refused: true}},
 		{Jobs: Jobs{Rehearsal: &Rehearsal{Failure: "it crashes"}}},
 	}

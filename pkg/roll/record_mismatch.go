@@ -103,6 +103,6 @@ func (v *view) mismatchChanged(d Decision) bool {
 }
 
 // forgetsMismatch says that a person has asked for that, and the request must now be removed.
-func (v *view) forgetsMismatch() bool {
-	return v.o.Record.Mismatch.Confirmed && v.o.ResumeToken == v.o.Record.Mismatch.token()
+func (o *Observed) forgetsMismatch() bool {
+	return o.Record.Mismatch.Confirmed && o.ResumeToken == o.Record.Mismatch.token()
 }

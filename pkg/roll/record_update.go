@@ -35,6 +35,7 @@ func (r Record) updated(o Observed) Record {
 	r.notePlacements(&o)
 	r.noteMismatch(&o)
 	r.noteBlindness(&o)
+	r.noteDoubt(&o)
 	if r.Done {
 		return r // elections between two rollouts are not counted
 	}

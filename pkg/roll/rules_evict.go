@@ -42,7 +42,7 @@ func (v *view) answerEviction() Decision {
 	}
 	index := v.o.indexOfPod(v.o.Intent.PodUID)
 	pod, step, blind := v.o.Pod(index), v.rec.Step, v.o.isBlind()
-	cannotAsk := blind || v.o.ConfigProblem != nil && !v.o.hasQuorum()
+	cannotAsk, doubted := blind || v.o.ConfigProblem != nil && !v.o.hasQuorum(), v.whyDoubted(index)
 	switch {
 	case pod.Missing():
 		return v.done(ReasonGone, "the pod to evict is gone")
@@ -63,6 +63,10 @@ func (v *view) answerEviction() Decision {
 		return v.refuse(ReasonNoMemberAnswers, index, "only a drain goes on without a check of the members; "+v.whyBlind())
 	case blind && v.doubtBesideBlindness() != "" && !v.o.surelyHasNoVote(index):
 		return v.refuse(ReasonNoMemberAnswers, index, v.doubtBesideBlindness()+"; see "+runbook.Address+"a-drain-does-not-continue; "+v.whyBlind())
+	case blind && doubted != "":
+		return v.refuse(ReasonNoMemberAnswers, index, doubted+"; "+v.whyBlind())
+	case doubted != "":
+		return v.refuse(ReasonGatesFailed, index, doubted)
 	}
 	verdict := v.judgeEviction(index)
 	switch {
@@ -166,7 +170,7 @@ func (v *view) prepareEviction(index int, verdict guard.Verdict) Decision {
 	return v.withSameStatus(d)
 }
 
-// refuse does not allow an eviction now. It writes nothing, because the tool asks again.
+// refuse does not allow an eviction now. It takes no step, because the tool asks again.
 func (v *view) refuse(r Reason, index int, why string) Decision {
 	return Decision{Outcome: Blocked, Reason: r, Message: v.o.Set.PodName(index) + " cannot be evicted yet: " + why, Pod: index}
 }

@@ -23,7 +23,7 @@ func (v *view) addNote(d Decision) Decision {
 		d.Write = v.step(StepNote, d.Reason, d.Pod, d.Message).Write
 	case v.hidesCooldown(d):
 		d.Write = v.step(StepNote, d.Reason, d.Pod, v.cooldownText()).Write
-	case v.annotationOutdated(), v.mismatchChanged(d), v.remarksChanged(), v.blindnessChanged():
+	case v.annotationOutdated(), v.mismatchChanged(d), v.remarksChanged(), v.blindnessChanged(), v.doubtChanged():
 		d.Write = &Write{Record: v.rec.clone(), Status: v.o.Status}
 	default:
 		return d

@@ -30,6 +30,8 @@ func Command(c *plugin.CLI) *cobra.Command {
 cause first. Otherwise it halts again. A rollout that waits for a window or before its last
 member only reads its settings again. One whose rehearsal has failed runs it again. One that is
 blocked because two members had different data forgets that difference, so compare them first.
+It also forgets a fault that holds a drain while etcdroll cannot read the members, even without
+a rollout, so check the members first. With the --halt-id of that refusal, it does nothing else.
 It refuses if the rollout could then destroy a volume whose claim is being deleted.
 
 With --now, the present revision also waits for no window. The gates, the Jobs, an approval and
@@ -54,7 +56,7 @@ Exit codes: 0 each StatefulSet is resumed; 1 error, or one has nothing to resume
 			return endPause(command.Context(), c, cluster, name)
 		})
 	}
-	command.Flags().StringVar(&asked.haltID, "halt-id", "", "resume only if the annotation etcdroll.dev/halt-id has this value; for scripts")
+	command.Flags().StringVar(&asked.haltID, "halt-id", "", "resume only if the annotation etcdroll.dev/halt-id, or the refusal of a drain, has this value")
 	command.Flags().BoolVar(&asked.now, "now", false, "let the present revision pass its windows")
 	c.AddViaFlag(command)
 	return command
@@ -66,9 +68,20 @@ func resume(ctx context.Context, c *plugin.CLI, name string, asked request) erro
 		return err
 	}
 	s := report.Of(cluster, set)
+	doubt := s.Observed().DoubtID()
 	changes, lines, err := resumeChanges(s, asked)
+	if doubt != "" && (asked.haltID == doubt || err != nil && asked == request{}) {
+		return forgetDoubt(ctx, c, cluster, set, doubt)
+	}
 	if err != nil {
 		return err
+	}
+	if token, _ := changes[events.AnnotationResume].(string); doubt != "" && !asked.now {
+		// The end of a halt or of a mismatch ends the doubt too. A retry takes any value.
+		if token == "" || token != s.HaltID && token != s.Observed().MismatchToken() {
+			changes[events.AnnotationResume] = doubt
+		}
+		lines = append(lines, forgetsDoubt(set))
 	}
 	next := predictNext(ctx, cluster, name, changes) // before the write, because etcdroll reacts to it at once
 	return s.GoOn(ctx, c, cluster, changes, append(lines, "next: "+terminal.OneLine(next))...)
@@ -78,6 +91,9 @@ func resume(ctx context.Context, c *plugin.CLI, name string, asked request) erro
 func resumeChanges(s report.Status, asked request) (changes map[string]any, lines []string, err error) {
 	name, o, haltID := s.Namespace+"/"+s.Name, s.Observed(), asked.haltID
 	changes = map[string]any{}
+	if id := o.DoubtID(); haltID != "" && s.HaltID == "" && id != "" {
+		return nil, nil, fmt.Errorf("--halt-id=%s: %s is not halted, and what holds its drain has the id %s. Read the drain's latest refusal", haltID, name, id)
+	}
 	if haltID != "" && s.HaltID == "" {
 		return nil, nil, fmt.Errorf("--halt-id=%s: %s is not halted. Its phase is %s", haltID, name, s.Phase)
 	}

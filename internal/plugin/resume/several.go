@@ -38,6 +38,8 @@ func endPause(ctx context.Context, c *plugin.CLI, cluster *plugin.Cluster, name 
 		return stays("waits for a window", "To roll it out now", resume+" --now")
 	case mayTryAgain(s):
 		return stays("stands still ("+string(s.Reason)+")", "To let etcdroll try again", resume)
+	case s.Observed().DoubtID() != "":
+		return stays("has had a fault that can hold a drain", "When its members are healthy", resume)
 	}
 	return nothingToResume(s)
 }

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 )
@@ -172,9 +173,12 @@ func (w *world) election() {
 	}
 }
 
-// resumeRollout is kubectl etcdroll resume. It ends a pause and a halt.
+// resumeRollout is kubectl etcdroll resume. It ends a pause, a halt and a doubt about the members.
 func (w *world) resumeRollout() {
-	w.paused, w.resume = false, w.status.HaltID
-	w.records[w.update].resumed = w.records[w.update].resumed || w.resume != ""
+	w.paused, w.resume = false, cmp.Or(w.status.HaltID, w.observeMetadata().DoubtID())
+	w.records[w.update].resumed = w.records[w.update].resumed || w.status.HaltID != ""
+	for i := range w.shown {
+		w.shown[i].plain = false
+	}
 	w.changed()
 }

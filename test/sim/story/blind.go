@@ -53,6 +53,30 @@ func unseenFaults() (list []action) {
 
 func (w *world) blind() bool { return w.during(w.blindness) }
 
+// shown is what the last reading that could tell has shown about the member of a pod.
+type shown struct {
+	uid   int  // 0 if the member was healthy
+	plain bool // others answered, and the pod had been Ready since before the health timeout
+}
+
+func (w *world) noteReading(i int, isHealthy bool) {
+	p, othersAnswer := &w.slots[i], false
+	for j := range w.replicas {
+		othersAnswer = othersAnswer || w.listens(j) && j != i
+	}
+	if isHealthy {
+		w.shown[i] = shown{}
+		return
+	}
+	isPlain := !w.votes(i) && othersAnswer && p.ready && w.now-max(p.starts, p.readyChanged) >= minute
+	w.shown[i] = shown{p.uid, isPlain || w.wasShown(i).plain}
+}
+
+// wasShown is the zero value once the pod is gone.
+func (w *world) wasShown(i int) shown {
+	return pick(w.slots[i].exists && w.shown[i].uid == w.slots[i].uid, w.shown[i], shown{})
+}
+
 // askInVain is what a blind function learns about the members.
 func (w *world) askInVain(o *roll.Observed) {
 	o.Auth = guard.Unknown
@@ -65,6 +89,9 @@ func (w *world) askInVain(o *roll.Observed) {
 	for i := range o.Members {
 		rejects := w.barred == byCredentials && w.listens(i)
 		o.Members[i].Problem = pick(rejects, guard.Unauthenticated, guard.TimedOut)
+		if w.barred == byCredentials && !rejects {
+			w.noteReading(i, false)
+		}
 		allReject = allReject && (rejects || !w.hasNode(i))
 	}
 	if allReject {

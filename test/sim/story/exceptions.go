@@ -119,12 +119,13 @@ var Exceptions = []Exception{
 		},
 	},
 	{
-		"the function is blind", keepsQuorum,
+		"the function is blind, and no reading has shown the fault", keepsQuorum,
 		"If no member answers, a drain may take one pod at a time. Nothing shows that the member of another Ready pod has no " +
-			"vote, and the twin lets the pod go too. Not after a halt about an unhealthy member.",
+			"vote, and the twin lets the pod go too. A reading in that pod's first minute does not count, nor one before a resume. " +
+			"Not after a halt about an unhealthy member.",
 		func(w *world, i int) bool {
 			for j := range w.replicas {
-				if w.answers(j) || j != i && !w.slots[j].ready {
+				if w.answers(j) || j != i && (!w.slots[j].ready || w.wasShown(j).plain) {
 					return false
 				}
 			}

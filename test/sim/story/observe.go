@@ -144,6 +144,7 @@ func (w *world) askMembers(o *roll.Observed) {
 		m, t := &o.Members[i], w.templateOf(i)
 		lost := pick(w.during(w.slots[i].mute), losesAll, w.slots[i].loses)
 		w.slots[i].loses = losesNothing
+		w.noteReading(i, w.listens(i) && w.serves(i) && lost == losesNothing)
 		if !w.runs(i) || t.flaw == neverJoins || lost == losesAll {
 			m.Problem = pick(w.runs(i), guard.TimedOut, guard.Unreachable)
 			continue

@@ -52,6 +52,7 @@ type oracle struct {
 	overlaps int // rehearsals that began while a new pod was in its cool-down
 
 	blindEvictions int
+	shown          [maxPods]shown
 
 	fates   [maxPods]fate
 	records [maxTemplates + 1]trackRecord

@@ -50,7 +50,7 @@ func (w *world) mayHoldDrain(index int) bool {
 				return true
 			}
 		case i == index && !w.votes(i) && !p.ready: // a member that is down costs no vote
-		case !w.isSettled(i):
+		case !w.isSettled(i), i != index && w.blind() && w.wasShown(i) != shown{}:
 			return true
 		}
 	}

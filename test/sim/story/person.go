@@ -62,7 +62,9 @@ func (w *world) deleteFrom(first int) {
 	}
 }
 
-func (w *world) removeRecord() { w.record = roll.Record{History: w.record.History} }
+func (w *world) removeRecord() {
+	w.record, w.shown = roll.Record{History: w.record.History}, [maxPods]shown{}
+}
 
 // scaleByCommand applies no manifest, so it leaves the partition alone. The person waits until the pods are gone.
 func (w *world) scaleByCommand(replicas int) {

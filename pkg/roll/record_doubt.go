@@ -1,0 +1,226 @@
+package roll
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/etcdroll/etcdroll/pkg/guard"
+)
+
+// A blind function takes Ready pods on trust (blind.go), and a drain asks until it is allowed. So without a memory, one
+// lost reading would let a pod go that a hundred readings before it have held. This file is that memory. Each entry lasts
+// until a reading shows the opposite, and a reading that shows nothing about it changes nothing.
+
+// Doubt is what the readings of the members have shown against a drain. It is replaced as a whole, and never edited.
+type Doubt struct {
+	// ID is what a resume must name. It changes with the rest, so that a late request cannot end a newer Doubt.
+	ID string `json:"id"`
+
+	// Sick has the members that were not healthy, by the UID of their pod. So a new pod ends an entry.
+	Sick map[string]symptom `json:"sick,omitempty"`
+
+	// Faults are about etcd as a whole. They hold every voter, and no new pod ends one.
+	Faults []clusterFault `json:"faults,omitempty"`
+}
+
+// symptom says how a member was seen to be sick, and so which reading can show its recovery.
+type symptom string
+
+const (
+	// notServing is a member that did not serve or was behind. It has recovered when it serves and has caught up.
+	notServing symptom = "notServing"
+	// notAnswering is a member that was silent or without its leader while the others rejected the credentials. No reading
+	// with those credentials can show it serve, so it has recovered when it answers like the others.
+	notAnswering symptom = "notAnswering"
+)
+
+type clusterFault string
+
+const (
+	dataAlarm      clusterFault = "alarm"
+	differentData  clusterFault = "revisions"
+	wrongMembers   clusterFault = "members"
+	oldCertificate clusterFault = "certificate"
+)
+
+// faultReadings says for each fault whether a reading shows it, shows its absence, or cannot tell.
+var faultReadings = []struct {
+	fault clusterFault
+	words string
+	shows func(*Observed) guard.Answer
+}{
+	{dataAlarm, "etcd had an alarm about its data", (*Observed).showsDataAlarm},
+	{differentData, "two members had different data", (*Observed).showsDifferentData},
+	{wrongMembers, "the members of etcd did not match the pods", (*Observed).showsWrongMembers},
+	{oldCertificate, "a certificate of etcd was out of date", (*Observed).showsOldCertificate},
+}
+
+// noteDoubt ends the Doubt that a person has resumed, and adds what the reading shows.
+func (r *Record) noteDoubt(o *Observed) {
+	if o.ResumesDoubt() || o.forgetsMismatch() {
+		r.Doubt = nil
+	}
+	if !o.Probed {
+		return
+	}
+	var before Doubt
+	if r.Doubt != nil {
+		before = *r.Doubt
+	}
+	now := Doubt{ID: "doubt-" + strconv.FormatInt(r.Seq, 10)}
+	for i, pod := range o.Pods {
+		if s := o.symptomOf(i, before.Sick[pod.UID]); s != "" {
+			now.Sick = copied(now.Sick)
+			now.Sick[pod.UID] = s
+		}
+	}
+	for _, f := range faultReadings {
+		if shows := f.shows(o); shows == guard.Yes || shows == guard.Unknown && slices.Contains(before.Faults, f.fault) {
+			now.Faults = append(now.Faults, f.fault)
+		}
+	}
+	switch {
+	case len(now.Sick)+len(now.Faults) == 0:
+		r.Doubt = nil
+	case !maps.Equal(now.Sick, before.Sick) || !slices.Equal(now.Faults, before.Faults):
+		r.Doubt = &now
+	}
+}
+
+// symptomOf is "" unless this reading shows the member to be sick, or says nothing against the earlier symptom.
+func (o *Observed) symptomOf(i int, earlier symptom) symptom {
+	m := o.Member(i)
+	keepsUp := guard.Lag(o.Snapshot, m) == 0
+	onlyRejects := rejectsCredentials(m) && (!m.Reached || m.Leader != 0 && keepsUp)
+	switch {
+	case o.isSeenHealthy(i), onlyRejects && earlier == notAnswering:
+		return ""
+	case onlyRejects, serves(m) && !m.Learner && keepsUp: // the second lacks only the leader's index to compare with
+		return earlier
+	case !o.anyPod(o.hasAnswered), !o.hasHadTimeToJoin(i):
+		return earlier
+	case earlier != notServing && !o.hasQuorum() && slices.ContainsFunc(o.Members, rejectsCredentials):
+		return notAnswering
+	}
+	return notServing
+}
+
+func (o *Observed) isSeenHealthy(i int) bool {
+	m := o.Member(i)
+	return serves(m) && !m.Learner && o.Commit > 0 && guard.Lag(o.Snapshot, m) == 0
+}
+
+func rejectsCredentials(m guard.Member) bool {
+	return m.Problem == guard.CertificateRefused || m.Problem == guard.Unauthenticated || m.Problem == guard.PermissionDenied
+}
+
+func (o *Observed) hasAnswered(i int) bool {
+	return o.hasShownLife(i) || rejectsCredentials(o.Member(i))
+}
+
+// hasHadTimeToJoin leaves out the pods whose members are down by plan, so that a healthy rollout causes no Doubt. Kubernetes
+// shows a blind function that a pod stops, or has not become Ready since its start.
+func (o *Observed) hasHadTimeToJoin(i int) bool {
+	pod := o.Pod(i)
+	hasBeenReady := pod.Ready || runsUnready(pod) && pod.ReadyChanged.After(pod.Started)
+	return !pod.Missing() && hasBeenReady && o.Now.Sub(latestOf(pod.Created, pod.Started)) >= o.Limits.HealthTimeout
+}
+
+// seenOrExcluded turns what a reading has found into an answer. isComplete says that it would have found the fault.
+func seenOrExcluded(isSeen, isComplete bool) guard.Answer {
+	switch {
+	case isSeen:
+		return guard.Yes
+	case isComplete:
+		return guard.No
+	}
+	return guard.Unknown
+}
+
+func (o *Observed) showsDataAlarm() guard.Answer {
+	wasRead := o.AlarmsRead == guard.Yes && o.anyPod(o.hasShownLife)
+	return seenOrExcluded(wasRead && slices.ContainsFunc(o.Alarms, isAboutData), wasRead)
+}
+
+// isAboutData is false for a full database, which puts no copy in doubt.
+func isAboutData(a guard.Alarm) bool { return a.Kind != guard.AlarmNoSpace }
+
+// showsDifferentData covers the time until a second reading confirms a Mismatch, because that one may be lost.
+func (o *Observed) showsDifferentData() guard.Answer {
+	contradictsAnother := func(i int) bool {
+		return slices.ContainsFunc(o.Members[:min(i, len(o.Members))], func(m guard.Member) bool { return guard.Contradict(m, o.Member(i)) })
+	}
+	return seenOrExcluded(o.anyPod(contradictsAnother), o.everyPod(o.isSeenHealthy))
+}
+
+// showsWrongMembers finds a voter without a pod, and a pod that serves a cluster of its own. It needs the lists of all
+// members, because the gate also fails for a missing answer.
+func (o *Observed) showsWrongMembers() guard.Answer {
+	if !o.everyPod(func(i int) bool { return serves(o.Member(i)) && o.Member(i).Peers != nil }) {
+		return guard.Unknown
+	}
+	verdict := guard.JudgeGate(guard.MembershipMatches, withoutHarmless(o.Snapshot, false), guard.HealthOnly)
+	return seenOrExcluded(!verdict.Passed, true)
+}
+
+func (o *Observed) showsOldCertificate() guard.Answer {
+	return seenOrExcluded(slices.ContainsFunc(o.Members, hasOldCertificate), o.everyPod(o.hasAnswered))
+}
+
+func hasOldCertificate(m guard.Member) bool { return m.CertificateExpired || m.OutdatedCA }
+
+func (o *Observed) everyPod(match func(i int) bool) bool {
+	return len(o.Pods) > 0 && len(o.podsWhere(match)) == len(o.Pods)
+}
+
+// DoubtID is the value with which a resume ends the Doubt; "" if there is none.
+func (o Observed) DoubtID() string {
+	if o.Record.Doubt == nil || !o.ownsRecord() {
+		return ""
+	}
+	return o.Record.Doubt.ID
+}
+
+// ResumesDoubt says that the annotation etcdroll.dev/resume or the event names the present Doubt.
+func (o Observed) ResumesDoubt() bool {
+	id := o.DoubtID()
+	return id != "" && (o.ResumeToken == id || o.Intent.Kind == Resume && o.Intent.HaltID == id)
+}
+
+// doubtChanged asks for a write of the record, because the next reading may be lost. Only an eviction or a resume
+// is a reason to write to an idle StatefulSet.
+func (v *view) doubtChanged() bool {
+	if v.rec.Doubt == v.o.Record.Doubt || !v.o.Set.Managed || v.o.Set.Deleting {
+		return false
+	}
+	return !v.o.Converged() || v.o.Intent.Kind == Evict || v.o.ResumesDoubt()
+}
+
+// whyDoubted says what an earlier reading has against the eviction, and the present one cannot show; "" if nothing. A
+// function that sees has its gates for all but an alarm, which takes a call of its own.
+func (v *view) whyDoubted(index int) string {
+	doubt, blind := v.rec.Doubt, v.o.isBlind()
+	if doubt == nil || v.o.surelyHasNoVote(index) {
+		return ""
+	}
+	var seen []string
+	for _, f := range faultReadings {
+		isUnseen := blind || f.fault == dataAlarm && f.shows(&v.o) == guard.Unknown
+		if isUnseen && slices.Contains(doubt.Faults, f.fault) {
+			seen = append(seen, f.words)
+		}
+	}
+	// The only sick member may go, because all others were healthy. Of two, one may still be needed for the quorum.
+	for i, pod := range v.o.Pods {
+		if blind && i != index && doubt.Sick[pod.UID] != "" {
+			seen = append(seen, v.o.Set.PodName(i)+" was not healthy")
+		}
+	}
+	if len(seen) == 0 {
+		return ""
+	}
+	return "when etcdroll could last check it, " + strings.Join(seen, ", and ") +
+		"; if you know that this is over, run: " + v.pluginCommand("resume") + " --halt-id=" + doubt.ID
+}
