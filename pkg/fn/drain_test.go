@@ -231,3 +231,24 @@ func TestADeletedPoolKeepsItsQuorumWheneverABudgetAloneWould(t *testing.T) {
 		}
 	}
 }
+
+// Case SS-51 in test/cases.
+func TestAMistakeInOurOwnSettingsLeavesNoPodWithoutANode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newBlindWorld(t, false)
+		hasSettings("cooldownSecond: 30")(w)
+		w.Outdated()
+		w.MayDelete = true
+		w.StatefulSet.Spec.Template.Spec.NodeSelector = map[string]string{"pool": "green"}
+		w.Members[2], w.Pods["etcd-2"].Spec.NodeName = new(unreachable()), ""
+		w.Pods["etcd-2"].Status = corev1.PodStatus{
+			Phase:      corev1.PodPending,
+			Conditions: []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable"}},
+		}
+		w.Pods["etcd-2"].CreationTimestamp = metav1.Now()
+		sendEvent(t, w.handler, divergedEvent())
+		if got := partition(w.StatefulSet); got != 2 {
+			t.Errorf("partition %d: %s", got, w.StatefulSet.Annotations[events.AnnotationMessage])
+		}
+	})
+}

@@ -197,15 +197,21 @@ func (o *Observer) readPodsAndSettings(ctx context.Context, s *Observation) erro
 	count := s.Set.PodCount()
 	s.PodObjects, s.Pods = make([]*corev1.Pod, count), make([]guard.Pod, count)
 	podErrors := make([]error, count)
+	var configYAML string
 	var settingsError error
 	var all sync.WaitGroup
 	for i := range count {
 		all.Go(func() { s.PodObjects[i], podErrors[i] = o.pod(ctx, s.Set, i) })
 	}
-	all.Go(func() { settingsError = o.readSettings(ctx, s) })
+	all.Go(func() { configYAML, settingsError = o.readSettings(ctx, s) })
 	all.Wait()
 	for i, pod := range s.PodObjects {
 		s.Pods[i] = Pod(pod, s.Object.UID)
+	}
+	if settingsError == nil && !s.settingsUsable && s.UsesValidKeys() {
+		valid, problem := settings.Configure(s.Object, settings.ValidKeys(s.Object, configYAML, s.configMaps), s.configMaps)
+		s.settingsUsable, s.configReadable = problem == nil, true
+		o.useSettings(s, valid)
 	}
 	return safetext.JoinErrors(append(podErrors, settingsError, o.checkOldHooks(ctx, s))...)
 }
@@ -251,16 +257,16 @@ func (o *Observer) pod(ctx context.Context, set guard.Set, i int) (*corev1.Pod, 
 }
 
 // readSettings reads config.yaml and the ConfigMaps that the pod template uses, and works
-// out the settings.
-func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
+// out the settings. It returns the text of config.yaml.
+func (o *Observer) readSettings(ctx context.Context, s *Observation) (string, error) {
 	configYAML, problem, err := o.readConfigYAML(ctx, s.Object)
 	if err != nil {
-		return err
+		return "", err
 	}
 	maps := podspec.ConfigMaps{}
 	forbidden, err := readConfigMaps(ctx, o.API, s.Object.Namespace, &s.Object.Spec.Template.Spec, maps)
 	if err != nil {
-		return err
+		return "", err
 	}
 	s.Template, s.configMaps = podspec.Template(s.Object, maps), maps
 	s.Template.Placement = podspec.Placement(&s.Object.Spec.Template.Spec)
@@ -273,18 +279,17 @@ func (o *Observer) readSettings(ctx context.Context, s *Observation) error {
 		s.settingsUsable, s.configReadable = problem == nil, problem == nil || settings.IsReadable(configYAML)
 		problem = cmp.Or(forbidden, problem) // the missing right may have caused the other problem
 	}
-	if !s.settingsUsable && s.isForDrain() {
-		var stillUnusable *roll.ConfigProblem
-		configured, stillUnusable = settings.Configure(s.Object, settings.ValidKeys(s.Object, configYAML, maps), maps)
-		s.settingsUsable, s.configReadable = stillUnusable == nil, true
-	}
+	o.useSettings(s, configured)
+	s.ConfigProblem, s.Notes = cmp.Or(problem, s.ConfigProblem), append(s.Notes, configured.Notes...)
+	return configYAML, nil
+}
+
+func (o *Observer) useSettings(s *Observation, configured settings.Settings) {
 	if o.Rehearse {
 		configured.RehearseByDefault()
 	}
 	s.Settings, s.Limits = configured, configured.Limits
 	s.Schedule = configured.Schedule(s.Now)
-	s.ConfigProblem, s.Notes = cmp.Or(problem, s.ConfigProblem), append(s.Notes, configured.Notes...)
-	return nil
 }
 
 // readConfigMaps reads the ConfigMaps that the containers use, and stores them in maps. They may

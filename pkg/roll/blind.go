@@ -44,9 +44,16 @@ func (o *Observed) isBlind() bool {
 	return leader != 0 && !o.hasQuorum() && !o.anyPod(differs)
 }
 
-// asksNobody says that the function has not even tried, because of its settings. A drain tries with those that are valid.
+// asksNobody says that the function has not even tried, because of its settings.
 func (o *Observed) asksNobody() bool {
-	return o.hasUnusableSettings() && len(o.Members) == 0 && !o.Intent.isDrain()
+	return o.hasUnusableSettings() && len(o.Members) == 0 && !o.UsesValidKeys()
+}
+
+// UsesValidKeys says that a mistake in the settings leaves the other keys in force. That is so for a drain, and for the pod
+// that one has left without a node, until the template that this pod has needed is proven or replaced.
+func (o *Observed) UsesValidKeys() bool {
+	hasMovedAPod := o.Record.PromotedForNode && o.Record.Promotion != nil
+	return o.Intent.isDrain() || o.anyPod(o.isStranded) || hasMovedAPod
 }
 
 func (o *Observed) hasUnusableSettings() bool {

@@ -89,8 +89,9 @@
 //
 // The replacement of a broken pod is a repair, which skips most waits. But it uses no template with a flaw, and keeps to
 // windows and holds if it may raise the minor version (template_risks.go). A rehearsal that holds it back is tried again
-// (rules_retry.go). All other pods have the cause routine, or space under NOSPACE. Pods that are down go first, if the
-// table lets them, and a stranded one needs no hook unless it may be upgraded. A halt shows as Halted, a pause or a missing
+// (rules_retry.go). Other pods have the cause routine, or space under NOSPACE. Pods that are down go first, if the
+// table lets them. A stranded one needs no hook unless it may be upgraded. If its placement is known to change, that is a
+// move, which no window, wave, limit or mistake in the settings holds. A halt shows as Halted, a pause or a missing
 // approval of the template as Paused, and other waits as Pending, or as Blocked while a pod is not ready. Then the gates
 // must pass (else Blocked), then the check of package deletion. A drain that the last step has held goes first. Then the
 // Jobs run, and a leader hands over. The rehearsal may already run during the cool-down of the step before.

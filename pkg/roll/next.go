@@ -194,6 +194,8 @@ func brokenConfig(v *view) (Decision, bool) {
 	switch {
 	case problem == nil, v.movesBlindly(v.next.pod) && !v.o.hasUnusableSettings():
 		return Decision{}, false
+	case v.o.hasUnusableSettings() && v.onlyMoves(v.next.pod): // the valid keys have let its eviction pass
+		return Decision{}, false
 	case v.hasNewTemplate() && !v.o.Probed && !v.o.OnlyMetadata:
 		return v.readFirst(Members), true
 	case len(objections) == 0:

@@ -169,10 +169,10 @@ func (v *view) withheld() bool {
 	return upgradeWaits || v.flawFor(v.next.pod) != ""
 }
 
-// routineIsHeld says that a healthy pod would wait for more than its Jobs.
+// routineIsHeld says that a healthy pod would wait for more than its Jobs. A mistake in the settings may hide any wait.
 func (v *view) routineIsHeld() bool {
 	w := v.waitOf(v.withoutRepair(v.next.pod))
-	return w != noWait && w != forJobs
+	return w != noWait && w != forJobs || v.o.hasUnusableSettings()
 }
 
 // baseStillUsable needs no member that serves on the base. Its last pod may be on its way to another node, and the

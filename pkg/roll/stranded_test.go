@@ -2,6 +2,7 @@ package roll
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -82,7 +83,7 @@ func TestAStrandedPodThatMustWaitGetsTheCommandAndItsRiskAtOnce(t *testing.T) {
 		"etcdroll may not":   noRights,
 	} {
 		for _, i := range []int{1, 2} {
-			o := newPool("old pool", strands(i), change)
+			o := newPool("", strands(i), change) // nothing shows that the new template would give it a node
 			message := afterStep(o).Status.Message
 			if !strings.Contains(message, risk) || !strings.HasSuffix(message, promoteCommand+" && kubectl -n db delete pod "+o.Set.PodName(i)) {
 				t.Errorf("%s: %s", risk, message)
@@ -164,5 +165,69 @@ func TestAHookThatNeedsAStrandedMemberIsNoDeadEnd(t *testing.T) {
 	}
 	if o, replaced, _ = withJobs(resumed(o), time.Minute, allJobs(JobPassed)); !replaced || o.ResumeToken != "" {
 		t.Errorf("after the repair of the hook: %s", o.Status.Message)
+	}
+}
+
+// schedules hold a healthy pod, and no move.
+var schedules = map[string]func(*Observed){
+	"a window":             windowClosed,
+	"a wave":               triggerSays(Hold{WaitsFor: "staging/etcd"}),
+	"the limit":            triggerSays(Hold{WaitsFor: "staging/etcd", MaxRolling: 1}),
+	"a typo in a setting":  hasTypo,
+	"a typo, and no reply": func(o *Observed) { hasTypo(o); blind(o); keepsImage(o) },
+}
+
+func keepsImage(o *Observed) {
+	o.Successors = slices.Repeat([]guard.Successor{{HigherMinor: guard.No}}, len(o.Pods))
+}
+
+func hasTypo(o *Observed) {
+	o.ConfigProblem = &ConfigProblem{Reason: ReasonConfigInvalid, Message: "unknown key"}
+}
+
+// Case SS-51 in test/cases.
+func TestAPodWithoutANodeMovesAtOnceAndNoOtherPodFollows(t *testing.T) {
+	for name, hold := range schedules {
+		for i := range 3 {
+			o, d, _ := drained(afterStep(newPool("old pool", ledBy((i+1)%3), hold)), i, 5*time.Second)
+			if d.Step != StepEvict {
+				t.Fatalf("%s: %s", name, d)
+			}
+			o = with(o, ordinaryEvent, strands(i), hold)
+			if _, early, _ := withJobs(o, 4*time.Minute, allJobs(JobRunning)); early {
+				t.Errorf("%s: etcd-%d moves without its rehearsal", name, i)
+			}
+			o, moved, _ := withJobs(o, 20*time.Second, allJobs(JobPassed))
+			if !moved || o.Record.Step.Index != i {
+				t.Fatalf("%s: etcd-%d: %s", name, i, o.Status.Message)
+			}
+			o.Pods[i], o.Members = pod(i, newRev), with(outdated(3), ledBy((i+1)%3)).Members
+			o.Pods[i].UID, o.Pods[i].ReadyChanged = "moved", o.Now
+			o, follows, _ := withJobs(with(o, hold), 3*time.Minute, allJobs(JobPassed))
+			if follows || o.Set.CurrentRevision != oldRev || o.Set.Unlocked() {
+				t.Errorf("%s: after etcd-%d, another pod stops: %t, or would get %s", name, i, follows, o.Set.CurrentRevision)
+			}
+		}
+	}
+}
+
+// Case SS-51 in test/cases.
+func TestAPersonAndTheLastMembersHoldStillHoldAMove(t *testing.T) {
+	halts := func(o *Observed) { o.Status = Status{Phase: PhaseHalted, HaltID: "h", HaltedRevision: newRev} }
+	isLast := func(o *Observed) { updated(0, 2)(o); o.Schedule.LastMember.Approval = true }
+	for name, hold := range map[string]func(*Observed){
+		"a halt":                  halts,
+		"a pause":                 func(o *Observed) { o.Paused = true },
+		"a missing approval":      func(o *Observed) { o.Approved = oldRev },
+		"the last member":         isLast,
+		"an upgrade and a window": func(o *Observed) { minorUpgrade(o); windowClosed(o) },
+		"an upgrade and a typo":   func(o *Observed) { minorUpgrade(o); hasTypo(o) },
+	} {
+		if o, moved, _ := withJobs(newPool("old pool", strands(1), hold), 290*time.Second, allJobs(JobPassed)); moved {
+			t.Errorf("%s: %s", name, o.Status.Message)
+		}
+	}
+	if o, moved, _ := withJobs(newPool("old pool", strands(1), isLast), 6*time.Minute, allJobs(JobPassed)); !moved {
+		t.Errorf("the last member, after the ready timeout: %s", o.Status.Message)
 	}
 }

@@ -16,6 +16,7 @@ type cause uint8
 const (
 	routine         cause = iota // the pod is outdated, and not broken
 	space                        // the same, while etcd has the alarm NOSPACE and accepts no writes
+	move                         // the pod has no node, and the new template changes its placement and keeps its minor version
 	repair                       // the pod is broken
 	upgradingRepair              // the pod is broken, and the new template may raise the minor version of etcd
 	eviction                     // another program evicts the pod, which cannot keep its template, as under OnDelete
@@ -43,16 +44,19 @@ const (
 //   - A repair skips the waits that protect a healthy member, because its member is down already.
 //   - An upgrade may be impossible to undo, so such a repair keeps to the schedule, even under NOSPACE. It still skips
 //     the Jobs, which expect a healthy cluster. The same row is for a pod without a node whose old placement is unknown.
-//   - A stranded pod is routine until the ready timeout, but of the Jobs it needs only its rehearsal (skipsHooks).
+//   - A move is the second half of a drain, whose deadline runs while the member is down. It is no repair before the ready
+//     timeout, because a node may still come. Of the Jobs it needs only its rehearsal (skipsHooks). Any other stranded
+//     pod is routine until then.
 //   - Under NOSPACE all writes fail, and the gates admit only a template that makes room. That needs no schedule, even
 //     with a higher version.
-//   - Routine and space need no forFlaw: a failed Job or an unhealthy new pod stops them anyway. With forFlaw, a failed
-//     rehearsal would never be tried again.
+//   - Routine, space and move need no forFlaw: a failed Job or an unhealthy new pod stops them anyway. With forFlaw, a
+//     failed rehearsal would never be tried again.
 //   - An eviction waits for little, because it holds up the drain of a node. That of a pod that is down does not ask
 //     the table at all.
 var table = [...][]wait{
 	routine:         {forHalt, forPause, forApproval, forWave, forLimit, forLastMember, forWindow, forJobs},
 	space:           {forHalt, forPause, forApproval, forJobs},
+	move:            {forHalt, forPause, forApproval, forLastMember, forJobs},
 	repair:          {forHalt, forPause, forApproval, forFlaw},
 	upgradingRepair: {forHalt, forPause, forApproval, forFlaw, forWave, forLimit, forLastMember, forWindow},
 	eviction:        {forFailure, forFlaw, forLastMember},
@@ -103,6 +107,9 @@ func (v *view) applies(w wait, index int) bool {
 // taskFor names the cause for which this pod would get the new template.
 func (v *view) taskFor(index int) task {
 	if index == noPod || v.o.state(index) != podBroken {
+		if v.onlyMoves(index) && !v.o.OutOfSpace() {
+			return task{index, move}
+		}
 		return v.withoutRepair(index)
 	}
 	f := v.o.factsOf(index)
@@ -113,6 +120,11 @@ func (v *view) taskFor(index int) task {
 		return task{index, upgradingRepair}
 	}
 	return task{index, repair}
+}
+
+// onlyMoves says that the pod has no node, and that the new template is known to place it elsewhere, without an upgrade.
+func (v *view) onlyMoves(index int) bool {
+	return v.o.isStranded(index) && v.o.factsOf(index).placementChanges && !v.mayRaiseVersion(index)
 }
 
 func (v *view) withoutRepair(index int) task {

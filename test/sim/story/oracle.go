@@ -145,16 +145,19 @@ func (w *world) stranded(i int) bool {
 
 // barrier says what the pod must wait for before it gets the new template; "" if nothing.
 func (w *world) barrier(i int) string {
+	moves := w.stranded(i) && !w.upgrades(w.slots[i].revision)
 	switch {
 	case w.paused:
 		return "a pause"
 	case w.has(approval) && w.approved != w.update:
 		return "the approval"
-	case w.windowOrHold(i) != "":
+	case w.windowOrHold(i) != "" && !moves:
 		return w.windowOrHold(i)
+	case w.heldAsLast(i) && !w.alarm:
+		return "the last member's hold"
 	case w.has(rehearsal) && w.fates[i].rehearsed != w.update:
 		return "the rehearsal"
-	case w.stranded(i) && !w.upgrades(w.slots[i].revision):
+	case moves:
 		return ""
 	case w.awaitsBackup():
 		return "hooks.before"

@@ -152,22 +152,29 @@ func TestAPoolCostsTheQuorumIfNoTemplateComes(t *testing.T) {
 	}
 }
 
-// withheld are the templates that a drain must not hasten. One that is refused reaches no pod at all.
+func TestNoWindowWaveOrLimitLetsAPoolCostTheQuorum(t *testing.T) {
+	for _, hold := range []feature{window, wave, limit} {
+		for _, c := range poolConfigs(5) {
+			c.features |= hold
+			if s := continued(newStory(c), "apply-placement +20s drain-pool-0 +400s"); s.ours.lostQuorum || len(s.ours.violations) > 0 {
+				t.Errorf("%s %q in STORY='%s'", s.ours.describe(), s.ours.violations, &s)
+			}
+		}
+	}
+}
+
+// withheld are the templates that reach no pod, whatever a drain does.
 var withheld = []struct {
 	words    string
 	features feature
-	forEver  bool
 }{
-	{"apply-placement", window, false},
-	{"apply-placement", wave, false},
-	{"apply-placement", limit, false},
-	{"apply-placement", approval, true},
-	{"pause apply-placement", 0, true},
-	{"apply-placement-minor", window, true},
-	{"jobs-fail apply-placement-minor", hookBefore, true},
-	{"apply-placement-conflicting", 0, true},
-	{"apply-placement-crashing", rehearsal, true},
-	{"apply-placement-unpullable", rehearsal, true},
+	{"apply-placement", approval},
+	{"pause apply-placement", 0},
+	{"apply-placement-minor", window},
+	{"jobs-fail apply-placement-minor", hookBefore},
+	{"apply-placement-conflicting", 0},
+	{"apply-placement-crashing", rehearsal},
+	{"apply-placement-unpullable", rehearsal},
 }
 
 func TestNoDrainHastensATemplateThatIsHeldBackOrRefused(t *testing.T) {
@@ -183,7 +190,7 @@ func TestNoDrainHastensATemplateThatIsHeldBackOrRefused(t *testing.T) {
 				s := continued(newStory(c), "%s %s +%ds %s", leaders[random.IntN(3)],
 					pick(gap < 0, drain, held.words), max(gap, -gap), pick(gap < 0, held.words, drain))
 				w := &s.ours
-				until := w.poolEnds - poolLasts + pick(held.forEver, 3*readyTimeout, readyTimeout-1)
+				until := w.poolEnds - poolLasts + 3*readyTimeout
 				hasIt := func(p slot) bool { return p.revision == w.update }
 				for !slices.ContainsFunc(w.slots[:], hasIt) && w.step(until) {
 				}
@@ -206,9 +213,14 @@ func TestAHoldThatBeginsDuringADrainKeepsTheTemplateFromThePodsOnThePool(t *test
 			s := continued(newStory(c), "await-window apply-placement +25s drain-pool-%d +%ds %s +%ds",
 				random.IntN(3), age, pick(random.IntN(2) == 0, "pause", "close-window"), timeToAct)
 			before, w := s.ours, &s.ours
-			w.runUntil(w.poolEnds - 1)
+			var lacksNode [maxPods]bool
+			for w.step(w.poolEnds - 1) {
+				for i := range w.replicas {
+					lacksNode[i] = lacksNode[i] || w.stranded(i)
+				}
+			}
 			for i := range w.replicas {
-				if before.onOldPool(i) && w.slots[i].revision == w.update {
+				if mayMove := lacksNode[i] && !w.paused; before.onOldPool(i) && w.slots[i].revision == w.update && !mayMove {
 					t.Errorf("pod %d gets the template in STORY='%s'", i, &s)
 				}
 			}
