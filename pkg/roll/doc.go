@@ -96,7 +96,8 @@
 // must pass (else Blocked), then the check of package deletion. A drain that the last step has held goes first. Then the
 // Jobs run, and a leader hands over. The rehearsal may already run during the cool-down of the step before.
 //
-// An eviction has gates of its own, and a drain only those about the quorum and the data (eviction_gates.go).
+// An eviction has gates of its own, and a drain only those about the quorum and the data (eviction_gates.go). With
+// five or more members, a drain needs all others healthy, but only a quorum of them past the cool-down.
 //
 // A wait holds only the restart (rules_arrival.go). The gates about the template run during each one but a halt, and before
 // a window also an early trial, which counts for no member and begins no rollout. An objection shows as Blocked, and so do
@@ -153,7 +154,7 @@
 //   - I10, for guarantee 10. alreadyConverged asks no member and writes nothing.
 //   - I11, for guarantee 11. The gate OthersReachable asks whether clients and peers can use the members that stay. The
 //     leadership moves only to a member that every follower is connected to. If etcd was wrong about that,
-//     strandedFollower moves it back.
+//     strandedFollower moves it back. A drain may ask this of only a quorum of the members that stay.
 //
 // Guarantee 9 is a report, and needs no invariant.
 //

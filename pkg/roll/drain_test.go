@@ -229,3 +229,31 @@ func TestARolloutWaitsForNoDrainThatItWouldNotHelp(t *testing.T) {
 		}
 	}
 }
+
+// Case SS-52 in test/cases.
+func TestADrainWaitsOnlyUntilAQuorumOfTheOthersHasSettled(t *testing.T) {
+	getsTemplate := with(outdated(5), underOnDelete)
+	for name, c := range map[string]struct {
+		o    Observed
+		goes bool
+	}{
+		"one new pod of five":           {with(converged(5), recreated(2, 0)), true},
+		"two of seven":                  {with(converged(7), recreated(2, 0), recreated(3, 0)), true},
+		"two of five":                   {with(converged(5), recreated(2, 0), recreated(3, 0)), false},
+		"three of seven":                {with(converged(7), recreated(2, 0), recreated(3, 0), recreated(4, 0)), false},
+		"one of four":                   {with(converged(4), recreated(2, 0)), false},
+		"one of three":                  {with(converged(3), recreated(2, 0)), false},
+		"the new pod is not Ready":      {with(converged(5), recreated(2, 0), down(2)), false},
+		"its member does not serve":     {with(converged(5), recreated(2, 0), lacksPeers(2)), false},
+		"its member is behind":          {with(converged(5), recreated(2, 0), lagsBehind(2)), false},
+		"the function is blind":         {with(converged(5), recreated(2, 0), withProbes, blind), false},
+		"the pod gets the new template": {with(getsTemplate, updated(2), recreated(2, 0)), false},
+	} {
+		if d := Next(with(c.o, evict(1))); (d.Step == StepEvict) != c.goes {
+			t.Errorf("%s: %s", name, d)
+		}
+		if d := Next(with(c.o, restart(1))); d.Disruption() != InterruptsNothing {
+			t.Errorf("%s, a restart: %s", name, d)
+		}
+	}
+}

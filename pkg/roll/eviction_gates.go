@@ -1,8 +1,11 @@
 package roll
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
+	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -37,6 +40,8 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 	verdict := guard.Judge(s, plan).For(gates)
 	if blind {
 		verdict = verdict.Only(gatesOnTrust...)
+	} else if !v.o.Intent.CanWait && !getsTarget {
+		verdict = onceAQuorumHasSettled(verdict, s, plan)
 	}
 	switch {
 	case revision == pod.Revision && !pod.Ready && !s.Member(index).Reached: // the same pod cannot be worse off on another node
@@ -59,6 +64,33 @@ func (v *view) judgeEviction(index int) guard.Verdict {
 		verdict = verdict.Without(guard.OthersReachable)
 	}
 	return v.withBudget(verdict, index)
+}
+
+// onceAQuorumHasSettled asks the gates about the cool-down and about DNS only for a quorum of the pods that stay, the oldest
+// first. If a newer one then fails, etcd still works. With fewer than five members, the quorum needs them all.
+//
+// A blind function knows a member's health only from its time in a Ready pod, and an untried template can fail on each pod
+// that has just got it. So both wait for all.
+func onceAQuorumHasSettled(verdict guard.Verdict, s guard.Snapshot, plan guard.Plan) guard.Verdict {
+	staying := lookup.Indexes(len(s.Pods), func(i int) bool { return i != plan.Pod })
+	slices.SortStableFunc(staying, func(a, b int) int { return cmp.Compare(guard.ReadyFor(s, b), guard.ReadyFor(s, a)) })
+	spare := staying[min(quorum.OfPods(s.Set.Replicas), len(staying)):]
+	if len(spare) == 0 {
+		return verdict
+	}
+	s.Pods = slices.Clone(s.Pods)
+	s.Serving = lookup.Where(s.Serving, func(i int) bool { return !slices.Contains(spare, i) })
+	for _, i := range spare {
+		s.Pods[i].Ready = false
+	}
+	return lookup.Map(verdict, func(f guard.Finding) guard.Finding {
+		if f.Gate == guard.ReadyLongEnough || f.Gate == guard.OthersReachable {
+			if ofQuorum := guard.JudgeGate(f.Gate, s, plan.Despite(spare...)); ofQuorum.Passed {
+				return ofQuorum
+			}
+		}
+		return f
+	})
 }
 
 // withoutHarmless removes from the snapshot what the gates of a drain would object to, although it costs neither a vote nor data.

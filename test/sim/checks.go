@@ -192,14 +192,21 @@ func (w *world) checkOthersWereReady(f *rollFn, pod int) {
 	}
 }
 
-// checkNamesWereSettled checks that all other pods had been Ready for as long as names are cached.
+// checkNamesWereSettled checks that all other pods had been Ready for as long as names are cached. A drain that
+// sees the members needs that only of a quorum.
 func (w *world) checkNamesWereSettled(f *rollFn, pod int) {
 	if w.overridesGates || f.sawDown(pod) || w.ailment.full { // under the alarm, readiness says nothing about names
 		return
 	}
+	spare := 0
+	if f.intent.Kind == roll.Evict && !f.evictsBlindly() {
+		spare = w.replicas - 1 - (w.replicas/2 + 1)
+	}
 	for i := range w.replicas {
 		if ready := time.Duration(w.tick-f.pods[i].readyChange) * tickLength; i != pod && !f.pods[i].onlySidecarFails && ready < w.limits.DNSCache-tolerance {
-			w.violated(namesWereSettled, "%s is taken down although %s has been Ready for only %s", podName(pod), podName(i), ready)
+			if spare--; spare < 0 {
+				w.violated(namesWereSettled, "%s is taken down although %s has been Ready for only %s", podName(pod), podName(i), ready)
+			}
 		}
 	}
 }

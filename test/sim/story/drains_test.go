@@ -88,6 +88,9 @@ func TestRandomDrainsOfAHealthyEtcdHoldTheProperties(t *testing.T) {
 	if r.blindEvictions == 0 || r.deadlines[installedByDefault].twin == 0 {
 		t.Error("the stories reach no blind eviction, or no deadline that matters")
 	}
+	if d := r.deadlines[installedByDefault]; 3*d.ours > d.twin || d.onlyOursOfThree > 0 {
+		t.Errorf("by default, deadlines may cost a third of a budget's losses, and none of three members that it keeps: %+v", d)
+	}
 }
 
 func TestRandomDrainsAmongFaultsHoldTheProperties(t *testing.T) {
