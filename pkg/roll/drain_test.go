@@ -257,3 +257,17 @@ func TestADrainWaitsOnlyUntilAQuorumOfTheOthersHasSettled(t *testing.T) {
 		}
 	}
 }
+
+// Under OrderedReady, Kubernetes creates no pod above an unready one.
+// Case SS-52 in test/cases.
+func TestNoEvictionHoldsTheRepairThatItsNewPodWaitsFor(t *testing.T) {
+	evicted := with(afterStep(with(outdated(5), ledBy(4), maySetRevision, evict(3))), ordinaryEvent, missing(3))
+	if o, repairs := watched(with(evicted, crashing(0)), 20*time.Second); !repairs || o.Record.Step.Index != 0 {
+		t.Errorf("%+v", o.Status)
+	}
+	for name, o := range map[string]Observed{"no pod is in its way": evicted, "the lower member serves": with(evicted, servesUnready(0))} {
+		if o, restarts := watched(o, 4*time.Minute); restarts {
+			t.Errorf("%s: %+v", name, o.Status)
+		}
+	}
+}

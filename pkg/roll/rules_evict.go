@@ -19,6 +19,9 @@ func evictingPod(v *view) (Decision, bool) {
 		return v.answerEviction(), true
 	case e == nil || v.o.Intent.Kind == Resume:
 		return Decision{}, false
+	case !v.o.OnlyMetadata && !v.o.Pod(e.Index).Exists && v.o.heldBack(e.Index):
+		// Kubernetes creates the new pod only when a lower one is Ready, which may take a repair. The gates see both pods.
+		return Decision{}, false
 	case e.hasBegun(v.o.Snapshot) && (v.since(e.At) >= v.o.Limits.ReadyTimeout || v.o.Pod(e.Index).Trouble != guard.NoTrouble):
 		return Decision{}, false // other rules report why the new pod is not Ready
 	case (v.rec.openMove().From != 0 || runsUnready(v.o.Pod(e.Index))) && !v.o.Probed:
