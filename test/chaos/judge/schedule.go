@@ -27,7 +27,7 @@ const (
 )
 
 // routineRestarts returns the restarts that etcdroll has begun for healthy members. Only these wait for windows, holds
-// and Jobs: repairs, evictions and the restarts under the alarm NOSPACE do not.
+// and Jobs: repairs, evictions, moves of a pod without a node and the restarts under the alarm NOSPACE do not.
 func (c *analysis) routineRestarts() []takenDownPod {
 	return slices.DeleteFunc(c.takenDownPods(), func(p takenDownPod) bool {
 		pod := p.pods[p.index]
@@ -37,7 +37,8 @@ func (c *analysis) routineRestarts() []takenDownPod {
 			return i.Member == p.index && !pod.Up() && c.isDuring(p.at, i, recoveryTime)
 		})
 		alarmed := slices.ContainsFunc(c.incidents(plan.FullDatabase), func(i Incident) bool { return c.isDuring(p.at, i, probeTime) })
-		return p.decided || evicted || abandoned || disturbed || alarmed || c.isRepair(pod, p.at)
+		moved := c.Plan.Trouble().Kind == plan.NoNode && pod.UID != "" && pod.Node == "" // only this trouble changes the placement
+		return p.decided || moved || evicted || abandoned || disturbed || alarmed || c.isRepair(pod, p.at)
 	})
 }
 
