@@ -50,8 +50,8 @@ func nextPodWaits(v *view) (Decision, bool) {
 	switch w := v.waitOf(v.next); {
 	case w == noWait, w == forJobs && !v.jobsWaitForThePod():
 		return v.endWait()
-	case v.o.lowestUnusable() != noPod, len(v.rec.SilentSince) > 0:
-		// Pending would raise no alert, and end the checks.
+	case v.o.lowestUnusable() != noPod, len(v.rec.SilentSince) > 0, v.lacksVerdict() && v.o.quorumIsLost():
+		// Pending would raise no alert, and end the checks. Without a quorum, no silence is recorded, even in Ready pods.
 		if d, retries := v.retryRehearsal(w); retries {
 			return d, true
 		}

@@ -96,6 +96,13 @@ var Exceptions = []Exception{
 		},
 	},
 	{
+		"no pod is admitted for five minutes of a wake", wakesUpToDate,
+		"etcdroll halts and locks after the ready timeout, so a pod that is still missing gets the current revision.",
+		func(w *world, i int) bool {
+			return w.fates[i].waking && w.noPods.until-w.scaledAt >= readyTimeout && w.status.Reason == roll.ReasonPodNotRecreated
+		},
+	},
+	{
 		"others delete the pod that crashed after its step", noFailedRevision,
 		"No halt has recorded the crash. Once that pod is back on an old template, the rollout tries the new one again.",
 		func(w *world, i int) bool {

@@ -163,6 +163,13 @@ func TestNoWindowWaveOrLimitLetsAPoolCostTheQuorum(t *testing.T) {
 	}
 }
 
+func TestAnEvictedPodDoesNotHoldTheMoveOfALowerOne(t *testing.T) {
+	c := config{five: true, rights: repairRights, features: webhook, punctual: true}
+	if s := continued(newStory(c), "drain-pool-3 +1s delete-0 +5s apply-placement +400s"); s.ours.lostQuorum {
+		t.Errorf("%s in STORY='%s'", s.ours.describe(), &s)
+	}
+}
+
 // withheld are the templates that reach no pod, whatever a drain does.
 var withheld = []struct {
 	words    string
