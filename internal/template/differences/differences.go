@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -180,6 +181,8 @@ func readWord(word, before string) (name string, value Value) {
 	isFlag := func(text string) bool { return strings.HasPrefix(text, "--") }
 	flag, text, hasValue := strings.Cut(word, "=")
 	switch {
+	case isFlag(word) && hasValue && strings.IndexFunc(word, unicode.IsSpace) == len(strings.TrimSpace(word)):
+		return flag, Value{Text: strconv.Quote(text), Flag: flag} // the quotes show the white space at its end
 	case strings.ContainsFunc(word, unicode.IsSpace):
 		return "", Value{Text: word}
 	case isFlag(word) && hasValue:

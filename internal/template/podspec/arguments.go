@@ -51,12 +51,16 @@ func (a Argument) Value() (value string, isGiven bool) {
 	return value, isGiven
 }
 
-// parseFlags returns the last value of each flag, and "true" for a switch. It overlooks the white space that YAML leaves
-// around a flag.
+// parseFlags returns the last value of each flag, and "true" for a switch. White space in a value counts, as it does for
+// etcd. That around a name is overlooked, because etcd then does not start, which is a finding of its own.
 func parseFlags(words []string) map[string]string {
 	words = slices.Clone(words)
 	for i, word := range words {
-		if trimmed := strings.TrimSpace(word); !isValue(trimmed) {
+		switch trimmed := strings.TrimSpace(word); {
+		case isValue(trimmed):
+		case strings.Contains(word, "="):
+			words[i] = strings.TrimLeftFunc(word, unicode.IsSpace)
+		default:
 			words[i] = trimmed
 		}
 	}

@@ -16,6 +16,9 @@ func (c *comparison) name() {
 	entry := c.listed(c.index)
 	if known && entry.Name != "" && name != entry.Name && (changed || c.mayBeEdited("name")) {
 		c.conflictOver("name", guard.CodeNameChanges, "the new %s would have the name %s (--name), and the member list has %s", c.pod(), name, entry.Name)
+		if withoutSpace(name) == entry.Name {
+			c.latest().SafeWay = "remove the white space from the name. " + lineEndOfYAML
+		}
 	}
 }
 

@@ -25,6 +25,10 @@ func (c *comparison) files() {
 	case old.Where == next.Where && next.Known:
 	case old.Where == next.Where, !old.Known && next.Known && c.old.MentionsFilesOf(c.next):
 		c.notChecked("the data directory")
+	case old.Known && next.Known && withoutSpace(old.Where) == withoutSpace(next.Where):
+		c.conflict(guard.CodeDataMoves, "", "the data directory of %s would move from %q to %q, because white space is a part of its name",
+			c.pod(), old.Where, next.Where)
+		c.latest().SafeWay = "write the path exactly as before. " + lineEndOfYAML
 	case old.Known && next.Known:
 		c.conflict(guard.CodeDataMoves, "", "the data directory of %s would move from %s to %s", c.pod(), old.Where, next.Where)
 	default:
@@ -35,6 +39,10 @@ func (c *comparison) files() {
 	}
 	c.user()
 }
+
+const lineEndOfYAML = "A YAML block that begins with > or | ends with a line end, and one with >- or |- does not"
+
+func withoutSpace(text string) string { return strings.Join(strings.Fields(text), "") }
 
 const quotaFlag = "quota-backend-bytes"
 
@@ -50,6 +58,8 @@ func (c *comparison) quota() {
 		c.latest().SafeWay = "write the quota in bytes, with digits only"
 		if size, err := resource.ParseQuantity(strings.TrimSuffix(text, "B")); err == nil {
 			c.latest().SafeWay = fmt.Sprintf("write the quota in bytes: %d", size.Value())
+		} else if text != withoutSpace(text) {
+			c.latest().SafeWay = "remove the white space from the quota. " + lineEndOfYAML
 		}
 		return
 	}

@@ -195,6 +195,7 @@ func TestEachConflictWithTheStoredStateBlocksTheFirstRestart(t *testing.T) {
 		want          string
 	}{
 		"another data directory":          {nil, flags("--data-dir=/var/lib/etcd/other"), "DataMoves"},
+		"a line end in the directory":     {nil, flags("--data-dir=/var/lib/etcd/data\n"), "DataMoves"},
 		"the directory in a variable":     {nil, all(flags("--data-dir="), variable("ETCD_DATA_DIR", "/var/lib/etcd")), "DataMoves"},
 		"the directory in a script":       {nil, all(flags("--data-dir=$D/x"), inScript("D=/var/lib/etcd")), "DataMoves"},
 		"only the first pod moves":        {nil, all(flags("--data-dir=$D"), inScript(`D=/var/lib/etcd/data; if [ $POD = etcd-0 ]; then D=$D/0; fi`)), "DataMoves"},
