@@ -2,11 +2,7 @@ package adopt
 
 import (
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/etcd/release"
@@ -18,37 +14,16 @@ import (
 // checkProbes reports probes that do not notice a broken member, or that let Kubernetes
 // restart a healthy member because others are down.
 func checkProbes(facts adoptFacts) (list []check.Finding) {
-	etcd := facts.member.Etcd.Container
-	if etcd == nil {
-		return nil
-	}
-	if etcd.ReadinessProbe == nil {
-		list = append(list, check.Finding{Severity: check.Warn, Code: "NoReadinessProbe", Remedy: facts.addReadinessProbe(),
-			What: fmt.Sprintf("container %s has no readinessProbe, so its pod is Ready before etcd answers", etcd.Name)})
-	}
-	if isItsOwnQuorum := facts.observed.Set.Replicas < 2; isItsOwnQuorum {
-		return list
-	}
-	replaceCheck := func(probe string) string {
-		return facts.afterAdoption("keep the probe's times, and replace its check: " + facts.probeWithoutQuorum(probe))
-	}
-	readyOnlyWithQuorum := needsQuorum(facts.member, etcd.ReadinessProbe) ||
-		asksClientPort(etcd, etcd.ReadinessProbe, facts.observed.Settings.Port)
-	if readyOnlyWithQuorum && facts.observed.Set.Management == guard.OrderedReady {
-		remedy := replaceCheck("readinessProbe")
-		if facts.firstPodMayWaitInVain() {
-			remedy += ". If the container waits for other pods, only podManagementPolicy: Parallel helps (" +
+	for _, found := range check.Probes(facts.member, facts.observed.Settings.Port) {
+		found.Remedy = facts.afterAdoption("keep the probe's times, and replace its check: " + facts.probeWithoutQuorum(found.Probe))
+		switch {
+		case found.Code == check.NoReadinessProbe:
+			found.Remedy = facts.addReadinessProbe()
+		case found.Code == check.ReadinessNeedsQuorum && facts.firstPodMayWaitInVain():
+			found.Remedy += ". If the container waits for other pods, only podManagementPolicy: Parallel helps (" +
 				runbook.Address + "recreate-the-statefulset)"
 		}
-		list = append(list, check.Finding{Severity: check.Warn, Code: "ReadinessNeedsQuorum", Remedy: remedy,
-			What: "if all pods stop, Kubernetes starts only the first one again, because the readinessProbe of container " +
-				etcd.Name + " needs a quorum, and podManagementPolicy is OrderedReady"})
-	}
-	if needsQuorum(facts.member, etcd.LivenessProbe) {
-		list = append(list, check.Finding{Severity: check.Warn, Code: "LivenessNeedsQuorum",
-			What: "if etcd loses its quorum, Kubernetes restarts the healthy members too, because the livenessProbe of " +
-				"container " + etcd.Name + " needs a quorum",
-			Remedy: replaceCheck("livenessProbe")})
+		list = append(list, found.Finding)
 	}
 	return list
 }
@@ -116,29 +91,4 @@ func (f adoptFacts) canOpenMetricsPort() bool {
 		}
 	}
 	return !m.Spec().HostNetwork && !m.SidecarMayServe(usualMetricsPort)
-}
-
-// asksClientPort reports whether the probe sends an HTTP request to the port for etcd's clients. A starting
-// member opens this port only once there is a quorum, so until then the probe fails.
-func asksClientPort(c *corev1.Container, p *corev1.Probe, clientPort int) bool {
-	if p == nil || p.HTTPGet == nil {
-		return false
-	}
-	_, port := podspec.AddressOf(c, p)
-	return port == clientPort
-}
-
-// quorumCommand matches commands of a probe that fail without a quorum. healthcheck.sh is in
-// bitnami's image, and calls etcdctl endpoint health.
-var quorumCommand = regexp.MustCompile(`\bendpoint\s+health\b|\bcluster-health\b|\betcdctl\b.*\sget\s|/etcd/healthcheck\.sh\b`)
-
-// needsQuorum reports whether the probe of an etcd container fails while etcd has no quorum. Kubernetes
-// could then restart the healthy members, or not start the missing ones.
-func needsQuorum(m podspec.Member, p *corev1.Probe) bool {
-	if p == nil || p.HTTPGet == nil {
-		return slices.ContainsFunc(m.Pod.ProbeCommands(m.Etcd.Container, p), quorumCommand.MatchString)
-	}
-	path, query, _ := strings.Cut(p.HTTPGet.Path, "?")
-	path = strings.Trim(path, "/")
-	return path == "readyz" || path == "health" && !strings.Contains(query, "serializable=true")
 }

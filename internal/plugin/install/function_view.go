@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
+	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
@@ -48,4 +49,17 @@ func (v *FunctionView) MayRead(ctx context.Context, secret string) bool {
 // MayListServices is false only if the API server says so.
 func (v *FunctionView) MayListServices(ctx context.Context) bool {
 	return v.find().may(ctx, listServices) != guard.No
+}
+
+// JobNotes is that of the installation, if there may be one.
+func (v *FunctionView) JobNotes(ctx context.Context, set string, limits guard.Limits) []check.Finding {
+	if in := v.find(); in.Found != guard.No {
+		return in.JobNotes(ctx, set, limits)
+	}
+	return nil
+}
+
+// HasLockPolicy is true only if an admission policy is known to protect the partition.
+func (v *FunctionView) HasLockPolicy(ctx context.Context) bool {
+	return hasLockPolicy(ctx, v.find().cluster) == guard.Yes
 }

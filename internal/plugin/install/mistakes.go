@@ -47,17 +47,27 @@ func (in *Installation) Mistakes(ctx context.Context, c *plugin.Cluster, set *ap
 	if problem != nil {
 		warn(guard.Code(problem.Reason), problem.Message, "correct this, or the next rollout will be blocked")
 	}
-	for _, hook := range strings.Fields(s.Limits.BeforeHook + " " + s.Limits.AfterEachHook) {
-		switch cronJob, err := c.Client.BatchV1().CronJobs(set.Namespace).Get(ctx, hook, metav1.GetOptions{}); {
-		case apierrors.IsNotFound(err):
-			warn("CronJobMissing", "a hook names CronJob "+hook+", which does not exist", "create it, or remove the hook")
-		case err == nil && credentials.ForeignCronJob(cronJob, set) != "":
-			warn("JobRefused", "a hook names CronJob "+hook+", which does not allow that. So its rollouts will be blocked",
-				"add "+set.Name+" to the CronJob's annotation "+events.AnnotationStatefulSet)
-		}
+	for _, f := range HookMistakes(ctx, c, set, strings.Fields(s.Limits.BeforeHook+" "+s.Limits.AfterEachHook)) {
+		warn(f.Code, f.What, f.Remedy)
 	}
 	if in != nil && in.Found != guard.No {
 		list = append(list, in.JobNotes(ctx, set.Name, s.Limits)...)
+	}
+	return list
+}
+
+// HookMistakes reports each of these CronJobs that is missing, or that the StatefulSet may not use.
+func HookMistakes(ctx context.Context, c *plugin.Cluster, set *appsv1.StatefulSet, hooks []string) (list []check.Finding) {
+	for _, hook := range hooks {
+		switch cronJob, err := c.Client.BatchV1().CronJobs(set.Namespace).Get(ctx, hook, metav1.GetOptions{}); {
+		case apierrors.IsNotFound(err):
+			list = append(list, check.Finding{Severity: check.Warn, Code: "CronJobMissing",
+				What: "a hook names CronJob " + hook + ", which does not exist", Remedy: "create it, or remove the hook"})
+		case err == nil && credentials.ForeignCronJob(cronJob, set) != "":
+			list = append(list, check.Finding{Severity: check.Warn, Code: "JobRefused",
+				What:   "a hook names CronJob " + hook + ", which does not allow that. So its rollouts will be blocked",
+				Remedy: "add " + set.Name + " to the CronJob's annotation " + events.AnnotationStatefulSet})
+		}
 	}
 	return list
 }

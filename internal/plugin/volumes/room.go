@@ -40,7 +40,7 @@ func RoomFor(ctx context.Context, c *plugin.Cluster, m podspec.Member, revision 
 	for _, claim := range renewed {
 		needs = append(needs, room.needsOfNew(ctx, c, claim)...)
 	}
-	for _, name := range claimsOf(m) {
+	for _, name := range ClaimsOf(m) {
 		if !slices.ContainsFunc(renewed, func(claim corev1.PersistentVolumeClaim) bool { return claim.Name == name }) {
 			needs = append(needs, need{reaches(OfClaim(ctx, c, m.Set.Namespace, name)), "cannot use the volume of claim " + name + ", which stays"})
 		}
@@ -52,18 +52,32 @@ func RoomFor(ctx context.Context, c *plugin.Cluster, m podspec.Member, revision 
 	}
 	vacancy := rehearsal.Vacancy{Pod: podOf(m, revision), Nodes: nodes.Items}
 	vacancy.Others = room.podsBeside(ctx, c, vacancy.Pod)
+	room.Nodes, room.NoNode = nodesThatMeet(vacancy, needs)
+	return room
+}
+
+// NodesFor names the nodes that could take the member with its present volumes if they were empty, or says why none could.
+func NodesFor(m podspec.Member, nodes []corev1.Node, volumeOf func(claim string) corev1.PersistentVolume) (names []string, whyNone string) {
+	var needs []need
+	for _, name := range ClaimsOf(m) {
+		needs = append(needs, need{reaches(volumeOf(name)), "cannot use the volume of claim " + name})
+	}
+	return nodesThatMeet(rehearsal.Vacancy{Pod: podOf(m, ""), Nodes: nodes}, needs)
+}
+
+func nodesThatMeet(vacancy rehearsal.Vacancy, needs []need) (names []string, whyNone string) {
 	objections := map[string][]string{}
-	for _, node := range nodes.Items {
+	for _, node := range vacancy.Nodes {
 		why := vacancy.Objection(&node)
 		if unmet := lookup.Find(needs, func(n need) bool { return !n.isMetBy(&node) }); why == "" && unmet != nil {
 			why = unmet.otherwise
 		}
 		objections[why] = append(objections[why], node.Name)
 	}
-	if room.Nodes = objections[""]; len(room.Nodes) == 0 {
-		room.NoNode = sumUp(objections)
+	if names = objections[""]; len(names) == 0 {
+		return nil, sumUp(objections)
 	}
-	return room
+	return names, ""
 }
 
 // Pinning returns a claim with data whose volume none of the nodes can use that the template selects, or the zero value.
@@ -93,7 +107,8 @@ func podOf(m podspec.Member, revision string) *corev1.Pod {
 	return &corev1.Pod{Spec: template.Spec, ObjectMeta: metav1.ObjectMeta{Namespace: m.Set.Namespace, Name: m.Pod.Meta.Name, Labels: own}}
 }
 
-func claimsOf(m podspec.Member) (names []string) {
+// ClaimsOf names all claims of the pod, with data or without.
+func ClaimsOf(m podspec.Member) (names []string) {
 	for _, claim := range m.Set.Spec.VolumeClaimTemplates {
 		names = append(names, claim.Name+"-"+m.Pod.Meta.Name)
 	}
