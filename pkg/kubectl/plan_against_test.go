@@ -163,7 +163,7 @@ func TestEachPairOfFilesGetsItsVerdict(t *testing.T) {
 		"a larger claim":               {[2]string{with("20Gi", "30Gi"), plain}, "ImmutableField", 0, 0},
 		"too few replicas":             {[2]string{with("replicas: 3", "replicas: 1"), plain}, "TooFewReplicas", 0, 0},
 		"a move after a stop":          {[2]string{with("etcd/data", "etcd/x"), with("replicas: 3", "replicas: 0")}, "DataMoves", 3, 0},
-		"more replicas":                {[2]string{with("replicas: 3", "replicas: 5"), plain}, "", 0, 1},
+		"more replicas":                {[2]string{with("replicas: 3", "replicas: 5"), plain}, "PodsJoinNoCluster", 0, 0},
 		"a new mistake beside an old flaw": {
 			[2]string{with(append(ephemeral, "v3.6.16", "v3.6.17", "selector: {app: etcd}", "selector: {app: x}")...), with(ephemeral...)},
 			"ServiceLosesPod/etcd DataNotPersistent", 3, 0,

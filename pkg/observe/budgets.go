@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -56,7 +57,7 @@ func BudgetOfRollout(list []policyv1.PodDisruptionBudget, object *appsv1.Statefu
 		own := labels.Set{appsv1.StatefulSetPodNameLabel: name, appsv1.PodIndexLabel: strings.TrimPrefix(name, set.Name+"-")}
 		var ofThisPod []string
 		for _, template := range templates {
-			names := namesOf(selecting(list, labels.Merge(template, own)))
+			names := namesOf(Selecting(list, labels.Merge(template, own)))
 			if len(names) > 1 && b.Overlap == nil {
 				b.Overlap = names
 			}
@@ -79,35 +80,42 @@ func BudgetOfRollout(list []policyv1.PodDisruptionBudget, object *appsv1.Statefu
 	return b
 }
 
-// neverAllows returns the part of the spec that allows no disruption even while all pods are healthy; or "". It rounds
-// percentages up, as the disruption controller does.
+// neverAllows returns the part of the spec that allows no disruption even while all pods are healthy; or "".
 func neverAllows(pdb policyv1.PodDisruptionBudget, selectedPods, replicas int) string {
-	const roundUp = true
-	spec := pdb.Spec
+	spec, pods := pdb.Spec, selectedPods
+	if spec.MinAvailable != nil && spec.MinAvailable.Type == intstr.String {
+		pods = replicas // a percentage is of the replicas, also if it selects only some of them
+	}
+	// Only the status shows that it also selects the pods of other workloads, which leave more room.
+	pods = max(pods, int(pdb.Status.ExpectedPods))
 	switch {
-	case spec.MaxUnavailable != nil: // rounded up, a percentage is 0 only if it is 0%, whatever the number of pods
-		if mayStop, err := intstr.GetScaledValueFromIntOrPercent(spec.MaxUnavailable, 1, roundUp); err == nil && mayStop > 0 {
-			return ""
-		}
+	case AllowedDisruptions(spec, pods) > 0:
+		return ""
+	case spec.MaxUnavailable != nil:
 		return "maxUnavailable: " + safetext.OneLine(spec.MaxUnavailable.String(), detailLength)
 	case spec.MinAvailable == nil:
 		return "neither minAvailable nor maxUnavailable"
 	}
-	pods := selectedPods
-	if spec.MinAvailable.Type == intstr.String { // a percentage is of the replicas, also if it selects only some of them
-		pods = replicas
-	}
-	// Only the status shows that it also selects the pods of other workloads, which leave more room.
-	pods = max(pods, int(pdb.Status.ExpectedPods))
-	if mustStay, err := intstr.GetScaledValueFromIntOrPercent(spec.MinAvailable, pods, roundUp); err == nil && mustStay < pods {
-		return ""
-	}
 	return "minAvailable: " + safetext.OneLine(spec.MinAvailable.String(), detailLength) + " for " + safetext.Counted(pods, "pod")
+}
+
+// AllowedDisruptions returns how many of the pods may be down if all are healthy. It rounds percentages up, as the
+// disruption controller does.
+func AllowedDisruptions(spec policyv1.PodDisruptionBudgetSpec, pods int) int {
+	const roundUp = true
+	limit, err := intstr.GetScaledValueFromIntOrPercent(cmp.Or(spec.MaxUnavailable, spec.MinAvailable), pods, roundUp)
+	switch {
+	case err != nil: // also without a limit
+		return 0
+	case spec.MaxUnavailable != nil:
+		return limit
+	}
+	return max(0, pods-limit)
 }
 
 // budgetOfEviction reads the budgets as the API server does when it evicts this pod.
 func budgetOfEviction(list []policyv1.PodDisruptionBudget, pod *corev1.Pod) guard.Budget {
-	budgets := selecting(list, pod.Labels)
+	budgets := Selecting(list, pod.Labels)
 	needsNoBudget := slices.Contains([]corev1.PodPhase{corev1.PodPending, corev1.PodSucceeded, corev1.PodFailed}, pod.Status.Phase)
 	if len(budgets) == 0 || needsNoBudget {
 		return guard.Budget{Read: guard.Yes}
@@ -131,7 +139,8 @@ func budgetOfEviction(list []policyv1.PodDisruptionBudget, pod *corev1.Pod) guar
 	return b
 }
 
-func selecting(list []policyv1.PodDisruptionBudget, pod labels.Set) []policyv1.PodDisruptionBudget {
+// Selecting returns the budgets whose selector matches the labels of a pod.
+func Selecting(list []policyv1.PodDisruptionBudget, pod labels.Set) []policyv1.PodDisruptionBudget {
 	return lookup.Where(list, func(pdb policyv1.PodDisruptionBudget) bool {
 		selector, err := metav1.LabelSelectorAsSelector(pdb.Spec.Selector)
 		return err == nil && selector.Matches(pod)

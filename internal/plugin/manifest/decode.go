@@ -47,7 +47,7 @@ var kinds = map[string]struct {
 // telltales are words of which a document needs one to be worth parsing.
 var telltales = []string{
 	"statefulset", "configmap", "secret", "poddisruptionbudget", "service", "networkpolicy", "certificate",
-	"volumeclaimtemplates", "clusterip",
+	"volumeclaim", "clusterip", "cronjob", "kind: namespace",
 }
 
 func (o *Objects) addDocument(d document, namespace string) {
@@ -104,8 +104,11 @@ func (o *Objects) addObject(d document, u *unstructured.Unstructured, twice []sa
 	if secret := secretMadeBy(u); secret != "" {
 		o.filledLater[id{kindSecret, namespace, secret}] = true
 	}
-	if u.GetKind() == "ServiceAccount" { // only its existence matters
+	switch u.GetKind() { // only the existence of these matters
+	case "ServiceAccount", "PersistentVolumeClaim", "CronJob":
 		o.filledLater[id{u.GetKind(), namespace, u.GetName()}] = true
+	case "Namespace":
+		o.filledLater[id{u.GetKind(), "", u.GetName()}] = true
 	}
 	kind, isKnown := kinds[u.GetKind()]
 	if !isKnown || u.GetAPIVersion() != kind.apiVersion {

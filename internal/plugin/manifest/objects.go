@@ -21,6 +21,18 @@ type Objects struct {
 	newer map[id]*entry
 }
 
+// Of lets ConfigMaps and Secrets of a cluster stand in for manifests.
+func Of(configMaps []*corev1.ConfigMap, secrets []*corev1.Secret) Objects {
+	o := Objects{byID: map[id]*entry{}}
+	for _, m := range configMaps {
+		o.add(&entry{id: id{kindConfigMap, m.Namespace, m.Name}, object: m})
+	}
+	for _, s := range secrets {
+		o.add(&entry{id: id{kindSecret, s.Namespace, s.Name}, object: s})
+	}
+	return o
+}
+
 // Notes says what was skipped although the user may expect it to count. A command prints them.
 func (o Objects) Notes() []string { return o.notes }
 

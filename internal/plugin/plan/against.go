@@ -16,7 +16,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
-	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/state/oldnames"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -100,18 +99,9 @@ func (s sides) judgeChange(ctx context.Context, one pair) (proposal, error) {
 	if newFault, _ := selectorFault(one.newer.Spec.Selector, one.newer); oldFault != "" && newFault == "" {
 		neverApplied, one.older.Spec.Selector = append(neverApplied, oldFault), one.newer.Spec.Selector
 	}
-	// The claims of a StatefulSet without pods still have the data of its members.
-	wakesUp := podspec.Replicas(one.older) == 0 && podspec.Replicas(one.newer) > 0
-	if wakesUp {
-		one.older.Spec.Replicas = one.newer.Spec.Replicas
-	}
-	c, err := s.compare(ctx, one)
+	p, c, err := s.judgeTemplates(ctx, one)
 	if err != nil {
 		return proposal{}, err
-	}
-	p := s.conclude(ctx, c, s.unchanged(ctx, one.older, len(c.proposal.PodsToReplace) > 0))
-	if wakesUp {
-		p.Changes = append(p.Changes, revisions.Change{Field: "spec.replicas", From: "0", To: fmt.Sprint(podspec.Replicas(one.newer))})
 	}
 	if len(neverApplied) > 0 && len(p.Findings) == 0 {
 		// The values of the repair count as unchanged, so only the checks for a first start judge them.
@@ -129,7 +119,14 @@ func (s sides) judgeChange(ctx context.Context, one pair) (proposal, error) {
 	for _, text := range neverApplied {
 		p.warnOfInput("--against cannot be what runs, so only the rest was compared: " + text)
 	}
-	p.judgeServices(ctx, c.change, c.observed.PodObjects)
+	pods := c.observed.PodObjects
+	if p.isAsleep && podspec.Replicas(c.change.proposed) == 0 {
+		pods = nil
+	}
+	p.judgeServices(ctx, c.change, pods)
+	p.warnOfBudgets(c.change, s.older.Budgets(p.Namespace), s.newer.Budgets(p.Namespace))
+	s.warnOfPrunedData(&p, c.change)
+	one.newer = c.change.proposed
 	s.warnOfPolicies(&p, one)
 	s.warnOfUnknownVersion(&p, one)
 	s.warnOfAbsentObjects(&p, one)
@@ -141,11 +138,25 @@ func (s sides) judgeChange(ctx context.Context, one pair) (proposal, error) {
 	return p, s.judgeDroppedServices(&p, one)
 }
 
+// judgeTemplates returns what the gates say of the change, less what they say of the older side too.
+func (s sides) judgeTemplates(ctx context.Context, one pair) (proposal, comparison, error) {
+	c, err := s.compare(ctx, one)
+	if err != nil {
+		return proposal{}, c, err
+	}
+	p := s.conclude(ctx, c, s.unchanged(ctx, one.older, c))
+	p.adviseForSleep()
+	return p, c, nil
+}
+
 // unchanged returns what the gates say of the older manifests themselves. If the change restarts the pods, so does this,
 // because some rules judge only a pod that is replaced. If it fails, everything counts as the work of the change.
-func (s sides) unchanged(ctx context.Context, older *appsv1.StatefulSet, restarts bool) proposal {
+func (s sides) unchanged(ctx context.Context, older *appsv1.StatefulSet, changed comparison) proposal {
+	if pods := changed.change.assumedPods; pods > 0 {
+		older = withReplicas(older, pods)
+	}
 	same := older.DeepCopy()
-	if restarts {
+	if restarts := len(changed.proposal.PodsToReplace) > 0; restarts {
 		metav1.SetMetaDataAnnotation(&same.Spec.Template.ObjectMeta, "restarted", "for a comparison")
 	}
 	s.newer = s.older
@@ -166,6 +177,14 @@ func (s sides) compare(ctx context.Context, one pair) (comparison, error) {
 		basis, cluster = olderFiles, offline.Running(one.older, s.older)
 	}
 	change := newChange(cluster, s.newer, cluster.Set, one.newer)
+	change.isInCluster = s.isOlderOfCluster
+	// The claims of a StatefulSet without pods still have the data of its members.
+	isAsleep := basis == olderFiles && podspec.Replicas(one.older) == 0
+	if isAsleep {
+		change.assumedPods = change.sleepingMembers(ctx)
+		cluster = offline.Running(withReplicas(one.older, change.assumedPods), s.older)
+		change.present = cluster
+	}
 	after := change.after(nil)
 	observed, err := cluster.Observe(ctx, after, after.set, s.newer)
 	if err != nil {
@@ -184,6 +203,9 @@ func (s sides) compare(ctx context.Context, one pair) (comparison, error) {
 	p := change.describe(ctx, basis, observed.Observation)
 	forecast := change.predict(observed.Observation)
 	forecast.Verdict = forecast.Verdict.Only(observed.Gates()...)
+	if p.isAsleep = isAsleep; isAsleep { // its members start together, and none has to stop
+		forecast.Verdict = forecast.Verdict.Without(guard.QuorumRemains, guard.DisruptionAllowed)
+	}
 	if basis == noPredecessor {
 		forecast.Plan, forecast.Order = guard.HealthOnly, nil
 		forecast.Verdict = guard.Judge(observed.Snapshot, guard.HealthOnly).Only(observed.Gates()...)
@@ -216,7 +238,11 @@ func judgeRemoval(set *appsv1.StatefulSet, all []pair) proposal {
 	p := newProposal(set, noSuccessor)
 	i := slices.IndexFunc(all, func(other pair) bool { return other.older == nil })
 	if i < 0 {
-		p.warn("a tool that prunes would delete it, and stop all members")
+		text := "a tool that prunes would delete it, and stop all members"
+		if deletesClaims(set, retentionOf(set).WhenDeleted) {
+			text += ". Under whenDeleted: Delete, Kubernetes would delete their claims too"
+		}
+		p.warn(text)
 		return p
 	}
 	added := all[i].newer

@@ -19,9 +19,10 @@ import (
 )
 
 // judgeImmutableFields follows ValidateStatefulSetUpdate of Kubernetes. The differences only put the answer into words.
-func (p *proposal) judgeImmutableFields(live, proposed *appsv1.StatefulSet) {
+func (p *proposal) judgeImmutableFields(c change) {
+	live, proposed := c.live, c.proposed
 	before, after := immutablePart(live), immutablePart(proposed)
-	if p.basis == liveMembers {
+	if c.isInCluster {
 		p.excuseMarksOfAdmission(before.VolumeClaimTemplates, after.VolumeClaimTemplates, lastApplied(live).Spec.VolumeClaimTemplates)
 	}
 	if equality.Semantic.DeepEqual(before, after) {

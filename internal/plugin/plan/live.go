@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -14,6 +15,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
+	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -47,11 +49,12 @@ func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, only
 			return err
 		}
 		change := newChange(in.API, files, live, set)
+		change.isInCluster = true
 		if change.isUnguarded() && only == "" {
 			skipped = append(skipped, name+" was skipped, because etcdroll does not manage it")
 			continue
 		}
-		p, err := judgeInCluster(ctx, in, change)
+		p, err := judgeInCluster(ctx, in, change, set)
 		if err != nil {
 			return plugin.WithRemedy("observe "+name, err)
 		}
@@ -71,13 +74,29 @@ func judgeFiles(ctx context.Context, c *plugin.CLI, source manifest.Source, only
 	}
 }
 
-func judgeInCluster(ctx context.Context, c *plugin.Cluster, change change) (proposal, error) {
+func judgeInCluster(ctx context.Context, c *plugin.Cluster, change change, written *appsv1.StatefulSet) (p proposal, err error) {
 	ctx, cancel := context.WithTimeout(ctx, planTimeout)
 	defer cancel()
+	if podspec.Replicas(change.live) == 0 {
+		p, err = judgeSleeping(ctx, c, change, written)
+	} else {
+		p, err = judgeRunning(ctx, c, change)
+	}
+	if err != nil {
+		return p, err
+	}
+	if budgets, err := c.API.Budgets(ctx, p.Namespace); err == nil { // otherwise the gate says that they cannot be read
+		p.warnOfBudgets(change, budgets, withBudgets(budgets, change.files.Budgets(p.Namespace)))
+	}
+	return p, nil
+}
+
+func judgeRunning(ctx context.Context, c *plugin.Cluster, change change) (proposal, error) {
 	earlier, _ := revisions.Read(ctx, c, change.live) // without the permission, all pods count as outdated
 	observer := c.Observer(change.after(earlier))
 	observer.Present = c.API
 	view, target := install.NewFunctionView(ctx, c), events.Target{Namespace: change.live.Namespace, Name: change.live.Name}
+	change.hasLockPolicy = func() bool { return view.HasLockPolicy(ctx) }
 	limited := *observer
 	if !change.isUnguarded() {
 		limited.MayReadSecret, limited.Rehearse = view.MayRead, view.Rehearses()
@@ -113,6 +132,8 @@ func judgeInCluster(ctx context.Context, c *plugin.Cluster, change change) (prop
 	p.judgeServices(ctx, change, observed.PodObjects)
 	p.recall(c.Flags, observed.Observed)
 	p.warnOfLivePolicies(ctx, c, change, observed.PodObjects)
+	p.warnOfNodes(ctx, c, change, observed.PodObjects)
+	p.judgeJobs(ctx, c, view, change, observed)
 	if p.Unguarded {
 		p.warn("nothing guards its rollout, because etcdroll does not manage it. To change that, first run: " +
 			c.Flags.PluginCommand("adopt", target.Namespace, target.Name))

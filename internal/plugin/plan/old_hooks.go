@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -65,10 +64,7 @@ func (p *proposal) excuseRemovalUnderOnDelete(c change) {
 }
 
 func risksOf(ctx context.Context, cluster observe.API, set *appsv1.StatefulSet) []guard.Risk {
-	read := func(namespace, name string) (*corev1.ConfigMap, error) {
-		return cluster.ConfigMap(ctx, namespace, name)
-	}
-	return podspec.Template(set, plugin.ConfigMapsOf(set, read)).Risks
+	return podspec.Template(set, configMapsIn(ctx, cluster, set)).Risks
 }
 
 // unreadHooks leaves out proven harm, which has no digest, and start scripts, which have another code.

@@ -8,17 +8,9 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/internal/plugin"
 )
-
-// deployers are the field managers that apply whole manifests with an ordinary update. They remove what their last
-// manifest had, also if another tool has created the StatefulSet.
-var deployers = []string{
-	"kubectl-client-side-apply", "kubectl-replace", "helm", "argocd-controller", "argocd-application-controller",
-}
 
 // withFieldsOfOthers adds to the manifest what other tools, such as Reloader or kubectl set resources, have added to
 // the pod template. An apply leaves that alone.
@@ -40,26 +32,15 @@ func withFieldsOfOthers(live, written *appsv1.StatefulSet) *appsv1.StatefulSet {
 	return set
 }
 
-// fieldSet is a part of managedFields. Its keys are f:NAME for a field, k:JSON for an item of a list, and a dot for the
-// part itself.
-type fieldSet map[string]fieldSet
-
 // ownersOfTemplate returns the fields of the managers that do not deploy the StatefulSet, and of those that deploy it
 // without server-side apply.
 func ownersOfTemplate(live *appsv1.StatefulSet) (others, deployed []fieldSet) {
-	for _, entry := range live.ManagedFields {
-		var fields fieldSet
-		if entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil {
-			continue
-		}
-		// Each whole manifest has a selector.
-		deploys := fields["f:spec"]["f:selector"] != nil || slices.Contains(deployers, entry.Manager)
-		isUndoneByFlux := plugin.IsAppliedByFlux(live) && strings.HasPrefix(entry.Manager, "kubectl")
-		switch template := fields["f:spec"]["f:template"]; {
-		case template == nil, isUndoneByFlux:
-		case !deploys:
+	for _, o := range ownersOf(live) {
+		switch template := o.fields["f:spec"]["f:template"]; {
+		case template == nil, o.isUndoneByFlux:
+		case !o.deploys:
 			others = append(others, template)
-		case entry.Operation == metav1.ManagedFieldsOperationUpdate:
+		case !o.isServerSide():
 			deployed = append(deployed, template)
 		}
 	}

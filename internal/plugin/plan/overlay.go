@@ -36,8 +36,11 @@ func afterApply(live, proposed *appsv1.StatefulSet, earlier revisions.List) *app
 			metav1.SetMetaDataAnnotation(&set.ObjectMeta, key, value)
 		}
 	}
+	if dropsSettings(live, proposed) {
+		delete(set.Annotations, events.AnnotationConfig)
+	}
 	set.Spec.Template, set.Spec.VolumeClaimTemplates = proposed.Spec.Template, proposed.Spec.VolumeClaimTemplates
-	set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: cmp.Or(proposed.Spec.UpdateStrategy.Type, live.Spec.UpdateStrategy.Type)}
+	set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: proposed.Spec.UpdateStrategy.Type}
 	if set.Spec.UpdateStrategy.Type != appsv1.OnDeleteStatefulSetStrategyType {
 		set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: live.Spec.Replicas}
 		if r := proposed.Spec.UpdateStrategy.RollingUpdate; r != nil {
@@ -48,6 +51,11 @@ func afterApply(live, proposed *appsv1.StatefulSet, earlier revisions.List) *app
 		set.Status.UpdateRevision = cmp.Or(earlierRevision(earlier, proposed), unappliedRevision)
 	}
 	return set
+}
+
+func dropsSettings(live, proposed *appsv1.StatefulSet) bool {
+	_, has := proposed.Annotations[events.AnnotationConfig]
+	return !has && historyOf(live).fateOf("metadata", "annotations", events.AnnotationConfig).takesDefault()
 }
 
 // earlierRevision finds the revision to which the manifest goes back, because the pods that still run it stay.
@@ -125,8 +133,12 @@ func (o overlay) Budgets(ctx context.Context, namespace string) ([]policyv1.PodD
 		}
 		proposed[i].Status = lookup.First(live, selectsTheSame).Status
 	}
+	return withBudgets(live, proposed), err
+}
+
+func withBudgets(present, applied []policyv1.PodDisruptionBudget) []policyv1.PodDisruptionBudget {
 	isReplaced := func(b policyv1.PodDisruptionBudget) bool {
-		return slices.ContainsFunc(proposed, func(p policyv1.PodDisruptionBudget) bool { return p.Name == b.Name })
+		return slices.ContainsFunc(applied, func(p policyv1.PodDisruptionBudget) bool { return p.Name == b.Name })
 	}
-	return append(slices.DeleteFunc(live, isReplaced), proposed...), err
+	return append(slices.DeleteFunc(slices.Clone(present), isReplaced), applied...)
 }

@@ -50,6 +50,8 @@ type proposal struct {
 	doubt string
 	// oldFindings are those of the older files themselves.
 	oldFindings []finding
+	// isAsleep says that the StatefulSet has 0 replicas before the apply, so that no rollout follows it.
+	isAsleep bool
 	// reachesNoMember says that one of the findings is only about this command.
 	reachesNoMember bool
 	// etcd is its state, if the members were asked.
@@ -130,15 +132,25 @@ func printNotes(c *plugin.CLI, notes []string, proposals []proposal) {
 
 // change is an apply of the files to one StatefulSet.
 type change struct {
-	present        plugin.API // the cluster before it
-	files          manifest.Objects
+	present plugin.API // the cluster before it
+	files   manifest.Objects
+	// proposed is the manifest, with all that the apply leaves as it is.
 	live, proposed *appsv1.StatefulSet
+	// fates has the fields of the spec that the manifest lacks.
+	fates map[string]fate
+
+	// isInCluster says that live is what a cluster has, and no file.
+	isInCluster bool
+	// assumedPods is how many pods the gates see of a StatefulSet that has 0 replicas.
+	assumedPods int32
+	// hasLockPolicy says that admission is known to protect the partition. It costs requests.
+	hasLockPolicy func() bool
 }
 
 func newChange(present plugin.API, files manifest.Objects, live, written *appsv1.StatefulSet) change {
-	proposed := withFieldsOfOthers(live, written)
+	proposed, fates := withKeptFields(live, withFieldsOfOthers(live, written))
 	differences.AddDerivedDefaults(&proposed.Spec.Template.Spec, lastApplied(live).Spec.Template.Spec)
-	return change{present: present, files: files, live: live, proposed: proposed}
+	return change{present: present, files: files, live: live, proposed: proposed, fates: fates, hasLockPolicy: func() bool { return false }}
 }
 
 func (c change) isUnguarded() bool {
@@ -154,7 +166,26 @@ func (c change) predict(observed *observe.Observation) roll.Forecast {
 
 // after returns the cluster as it would be after the change.
 func (c change) after(earlier revisions.List) overlay {
-	return overlay{API: c.present, set: afterApply(c.live, c.proposed, earlier), files: c.files}
+	live := c.live
+	if c.assumedPods > 0 {
+		live = withReplicas(live, c.assumedPods)
+	}
+	return overlay{API: c.present, set: afterApply(live, c.proposed, earlier), files: c.files}
+}
+
+// memberBefore and memberAfter read the template of each side, with the ConfigMaps of that side.
+func (c change) memberBefore(ctx context.Context, index int) podspec.Member {
+	return podspec.MemberOf(c.live, index, configMapsIn(ctx, c.present, c.live))
+}
+
+func (c change) memberAfter(ctx context.Context, index int) podspec.Member {
+	return podspec.MemberOf(c.proposed, index, configMapsIn(ctx, c.after(nil), c.proposed))
+}
+
+func configMapsIn(ctx context.Context, cluster observe.API, set *appsv1.StatefulSet) podspec.ConfigMaps {
+	return plugin.ConfigMapsOf(set, func(namespace, name string) (*corev1.ConfigMap, error) {
+		return cluster.ConfigMap(ctx, namespace, name)
+	})
 }
 
 // describe begins a proposal with all that needs no gate.
@@ -164,6 +195,10 @@ func (c change) describe(ctx context.Context, basis basis, observed *observe.Obs
 	if basis != noPredecessor {
 		p.Changes = append(p.Changes, revisions.Differences("template", c.live.Spec.Template, c.proposed.Spec.Template)...)
 		p.Changes = append(p.Changes, c.ofConfigMaps(ctx, observed.Object)...)
+		if name := c.live.Annotations[events.AnnotationConfig]; name != "" && dropsSettings(c.live, c.proposed) {
+			p.warn("the manifest drops the annotation " + events.AnnotationConfig + ", so the settings in ConfigMap " +
+				safetext.OneLine(name, 253) + " would no longer count")
+		}
 	}
 	for _, text := range c.files.UnknownFields(c.proposed) {
 		p.warnOfInput(text)
@@ -177,7 +212,8 @@ func (c change) describe(ctx context.Context, basis basis, observed *observe.Obs
 		}
 	}
 	p.judgeMetadata(c.live, c.proposed)
-	p.judgeSpec(c.live, c.proposed, observed.Snapshot)
+	p.judgeSpec(ctx, c, observed)
+	p.warnOfProbes(ctx, c, observed.Settings.Port)
 	return p
 }
 
@@ -266,7 +302,9 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 }
 
 // predictsLeader is false if nobody knows the leader, or nobody would move it.
-func (p *proposal) predictsLeader() bool { return p.basis == liveMembers && !p.Unguarded }
+func (p *proposal) predictsLeader() bool {
+	return p.basis == liveMembers && !p.Unguarded && !p.isAsleep
+}
 
 // noteOfChangeSafe returns what that gate has not checked. The gate tells it only if it passes, but it also matters if
 // the findings are waived.

@@ -93,6 +93,8 @@ func weightOf(c revisions.Change) int {
 
 func (p proposal) orderText(isShort bool) string {
 	switch pods := strings.Join(p.PodsToReplace, ", "); {
+	case p.isAsleep:
+		return pods + ", at their next start, which no gate guards"
 	case p.predictsLeader():
 		return stepsToCome(p.PodsToReplace, p.LeaderMoves)
 	case isShort && slices.Contains(p.Notes, noteOfInterruption):
@@ -205,7 +207,7 @@ func (p proposal) verdict() verdict {
 		return verdict{2, terminal.Warning, "the files show no mistake but what you have waived"}
 	case len(p.PodsToReplace) == 0:
 		return verdict{0, terminal.Plain, "no pod would be replaced"}
-	case p.basis == olderFiles:
+	case p.basis == olderFiles, p.isAsleep:
 		return verdict{1, terminal.Plain, "the files show no mistake in this change"}
 	}
 	return verdict{1, terminal.Good, "etcdroll would roll this out"}

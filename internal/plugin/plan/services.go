@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/cluster/netpolicy"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
@@ -26,6 +27,7 @@ type endpoint struct {
 	runs bool
 	// nextLabels are those of the pod that replaces it.
 	nextLabels map[string]string
+	member     podspec.Member
 }
 
 // endpoints has the first pod of the template if none runs.
@@ -36,7 +38,7 @@ func (c change) endpoints(pods []*corev1.Pod) (list []endpoint) {
 		}
 		next := netpolicy.NextLabels(pod, c.live.Spec.Template, c.proposed.Spec.Template)
 		member := podspec.MemberOf(podspec.AsTemplate(c.live, pod), i, podspec.NoConfigMaps)
-		list = append(list, endpoint{member.Exposure(), pod.Name, true, next})
+		list = append(list, endpoint{member.Exposure(), pod.Name, true, next, member})
 	}
 	if len(list) == 0 {
 		first := podspec.MemberOf(c.live, 0, podspec.NoConfigMaps).Exposure()
@@ -65,6 +67,7 @@ func (p *proposal) judgeServices(ctx context.Context, c change, running []*corev
 			p.warn(fmt.Sprintf("Service %s would not select the new pods. Check its selector", after.Name))
 		case before != nil:
 			p.warnOfLostPods(before, after, pods)
+			p.warnOfLostAddresses(before, after, pods)
 		}
 		if namesThePods && before != nil {
 			p.warnOfLostNames(before, after)
@@ -115,6 +118,58 @@ func (p *proposal) warnOfLostPods(before, after *corev1.Service, pods []endpoint
 	case len(lostLater) > 0 && !isRefused:
 		p.warn(fmt.Sprintf("Service %s would not select the new %s. Check its selector", after.Name, strings.Join(lostLater, ", ")))
 	}
+}
+
+// warnOfLostAddresses is for a Service that keeps its pods, and no longer answers where clients or peers dial it.
+func (p *proposal) warnOfLostAddresses(before, after *corev1.Service, pods []endpoint) {
+	for _, pod := range pods {
+		keepsPod := podspec.Selects(before, pod.Labels) && podspec.Selects(after, pod.Labels)
+		isTold := pod.IsServedBy(before) && !pod.IsServedBy(after)
+		if !pod.runs || !keepsPod || isTold || podspec.IsHeadless(before) {
+			continue
+		}
+		for _, port := range before.Spec.Ports {
+			if why := pod.whyPortIsLost(before, after, port); why != "" {
+				p.warn(fmt.Sprintf("Service %s would cut off whoever reaches etcd at its port %d, as soon as it is applied: %s", after.Name, port.Port, why))
+				return
+			}
+		}
+	}
+}
+
+// whyPortIsLost is "" if the port still leads to the running pod, or has never led to its etcd.
+func (e endpoint) whyPortIsLost(before, after *corev1.Service, old corev1.ServicePort) string {
+	peerURLs := podspec.ParseClientURLs(e.member.Value("listen-peer-urls").Text)
+	listens := func(port int) bool {
+		return slices.ContainsFunc(peerURLs, func(u podspec.ClientURL) bool { return u.Port == port })
+	}
+	if e.IsForClients(old) {
+		listens = e.Listens
+	} else if !listens(e.Target(old)) {
+		return ""
+	}
+	protocolOf := func(port corev1.ServicePort) corev1.Protocol { return cmp.Or(port.Protocol, corev1.ProtocolTCP) }
+	next := lookup.Find(after.Spec.Ports, func(port corev1.ServicePort) bool {
+		return port.Port == old.Port && protocolOf(port) == protocolOf(old)
+	})
+	// Each type has the addresses of the one before it.
+	types := []corev1.ServiceType{corev1.ServiceTypeClusterIP, corev1.ServiceTypeNodePort, corev1.ServiceTypeLoadBalancer}
+	oldType, newType := cmp.Or(before.Spec.Type, types[0]), cmp.Or(after.Spec.Type, types[0])
+	switch {
+	case next == nil:
+		return "it would no longer have that port"
+	case podspec.IsHeadless(after):
+		return "it would lose its IP address, which the API server allows only for a new Service"
+	case slices.Index(types, newType) < slices.Index(types, oldType):
+		return fmt.Sprintf("its type would change from %s to %s", oldType, safetext.OneLine(string(newType), 63))
+	case old.NodePort != 0 && next.NodePort != 0 && next.NodePort != old.NodePort:
+		return fmt.Sprintf("its nodePort would change from %d to %d", old.NodePort, next.NodePort)
+	}
+	target := e.Target(*next)
+	if target == e.Target(old) || listens(target) || target != 0 && e.member.SidecarMayServe(target) {
+		return ""
+	}
+	return "etcd does not listen for them on the targetPort " + safetext.OneLine(cmp.Or(next.TargetPort.StrVal, fmt.Sprint(target)), 63)
 }
 
 func (p *proposal) warnOfLostNames(before, after *corev1.Service) {

@@ -21,6 +21,7 @@ type sides struct {
 	flags            plugin.ClusterFlags
 	guessesNamespace bool // neither -n nor a StatefulSet names one
 	waives           bool
+	isOlderOfCluster bool
 }
 
 // readSides reads no kubeconfig, so that the verdict is the same on each machine. An object without a namespace gets

@@ -10,7 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
+	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
+	"github.com/etcdroll/etcdroll/internal/plugin/volumes"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -79,6 +81,23 @@ func (s sides) warnOfAbsentObjects(p *proposal, one pair) {
 	}
 	if len(added) > 0 {
 		p.warn("the StatefulSet now needs " + strings.Join(added, ", ") + ", which the files lack. Make sure that the cluster has it")
+	}
+}
+
+// warnOfPrunedData is for the objects whose deletion deletes the data of the members.
+func (s sides) warnOfPrunedData(p *proposal, c change) {
+	check := func(kind, namespace, name string) {
+		if s.older.Creates(kind, namespace, name) && !s.newer.Creates(kind, namespace, name) {
+			p.warn("only --against has " + kind + " " + name + ". If your tool prunes it, members lose their volumes")
+		}
+	}
+	check("Namespace", "", p.Namespace)
+	claims := sets.New[string]()
+	for i := range max(plugin.ReadSet(c.proposed).PodCount(), int(c.assumedPods)) {
+		claims.Insert(volumes.ClaimsOf(podspec.MemberOf(c.proposed, i, podspec.NoConfigMaps))...)
+	}
+	for _, name := range sets.List(claims) {
+		check("PersistentVolumeClaim", p.Namespace, name)
 	}
 }
 
