@@ -21,6 +21,8 @@ rules:
 # To check that clients and peers would reach the new pods.
 - {apiGroups: [""], resources: [services], verbs: [list]}
 - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list]}
+# To check that the hooks exist.
+- {apiGroups: [batch], resources: [cronjobs], verbs: [get]}
 # Leave this out if CI runs in the cluster, and can connect to the members.
 - {apiGroups: [""], resources: [pods/portforward], verbs: [get, create], resourceNames: [etcd-0, etcd-1, etcd-2]}
 # Only for TLS or passwords: the same Secrets as in the chart value secrets.
