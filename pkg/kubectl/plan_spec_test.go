@@ -296,7 +296,9 @@ func TestANewNumberOfReplicasIsFollowedToTheMembersAndTheirClaims(t *testing.T) 
 		newer, older string
 		want         outcome
 	}{
-		"a stop":                     {with(three, "replicas: 0"), with(), outcome{warning: "stops all members"}},
+		"a stop": {with(three, "replicas: 0"), with(), outcome{warning: "stops all members"}},
+		"a stop without volumes": {with(three, "replicas: 0", "=/var/lib/etcd", "=/tmp"), with("=/var/lib/etcd", "=/tmp"),
+			outcome{warning: "data goes with their pods"}},
 		"a stop that deletes claims": {with(three, "replicas: 0"+deletes), with(), outcome{finding: "ClaimsDeleted"}},
 		"a stop that retains again":  {with(three, "replicas: 0"), with(three, three+deletes), outcome{warning: "stops all members"}},
 		"a member loses its claim":   {with(three, "replicas: 2"+deletes), with(three, three+deletes), outcome{finding: "ClaimsDeleted"}},
@@ -351,6 +353,25 @@ func TestASleepingStatefulSetIsJudgedByItsTemplatesAndNotByItsHealth(t *testing.
 		if out := cluster.out.String(); test.want.finding == "DataMoves" && (!strings.Contains(out, "restore-a-snapshot") || strings.Contains(out, "waive")) {
 			t.Errorf("%s: the remedy must name the way for a restore, and no flag that needs --against: %s", name, out)
 		}
+	}
+}
+
+func TestASleepingStatefulSetIsComparedWithWhatItsMembersLastRan(t *testing.T) {
+	asleep := withSpec(t, "replicas: 0")
+	moved := withEtcd(func(c *corev1.Container) { c.Args[0] = "--data-dir=/var/lib/etcd/other" })
+	for manifest, want := range map[string]outcome{asManifest(moved): {finding: "DataMoves"}, asManifest(asleep): {}, asManifest(): {}} {
+		live := appliedByKubectl(asleep, moved)
+		live.Spec.UpdateStrategy.RollingUpdate.Partition = new(int32(0))
+		live.Status.CurrentRevision, live.Status.UpdateRevision = newRevision, newRevision
+		want.check(t, manifest, inCluster(t, newTestCluster(live, revision(oldRevision, 1), revision(newRevision, 2, moved)), manifest))
+	}
+}
+
+func TestNoOtherObjectCanClearTheStrategyRecreate(t *testing.T) {
+	cluster := newTestCluster(withPods(newStatefulSet(markConverged), oldRevision)...)
+	_, findings := propose(t, cluster, asManifest(withArguments("--log-level=debug"), withSpec(t, "updateStrategy: {type: Recreate}")))
+	if out := cluster.out.String(); findings != "StatefulSetSupported" || !strings.Contains(out, `"final": true`) {
+		t.Error(out)
 	}
 }
 

@@ -147,6 +147,15 @@ func TestPlanWarnsOfAServiceThatNoLongerAnswersWhereItIsDialled(t *testing.T) {
 	}
 }
 
+func TestAServiceKeepsATypeThatItsManifestNeverHad(t *testing.T) {
+	for applied, warning := range map[string]string{`{"spec":{"type":"LoadBalancer"}}`: "to ClusterIP", `{"spec":{}}`: ""} {
+		live := clientService(t, "app: etcd", "port: 2379")
+		live.Spec.Type, live.Annotations = corev1.ServiceTypeLoadBalancer, map[string]string{corev1.LastAppliedConfigAnnotation: applied}
+		cluster := newTestCluster(append(withPods(newStatefulSet(markConverged), oldRevision), live)...)
+		outcome{warning: warning}.check(t, applied, inCluster(t, cluster, asManifest()+serviceManifest("app: etcd", "port: 2379")))
+	}
+}
+
 func TestPlanWarnsOfAProtectionOrAVolumeThatTheFilesLose(t *testing.T) {
 	budget := func(app, limit string) string {
 		return "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: b}, spec: {selector: {matchLabels: {app: " + app + "}}, " + limit + "}}"

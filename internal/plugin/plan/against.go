@@ -152,9 +152,7 @@ func (s sides) judgeTemplates(ctx context.Context, one pair) (proposal, comparis
 // unchanged returns what the gates say of the older manifests themselves. If the change restarts the pods, so does this,
 // because some rules judge only a pod that is replaced. If it fails, everything counts as the work of the change.
 func (s sides) unchanged(ctx context.Context, older *appsv1.StatefulSet, changed comparison) proposal {
-	if pods := changed.change.assumedPods; pods > 0 {
-		older = withReplicas(older, pods)
-	}
+	older = cmp.Or(changed.change.awake, older)
 	same := older.DeepCopy()
 	if restarts := len(changed.proposal.PodsToReplace) > 0; restarts {
 		metav1.SetMetaDataAnnotation(&same.Spec.Template.ObjectMeta, "restarted", "for a comparison")
@@ -181,9 +179,8 @@ func (s sides) compare(ctx context.Context, one pair) (comparison, error) {
 	// The claims of a StatefulSet without pods still have the data of its members.
 	isAsleep := basis == olderFiles && podspec.Replicas(one.older) == 0
 	if isAsleep {
-		change.assumedPods = change.sleepingMembers(ctx)
-		cluster = offline.Running(withReplicas(one.older, change.assumedPods), s.older)
-		change.present = cluster
+		cluster = offline.Running(change.asAwake(ctx, s.lastRun), s.older)
+		change.present, change.awake = cluster, cluster.Set
 	}
 	after := change.after(nil)
 	observed, err := cluster.Observe(ctx, after, after.set, s.newer)

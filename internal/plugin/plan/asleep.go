@@ -13,6 +13,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/etcd/quorum"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -28,15 +29,23 @@ func withReplicas(set *appsv1.StatefulSet, replicas int32) *appsv1.StatefulSet {
 	return set
 }
 
-// sleepingMembers guesses how many members have their data in the claims.
-func (c change) sleepingMembers(ctx context.Context) int32 {
+// asAwake has to guess how many members have their data in the claims. lastRun may be nil.
+func (c change) asAwake(ctx context.Context, lastRun *revisions.Revision) *appsv1.StatefulSet {
 	const usual = 3
-	return int32(cmp.Or(podspec.Replicas(c.proposed), len(initialMembers(c.memberBefore(ctx, 0))), usual))
+	set := withReplicas(c.live, int32(cmp.Or(podspec.Replicas(c.proposed), len(initialMembers(c.memberBefore(ctx, 0))), usual)))
+	if lastRun != nil {
+		set.Spec.Template = lastRun.Template
+	}
+	return set
 }
 
 // judgeSleeping lets the objects of the cluster stand in for older manifests, because there is no member to ask.
 func judgeSleeping(ctx context.Context, cluster *plugin.Cluster, c change, written *appsv1.StatefulSet) (proposal, error) {
-	s := sides{newer: c.files, older: objectsOf(ctx, cluster, c), flags: cluster.Flags, isOlderOfCluster: true}
+	s := sides{newer: c.files, flags: cluster.Flags, isOlderOfCluster: true}
+	// The template in the cluster may be a mistake that no member has run yet, or one that this change reverts.
+	earlier, _ := revisions.Read(ctx, cluster, c.live)
+	s.lastRun = earlier[c.live.Annotations[events.AnnotationConvergedRevision]]
+	s.older = objectsOf(ctx, cluster, c.live, c.proposed, c.asAwake(ctx, s.lastRun))
 	one := pair{newer: written, older: c.live}
 	p, _, err := s.judgeTemplates(ctx, one)
 	if err != nil {
@@ -53,10 +62,10 @@ func judgeSleeping(ctx context.Context, cluster *plugin.Cluster, c change, writt
 }
 
 // objectsOf leaves out what cannot be read, which then counts as not checked.
-func objectsOf(ctx context.Context, cluster *plugin.Cluster, c change) manifest.Objects {
+func objectsOf(ctx context.Context, cluster *plugin.Cluster, sets ...*appsv1.StatefulSet) manifest.Objects {
 	var configMaps []*corev1.ConfigMap
 	var secrets []*corev1.Secret
-	for _, set := range []*appsv1.StatefulSet{c.live, c.proposed} {
+	for _, set := range sets {
 		names := podspec.UsedObjects("ConfigMap", &set.Spec.Template.Spec)
 		if settings := set.Annotations[events.AnnotationConfig]; settings != "" {
 			names = append(names, settings)
@@ -80,7 +89,7 @@ func (p *proposal) adviseForSleep() {
 	if !p.isAsleep {
 		return
 	}
-	p.Notes = append(p.Notes, "the StatefulSet has 0 replicas, so its template was judged as if its members still ran it")
+	p.Notes = append(p.Notes, "the StatefulSet has 0 replicas, so the change was judged as if its members still ran")
 	for i, f := range p.Findings {
 		// The gates never see this change, so there is nothing to override.
 		p.Findings[i].Overridable = false

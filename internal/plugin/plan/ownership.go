@@ -12,7 +12,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 )
 
-// This file reads from a StatefulSet who has written its fields, and so what an apply does to one that the manifest lacks.
+// This file reads from an object who has written its fields, and so what an apply does to one that the manifest lacks.
 
 // deployers are the field managers that apply whole manifests with an ordinary update. They remove what their last
 // manifest had, also if another tool has created the StatefulSet.
@@ -47,8 +47,8 @@ type owner struct {
 
 func (o owner) isServerSide() bool { return o.Operation == metav1.ManagedFieldsOperationApply }
 
-func ownersOf(live *appsv1.StatefulSet) (list []owner) {
-	for _, entry := range live.ManagedFields {
+func ownersOf(live metav1.Object) (list []owner) {
+	for _, entry := range live.GetManagedFields() {
 		o := owner{ManagedFieldsEntry: entry}
 		if entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &o.fields) != nil {
 			continue
@@ -82,7 +82,7 @@ const (
 
 func (f fate) takesDefault() bool { return f == dropped || f == probablyDropped }
 
-// history is what a StatefulSet shows of the manifest from which it was last deployed.
+// history is what a StatefulSet or a Service shows of the manifest from which it was last deployed.
 type history struct {
 	deployer owner // the zero value if managedFields show none
 	others   []owner
@@ -90,7 +90,7 @@ type history struct {
 }
 
 // historyOf takes the tool that has deployed last for the one that deploys next.
-func historyOf(live *appsv1.StatefulSet) (h history) {
+func historyOf(live metav1.Object) (h history) {
 	owners, latest := ownersOf(live), -1
 	for i, o := range owners {
 		if o.deploys && !o.isUndoneByFlux && (latest < 0 || o.succeeds(owners[latest])) {
@@ -102,7 +102,7 @@ func historyOf(live *appsv1.StatefulSet) (h history) {
 		h.others = slices.Delete(owners, latest, latest+1)
 	}
 	if h.deployer.Manager != "helm" { // Helm leaves the annotation of an earlier kubectl apply as it is
-		_ = json.Unmarshal([]byte(live.Annotations[corev1.LastAppliedConfigAnnotation]), &h.applied)
+		_ = json.Unmarshal([]byte(live.GetAnnotations()[corev1.LastAppliedConfigAnnotation]), &h.applied)
 	}
 	return h
 }

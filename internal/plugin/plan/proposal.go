@@ -141,8 +141,8 @@ type change struct {
 
 	// isInCluster says that live is what a cluster has, and no file.
 	isInCluster bool
-	// assumedPods is how many pods the gates see of a StatefulSet that has 0 replicas.
-	assumedPods int32
+	// awake is live as its members last ran, and as the gates see it; nil unless live has 0 replicas.
+	awake *appsv1.StatefulSet
 	// hasLockPolicy says that admission is known to protect the partition. It costs requests.
 	hasLockPolicy func() bool
 }
@@ -166,11 +166,7 @@ func (c change) predict(observed *observe.Observation) roll.Forecast {
 
 // after returns the cluster as it would be after the change.
 func (c change) after(earlier revisions.List) overlay {
-	live := c.live
-	if c.assumedPods > 0 {
-		live = withReplicas(live, c.assumedPods)
-	}
-	return overlay{API: c.present, set: afterApply(live, c.proposed, earlier), files: c.files}
+	return overlay{API: c.present, set: afterApply(cmp.Or(c.awake, c.live), c.proposed, earlier), files: c.files}
 }
 
 // memberBefore and memberAfter read the template of each side, with the ConfigMaps of that side.
@@ -265,6 +261,8 @@ func (p *proposal) addForecast(flags plugin.ClusterFlags, observed *observe.Obse
 		if !canOverrideNow {
 			f.Override = ""
 		}
+		// Under Recreate, Kubernetes stops all members at once, so a tool must not wait for the gate to hold the change.
+		f.Final = f.Final || f.Gate == guard.StatefulSetSupported && observed.Set.Strategy == guard.StrategyUnknown
 		p.Findings = append(p.Findings, f)
 	}
 	remarks, replacesPods := observed.Remarks()

@@ -32,7 +32,7 @@ func (p *proposal) judgeReplicas(ctx context.Context, c change, now guard.Snapsh
 	case before == 0:
 		p.warnOfWake(ctx, c)
 	case after == 0:
-		p.judgeStop(c)
+		p.judgeStop(ctx, c)
 	case after < before:
 		p.judgeFewerPods(ctx, c, listed)
 	default:
@@ -41,13 +41,17 @@ func (p *proposal) judgeReplicas(ctx context.Context, c change, now guard.Snapsh
 }
 
 // judgeStop takes 0 replicas to be on purpose.
-func (p *proposal) judgeStop(c change) {
+func (p *proposal) judgeStop(ctx context.Context, c change) {
 	if deletesClaims(c.proposed, retentionOf(c.proposed).WhenScaled) {
 		p.find("ClaimsDeleted", "first set persistentVolumeClaimRetentionPolicy.whenScaled to Retain",
 			"with 0 replicas and whenScaled: Delete, Kubernetes would delete the claims of all members, and with them their data")
 		return
 	}
-	p.warn("with 0 replicas, Kubernetes stops all members of this StatefulSet")
+	text := "with 0 replicas, Kubernetes stops all members of this StatefulSet"
+	if c.memberBefore(ctx, 0).Files().Ephemeral {
+		text += ". Their data goes with their pods, because no persistent volume has it"
+	}
+	p.warn(text)
 }
 
 func (p *proposal) judgeFewerPods(ctx context.Context, c change, listed []guard.Peer) {

@@ -59,6 +59,7 @@ func (p *proposal) judgeServices(ctx context.Context, c change, running []*corev
 	}
 	for _, after := range proposed {
 		before, namesThePods := present[after.Name], after.Name == c.proposed.Spec.ServiceName
+		after = withKeptFieldsOf(before, after)
 		isFatal := namesThePods && selectsNoPodAnyMore(before, after, pods)
 		switch {
 		case isFatal && pods[0].runs:
@@ -73,6 +74,21 @@ func (p *proposal) judgeServices(ctx context.Context, c change, running []*corev
 			p.warnOfLostNames(before, after)
 		}
 	}
+}
+
+// withKeptFieldsOf adds what the cluster shows that another tool has set, so that an apply leaves it. before may be nil.
+func withKeptFieldsOf(before, written *corev1.Service) *corev1.Service {
+	if before == nil {
+		return written
+	}
+	after, h := written.DeepCopy(), historyOf(before)
+	if after.Spec.Type == "" && h.fateOf("spec", "type") == kept {
+		after.Spec.Type = before.Spec.Type
+	}
+	if !after.Spec.PublishNotReadyAddresses && h.fateOf("spec", "publishNotReadyAddresses") == kept {
+		after.Spec.PublishNotReadyAddresses = before.Spec.PublishNotReadyAddresses
+	}
+	return after
 }
 
 // selectsNoPodAnyMore is false if the members have done without the Service so far. before is nil for a new one.

@@ -20,8 +20,8 @@ func (p *proposal) warnOfProbes(ctx context.Context, c change, clientPort int) {
 		return
 	}
 	before, after := c.memberBefore(ctx, 0), c.memberAfter(ctx, 0)
-	if c.assumedPods > 0 {
-		before.Set, after.Set = withReplicas(before.Set, c.assumedPods), withReplicas(after.Set, c.assumedPods)
+	if c.awake != nil {
+		before.Set, after.Set = c.awake, withReplicas(after.Set, *c.awake.Spec.Replicas)
 	}
 	oldPort := clientPort
 	if ports := before.Exposure().ClientPorts; len(ports) > 0 && !slices.Contains(ports, clientPort) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
+	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 )
 
 // sides are the files of -f and of --against.
@@ -21,7 +22,10 @@ type sides struct {
 	flags            plugin.ClusterFlags
 	guessesNamespace bool // neither -n nor a StatefulSet names one
 	waives           bool
+
+	// These are for a StatefulSet with 0 replicas in a cluster, whose objects stand in for the older files.
 	isOlderOfCluster bool
+	lastRun          *revisions.Revision // of its last finished rollout; nil if that is not known
 }
 
 // readSides reads no kubeconfig, so that the verdict is the same on each machine. An object without a namespace gets

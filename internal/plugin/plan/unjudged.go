@@ -93,7 +93,7 @@ func (s sides) warnOfPrunedData(p *proposal, c change) {
 	}
 	check("Namespace", "", p.Namespace)
 	claims := sets.New[string]()
-	for i := range max(plugin.ReadSet(c.proposed).PodCount(), int(c.assumedPods)) {
+	for i := range plugin.ReadSet(cmp.Or(c.awake, c.live)).PodCount() {
 		claims.Insert(volumes.ClaimsOf(podspec.MemberOf(c.proposed, i, podspec.NoConfigMaps))...)
 	}
 	for _, name := range sets.List(claims) {
