@@ -9,8 +9,20 @@ export interface Manifest {
     resourceVersion?: string;
     labels?: Record<string, string>;
     annotations?: Record<string, string>;
+    managedFields?: Owner[];
   };
-  spec?: { selector?: object; serviceName?: string; updateStrategy?: { rollingUpdate?: { partition?: number } } };
+  spec?: { replicas?: number; selector?: object; serviceName?: string; updateStrategy?: { rollingUpdate?: { partition?: number } } };
+}
+
+/** An entry of managedFields. */
+interface Owner {
+  manager?: string;
+  operation?: string;
+  fieldsV1?: FieldSet;
+}
+
+interface FieldSet {
+  [key: string]: FieldSet | undefined;
 }
 
 /**
@@ -48,10 +60,42 @@ export function planned(outputs: Manifest, live: Manifest): { set: Manifest; isC
   const changesMetadata = isCurrent && !isDeepStrictEqual(marksOf(outputs), marksOf(live));
   const isChanged = changesSpec || changesMetadata;
   const set = structuredClone(isChanged ? outputs : live);
-  const rolling = set.spec?.updateStrategy?.rollingUpdate;
-  // During a step, a dry run shows the partition that etcdroll has lowered. That is no fault of the program.
-  if (rolling && rolling.partition === live.spec?.updateStrategy?.rollingUpdate?.partition) {
-    delete rolling.partition;
-  }
+  keepOwnPartition(set, live);
   return { set, isChanged };
+}
+
+function owns({ fieldsV1 }: Owner, ...path: string[]): boolean {
+  return path.reduce((fields, name) => fields?.[`f:${name}`], fieldsV1?.["f:spec"]) !== undefined;
+}
+
+/**
+ * A dry run mixes the program's partition with defaults, and with one that etcdroll has lowered for a step. The plugin
+ * must get the program's own: it takes a lowered one for a mistake, and a missing one for a dropped lock.
+ */
+function keepOwnPartition({ metadata, spec }: Manifest, live: Manifest): void {
+  const strategy = spec?.updateStrategy;
+  const rolling = strategy?.rollingUpdate;
+  if (!spec || !strategy || rolling?.partition === undefined) {
+    return;
+  }
+  const owners = metadata?.managedFields ?? [];
+  const partition = ["updateStrategy", "rollingUpdate", "partition"];
+  // With server-side apply, the provider owns exactly what the program has. A patch has no selector.
+  const program = owners.find((owner) => owner.operation === "Apply" && owner.manager?.startsWith("pulumi") && owns(owner, "selector"));
+  if (program) {
+    if (!owns(program, "updateStrategy")) {
+      delete spec.updateStrategy;
+    } else if (!owns(program, "updateStrategy", "rollingUpdate")) {
+      delete strategy.rollingUpdate;
+    } else if (!owns(program, ...partition)) {
+      delete rolling.partition;
+    }
+    return;
+  }
+  // With client-side apply, only a new value is known to be the program's. Any other stands for the lock that etcdroll
+  // keeps, also if its step has ended since the dry run.
+  const isOfEtcdroll = owners.some((owner) => owner.manager === "etcdroll" && owns(owner, ...partition));
+  if (isOfEtcdroll || rolling.partition === live.spec?.updateStrategy?.rollingUpdate?.partition) {
+    rolling.partition = Math.max(rolling.partition, live.spec?.replicas ?? 0);
+  }
 }

@@ -46,7 +46,7 @@ function statefulSet(metadata: object = {}, partition = 3, image: pulumi.Input<s
   return {
     metadata: { name: "etcd", namespace: "prod", labels: { "etcdroll.dev/managed": "true" }, annotations, ...metadata },
     spec: {
-      selector: {}, serviceName: "etcd", updateStrategy: { rollingUpdate: { partition } },
+      replicas: 3, selector: {}, serviceName: "etcd", updateStrategy: { rollingUpdate: { partition } },
       template: { spec: { containers: [{ name: "etcd", image }] } },
     },
   };
@@ -290,12 +290,22 @@ test("the plugin gets the new settings, and what the component patches", async (
   assert.match(settings?.data?.["config.yaml"] ?? "", /cooldownSeconds: 9/);
 });
 
+const ownsPartition = { "f:updateStrategy": { "f:rollingUpdate": { "f:partition": {} } } };
+const dryRunOwnedBy = (manager: string, operation: string, fields: object) => (
+  { generation: 8, resourceVersion: "69", managedFields: [{ manager, operation, fieldsV1: { "f:spec": fields } }] }
+);
+const serverSide = (fields: object) => dryRunOwnedBy("pulumi-kubernetes-1a2b", "Apply", { "f:selector": {}, ...fields });
+
 for (const [name, metadata, partition, want] of [
   ["the inputs", {}, 2, { image: "new", partition: 2 }],
-  ["a dry run that keeps the partition", { generation: 8, resourceVersion: "69" }, 2, { image: "new", partition: undefined }],
+  ["a dry run that keeps the partition", { generation: 8, resourceVersion: "69" }, 2, { image: "new", partition: 3 }],
   ["a dry run that lowers it", { generation: 8, resourceVersion: "70" }, 0, { image: "new", partition: 0 }],
-  ["a dry run for the metadata", { generation: 7, resourceVersion: "70", labels: { team: "db" } }, 2, { image: "new", partition: undefined }],
-  ["the state of an earlier update", { generation: 1, resourceVersion: "10" }, 0, { image: "old", partition: undefined }],
+  ["a dry run from the step before", dryRunOwnedBy("etcdroll", "Update", ownsPartition), 1, { image: "new", partition: 3 }],
+  ["a server-side dry run with the program's partition", serverSide(ownsPartition), 2, { image: "new", partition: 2 }],
+  ["a server-side dry run without a strategy", serverSide({}), 0, { image: "new", partition: undefined }],
+  ["a server-side dry run with only a type", serverSide({ "f:updateStrategy": { "f:type": {} } }), 2, { image: "new", partition: undefined }],
+  ["a dry run for the metadata", { generation: 7, resourceVersion: "70", labels: { team: "db" } }, 2, { image: "new", partition: 3 }],
+  ["the state of an earlier update", { generation: 1, resourceVersion: "10" }, 0, { image: "old", partition: 3 }],
 ] as const) {
   test(`during a step, the plugin gets ${JSON.stringify(want)} if the outputs are ${name}`, async () => {
     pluginAnswers(recorded("nodes"), 0);
