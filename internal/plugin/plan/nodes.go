@@ -61,7 +61,8 @@ func (p *proposal) warnOfNodes(ctx context.Context, cluster *plugin.Cluster, c c
 	}
 	switch {
 	case len(homeless) > 0:
-		p.warn(fmt.Sprintf("no node fits the new %s (%s). Correct the template, or add nodes, unless an autoscaler does", strings.Join(homeless, ", "), why))
+		p.warn(fmt.Sprintf("no node fits the new %s (%s). Correct the template, or add nodes, unless an autoscaler does",
+			strings.Join(homeless, ", "), why))
 	case next.crowdsQuorum() && (losesANode || !old.crowdsQuorum()):
 		usable := slices.Compact(slices.Sorted(slices.Values(slices.Concat(next...))))
 		p.warn(fmt.Sprintf("one node would hold the quorum, because the template and the volumes leave the members too few nodes (%s). "+

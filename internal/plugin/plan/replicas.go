@@ -79,7 +79,8 @@ func (p *proposal) judgeFewerPods(ctx context.Context, c change, listed []guard.
 	if losesClaims {
 		pods += ", and under whenScaled: Delete the claims too"
 	}
-	p.warn("with fewer replicas, Kubernetes deletes " + pods + ". That does not change etcd's member list, unless a script does (" + removeAMember + ")")
+	p.warn("with fewer replicas, Kubernetes deletes " + pods +
+		". That does not change etcd's member list, unless a script does (" + removeAMember + ")")
 }
 
 func (p *proposal) judgeMorePods(ctx context.Context, c change, listed []guard.Peer) {
@@ -92,7 +93,8 @@ func (p *proposal) judgeMorePods(ctx context.Context, c change, listed []guard.P
 		mayJoin := !name.Known || len(founders) == 0 || slices.Contains(founders, name.Text)
 		if !mayJoin && !hasStarted && !c.mayAddMembers(ctx, m) {
 			p.find("PodsJoinNoCluster", "keep the replicas, and add one member at a time ("+addMembers+")",
-				"with %d replicas, the added %s would not start, because --initial-cluster lacks it, and no script adds members", after.Replicas, after.PodName(i))
+				"with %d replicas, the added %s would not start, because --initial-cluster lacks it, and no script adds members",
+				after.Replicas, after.PodName(i))
 			return
 		}
 	}
