@@ -77,7 +77,7 @@ func (p *proposal) judgeFewerPods(ctx context.Context, c change, listed []guard.
 		return
 	}
 	if losesClaims {
-		pods += ", and under whenScaled: Delete the claims too"
+		pods += ", and the claims too, because of whenScaled: Delete"
 	}
 	p.warn("with fewer replicas, Kubernetes deletes " + pods +
 		". That does not change etcd's member list, unless a script does (" + removeAMember + ")")
