@@ -124,6 +124,8 @@ type Pod struct {
 	NodeDrained  bool // a tool drains the node now, or will soon; read only for evictions
 	NodeSilent   bool // not Ready only because its node does not report
 
+	Grace time.Duration // its terminationGracePeriodSeconds, which includes the preStop hook
+
 	SidecarFails bool // something else keeps the pod unready, and the etcd container has no trouble of its own
 	FirstRun     bool // the running etcd container has never been restarted
 
@@ -140,6 +142,17 @@ func (p Pod) Usable() bool { return p.Exists && p.Owned && !p.Terminating && p.R
 
 // Missing says that the pod does not exist or is terminating.
 func (p Pod) Missing() bool { return !p.Exists || p.Terminating }
+
+// stopSlack is how long a kubelet may need after the grace period to report that a pod has stopped.
+const stopSlack = 30 * time.Second
+
+// StuckAt is from when a terminating pod counts as stuck. Before that, neither a halt nor a diagnosis blames it or its node.
+func (p Pod) StuckAt() time.Time {
+	if p.HeldBy != "" {
+		return p.StopsBy
+	}
+	return p.StopsBy.Add(stopSlack)
+}
 
 // UpSince is when the pod became Ready, or when its container last restarted if that was
 // later. Both times come from the clock of the node, which may be slow. So the result is

@@ -34,6 +34,9 @@ func Pod(pod *corev1.Pod, owner types.UID) guard.Pod {
 		ReadyChanged: pod.CreationTimestamp.Time, // if the condition Ready has no time
 		Node:         pod.Spec.NodeName,
 	}
+	if grace := pod.Spec.TerminationGracePeriodSeconds; grace != nil {
+		p.Grace = time.Duration(*grace) * time.Second
+	}
 	if p.Terminating {
 		p.StopsBy = pod.DeletionTimestamp.Time
 	}

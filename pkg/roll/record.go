@@ -44,8 +44,8 @@ type Step struct {
 	Started          time.Time `json:"started"`
 	PartitionChanged bool      `json:"locked,omitempty"` // the partition has changed since the write, so Kubernetes may no longer replace the pod
 
-	// If the new pod is slow to appear; see view.awaitCreation.
-	GoneAt   time.Time `json:"goneAt,omitzero"`   // when etcdroll saw that neither pod exists
+	// If the new pod is slow to appear; see view.awaitCreation and Record.noteSlowStop.
+	GoneAt   time.Time `json:"goneAt,omitzero"`   // since when the old pod is known to be gone
 	LockedAt time.Time `json:"lockedAt,omitzero"` // when it locked, although Kubernetes was free to create the pod
 
 	// For StepMove: the old leader, the new leader, and the index of the new leader.

@@ -46,6 +46,7 @@ func (r Record) updated(o Observed) Record {
 	r.noteLag(o.Snapshot)
 	r.noteRemarks(o)
 	r.DNSCacheSeconds = cmp.Or(int(o.DNS.CacheTime.Seconds()), r.DNSCacheSeconds)
+	r.noteSlowStop(o)
 	r.endReplacement(o)
 	r.noteOldVersion(o)
 	if r.Asleep && o.Set.Replicas > 0 && o.Set.StatusCurrent() {

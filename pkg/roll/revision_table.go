@@ -92,10 +92,10 @@ func (v *view) stepNeedsTarget() bool {
 }
 
 // evictionUnderWay keeps the revision that the gates have judged for the evicted pod. The record has the eviction until a
-// new pod is Ready, which may never be, so it counts only for as long as a pod may take to start.
+// new pod is Ready, which may never be, so it counts only for as long as a pod may take to stop and start.
 func (v *view) evictionUnderWay() bool {
 	e := v.rec.Eviction
-	isRecent := e != nil && v.since(e.At) < v.o.Limits.ReadyTimeout
+	isRecent := e != nil && v.o.Now.Before(e.ReadyDeadline(v.o.Snapshot))
 	return isRecent && (v.o.Pod(e.Index).Missing() || v.o.Pod(e.Index).UID == e.PodUID)
 }
 

@@ -22,7 +22,7 @@ func evictingPod(v *view) (Decision, bool) {
 	case !v.o.OnlyMetadata && !v.o.Pod(e.Index).Exists && v.o.heldBack(e.Index):
 		// Kubernetes creates the new pod only when a lower one is Ready, which may take a repair. The gates see both pods.
 		return Decision{}, false
-	case e.hasBegun(v.o.Snapshot) && (v.since(e.At) >= v.o.Limits.ReadyTimeout || v.o.Pod(e.Index).Trouble != guard.NoTrouble):
+	case e.hasBegun(v.o.Snapshot) && (!v.o.Now.Before(e.ReadyDeadline(v.o.Snapshot)) || v.o.Pod(e.Index).Trouble != guard.NoTrouble):
 		return Decision{}, false // other rules report why the new pod is not Ready
 	case (v.rec.openMove().From != 0 || runsUnready(v.o.Pod(e.Index))) && !v.o.Probed:
 		return v.readFirst(Members), true // for the result of a move, or to see whether an unready pod is back

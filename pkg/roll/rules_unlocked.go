@@ -57,8 +57,8 @@ func (v *view) anotherPodAtRisk() bool {
 
 // foundUnlocked locks a StatefulSet whose partition etcdroll did not lower. The StatefulSet
 // may be new to etcdroll, or another tool changed the partition. If a pod is missing, a lock could
-// bring back its old revision. So foundUnlocked first waits for the pod, but not longer than
-// ReadyTimeout. StepAwaitMissingPod records when this wait began.
+// bring back its old revision. So foundUnlocked first waits for the pod, but only until
+// ReadyDeadline. StepAwaitMissingPod records when this wait began.
 func (v *view) foundUnlocked() Decision {
 	if v.canLock() {
 		message := fmt.Sprintf("the StatefulSet was unlocked, with partition %d", v.o.Set.Partition)
@@ -127,7 +127,7 @@ func (v *view) waitForPod(step Step, checkAgainAfter time.Duration) Decision {
 	case !v.late(step):
 		return v.waitUntilLate(ReasonPodMissing, step.Index, checkAgainAfter, name+" is being replaced")
 	case pod.Exists:
-		d := v.halt(ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q after %s (finalizers that hold it: %s)",
+		d := v.halt(ReasonPodStuckTerminating, step.Index, fmt.Sprintf("%s is still terminating on node %q, %s after its grace period (finalizers that hold it: %s)",
 			name, pod.Node, v.o.Limits.ReadyTimeout, cmp.Or(pod.HeldBy, "none")))
 		d.Write.Record.PassingHalt = true
 		return d

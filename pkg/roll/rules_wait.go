@@ -174,7 +174,7 @@ func (v *view) notReady(step Step, pod guard.Pod) Decision {
 	case guard.CrashLoop, guard.ImageTrouble, guard.ConfigTrouble:
 		reason = ReasonPodBroken
 	}
-	d := v.halt(reason, step.Index, fmt.Sprintf("%s is not Ready %s after its replacement began: %s", name, v.o.Limits.ReadyTimeout, cmp.Or(pod.Detail, "no reason given")))
+	d := v.halt(reason, step.Index, fmt.Sprintf("%s is not Ready %s after its creation: %s", name, v.o.Limits.ReadyTimeout, cmp.Or(pod.Detail, "no reason given")))
 	betweenCrashes := !pod.FirstRun && pod.Started.After(pod.Created)
 	d.Write.Record.PassingHalt = pod.Trouble != guard.CrashLoop && pod.Trouble != guard.ConfigTrouble && !betweenCrashes
 	return d

@@ -53,9 +53,68 @@ func (r Record) ReadyDeadline(step Step, s guard.Snapshot) time.Time {
 	pod := s.Pod(step.Index)
 	earlierPod := step.isOldPod(pod) || !pod.Missing() && s.Set.Outdated(pod)
 	if step.replaces() && r.Started.After(step.Started) && !earlierPod && !r.keepsChanging(s.Limits) {
-		return r.Started.Add(s.Limits.ReadyTimeout)
+		return latestOf(step.deadline(s), r.Started.Add(s.Limits.ReadyTimeout))
 	}
-	return step.Started.Add(s.Limits.ReadyTimeout)
+	return step.deadline(s)
+}
+
+// ReadyDeadline is when the successor of the evicted pod should be Ready.
+func (e Eviction) ReadyDeadline(s guard.Snapshot) time.Time {
+	return Step{Index: e.Index, PodUID: e.PodUID, Started: e.At}.deadline(s)
+}
+
+// deadline counts the ready timeout from the creation of the new pod, and while there is none, from the end of the old
+// pod's grace period. How long the old pod takes to stop says nothing about the new one.
+func (s Step) deadline(seen guard.Snapshot) time.Time {
+	pod, timeout := s.awaitedPod(seen), seen.Limits.ReadyTimeout
+	createdBy := latestOf(s.Started.Add(longestGrace(seen)), s.GoneAt).Add(timeout)
+	switch {
+	case !pod.Exists:
+		return createdBy
+	case pod.Terminating, s.isOldPod(pod):
+		return latestOf(s.Started.Add(pod.Grace+timeout), pod.StopsBy.Add(timeout), pod.StuckAt())
+	case pod.Created.After(createdBy): // or a pod that is created again and again would never be late
+		return createdBy.Add(timeout)
+	}
+	return latestOf(s.Started, pod.Created).Add(timeout)
+}
+
+// awaitedPod is the pod that the step replaces. The wait for a missing pod names none, so there it is one that still stops.
+func (s Step) awaitedPod(seen guard.Snapshot) guard.Pod {
+	if s.Kind != StepAwaitMissingPod {
+		return seen.Pod(s.Index)
+	}
+	stops := func(p guard.Pod) bool { return p.Terminating }
+	return seen.Pod(slices.IndexFunc(seen.Pods, stops))
+}
+
+// longestGrace stands in for the grace period of a pod that is gone.
+func longestGrace(s guard.Snapshot) time.Duration {
+	grace := s.Template.Grace
+	for _, pod := range s.Pods {
+		grace = max(grace, pod.Grace)
+	}
+	return grace
+}
+
+// noteSlowStop records when the old pod went, if that was later than longestGrace explains. After a template has
+// shortened the grace period, nothing else shows how long the last old pod was allowed to take.
+func (r *Record) noteSlowStop(o Observed) {
+	step := r.Step
+	if step == nil || step.is(StepMove) || !step.GoneAt.IsZero() {
+		return
+	}
+	goneAt := o.Now
+	switch pod := step.awaitedPod(o.Snapshot); {
+	case !pod.Exists:
+	case pod.Terminating, step.isOldPod(pod):
+		return
+	default:
+		goneAt = pod.Created
+	}
+	if goneAt.After(step.Started.Add(longestGrace(o.Snapshot))) {
+		step.GoneAt = goneAt
+	}
 }
 
 func (v *view) late(step Step) bool { return !v.o.Now.Before(v.rec.ReadyDeadline(step, v.o.Snapshot)) }

@@ -85,6 +85,7 @@ func (v *view) evidenceChanged() bool {
 		now.Promotion != nil || stored.Promotion == nil,
 		now.Jobs.hasSameObjection(stored.Jobs),
 		!v.o.Intent.isDrain() || slices.Equal(now.Drains.PodUIDs, stored.Drains.PodUIDs),
+		now.Step == nil || stored.Step == nil || now.Step.GoneAt.Equal(stored.Step.GoneAt),
 		now.MissingSince.Equal(stored.MissingSince),
 		now.InsistedAt.Equal(stored.InsistedAt),
 		now.SilenceChecked.Equal(stored.SilenceChecked),

@@ -328,6 +328,7 @@ func slimPod(object any) (any, error) {
 	slim.Name, slim.Namespace, slim.ResourceVersion = pod.Name, pod.Namespace, pod.ResourceVersion
 	if owner := metav1.GetControllerOf(pod); owner != nil && owner.Kind == "StatefulSet" {
 		slim.UID, slim.DeletionTimestamp, slim.OwnerReferences = pod.UID, pod.DeletionTimestamp, []metav1.OwnerReference{*owner}
+		slim.CreationTimestamp = pod.CreationTimestamp // the ready timeout counts from it
 		slim.revision = pod.Labels[events.PodRevisionLabel]
 	}
 	return slim, nil

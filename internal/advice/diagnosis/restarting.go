@@ -1,13 +1,6 @@
 package diagnosis
 
-import (
-	"time"
-
-	"github.com/etcdroll/etcdroll/pkg/guard"
-)
-
-// stopSlack is how long a kubelet may need after the grace period to report that a pod has stopped.
-const stopSlack = 30 * time.Second
+import "github.com/etcdroll/etcdroll/pkg/guard"
 
 // IsRestarting says that the pod is in an ordinary restart and within its time, so that it is no fault if it is down.
 func (c Cluster) IsRestarting(index int) bool {
@@ -27,7 +20,7 @@ func (c Cluster) IsRestarting(index int) bool {
 	}
 	// Without the webhook, nothing records an eviction. The times of the pod itself show it.
 	if r.Pod.Terminating {
-		return c.Now.Before(r.Pod.StopsBy.Add(stopSlack))
+		return c.Now.Before(r.Pod.StuckAt())
 	}
 	isNew := r.Pod.Owned && c.Now.Sub(r.Pod.Created).Abs() < settleTime
 	return isNew && !isStuck && r.Signs.SetUp == ""

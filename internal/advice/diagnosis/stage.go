@@ -129,6 +129,8 @@ func (c Cluster) remedy(r Row) (Cause, Remedy) {
 		return stage, SupplyVolume.With(stage.entry().Advice())
 	case stage == NotCreated && c.awaitedBefore(r) != "":
 		return stage, seeRunbook("The quorum needs this pod, and OrderedReady holds it back.", "recreate-the-statefulset")
+	case stage == NotUp && r.Pod.Terminating && c.Now.Before(r.Pod.StuckAt()):
+		return stage, Investigate.With(guard.Say("Wait until it has stopped, which can take its whole grace period."))
 	case stage == NotUp && r.Pod.Terminating:
 		return stage, seeRunbook("If this lasts, check its node.", NodeDown.entry().Runbook)
 	case stage == NoNode && c.Deletion.Pod(r.Name).Stranded:

@@ -35,7 +35,7 @@ func (s Status) isEtcdrollsTurn() bool {
 	case s.isInStep():
 		return s.Step.Left <= 0
 	case onlyEvicts(s.observed):
-		return s.now.Sub(s.observed.Record.Eviction.At) >= s.observed.Limits.ReadyTimeout
+		return s.evictionIsOverdue()
 	}
 	return s.Reason != roll.ReasonNotApproved && s.WaitsFor == "" && !s.WaitsUntil.After(s.now)
 }

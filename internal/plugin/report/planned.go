@@ -21,7 +21,7 @@ func plannedRestart(o roll.Observed, grace time.Duration) (index int, found bool
 	switch {
 	case IsHalted(o):
 		return 0, false
-	case isAllowed && o.Now.Before(eviction.At.Add(o.Limits.ReadyTimeout)):
+	case isAllowed && o.Now.Before(eviction.ReadyDeadline(o.Snapshot)):
 		return eviction.Index, true
 	case step == nil, !IsRolling(o), o.Blocked():
 		return 0, false
@@ -43,6 +43,11 @@ func restartingPod(o roll.Observed) string {
 func onlyEvicts(o roll.Observed) bool {
 	hasReopened := o.Status.Phase == roll.PhaseConverged && phaseOf(o) == roll.PhasePending
 	return o.Record.Eviction != nil && isUnchanged(o) && hasReopened
+}
+
+// evictionIsOverdue needs an eviction in the record.
+func (s Status) evictionIsOverdue() bool {
+	return !s.now.Before(s.observed.Record.Eviction.ReadyDeadline(s.observed.Snapshot))
 }
 
 // partOfARestart are the causes that a sound pod also shows while it stops, waits for a node, or joins its peers.

@@ -111,7 +111,7 @@ func (s Status) whyNoAction() string {
 	case s.onlyRestarts() && s.observed.Record.Eviction != nil:
 		return "etcdroll has allowed this eviction, and the restart is within its time"
 	case len(s.Down) > 0, len(s.Witnesses) > 0:
-	case onlyEvicts(s.observed) && s.now.Sub(s.observed.Record.Eviction.At) < s.observed.Limits.ReadyTimeout:
+	case onlyEvicts(s.observed) && !s.evictionIsOverdue():
 		return "this is no rollout, and no member is down"
 	case s.Phase == roll.PhaseRolling && !s.isInStep() && slices.Contains(betweenRestarts, s.Reason):
 		return "this is a normal part of a rollout"

@@ -45,7 +45,7 @@ var keys = []key{
 	{path: "tls.certFile", derived: "`--cert` in a probe that runs etcdctl, else `--cert-file`", about: "client certificate for etcdroll, as a path in the etcd container", at: func(s *Settings) any { return &s.CertFile }},
 	{path: "tls.keyFile", derived: "`--key` in a probe that runs etcdctl, else `--key-file`", about: "private key of the client certificate, as a path in the etcd container", at: func(s *Settings) any { return &s.KeyFile }},
 	{path: "cooldownSeconds", about: "before the next step, all pods must have been Ready for this time", max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.Cooldown }},
-	{path: "readyTimeoutSeconds", about: "the rollout halts if a new pod is not Ready this long after its replacement began, which includes the termination of the old pod", min: 1, max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.ReadyTimeout }},
+	{path: "readyTimeoutSeconds", about: "the rollout halts if a new pod is not Ready this long after its creation, or does not exist this long after the old pod's grace period", min: 1, max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.ReadyTimeout }},
 	{path: "healthTimeoutSeconds", about: "the rollout halts if a pod has been Ready for this time, but its member is not healthy", min: 1, max: day, unit: time.Second, at: func(s *Settings) any { return &s.Limits.HealthTimeout }},
 
 	{path: "tls.secretName", about: "Secret with the client certificate for etcdroll, instead of tls.caFile, tls.certFile and tls.keyFile", at: func(s *Settings) any { return &s.TLSSecret }},

@@ -14,9 +14,6 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// autoscaled is the annotation of a pod whose resources the Vertical Pod Autoscaler has set. It will do so again.
-const autoscaled = "vpaUpdates"
-
 // These are far below what etcd or any other container needs, and far above a size whose unit is wrong or missing.
 const (
 	leastForEtcd   = 4 << 20
@@ -26,7 +23,7 @@ const (
 // hopelessMemory needs no metrics, so it also judges files.
 func (c *comparison) hopelessMemory() {
 	for _, f := range newFlaws(memoryFlaws(c.next), memoryFlaws(c.old)) {
-		if c.old.Pod.Meta.Annotations[autoscaled] != "" {
+		if podspec.IsAutoscaled(c.old.Pod.Meta.Annotations) {
 			c.warn("the pod may not start without the Vertical Pod Autoscaler: %s", f.what)
 			continue
 		}
@@ -55,11 +52,11 @@ func memoryFlaws(m podspec.Member) (flaws []flaw) {
 // memory checks a lowered limit against what the member needs with its real data and clients. Only the live heap is
 // evidence: Go can collect its garbage earlier, and the kernel can drop the pages of the mapped database.
 func (c *comparison) memory() {
-	limit := memoryLimit(c.next)
-	if limit.Cmp(*memoryLimit(c.old)) >= 0 || !c.Member(c.index).Reached {
+	limit, present := memoryLimit(c.next), memoryLimit(c.old)
+	if limit.Cmp(*present) >= 0 || !c.Member(c.index).Reached {
 		return
 	}
-	if c.old.Pod.Meta.Annotations[autoscaled] != "" {
+	if podspec.IsAutoscaled(c.old.Pod.Meta.Annotations) {
 		c.notChecked("the memory limit, which the Vertical Pod Autoscaler sets")
 		return
 	}
@@ -67,13 +64,13 @@ func (c *comparison) memory() {
 	used := c.Member(c.index).Memory
 	switch live := liveHeap(used, c.old); {
 	case live == 0 && slices.Contains(c.Reported, string(guard.CodeMemoryTooLow)): // one lost answer must not end a refusal
-		c.conflict(guard.CodeMemoryTooLow, "", "the memory limit of %s was below the live heap of a member, and the metrics of %s cannot be read now",
-			limit, c.pod())
+		c.conflict(guard.CodeMemoryTooLow, "", "the memory limit of %s instead of %s was below the live heap of a member, and the metrics of %s cannot be read now",
+			limit, limitInWords(present), c.pod())
 	case live == 0:
 		c.notChecked("the lower memory limit, because no metrics show the live heap")
 	case limit.Value() < live:
-		c.conflict(guard.CodeMemoryTooLow, "", "the new %s would have a memory limit of %s, and its live heap is about %dMi, without garbage and mapped files",
-			c.pod(), limit, mebibytes(live))
+		c.conflict(guard.CodeMemoryTooLow, "", "the new %s would have a memory limit of %s instead of %s, and its live heap is about %dMi, without garbage and mapped files",
+			c.pod(), limit, limitInWords(present), mebibytes(live))
 	case limit.Value() < max(used.Resident, used.HeapGoal):
 		c.warn("the new memory limit of %s is below the %dMi that %s takes with garbage and mapped files, so keep GOMEMLIMIT below it",
 			limit, mebibytes(max(used.Resident, used.HeapGoal)), c.pod())
@@ -81,6 +78,13 @@ func (c *comparison) memory() {
 }
 
 func mebibytes(bytes int64) int64 { return (bytes-1)>>20 + 1 }
+
+func limitInWords(limit *resource.Quantity) string {
+	if limit.Value() == math.MaxInt64 {
+		return "none"
+	}
+	return limit.String()
+}
 
 // memoryLimit is the lower one of etcd's container and the whole pod.
 func memoryLimit(m podspec.Member) *resource.Quantity {

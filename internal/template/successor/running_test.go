@@ -39,6 +39,15 @@ func TestALoweredMemoryLimitMustHoldTheLiveHeap(t *testing.T) {
 	c := using(limit("1Gi"), limit("90Mi"))
 	c.Pods["etcd-0"].Annotations = map[string]string{"vpaUpdates": "Pod resources updated by etcd: container 0: memory limit"}
 	c.expectNote("Autoscaler")
+	c.Pods["etcd-0"].Annotations = map[string]string{"vpaInPlaceUpdated": "true"}
+	c.expectNote("Autoscaler")
+	c.expectEviction("")
+
+	for want, before := range map[string]edit{"90Mi instead of 1Gi": limit("1Gi"), "90Mi instead of none": nil} {
+		if message := using(before, limit("90Mi")).expect("MemoryTooLow").Message; !strings.Contains(message, want) {
+			t.Errorf("the refusal lacks %q: %s", want, message)
+		}
+	}
 
 	c = using(limit("1Gi"), limit("90Mi"))
 	c.expectBlock(false)
