@@ -14,7 +14,7 @@ webhooks:
   admissionReviewVersions: [v1]
   sideEffects: NoneOnDryRun
   failurePolicy: Ignore # without a trigger, only the PodDisruptionBudget protects the members
-  timeoutSeconds: 10 # the trigger answers within eight seconds
+  timeoutSeconds: 10 # the trigger answers within nine seconds
 ---
 apiVersion: v1
 kind: Service
