@@ -85,8 +85,9 @@ func TestOnlyABoundPolicyThatCoversTheNamespaceProtectsTheLock(t *testing.T) {
 		for command, cluster := range map[string]*testCluster{"adopt etcd": clusterWithEtcdroll(unmanagedStatefulSet()), "doctor": doctorCluster(nil)} {
 			cluster.add(t, c.policies...)
 			_, findings := findingsOf(t, cluster, strings.Fields(command)...)
-			if note := wantFinding(t, findings, "ProtectionsOff"); strings.Contains(note.What, "lockPolicy (") == c.isOn {
-				t.Errorf("%s with %s: %s", command, name, note.What)
+			namesTheLock := func(f check.Finding) bool { return f.Code == "ProtectionsOff" && strings.Contains(f.What, "lockPolicy (") }
+			if slices.ContainsFunc(findings, namesTheLock) == c.isOn {
+				t.Errorf("%s with %s: %+v", command, name, findings)
 			}
 		}
 	}

@@ -113,7 +113,7 @@ func TestAPodThatCannotBeCreatedHaltsWithTheReasonOfKubernetes(t *testing.T) {
 		"replaced by etcdroll":                            afterStep(outdated(3), missing(2)),
 		"missing when etcdroll found a lowered partition": afterStep(with(outdated(3), missing(2), partitionSet(2))),
 	} {
-		d := Next(with(o, later(pastReadyTimeout)))
+		d := Next(overdue(o))
 		if d.Outcome != Halted || d.Reason != ReasonPodNotRecreated || !golden.Matches(t, which, d.Message) {
 			t.Errorf("%s: %s", which, d)
 		}

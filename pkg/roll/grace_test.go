@@ -25,6 +25,15 @@ func createdNow(i int) func(*Observed) {
 	}
 }
 
+// overdue lets the usual grace period pass with no new pod, and then the ready timeout.
+func overdue(o Observed) Observed {
+	o = with(o, later(31*time.Second))
+	if d := Next(o); d.Write != nil {
+		o = with(o, written(d))
+	}
+	return with(o, later(pastReadyTimeout))
+}
+
 // goesOn stores the next decisions, none of which may halt.
 func goesOn(t *testing.T, when string, o Observed) Observed {
 	t.Helper()

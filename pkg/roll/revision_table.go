@@ -36,7 +36,7 @@ type revisionRow struct {
 // revisionTable is read from the top, and the first row that applies decides. docs/repairs.md prints it.
 var revisionTable = []revisionRow{
 	{"etcdroll has made the new template current to replace a pod, and the new pod does not exist yet", (*view).stepNeedsTarget, useTarget},
-	{"an eviction has begun within the ready timeout, and the new pod does not exist yet", (*view).evictionUnderWay, keepCurrent},
+	{"an eviction has begun, and the new pod is neither there yet nor overdue", (*view).evictionUnderWay, keepCurrent},
 	{"the new template is current, and etcdroll is about to delete a pod or has asked you to", (*view).awaitsDeletion, keepCurrent},
 	{"the new template has been current before, and is proven", (*view).targetMayReturn, useTarget},
 	{"the template of the last finished rollout is current, no pod crashes on it, and a pod may still run it", (*view).baseStillUsable, keepCurrent},

@@ -84,7 +84,7 @@ func TestAnAlarmThatHoldsANewPodBackIsNamed(t *testing.T) {
 	if d := Next(o); d.Reason != ReasonOutOfSpace || !strings.HasSuffix(d.Message, disarmCommand) {
 		t.Errorf("got %s", d)
 	}
-	if d := Next(with(o, later(pastReadyTimeout))); d.Step != StepLock {
+	if d := Next(overdue(o)); d.Step != StepLock {
 		t.Errorf("after the deadline: %s", d)
 	}
 }

@@ -249,7 +249,7 @@ func TestAPauseLetsARepairProveItsTemplate(t *testing.T) {
 func TestASlowWakeIsNotLockedBeforeItsLastPod(t *testing.T) {
 	asleep := afterStep(afterStep(with(converged(3), scaled(0))))
 	o := afterStep(with(asleep, scaled(3), newTemplate("restored")), func(o *Observed) { o.Pods[0] = pod(0, "restored") }, down(0))
-	o = afterStep(with(o, later(time.Hour)))
+	o = afterStep(with(overdue(o), later(time.Hour)))
 	if o.Set.Partition != 0 || !o.Blocked() {
 		t.Fatalf("while the first pod restores: partition %d, status %+v", o.Set.Partition, o.Status)
 	}

@@ -107,6 +107,10 @@ func meaningOf(o roll.Observed) meaning {
 	if o.Record.Step != nil {
 		m.step = o.Record.Step.Kind
 	}
+	if m.step == roll.StepAwaitMissingPod { // within the hour, the function notes since when the pod is gone
+		step := *o.Record.Step
+		step.GoneAt, o.Record.Step = o.Now, &step
+	}
 	o.Now = o.Now.Add(time.Hour)
 	m.late = decide(o)
 	return m

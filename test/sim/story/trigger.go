@@ -3,7 +3,7 @@ package story
 import "github.com/etcdroll/etcdroll/pkg/roll"
 
 // trigger is pkg/trigger for the simulated world. It sends an event at once after each change, unless it awaits a pod.
-// While nothing changes, it polls less often than the real one: after 10, 30, 70, 150 and 310 seconds, just past the
+// While nothing changes, it polls less often than the real one: after 11, 33, 77, 165 and 341 seconds, just past the
 // default deadlines, and so on. A punctual one keeps the real pace.
 type trigger struct {
 	due, gap seconds // when it looks next, and how long it waits after that
@@ -12,7 +12,7 @@ type trigger struct {
 }
 
 const (
-	firstGap      seconds = 10
+	firstGap      seconds = 11
 	quietInterval seconds = 5
 )
 
