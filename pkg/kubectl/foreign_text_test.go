@@ -88,6 +88,17 @@ func TestNoCommandPrintsThePasswordOfAURL(t *testing.T) {
 	}
 }
 
+func TestALoginMakesAnotherPeerURL(t *testing.T) {
+	const flag = "--initial-advertise-peer-urls=http://"
+	name := filepath.Join(t.TempDir(), "etcd.yaml")
+	if err := os.WriteFile(name, []byte(exampleWith(t, flag, flag+"root:sesame7@")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := withoutCluster(t, "", "plan", "-f", name, "--against", oldExample, "-o", "json"); !strings.Contains(got.out, `"PeerURLMismatch"`) {
+		t.Errorf("%+v", got)
+	}
+}
+
 // Case ET-42 in test/cases.
 func TestThePasswordOfAListedPeerURLIsNeitherStoredNorPrinted(t *testing.T) {
 	c := newTestCluster(withPods(newStatefulSet(markConverged, changeTemplate), oldRevision)...)

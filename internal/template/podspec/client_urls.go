@@ -16,6 +16,7 @@ type ClientURL struct {
 	Scheme   string
 	Host     string
 	Port     int    // 0 if the template does not show it
+	HasLogin bool   // a user or a password comes before the host, which makes it another URL for etcd
 	Loopback bool   // only the pod itself can use this address
 	From     Origin // the flag, variable or file that sets this address
 }
@@ -95,13 +96,14 @@ func parseClientURL(text string) (ClientURL, bool) {
 		return ClientURL{}, false
 	}
 	rest, _, _ = strings.Cut(rest, "/")
-	rest = rest[strings.LastIndexByte(rest, '@')+1:] // a login is no part of the host, which messages quote
+	at := strings.LastIndexByte(rest, '@')
+	rest = rest[at+1:] // a login is no part of the host, which messages quote
 	colon := strings.LastIndexByte(rest, ':')
 	if colon < 0 {
 		return ClientURL{}, false
 	}
 	host := strings.Trim(rest[:colon], "[]")
-	u := ClientURL{Scheme: scheme, Host: host, Loopback: host == "localhost" || net.ParseIP(host).IsLoopback()}
+	u := ClientURL{Scheme: scheme, Host: host, HasLogin: at >= 0, Loopback: host == "localhost" || net.ParseIP(host).IsLoopback()}
 	if port, err := strconv.Atoi(rest[colon+1:]); err == nil && port > 0 && port <= 65535 {
 		u.Port = port
 	}

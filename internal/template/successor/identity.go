@@ -69,7 +69,8 @@ func isOnlyLocal(urls string) bool {
 
 // isSameAddress is true for two forms of the pod's name in the cluster's DNS, such as with and without .cluster.local.
 func (c *comparison) isSameAddress(a, b podspec.ClientURL) bool {
-	return a.Scheme == b.Scheme && a.Port == b.Port && c.isOwnName(c.next, a.Host) && c.isOwnName(c.next, b.Host)
+	differsOnlyInHost := a.Scheme == b.Scheme && a.Port == b.Port && a.HasLogin == b.HasLogin
+	return differsOnlyInHost && c.isOwnName(c.next, a.Host) && c.isOwnName(c.next, b.Host)
 }
 
 // serves is false if the new pod would lose the listener at which the others reach the member.
