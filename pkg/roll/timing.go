@@ -112,7 +112,8 @@ func (r *Record) noteSlowStop(o Observed) {
 	default:
 		goneAt = pod.Created
 	}
-	if goneAt.After(step.Started.Add(longestGrace(o.Snapshot))) {
+	// awaitCreation locks by the same time, which it must not learn before a replacement usually ends.
+	if goneAt.After(step.Started.Add(max(longestGrace(o.Snapshot), usualReplacement))) {
 		step.GoneAt = goneAt
 	}
 }
