@@ -41,7 +41,7 @@ func TestRandomWalks(t *testing.T) {
 // after its pod was read, of an unready pod by a blind function, and of a pod with a failing sidecar whose answer is lost.
 func TestRareEvictionsKeepTheInvariants(t *testing.T) {
 	reached := map[string]int{}
-	for _, seed := range []uint64{5272, 9006, 11812, 15900, 18936, 19587} {
+	for _, seed := range []uint64{4822, 5272, 7014, 9006, 11105, 11299, 11812, 15900, 18936, 19587} {
 		r := walk(seed, realProduct(), false)
 		if r.violation != nil {
 			report(t, []result{r})
