@@ -14,7 +14,3 @@ patches:
 - target: {kind: Deployment, name: etcdroll-roll-fn}
   patch: |-
     - {op: add, path: /spec/template/spec/containers/0/env/-, value: {name: ETCDROLL_REHEARSE, value: "true"}}
-- target: {kind: Role, name: etcdroll-roll-fn} # before Kubernetes 1.35, the ClusterRole admin lacks events.k8s.io
-  patch: |-
-    - {op: test, path: /rules/6/apiGroups/0, value: events.k8s.io}
-    - {op: replace, path: /rules/6/apiGroups/0, value: ""}

@@ -89,7 +89,7 @@ func TestDoctorFindsAnInstallationElsewhere(t *testing.T) {
 	}
 }
 
-func TestDoctorAcceptsEventsOfTheCoreGroup(t *testing.T) {
+func TestDoctorNeedsEventsOnlyInTheCoreGroup(t *testing.T) {
 	cluster := doctorCluster(nil)
 	cluster.client.PrependReactor("create", "localsubjectaccessreviews", func(a clienttesting.Action) (bool, runtime.Object, error) {
 		asked := a.(clienttesting.CreateAction).GetObject().(*authorizationv1.LocalSubjectAccessReview).Spec.ResourceAttributes

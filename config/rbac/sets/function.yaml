@@ -22,7 +22,7 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [list]
-- apiGroups: [events.k8s.io]
+- apiGroups: [""] # before Kubernetes 1.35, the owner of a namespace cannot grant events.k8s.io
   resources: [events]
   verbs: [create]
 - apiGroups: [""]

@@ -73,7 +73,7 @@ func neededByEveryStatefulSet() []install.Right {
 		{Account: install.FunctionName, Verb: "get", Resource: "configmaps"},
 		{Account: install.FunctionName, Verb: "get", Resource: "persistentvolumeclaims"},
 		{Account: install.FunctionName, Verb: "list", Group: "policy", Resource: "poddisruptionbudgets"},
-		{Account: install.FunctionName, Verb: "create", Group: "events.k8s.io", Resource: "events"},
+		{Account: install.FunctionName, Verb: "create", Resource: "events"},
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
-	eventsv1 "k8s.io/api/events/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -233,9 +232,6 @@ func (in *Installation) review(ctx context.Context, namespace string, r Right) (
 		return guard.Unknown, plugin.WithRemedy("check the permissions of "+account, err)
 	case review.Status.Allowed:
 		return guard.Yes, nil
-	case r.Group == eventsv1.GroupName: // the function then uses the core group
-		r.Group = ""
-		return in.review(ctx, namespace, r)
 	}
 	return guard.No, nil
 }

@@ -17,7 +17,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	policyv1 "k8s.io/api/policy/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -34,7 +33,7 @@ const readTimeout = 5 * time.Second
 
 // Client implements fn.API. It has one REST client for each API group that it uses.
 type Client struct {
-	apps, batch, core, policy, events, authentication, authorization rest.Interface
+	apps, batch, core, policy, authentication, authorization rest.Interface
 }
 
 var _ fn.API = (*Client)(nil)
@@ -64,7 +63,6 @@ func New(config *rest.Config) (*Client, error) {
 		{batchv1.SchemeGroupVersion, batchv1.AddToScheme, &c.batch},
 		{corev1.SchemeGroupVersion, corev1.AddToScheme, &c.core},
 		{policyv1.SchemeGroupVersion, policyv1.AddToScheme, &c.policy},
-		{eventsv1.SchemeGroupVersion, eventsv1.AddToScheme, &c.events},
 		{authenticationv1.SchemeGroupVersion, authenticationv1.AddToScheme, &c.authentication},
 		{authorizationv1.SchemeGroupVersion, authorizationv1.AddToScheme, &c.authorization},
 	} {
@@ -198,16 +196,13 @@ func (c *Client) DeletePod(ctx context.Context, namespace, name string, expected
 	return addMissingPermission(err, "delete", "pods")
 }
 
-// RecordEvent writes a Kubernetes Event. Before Kubernetes 1.35, the owner of a namespace can allow this only in the core
-// group, which stores the same objects.
+// RecordEvent writes a Kubernetes Event in the core group. It stores the same objects as events.k8s.io, which the owner of
+// a namespace cannot grant before Kubernetes 1.35.
 func (c *Client) RecordEvent(ctx context.Context, e *eventsv1.Event) error {
-	err := c.events.Post().Namespace(e.Namespace).Resource("events").MaxRetries(0).Body(e).Do(ctx).Error()
-	if apierrors.IsForbidden(err) {
-		err = c.core.Post().Namespace(e.Namespace).Resource("events").MaxRetries(0).Body(&corev1.Event{
-			ObjectMeta: e.ObjectMeta, EventTime: e.EventTime, ReportingController: e.ReportingController, ReportingInstance: e.ReportingInstance,
-			Type: e.Type, Action: e.Action, Reason: e.Reason, Message: e.Note, InvolvedObject: e.Regarding, Related: e.Related,
-		}).Do(ctx).Error()
-	}
+	err := c.core.Post().Namespace(e.Namespace).Resource("events").MaxRetries(0).Body(&corev1.Event{
+		ObjectMeta: e.ObjectMeta, EventTime: e.EventTime, ReportingController: e.ReportingController, ReportingInstance: e.ReportingInstance,
+		Type: e.Type, Action: e.Action, Reason: e.Reason, Message: e.Note, InvolvedObject: e.Regarding, Related: e.Related,
+	}).Do(ctx).Error()
 	return addMissingPermission(err, "create", "events")
 }
 

@@ -240,14 +240,14 @@ func TestInvalidJSONIsAnError(t *testing.T) {
 	}
 }
 
-func TestAnEventGoesToTheCoreGroupIfItsOwnIsForbidden(t *testing.T) {
+func TestAnEventGoesToTheCoreGroup(t *testing.T) {
 	s, client := startFake(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/api/v1/namespaces/db/events" {
 			failWith(http.StatusForbidden, metav1.StatusReasonForbidden, "")(w, r)
 		}
 	})
 	err := client.RecordEvent(t.Context(), &eventsv1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "db"}, Note: "halted"})
-	if err != nil || len(s.bodies) != 2 || !strings.Contains(s.bodies[1], `"message":"halted"`) {
+	if err != nil || len(s.bodies) != 1 || !strings.Contains(s.bodies[0], `"message":"halted"`) {
 		t.Errorf("%v: %q", err, s.bodies)
 	}
 }

@@ -2,8 +2,6 @@
 {{- $on := include "etcdroll.on" . | fromJson }}
 {{- $all := has "*" .Values.namespaces }}
 {{- $cluster := ternary "Cluster" "" $all }}
-{{- /* Before Kubernetes 1.35, the owner of a namespace can grant Events only in the core group. The function tries both. */}}
-{{- $eventsGroup := ternary "events.k8s.io" "" $on.policies }}
 {{- $optional := dict }}
 {{- if $on.deletePods }}
 {{- $_ := set $optional (ternary "etcdroll-repair-pods" "etcdroll-pod-delete" $on.repairPolicy) `{apiGroups: [""], resources: [pods], verbs: [delete]}` }}
@@ -44,7 +42,7 @@ rules:
 - {apiGroups: [""], resources: [serviceaccounts], verbs: [get]}
 - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list]}
-- {apiGroups: [{{ quote $eventsGroup }}], resources: [events], verbs: [create]}
+- {apiGroups: [""], resources: [events], verbs: [create]}
 - {apiGroups: [""], resources: [events], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
