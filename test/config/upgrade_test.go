@@ -31,11 +31,10 @@ const (
 	presentTag   = "present"
 )
 
-// upgrade is an installation of a released commit, and the way to upgrade it.
+// upgrade is an installation of a released commit, and who upgrades it.
 type upgrade struct {
 	commit  string
 	values  string // of the installation
-	reuse   string // the flag with which Helm keeps them
 	byOwner bool   // the user has only the ClusterRole admin, in the namespace
 }
 
@@ -49,14 +48,13 @@ func TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt(t *testing.T) {
 		t.Fatal("a test cannot load images into the nodes of this cluster")
 	}
 	for _, commit := range releasedCommits {
-		t.Run(commit, func(t *testing.T) { upgradeDuringARollout(t, upgrade{commit: commit, reuse: "--reuse-values"}) })
+		t.Run(commit, func(t *testing.T) { upgradeDuringARollout(t, upgrade{commit: commit}) })
 	}
 	for name, c := range map[string]upgrade{
-		"defaults":    {},
 		"recommended": {values: "recommended=true"},
 		"owner":       {values: "deletePods=true,setCurrentRevision=false", byOwner: true}, // as its make install has set them
 	} {
-		c.commit, c.reuse = lastReleased, "--reset-then-reuse-values"
+		c.commit = lastReleased
 		t.Run(lastReleased+"-"+name, func(t *testing.T) { upgradeDuringARollout(t, c) })
 	}
 }
@@ -125,14 +123,14 @@ func upgradeDuringARollout(t *testing.T, c upgrade) {
 // run upgrades the release, and waits until only the present programs run.
 func (c upgrade) run(u *user, helm, ns string) {
 	u.Helper()
-	command := helm + " upgrade etcdroll deploy/charts/etcdroll " + c.reuse + " --set-string image.tag=" + presentTag + " --wait"
+	command := helm + " upgrade etcdroll deploy/charts/etcdroll --reset-then-reuse-values --set-string image.tag=" + presentTag + " --wait"
 	if c.byOwner {
 		failsWithoutAChange(u, ns, command)
 		command += " --set recommended=false"
 	}
 	u.types(command)
 	waitOnlyPresentPods(u, ns)
-	if c.reuse != "--reuse-values" && !c.byOwner {
+	if !c.byOwner {
 		eventually(u.T, "the webhook does not answer", func() bool { return reviewsEvictions(u, ns) })
 	}
 }

@@ -1,38 +1,20 @@
-{{/* The values that older charts lack, as JSON. After helm upgrade --reuse-values, Helm has only the defaults of the older
-chart. So these repeat those of values.yaml. */}}
-{{- define "etcdroll.newValues" }}
-{{- $values := dict "mode" "direct" "clusterDomain" "cluster.local" "metricsPort" 8080 "authentication" "serviceaccount" "tokenReview" false
-  "webhook" (dict "port" 10250 "hostNetwork" false) "monitoring" (dict "enabled" false "labels" dict)
-  "affinity" dict "podLabels" dict "podAnnotations" dict "fixedUser" true }}
-{{- range $name, $default := $values }}
-  {{- $given := get $.Values $name }}
-  {{- if kindIs "map" $given }}
-    {{- range $key, $value := $given }}{{ $_ := set $default $key $value }}{{ end }}
-  {{- else if ne (toString $given) "" }}
-    {{- $_ := set $values $name $given }}
-  {{- end }}
-{{- end }}
-{{- toJson $values }}
-{{- end }}
-
-{{/* The metadata of the pods of one program. Arguments: the result of etcdroll.newValues, the name, and default annotations. */}}
+{{/* The metadata of the pods of one program. Arguments: the values, the name, and default annotations. */}}
 {{- define "etcdroll.podMetadata" -}}
 labels:
   app.kubernetes.io/name: {{ .name }}
   app.kubernetes.io/part-of: etcdroll
-  {{- with .new.podLabels }}{{ toYaml . | nindent 2 }}{{ end }}
-{{- with merge dict .new.podAnnotations .annotations }}
+  {{- with .values.podLabels }}{{ toYaml . | nindent 2 }}{{ end }}
+{{- with merge dict (.values.podAnnotations | default dict) .annotations }}
 annotations: {{ toJson . }}
 {{- end }}
 {{- end }}
 
 {{/* The settings that the Deployments of the trigger and of the function share. */}}
 {{- define "etcdroll.pod" -}}
-{{- $new := include "etcdroll.newValues" . | fromJson -}}
 priorityClassName: {{ .Values.priorityClassName | quote }}
 securityContext:
   runAsNonRoot: true
-  {{- if $new.fixedUser }}
+  {{- if .Values.fixedUser }}
   runAsUser: 65532
   runAsGroup: 65532
   {{- end }}
@@ -41,7 +23,7 @@ securityContext:
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
-{{- with $new.affinity }}
+{{- with .Values.affinity }}
 affinity: {{ toJson . }}
 {{- end }}
 {{- end }}
@@ -90,16 +72,15 @@ securityContext:
 
 {{/* What the function's container has in each mode, except its image. */}}
 {{- define "etcdroll.function" -}}
-{{- $new := include "etcdroll.newValues" . | fromJson -}}
 args:
-{{- if eq $new.mode "broker" }}{{/* Knative sends each event with the ServiceAccount that it made for the Trigger */}}
+{{- if eq .Values.mode "broker" }}{{/* Knative sends each event with the ServiceAccount that it made for the Trigger */}}
 - --max-wait=20s
 - --senders=etcdroll-diverged-oidc-eventing.knative.dev-trigger,etcdroll-held-oidc-eventing.knative.dev-trigger,etcdroll-continue-oidc-eventing.knative.dev-trigger
 - --resumers=etcdroll-resume-oidc-eventing.knative.dev-trigger
 {{- else }}
 - --max-wait=0s # the trigger schedules the next event
 {{- end }}
-{{- if eq $new.authentication "none" }}
+{{- if eq .Values.authentication "none" }}
 - --authentication=none
 {{- end }}
 env:
@@ -107,7 +88,7 @@ env:
 - name: ETCDROLL_NAMESPACES
   value: {{ join "," . | quote }}
 {{- end }}
-{{- if $new.tokenReview }}
+{{- if .Values.tokenReview }}
 - name: ETCDROLL_TOKEN_REVIEW
   value: "true"
 {{- end }}

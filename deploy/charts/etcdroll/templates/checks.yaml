@@ -1,13 +1,12 @@
 {{- /* Values that the schema accepts one by one, but that cannot work together. */}}
-{{- $new := include "etcdroll.newValues" . | fromJson }}
 {{- $on := include "etcdroll.on" . | fromJson }}
-{{- $ports := dict "webhook.port" $new.webhook.port "metricsPort" $new.metricsPort }}
+{{- $ports := dict "webhook.port" .Values.webhook.port "metricsPort" .Values.metricsPort }}
 
-{{- if and $on.evictions (eq (int $new.webhook.port) (int $new.metricsPort)) }}
-{{- fail (printf "webhook.port and metricsPort are both %v. The trigger listens on both: change one of them" $new.metricsPort) }}
+{{- if and $on.evictions (eq (int .Values.webhook.port) (int .Values.metricsPort)) }}
+{{- fail (printf "webhook.port and metricsPort are both %v. The trigger listens on both: change one of them" .Values.metricsPort) }}
 {{- end }}
 
-{{- if $new.webhook.hostNetwork }}
+{{- if .Values.webhook.hostNetwork }}
 {{- if not $on.evictions }}
 {{- fail "webhook.hostNetwork is set, but there is no webhook. Set evictions=true, or webhook.hostNetwork=false" }}
 {{- end }}
@@ -16,12 +15,12 @@
 {{- fail (printf "with webhook.hostNetwork, %s cannot be %v, because %s listens there. Choose ports that are free on your nodes, such as webhook.port=10271,metricsPort=10272" $name $port .) }}
 {{- end }}
 {{- end }}
-{{- if and (eq $new.authentication "none") (eq $new.mode "direct") (ne .Values.networkPolicy false) }}
+{{- if and (eq .Values.authentication "none") (eq .Values.mode "direct") .Values.networkPolicy }}
 {{- fail "with webhook.hostNetwork, the NetworkPolicy cannot tell the trigger from other senders, so authentication=none would let every pod start rollouts. Set authentication=serviceaccount, or accept that with networkPolicy=false" }}
 {{- end }}
 {{- end }}
 
-{{- if and $new.tokenReview (eq $new.authentication "none") }}
+{{- if and .Values.tokenReview (eq .Values.authentication "none") }}
 {{- fail "tokenReview is set, but with authentication=none the function checks no token. Remove one of them" }}
 {{- end }}
 
@@ -34,22 +33,22 @@
 {{- end }}
 
 {{- range list "app.kubernetes.io/name" "app.kubernetes.io/part-of" }}
-{{- if hasKey $new.podLabels . }}
+{{- if hasKey ($.Values.podLabels | default dict) . }}
 {{- fail (printf "podLabels cannot set %s, because Services and NetworkPolicies select the pods of etcdroll by it" .) }}
 {{- end }}
 {{- end }}
 
-{{- if ne $new.mode "direct" }}
+{{- if ne .Values.mode "direct" }}
 {{- if lt (int .Values.function.replicas) 1 }}
-{{- fail (printf "with mode=%s, function.replicas is the upper limit, and Knative reads 0 as no limit. Set 1 or more: the function scales to zero by itself" $new.mode) }}
+{{- fail (printf "with mode=%s, function.replicas is the upper limit, and Knative reads 0 as no limit. Set 1 or more: the function scales to zero by itself" .Values.mode) }}
 {{- end }}
 {{- /* With mode=direct, make install gives this name to the images that it loads into the nodes. */}}
 {{- if hasPrefix "localhost/" (print .Values.image.registry "/") }}
-{{- fail (printf "with mode=%s, image.registry cannot be %s: Knative would look the image up on Docker Hub. Push the images to a registry, for example with make install REGISTRY=registry.example/etcdroll" $new.mode .Values.image.registry) }}
+{{- fail (printf "with mode=%s, image.registry cannot be %s: Knative would look the image up on Docker Hub. Push the images to a registry, for example with make install REGISTRY=registry.example/etcdroll" .Values.mode .Values.image.registry) }}
 {{- end }}
 {{- range list "PORT" "K_SERVICE" "K_CONFIGURATION" "K_REVISION" }}
 {{- if hasKey ($.Values.function.env | default dict) . }}
-{{- fail (printf "with mode=%s, function.env cannot set %s, because Knative reserves it" $new.mode .) }}
+{{- fail (printf "with mode=%s, function.env cannot set %s, because Knative reserves it" $.Values.mode .) }}
 {{- end }}
 {{- end }}
 {{- else if .Release.IsUpgrade }}

@@ -1,8 +1,6 @@
-{{- /* `make generate` copies these files from config/. After helm upgrade --reuse-values from an older chart, new values are
-missing. Then networkPolicy counts as true, its default. */}}
-{{- $new := include "etcdroll.newValues" . | fromJson }}
+{{- /* `make generate` copies these files from config/. */}}
 {{- $on := include "etcdroll.on" . | fromJson }}
-{{- $files := dict "network-policy" (ne .Values.networkPolicy false) "evictions" $on.evictions "token-review" $new.tokenReview }}
+{{- $files := dict "network-policy" .Values.networkPolicy "evictions" $on.evictions "token-review" .Values.tokenReview }}
 {{- range $name, $wanted := $files }}
 {{- if $wanted }}
 {{- $text := $.Files.Get (printf "files/%s.yaml" $name) | replace "$(ETCDROLL_NAMESPACE)" $.Release.Namespace | replace "$(TOKEN_REVIEW_NAMESPACE)" $.Release.Namespace }}
@@ -15,6 +13,6 @@ writes namespaceSelector, so a server-side apply of that field would conflict. *
 {{- /* The ports of the trigger, in two steps, because one may get the default of the other. */}}
 {{- $text = regexReplaceAll `([pP]ort: )(8080|10250)\b` $text "${1}<${2}>" }}
 ---
-{{ $text | replace "<8080>" (toString $new.metricsPort) | replace "<10250>" (toString $new.webhook.port) }}
+{{ $text | replace "<8080>" (toString $.Values.metricsPort) | replace "<10250>" (toString $.Values.webhook.port) }}
 {{- end }}
 {{- end }}

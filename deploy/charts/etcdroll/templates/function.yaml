@@ -1,5 +1,4 @@
-{{- $new := include "etcdroll.newValues" . | fromJson }}
-{{- if eq $new.mode "direct" }}
+{{- if eq .Values.mode "direct" }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -15,7 +14,7 @@ spec:
       app.kubernetes.io/name: etcdroll-roll-fn
   template:
     metadata:
-      {{- include "etcdroll.podMetadata" (dict "new" $new "name" "etcdroll-roll-fn" "annotations" dict) | nindent 6 }}
+      {{- include "etcdroll.podMetadata" (dict "values" .Values "name" "etcdroll-roll-fn" "annotations" dict) | nindent 6 }}
     spec:
       serviceAccountName: etcdroll-roll-fn
       terminationGracePeriodSeconds: 30 # a step takes less than 10 s

@@ -1,7 +1,6 @@
 {{- /* A trigger in the network of its node matches no podSelector, and with Cilium no ipBlock either. So the port of the function
 is open to all, and only the token protects it. With Knative, the requests come from the activator, which is allowed already. */}}
-{{- $new := include "etcdroll.newValues" . | fromJson }}
-{{- if and $new.webhook.hostNetwork (eq $new.mode "direct") (ne .Values.networkPolicy false) }}
+{{- if and .Values.webhook.hostNetwork (eq .Values.mode "direct") .Values.networkPolicy }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,4 @@
-{{- $new := include "etcdroll.newValues" . | fromJson }}
-{{- if ne $new.mode "direct" }}
+{{- if ne .Values.mode "direct" }}
 {{- /* With a burst capacity of -1, all requests come through Knative's activator. Otherwise they can come from the pods of
 any gateway, which the NetworkPolicy does not know. */}}
 {{- $scaling := dict "autoscaling.knative.dev/min-scale" "0" "autoscaling.knative.dev/max-scale" (toString .Values.function.replicas)
@@ -15,7 +14,7 @@ metadata:
 spec:
   template:
     metadata:
-      {{- include "etcdroll.podMetadata" (dict "new" $new "name" "etcdroll-roll-fn" "annotations" $scaling) | nindent 6 }}
+      {{- include "etcdroll.podMetadata" (dict "values" .Values "name" "etcdroll-roll-fn" "annotations" $scaling) | nindent 6 }}
     spec:
       serviceAccountName: etcdroll-roll-fn
       containerConcurrency: 10 # this many StatefulSets can take a step at the same time
@@ -24,7 +23,7 @@ spec:
       {{- /* The class system-cluster-critical is for the trigger, and must not need a flag. */}}
       {{- $class := ternary "" .Values.priorityClassName (eq .Values.priorityClassName "system-cluster-critical") }}
       {{- range $field, $value := dict "priorityClassName" $class "nodeSelector" .Values.nodeSelector "tolerations" .Values.tolerations
-        "affinity" $new.affinity "imagePullSecrets" .Values.imagePullSecrets }}
+        "affinity" .Values.affinity "imagePullSecrets" .Values.imagePullSecrets }}
       {{- if $value }}
       {{ $field }}: {{ toJson $value }}
       {{- end }}
@@ -38,7 +37,7 @@ spec:
           httpGet: {path: /readyz}
         securityContext: # by default, Knative accepts these settings only for the container
           runAsNonRoot: true
-          {{- if $new.fixedUser }}
+          {{- if .Values.fixedUser }}
           runAsUser: 65532
           {{- end }}
           allowPrivilegeEscalation: false

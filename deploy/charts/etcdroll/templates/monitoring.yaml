@@ -1,5 +1,5 @@
 {{- /* `make generate` copies the files from config/monitoring. All metrics come from the trigger, so each mode has the same. */}}
-{{- $monitoring := (include "etcdroll.newValues" . | fromJson).monitoring }}
+{{- $monitoring := .Values.monitoring }}
 {{- if $monitoring.enabled }}
 {{- $dashboard := dict "apiVersion" "v1" "kind" "ConfigMap" "metadata" (dict "name" "etcdroll-dashboard" "labels" (dict "grafana_dashboard" "1"))
   "data" (dict "dashboard.json" (.Files.Get "files/monitoring/dashboard.json")) }}

@@ -1,11 +1,10 @@
-{{- $new := include "etcdroll.newValues" . | fromJson }}
 {{- $on := include "etcdroll.on" . | fromJson }}
 {{- /* Knative routes by the host name, and answers the short one with 404. */}}
 {{- $sink := get (dict
   "direct" "http://etcdroll-roll-fn"
-  "knative" (printf "http://etcdroll-roll-fn.%s.svc.%s" .Release.Namespace $new.clusterDomain)
-  "broker" (printf "http://broker-ingress.knative-eventing.svc.%s/%s/etcdroll" $new.clusterDomain .Release.Namespace)) $new.mode }}
-{{- $audience := ternary (printf "eventing.knative.dev/broker/%s/etcdroll" .Release.Namespace) "etcdroll-roll-fn" (eq $new.mode "broker") }}
+  "knative" (printf "http://etcdroll-roll-fn.%s.svc.%s" .Release.Namespace .Values.clusterDomain)
+  "broker" (printf "http://broker-ingress.knative-eventing.svc.%s/%s/etcdroll" .Values.clusterDomain .Release.Namespace)) .Values.mode }}
+{{- $audience := ternary (printf "eventing.knative.dev/broker/%s/etcdroll" .Release.Namespace) "etcdroll-roll-fn" (eq .Values.mode "broker") }}
 {{- $replicas := ternary (max 2 .Values.trigger.replicas) (int .Values.trigger.replicas) $on.evictions }}
 apiVersion: apps/v1
 kind: Deployment
@@ -17,7 +16,7 @@ metadata:
     app.kubernetes.io/part-of: etcdroll
 spec:
   replicas: {{ $replicas }}
-  {{- if $new.webhook.hostNetwork }}
+  {{- if .Values.webhook.hostNetwork }}
   strategy: # a new pod may have no node with free ports until an old one has gone
     type: RollingUpdate
     rollingUpdate: {maxSurge: 0, maxUnavailable: 1}
@@ -27,11 +26,11 @@ spec:
       app.kubernetes.io/name: etcdroll-trigger
   template:
     metadata:
-      {{- include "etcdroll.podMetadata" (dict "new" $new "name" "etcdroll-trigger" "annotations" dict) | nindent 6 }}
+      {{- include "etcdroll.podMetadata" (dict "values" .Values "name" "etcdroll-trigger" "annotations" dict) | nindent 6 }}
     spec:
       serviceAccountName: etcdroll-trigger
       {{- include "etcdroll.pod" . | nindent 6 }}
-      {{- if $new.webhook.hostNetwork }}
+      {{- if .Values.webhook.hostNetwork }}
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet # the resolver of the node does not know the sink
       {{- end }}
@@ -50,7 +49,7 @@ spec:
       containers:
       - name: trigger
         image: {{ include "etcdroll.image" (dict "image" .Values.image "name" "trigger" "defaultTag" .Chart.AppVersion) }}
-        {{- if eq $new.authentication "none" }}
+        {{- if eq .Values.authentication "none" }}
         args: [--authentication=none]
         {{- end }}
         env:
@@ -65,21 +64,21 @@ spec:
         {{- end }}
         - name: ETCDROLL_SINK
           value: {{ $sink }}
-        {{- if ne (int $new.metricsPort) 8080 }}
+        {{- if ne (int .Values.metricsPort) 8080 }}
         - name: ETCDROLL_LISTEN
-          value: ":{{ $new.metricsPort }}"
+          value: ":{{ .Values.metricsPort }}"
         {{- end }}
         {{- if $on.evictions }}
         - name: ETCDROLL_LISTEN_EVICTIONS
-          value: ":{{ $new.webhook.port }}"
+          value: ":{{ .Values.webhook.port }}"
         {{- end }}
         {{- include "etcdroll.env" (dict "logLevel" .Values.logLevel "env" .Values.trigger.env) | trim | nindent 8 }}
         ports:
         - name: http
-          containerPort: {{ $new.metricsPort }}
-        {{- if $new.webhook.hostNetwork }}
+          containerPort: {{ .Values.metricsPort }}
+        {{- if .Values.webhook.hostNetwork }}
         - name: evictions # so that the scheduler chooses a node on which no other pod has declared it
-          containerPort: {{ $new.webhook.port }}
+          containerPort: {{ .Values.webhook.port }}
         {{- end }}
         volumeMounts:
         - {name: oidc-token, mountPath: /oidc, readOnly: true}

@@ -1,9 +1,7 @@
 package chart
 
 import (
-	"maps"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -39,7 +37,7 @@ func TestDigestsReplaceTheTagOfBothPrograms(t *testing.T) {
 		"{trigger: " + digestA + ", roll-fn: " + digestB + "}": {"r.example/trigger@" + digestA, "r.example/roll-fn@" + digestB},
 
 		`{trigger: "", roll-fn: ""}`: {"r.example/trigger:v1", "r.example/roll-fn:v1"}, // from make install
-		`null`:                       {"r.example/trigger:v1", "r.example/roll-fn:v1"}, // as with the defaults of an older chart
+		`null`:                       {"r.example/trigger:v1", "r.example/roll-fn:v1"},
 	} {
 		for _, mode := range modes {
 			in := install(t, mode, "image: {registry: r.example, tag: v1, digests: "+digests+"}")
@@ -152,22 +150,16 @@ func TestValuesThatCannotWorkAreRefusedByName(t *testing.T) {
 	}
 }
 
-// With --reuse-values, Helm replaces the defaults of the chart by those of the installed one.
-func TestAnUpgradeWithTheDefaultsOfAnOlderChartInstallsTheSame(t *testing.T) {
-	older := []string{
-		"namespaces", "deletePods", "evictions", "secrets", "networkPolicy", "logLevel", "image", "imagePullSecrets", "nodeSelector",
-		"tolerations", "priorityClassName", "trigger", "function",
+// Helm removes a value that is null, and does not fall back on its default.
+func TestANullValueIsEmptyOrRefused(t *testing.T) {
+	for _, mode := range modes {
+		in := install(t, mode, `{podLabels: null, podAnnotations: null, affinity: null}`)
+		in.want(mode, normalized(t, in.objects), normalized(t, install(t, mode, ``).objects))
 	}
-	for _, values := range []string{
-		``, `evictions: true`, `mode: knative`, `{mode: broker, monitoring: {enabled: true}}`, `{evictions: true, webhook: {port: 9443}}`,
-		`jobs: true`, `{jobs: true, cronJobs: [backup]}`, `recommended: false`,
-	} {
-		want, _, err := render(load(t, chartDir), values)
-		must(t, err)
-		reused := load(t, chartDir)
-		maps.DeleteFunc(reused.Values, func(name string, _ any) bool { return !slices.Contains(older, name) })
-		got, _, err := render(reused, values)
-		must(t, err)
-		installation{T: t}.want(values, got, want)
+	for _, name := range []string{"mode", "clusterDomain", "webhook", "metricsPort", "monitoring", "authentication", "networkPolicy", "fixedUser"} {
+		_, _, err := render(load(t, chartDir), name+": null")
+		if err == nil || !strings.Contains(err.Error(), "schema") || !strings.Contains(err.Error(), name) {
+			t.Errorf("%s: got %v, want an error of the schema", name, err)
+		}
 	}
 }
