@@ -404,7 +404,6 @@ kustomizeDirectories:
 - config/trigger Kustomization
 - config/components/jobs Component
 - config/components/lock-policy Kustomization
-- config/components/network-policy Component
 - config/components/repair-pods Component
 - config/components/set-current-revision Component
 - config/components/token-review Component

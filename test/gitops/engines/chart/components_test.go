@@ -35,8 +35,8 @@ var components = map[string]struct {
 	"function-changes": {},
 	"lock-policy":      {},
 
-	"pod-delete":           {nil, func(in installation) { in.wantRight("etcdroll", "delete", "pods") }},
-	"secrets":              {nil, func(in installation) { in.wantRight("etcdroll", "get", "secrets") }},
+	"pod-delete":           {map[string]string{"install": noRoles}, func(in installation) { in.wantRight("etcdroll", "delete", "pods") }},
+	"secrets":              {map[string]string{"install": noRoles}, func(in installation) { in.wantRight("etcdroll", "get", "secrets") }},
 	"services":             {map[string]string{"install": noRoles}, func(in installation) { in.wantRight("etcdroll", "list", "services") }},
 	"set-current-revision": {map[string]string{"install": noRoles}, func(in installation) { in.wantRight("etcdroll", "patch", "statefulsets/status") }},
 	"follow-settings": {map[string]string{"install": noRoles}, func(in installation) {
@@ -97,9 +97,6 @@ var components = map[string]struct {
 		in.want("the trigger's flag", slices.Contains(in.trigger().Spec.Containers[0].Args, "--authentication=none"), true)
 		in.want("the function's flag", slices.Contains(in.function().Spec.Containers[0].Args, "--authentication=none"), true)
 		in.want("EventPolicies", len(in.keys("EventPolicy")), 0)
-	}},
-	"network-policy": {nil, func(in installation) {
-		in.want("each installation has NetworkPolicies", len(in.keys("NetworkPolicy")) > 0, in.objects[triggerKey] != nil)
 	}},
 	"no-network-policy": {nil, func(in installation) { in.want("NetworkPolicies", len(in.keys("NetworkPolicy")), 0) }},
 	"kafka-ordering": {map[string]string{"direct": noBroker, "install": noBroker, "knative": noBroker, "sample": noBroker}, func(in installation) {
