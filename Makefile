@@ -188,7 +188,6 @@ test-promises: nodes-programs release-tool # A real rollout for each guarantee i
 test-oldest: # The rollouts of test-promises and test-argocd-flux, and the installations of an administrator and an owner, on the oldest supported Kubernetes (root)
 	KUBERNETES=oldest $(MAKE) test-promises test-argocd-flux
 	KUBERNETES=oldest $(ON_NODES) $(E2E_FLAGS) ./test/config -run 'TestTheReadmesInstallation|TestMakeInstall|TestNoEverydayMistake'
-	KUBERNETES=oldest $(ON_NODES) ./test/config -run TestEachReleasedPlugin -args -upgrade
 
 .PHONY: test-e2e
 test-e2e: nodes-programs release-tool npm-modules # All rollouts of real etcd, and the installation, on real nodes (root)
@@ -199,9 +198,8 @@ test-e2e: nodes-programs release-tool npm-modules # All rollouts of real etcd, a
 	ETCDROLL_E2E_FEATURE_GATES=MaxUnavailableStatefulSet=false $(ON_NODES) $(E2E_FLAGS) ./test/e2e -run 'TestABrokenTemplateUnderParallel|TestMaxUnavailableTwo'
 
 .PHONY: test-upgrade
-test-upgrade: nodes-programs release-tool # Each released commit of etcdroll begins a rollout, this one finishes it, and the released plugins work with it (root)
+test-upgrade: nodes-programs release-tool # Each released commit of etcdroll begins a rollout, and this one finishes it (root)
 	$(ON_NODES) ./test/config -run TestAReleasedVersionBeginsARolloutAndThisOneFinishesIt -args -upgrade
-	$(ON_NODES) ./test/config -run TestEachReleasedPlugin -args -upgrade
 
 .PHONY: test-mistakes
 test-mistakes: nodes-programs # 40 mistakes and 20 harmless changes of the pod template, with a score (root); ONLY='a|b' selects some

@@ -38,7 +38,7 @@ jobs:
       SEED: ${{ matrix.target == 'chaos' && github.run_number || 1 }}
     steps:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-      with: {fetch-depth: 0} # test-upgrade, test-oldest and test-pulumi build an earlier commit
+      with: {fetch-depth: 0} # test-upgrade and test-pulumi build an earlier commit
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with: {go-version: 1.26.x, check-latest: true}
     - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5

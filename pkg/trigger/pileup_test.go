@@ -34,14 +34,12 @@ import (
 // Case KN-04 in test/cases.
 func TestPropertyEventsDoNotPileUpBehindABroker(t *testing.T) {
 	for seed, c := range []struct {
-		sets    int
-		loss    float64
-		unpaced bool // as the trigger of an earlier release, which cannot recognize a broker
-	}{{sets: 1}, {sets: 8}, {sets: 20}, {sets: 10, loss: 0.3}, {sets: 10, unpaced: true}} {
+		sets int
+		loss float64
+	}{{sets: 1}, {sets: 8}, {sets: 20}, {sets: 10, loss: 0.3}} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				crowd := newCrowd(t, uint64(seed), c.sets, 400*time.Millisecond)
-				crowd.unpaced = c.unpaced
 				crowd.broker.Loses = func(e event.Event) bool { return !isEviction(e) && crowd.sets[e.Subject()].draw() < c.loss }
 				var requests []measure.Request
 				var queued, unlocked time.Duration
@@ -58,7 +56,7 @@ func TestPropertyEventsDoNotPileUpBehindABroker(t *testing.T) {
 				}
 				load := measure.LoadOf(requests)
 				t.Logf("%d requests: %+v; at most %s for a slot, and %s for a lock", len(requests), load, queued, unlocked)
-				if load.ForOneSet > 3 && !c.unpaced {
+				if load.ForOneSet > 3 {
 					t.Errorf("%d events were under way for one StatefulSet", load.ForOneSet)
 				}
 				if load.Longest > 30*time.Second || queued > 2*time.Second {
@@ -101,7 +99,6 @@ type crowd struct {
 	sets    map[string]*crowdSet
 	trigger *Trigger
 	broker  *fakebroker.Broker
-	unpaced bool
 }
 
 // crowdSet is a StatefulSet in a fleet of its own. Mu guards all of it.
@@ -191,7 +188,7 @@ func (c *crowd) Observe(key string, now time.Time) (*appsv1.StatefulSet, roll.Ob
 // Send implements Poster.
 func (c *crowd) Send(_ context.Context, e event.Event, _ bool) (events.Response, error) {
 	c.broker.Post(e)
-	return events.Response{Status: http.StatusAccepted, Relayed: !c.unpaced}, nil
+	return events.Response{Status: http.StatusAccepted, Relayed: true}, nil
 }
 
 func (c *crowd) in(namespace string) *crowdSet { return c.sets[namespace+"/etcd"] }

@@ -139,7 +139,7 @@ func (c upgrade) run(u *user, helm, ns string) {
 // returns the directory of the released chart.
 func loadBothVersions(u *user, releasedCommit string) string {
 	u.Helper()
-	dir := buildReleased(u, releasedCommit, "./cmd/trigger ./cmd/roll-fn")
+	dir := buildReleased(u, releasedCommit)
 	present, err := product.BuildShipped(u.ctx, filepath.Join(shared.Dir, "shipped"))
 	must(u.T, err)
 	image := func(name, tag, program string) string { return "ghcr.io/etcdroll/" + name + ":" + tag + "=" + program }
@@ -149,8 +149,8 @@ func loadBothVersions(u *user, releasedCommit string) string {
 	return filepath.Join(dir, "deploy", "charts", "etcdroll")
 }
 
-// buildReleased returns a directory with the source of the commit, and with these programs in bin.
-func buildReleased(u *user, releasedCommit, packages string) string {
+// buildReleased returns a directory with the source of the commit, and with its trigger and function in bin.
+func buildReleased(u *user, releasedCommit string) string {
 	u.Helper()
 	dir := u.TempDir()
 	if out, code := u.tries("git archive --output '" + dir + "/source.tar' " + releasedCommit); code != 0 {
@@ -158,7 +158,7 @@ func buildReleased(u *user, releasedCommit, packages string) string {
 	}
 	// With the flags of BuildShipped, Go takes the dependencies from its cache.
 	u.types("cd '" + dir + "'; tar -xf source.tar; " +
-		"CGO_ENABLED=0 go build -trimpath -tags=grpcnotrace -buildvcs=false -ldflags '-s -w' -o bin/ " + packages)
+		"CGO_ENABLED=0 go build -trimpath -tags=grpcnotrace -buildvcs=false -ldflags '-s -w' -o bin/ ./cmd/trigger ./cmd/roll-fn")
 	return dir
 }
 

@@ -98,7 +98,7 @@ func TestAlertsAndDashboardUseExactlyTheExportedMetrics(t *testing.T) {
 	for _, r := range rules {
 		texts = append(texts, r.Expr)
 	}
-	// These are exported for the alerts and dashboards that came with an earlier version.
+	// docs/reasons.md offers these for a user's own alerts and dashboards.
 	used := map[string]bool{"etcdroll_set_state": true, "etcdroll_set_seq": true, "etcdroll_informer_last_sync_timestamp_seconds": true}
 	for _, text := range texts {
 		for _, name := range metric.FindAllString(text, -1) {

@@ -54,12 +54,6 @@ func TestASecondInstallationTakesOverWhatTheFirstHasKept(t *testing.T) {
 // The program uses the three components, and with client-side apply also the transform.
 func TestAStackOfTheReleasedPackageChangesOnlyItsInstallation(t *testing.T) {
 	t.Parallel()
-	for _, commit := range releasedCommits {
-		t.Run(commit, func(t *testing.T) { previewAStackOf(t, commit) })
-	}
-}
-
-func previewAStackOf(t *testing.T, commit string) {
 	inBothModes(t, func(p *project) {
 		p.createKeyspaceSecret()
 		p.writeFirstUser("v1")
@@ -69,7 +63,7 @@ func previewAStackOf(t *testing.T, commit string) {
 		p.edit("index.ts", "parent: sts });", `parent: sts });
 			new EtcdRollout(name, { statefulSet: { namespace, name } }, { provider, dependsOn });`)
 		p.edit("index.ts", "const provider", p.installation("backup")+"const provider")
-		p.usePackage(releasedPackage(commit))
+		p.usePackage(releasedPackage())
 		p.start("stack init dev").mustSucceed(startTimeout)
 		p.up().mustSucceed(exampleTimeout)
 

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 )
 
 // envProjects names a folder with an npm project. The process that starts the cluster fills it, because it has internet access.
@@ -13,7 +12,7 @@ const envProjects = "ETCDROLL_NPM_PROJECTS"
 
 // installPackages installs our package as users do. The project "example" is examples/pulumi with the tarball. The project "oldest" has the
 // oldest SDKs that we support, and the last commit through a git URL. The project "guide" has the newest SDKs, as a reader of
-// docs/pulumi.md gets them. Each released commit has a folder with its package.
+// docs/pulumi.md gets them. The folder "released" has the package of the last release.
 const installPackages = `root=$1 dir=$2
 npm() { command npm --no-audit --no-fund --prefer-offline --loglevel=error "$@"; }
 if [ "$3" = true ]; then
@@ -25,12 +24,10 @@ else
   npm install @pulumi/pulumi@3.182.0 @pulumi/kubernetes@4.24.1 "git+file://$root"
   mkdir "$dir/guide" && cd "$dir/guide" && echo '{}' > package.json
   npm install @pulumi/pulumi @pulumi/kubernetes "git+file://$root"
-  for commit in $4; do
-    mkdir "$dir/$commit" && cd "$dir/$commit"
-    git -C "$root" archive $commit pulumi deploy/charts > source.tar || { echo 'In a shallow clone, run: git fetch --unshallow' >&2; exit 1; }
-    tar -xf source.tar
-    cd pulumi && ln -s "$root/pulumi/node_modules" . && npm run build
-  done
+  mkdir "$dir/released" && cd "$dir/released"
+  git -C "$root" archive "$4" pulumi deploy/charts > source.tar || { echo 'In a shallow clone, run: git fetch --unshallow' >&2; exit 1; }
+  tar -xf source.tar
+  cd pulumi && ln -s "$root/pulumi/node_modules" . && npm run build
 fi`
 
 // installProjects returns a function that removes the projects.
@@ -40,8 +37,8 @@ func installProjects(ctx context.Context, example bool) (func(), error) {
 		return nil, err
 	}
 	remove := func() { _ = os.RemoveAll(dir) }
-	root, commits := filepath.Dir(pulumi.packages), strings.Join(releasedCommits, " ")
-	if _, err := output(ctx, dir, "sh", "-ec", installPackages, "sh", root, dir, strconv.FormatBool(example), commits); err != nil {
+	root := filepath.Dir(pulumi.packages)
+	if _, err := output(ctx, dir, "sh", "-ec", installPackages, "sh", root, dir, strconv.FormatBool(example), lastReleased); err != nil {
 		remove()
 		return nil, err
 	}
@@ -55,10 +52,10 @@ func (p *project) useOldestPackages() {
 	p.link("node_modules", filepath.Join(os.Getenv(envProjects), "oldest", "node_modules"))
 }
 
-var releasedCommits = []string{"93d91fcb", "83a7a94b", "a277df0e", "8a63095a", "f483d313", "ce48ae04"}
+const lastReleased = "ce48ae04"
 
-func releasedPackage(commit string) string {
-	return filepath.Join(os.Getenv(envProjects), commit, "pulumi")
+func releasedPackage() string {
+	return filepath.Join(os.Getenv(envProjects), "released", "pulumi")
 }
 
 // usePackage replaces our package, and keeps the SDKs.
