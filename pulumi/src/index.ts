@@ -7,5 +7,3 @@ export { EtcdRollout } from "./etcdRollout";
 export type { EtcdRolloutArgs, StatefulSetSource } from "./etcdRollout";
 export { managedEtcd, managedEtcdManifest } from "./managedEtcd";
 export type { ManagedEtcdArgs, SetTransform } from "./managedEtcd";
-export { Refusal } from "./refusal";
-export { defaultTimeoutSeconds, untilRevisionConverged, untilTokenConverged, waitFor } from "./waiting";

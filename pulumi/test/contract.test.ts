@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { untilRevisionConverged, untilTokenConverged, waitFor } from "../src";
+import { untilRevisionConverged, untilTokenConverged, waitFor } from "../src/waiting";
 import * as keys from "../src/keys";
 
 /** A file of the repository; the tests are compiled into build/test. */

@@ -4,7 +4,9 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
-import { managedEtcd, ManagedEtcdArgs, managedEtcdManifest, Refusal, waitFor } from "../src";
+import { managedEtcd, ManagedEtcdArgs, managedEtcdManifest } from "../src";
+import { Refusal } from "../src/refusal";
+import { waitFor } from "../src/waiting";
 import { settled } from "../src/waiter";
 import { run } from "./program";
 

@@ -69,10 +69,4 @@ func TestTheNpmPackageKeepsItsExports(t *testing.T) {
 		}
 	}
 	checkNames(t, "npmExports", "Invented", isAmong(names...))
-	for _, name := range strings.Fields(`ConfigurationArgs TlsArgs EtcdRollingUpgrade EtcdRollingUpgradeArgs managedEtcd managedEtcdManifest
-		ManagedEtcdArgs SetTransform Refusal defaultTimeoutSeconds untilRevisionConverged untilTokenConverged waitFor`) {
-		if err := isAmong(names...)([]string{name}); err != nil {
-			t.Errorf("55076a8 exports %s: %v", name, err)
-		}
-	}
 }

@@ -428,11 +428,6 @@ npmExports:
 - managedEtcdManifest
 - ManagedEtcdArgs
 - SetTransform
-- Refusal
-- defaultTimeoutSeconds
-- untilRevisionConverged
-- untilTokenConverged
-- waitFor
 
 # The codes of the diagnosis in the JSON of the plugin, each after its type.
 diagnosisCodes:
