@@ -13,18 +13,16 @@ import (
 
 func TestTheDiagnosisKeepsItsCodes(t *testing.T) {
 	declared := typedConstants(t, filepath.Join(root, "internal", "advice", "diagnosis"))
-	withCodes := slices.DeleteFunc(ofEachRelease(t, "names.yaml"), func(file string) bool {
-		return slices.Contains([]string{"c3e97f3", "93d91fcb", "83a7a94b", "a277df0e"}, filepath.Base(filepath.Dir(file)))
-	})
-	if len(withCodes) == 0 {
-		t.Fatal("no release lists its codes")
-	}
-	checkNamesIn(t, withCodes, "diagnosisCodes", "Risk DataDamaged", func(words []string) error {
+	checkNames(t, "diagnosisCodes", "Risk DataDamaged", func(words []string) error {
 		if !slices.Contains(declared[words[0]], words[1]) {
 			return fmt.Errorf("no constant of the type %s has this value", words[0])
 		}
 		return nil
 	})
+}
+
+func TestEachCodeOfAFindingIsStillExplained(t *testing.T) {
+	checkNames(t, "findingCodes", "Invented", func(words []string) error { return pluginExits("0", "explain", words[0]) })
 }
 
 // typedConstants returns the values of the constants of a package, by the names of their types. It reads the source,

@@ -2,14 +2,15 @@ package compat
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 )
 
-// These are the values that the code of ce48ae04 reads.
-var configOfCe48ae04 = map[string]string{
+// configured has the value that each config.yaml in testdata gives a setting, under its present name.
+var configured = map[string]string{
 	"stsName":                                "etcd",
 	"namespace":                              "db",
 	"serviceName":                            "members",
@@ -47,24 +48,48 @@ var configOfCe48ae04 = map[string]string{
 	"steps.revisionsPerHour":                 "26",
 }
 
-func TestTheConfigOfCe48ae04IsReadWhole(t *testing.T) {
-	text, err := os.ReadFile("testdata/ce48ae04/config.yaml")
+// configOfRelease says how many settings the config.yaml of a release has that still have an effect, and how many of its
+// keys are old names.
+var configOfRelease = map[string]struct{ settings, oldNames int }{
+	"55076a8":  {26, 7},
+	"c3e97f3":  {26, 0},
+	"93d91fcb": {35, 0},
+	"83a7a94b": {35, 0},
+	"a277df0e": {35, 0},
+	"8a63095a": {35, 0},
+	"f483d313": {35, 0},
+	"ce48ae04": {35, 0},
+}
+
+func TestTheConfigOfEachReleaseIsReadWhole(t *testing.T) {
+	states, err := filepath.Glob(filepath.Join("testdata", "*", "states"))
 	must(t, err)
-	set := observetest.StatefulSet(3)
-	set.Spec.Template.Spec.Containers[0].Args = []string{"--listen-client-urls=https://0.0.0.0:12379"}
-	read, problem := settings.Configure(set, string(text), nil)
-	if problem != nil || len(read.Notes) > 0 {
-		t.Fatalf("%v, with the notes %q", problem, read.Notes)
+	if len(states) != len(configOfRelease) {
+		t.Errorf("%d releases have states, but %d have a config.yaml", len(states), len(configOfRelease))
 	}
-	got := map[string]string{}
-	for _, setting := range read.Explain() {
-		if read.IsConfigured(setting.Key) {
-			got[setting.Key] = setting.Value
-		}
-	}
-	for key, want := range configOfCe48ae04 {
-		if got[key] != want {
-			t.Errorf("%s is %q, want %q", key, got[key], want)
-		}
+	for release, want := range configOfRelease {
+		t.Run(release, func(t *testing.T) {
+			text, err := os.ReadFile(filepath.Join("testdata", release, "config.yaml"))
+			must(t, err)
+			set := observetest.StatefulSet(3)
+			set.Spec.Template.Spec.Containers[0].Args = []string{"--listen-client-urls=https://0.0.0.0:12379"}
+			read, problem := settings.Configure(set, string(text), nil)
+			if problem != nil || len(read.Notes) != want.oldNames {
+				t.Fatalf("%v, with the notes %q", problem, read.Notes)
+			}
+			arrived := 0
+			for _, setting := range read.Explain() {
+				if !read.IsConfigured(setting.Key) {
+					continue
+				}
+				arrived++
+				if setting.Value != configured[setting.Key] {
+					t.Errorf("%s is %q, want %q", setting.Key, setting.Value, configured[setting.Key])
+				}
+			}
+			if arrived != want.settings {
+				t.Errorf("%d settings were read, want %d", arrived, want.settings)
+			}
+		})
 	}
 }

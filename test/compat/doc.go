@@ -1,12 +1,17 @@
-// Package compat tests that an upgrade of etcdroll breaks no user. It needs no cluster and no history of the repository.
+// Package compat tests that what any release has stored opens whole, and that the documented names of the last release
+// still work. It needs no cluster and no history of the repository.
 //
-// testdata has a folder for each released version, which never changes afterwards:
+// testdata has a folder for each release, which stays for good:
 //
-//   - names.yaml lists the flags, settings, metrics and other names that it offers.
-//   - states/ has StatefulSets as it stored them, and config.yaml, since ce48ae04, has its settings.
-//   - chart.tgz and kustomizations.txt, since 93d91fcb, say what it installed. test/gitops/engines/chart has the libraries to
-//     compare the present installation with them.
+//   - states/ has StatefulSets as it stored them.
+//   - config.yaml has each of its settings.
 //
-// For a new release, make a folder, copy the last names.yaml into it, and add the new names. The tests find that file by
-// themselves. New states need a test like TestTheStatesOfC3e97f3AreReadWhole.
+// The folder of the last release has three more files:
+//
+//   - names.yaml lists its flags, settings, metrics and other names. One that no longer works belongs in breaks.
+//   - chart.tgz and kustomizations.txt say what it installed. test/gitops/engines/chart has the libraries to compare the
+//     present installation with them.
+//
+// For a new release, make a folder, move these three files there, and bring them up to date. Then change lastRelease here
+// and lastReleased in the other suites, and empty breaks. New states need a test like TestTheStatesOfC3e97f3AreReadWhole.
 package compat

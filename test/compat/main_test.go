@@ -26,40 +26,42 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// checkNames checks each line of a list in the names.yaml of every release. check gets the words of the line. It must
-// refuse the invented line, because otherwise it would not notice a removed name either.
-func checkNames(t *testing.T, list, invented string, check func(words []string) error) {
-	t.Helper()
-	checkNamesIn(t, ofEachRelease(t, "names.yaml"), list, invented, check)
+// lastRelease is the folder of testdata whose names must keep working.
+const lastRelease = "ce48ae04"
+
+// breaks are the names of the last release that no longer work. CHANGELOG.md must say what to do about each.
+var breaks = []string{"--resync-relist", "LockPolicyNotChecked", "MayNotDeletePods", "MayNotSetRevision", "NoLockPolicy", "RepairNotChecked"}
+
+func TestTheChangelogNamesEachBreak(t *testing.T) {
+	changelog, err := os.ReadFile(filepath.Join(root, "CHANGELOG.md"))
+	must(t, err)
+	for _, name := range breaks {
+		if !strings.Contains(string(changelog), "`"+name+"`") {
+			t.Errorf("CHANGELOG.md has no upgrade step for %s", name)
+		}
+	}
 }
 
-func checkNamesIn(t *testing.T, files []string, list, invented string, check func(words []string) error) {
+// checkNames checks each line of a list in names.yaml. check gets the words of the line. It must refuse the invented
+// line, because otherwise it would not notice a removed name either.
+func checkNames(t *testing.T, list, invented string, check func(words []string) error) {
 	t.Helper()
 	if check(strings.Fields(invented)) == nil {
 		t.Errorf("the check of %s accepts the invented %q", list, invented)
 	}
-	for _, file := range files {
-		lines := readYAML[map[string][]string](t, file)[list]
-		if len(lines) == 0 {
-			t.Errorf("%s has no %s", file, list)
-		}
-		for _, line := range lines {
-			if err := check(strings.Fields(line)); err != nil {
-				t.Errorf("%s promises %q: %v", file, line, err)
-			}
+	lines := readYAML[map[string][]string](t, filepath.Join("testdata", lastRelease, "names.yaml"))[list]
+	if len(lines) == 0 {
+		t.Errorf("names.yaml has no %s", list)
+	}
+	for _, line := range lines {
+		name, _, _ := strings.Cut(line, "=")
+		switch err, isBreak := check(strings.Fields(line)), slices.Contains(breaks, name); {
+		case err != nil && !isBreak:
+			t.Errorf("%s promises %q: %v", lastRelease, line, err)
+		case err == nil && isBreak:
+			t.Errorf("%s still works, so it is no break", name)
 		}
 	}
-}
-
-// ofEachRelease returns the files with this name in the folders of testdata.
-func ofEachRelease(t *testing.T, name string) []string {
-	t.Helper()
-	files, err := filepath.Glob(filepath.Join("testdata", "*", name))
-	must(t, err)
-	if len(files) == 0 {
-		t.Fatalf("no folder in testdata has %s", name)
-	}
-	return files
 }
 
 func readYAML[T any](t *testing.T, file string) (value T) {

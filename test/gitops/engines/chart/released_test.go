@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-const lastReleased = root + "test/compat/testdata/f483d313/"
+const lastReleased = root + "test/compat/testdata/ce48ae04/"
 
 // The released chart had few protections by default. Who has asked for one keeps each permission.
 func TestTheValuesOfTheReleasedChartLoseNoPermission(t *testing.T) {
@@ -56,7 +56,7 @@ patches:
 
 // TestEveryComponentWorksWithEveryBaseOrFailsToBuild builds each pair that the table does not list as failing.
 func TestEachReleasedKustomizationStillBuilds(t *testing.T) {
-	text, err := os.ReadFile(lastReleased + "kustomizations.txt") // it has all lines of the earlier releases
+	text, err := os.ReadFile(lastReleased + "kustomizations.txt")
 	must(t, err)
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); words[0] != "#" {

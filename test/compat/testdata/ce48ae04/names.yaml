@@ -1,24 +1,18 @@
-# What 8a63095a offers to users. Never remove or change a line.
+# The names that the manual and the manifests of ce48ae04 show, and those that it can store.
 
 # A flag with a value other than its default, and the variables that mean the same.
 triggerFlags:
 - --authentication=none ETCDROLL_AUTHENTICATION
 - --kubeconfig=kubeconfig KUBECONFIG
-- --leader-elect=false ETCDROLL_LEADER_ELECT
-- --lease-name=a ETCDROLL_LEASE_NAME
 - --lease-namespace=a POD_NAMESPACE
 - --listen=127.0.0.1:1 ETCDROLL_LISTEN
 - --listen-evictions=127.0.0.1:2 ETCDROLL_LISTEN_EVICTIONS
 - --log-level=debug ETCDROLL_LOG_LEVEL
 - --max-rolling=2 ETCDROLL_MAX_ROLLING
 - --namespaces=a,b ETCDROLL_NAMESPACES
-- --pod-selector=app=etcd ETCDROLL_POD_SELECTOR
 - --require-approval=true ETCDROLL_REQUIRE_APPROVAL
 - --sink=http://127.0.0.1:1 K_SINK ETCDROLL_SINK
-- --sync-timeout=7s ETCDROLL_SYNC_TIMEOUT
-- --token-file=token ETCDROLL_TOKEN_FILE
-- --try-timeout=7s ETCDROLL_TRY_TIMEOUT
-- --workers=3 ETCDROLL_WORKERS
+- --resync-relist=1m
 
 # The same for roll-fn.
 functionFlags:
@@ -32,7 +26,6 @@ functionFlags:
 - --resumers=a/c ETCDROLL_RESUMERS
 - --senders=a/b ETCDROLL_SENDERS
 - --token-review=true ETCDROLL_TOKEN_REVIEW
-- --rehearse=true ETCDROLL_REHEARSE
 
 # Variables without a flag.
 variables:
@@ -404,7 +397,6 @@ kustomizeDirectories:
 - config/trigger Kustomization
 - config/components/jobs Component
 - config/components/lock-policy Kustomization
-- config/components/network-policy Component
 - config/components/repair-pods Component
 - config/components/set-current-revision Component
 - config/components/token-review Component
@@ -429,11 +421,6 @@ npmExports:
 - managedEtcdManifest
 - ManagedEtcdArgs
 - SetTransform
-- Refusal
-- defaultTimeoutSeconds
-- untilRevisionConverged
-- untilTokenConverged
-- waitFor
 
 # The codes of the diagnosis in the JSON of the plugin, each after its type.
 diagnosisCodes:
@@ -516,3 +503,109 @@ diagnosisCodes:
 - Risk None
 - Risk RemovesMember
 - Risk RestartsMember
+
+# The codes of findings in the JSON of the plugin.
+findingCodes:
+- AccountMissing
+- AnnotationInvalid
+- AppliedByFlux
+- BrokerNotChecked
+- BrokerNotReady
+- BudgetNotChecked
+- CORRUPT
+- ClientCertificateUntrusted
+- ClientCertificateUsage
+- ConditionalRestartRisk
+- ConfigNotInFiles
+- ConfigNotNamed
+- CronJobMissing
+- DowntimeAllowed
+- DrainRefused
+- EvictionNotReviewed
+- EvictionNotTried
+- FieldManagerChanged
+- ImageRemoved
+- ImmutableField
+- InstallationNotChecked
+- JobsNotChecked
+- KeyMisplaced
+- KeyUnknown
+- LabelInTemplate
+- LabelInvalid
+- LabelLost
+- LabelRemoved
+- LivenessNeedsQuorum
+- LockPolicyNotChecked
+- LockedButUnmanaged
+- LoopbackOnly
+- ManagesOtherNamespaces
+- MayDeleteOnlyBrokenPods
+- MayNotCreateJobs
+- MayNotDeletePods
+- MayNotSetRevision
+- MemberCertificateInvalid
+- MemberCertificateName
+- MemberDown
+- MembersNotReached
+- NOSPACE
+- NamespaceMissing
+- NamespaceNotServed
+- NamespaceRefused
+- NamespaceUnreadable
+- NetworkPolicyForbids
+- NoBudget
+- NoFunctionDeployment
+- NoLeaderMove
+- NoLeaseHolder
+- NoLockPolicy
+- NoPeers
+- NoPreStopSleep
+- NoReadinessProbe
+- NotChecked
+- NotInstalled
+- NotRunning
+- ObjectsNotInFiles
+- OldFieldManager
+- OldName
+- OrdinalsChange
+- ParallelPodManagement
+- PartitionUnlocks
+- Passed
+- PeersNotChecked
+- PodBeingReplaced
+- PodsOutdated
+- PreStopUsesGrace
+- ProtectionsOff
+- QuorumOnOneNode
+- ReadinessNeedsQuorum
+- RehearsalNotChecked
+- RehearsalReduced
+- RehearsalRefused
+- RehearsalSkipped
+- RepairNotChecked
+- RestartedOnProbation
+- RightMissing
+- RightNeeded
+- RightNotChecked
+- SecretNotChecked
+- SecretNotGranted
+- SelectorMismatch
+- SettingsNotInFiles
+- StatefulSetRenamed
+- TemplateRisky
+- TooFewMembers
+- TooFewReplicas
+- UnguardedRestart
+- UnplannedElection
+- UpdateRunning
+- Updating
+- VersionNotInTag
+- VersionTooOld
+- VersionsDiffer
+- VersionsNotChecked
+- WebhookMissing
+- WebhookUntrusted
+- WriteMutated
+- WriteNotTried
+- WriteRefused
+- WrongSink
