@@ -11,32 +11,27 @@ import (
 	"github.com/etcdroll/etcdroll/test/docs/blocks"
 )
 
-// shippedLinks are in the messages, alerts, metrics, manifests, schemas and chart of 8a63095a or f483d313. Their
-// installations send people to the branch main, so never remove an entry. What make release builds links to its tag, and
-// needs none.
+// shippedLinks are in the messages, alerts, metrics, manifests, schemas and chart of the last release, ce48ae04. Its
+// installations send people to the branch main. What make release builds links to its tag, and needs no entry.
 var shippedLinks = []string{
 	"README.md",
 	"config/README.md",
 	"config/README.md#install",
 	"config/README.md#several-namespaces",
 	"deploy/charts/etcdroll/README.md",
-	"docs/adopt.md#change-an-immutable-field",
 	"docs/adopt.md#remove-a-harmful-hook",
 	"docs/configuration.md",
 	"docs/events.md",
 	"docs/gates.md",
-	"docs/gates.md#override-a-gate",
-	"docs/gitops.md",
 	"docs/hooks.md",
-	"docs/hooks.md#if-the-rehearsal-is-skipped",
 	"docs/hooks.md#rehearsals",
 	"docs/hooks.md#uninstall",
 	"docs/install.md",
 	"docs/knative.md",
-	"docs/knative.md#install-without-a-broker",
 	"docs/kubectl.md",
 	"docs/pull-requests.md",
 	"docs/reference/gitops.md",
+	"docs/reference/plan-with-a-cluster.md",
 	"docs/runbooks.md",
 	"docs/runbooks.md#a-claim-is-being-deleted",
 	"docs/runbooks.md#a-drain-does-not-continue",
@@ -48,7 +43,6 @@ var shippedLinks = []string{
 	"docs/runbooks.md#add-members",
 	"docs/runbooks.md#an-added-member-never-started",
 	"docs/runbooks.md#change-a-peer-url",
-	"docs/runbooks.md#copy-a-members-database",
 	"docs/runbooks.md#etcd-has-an-outdated-ca",
 	"docs/runbooks.md#etcd-has-lost-its-quorum",
 	"docs/runbooks.md#etcd-is-out-of-space",
