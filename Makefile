@@ -365,7 +365,7 @@ generate: # Write the generated parts of the manual and of the tests' READMEs, a
 	UPDATE_GOLDEN=1 go test ./pkg/roll/ -run TestDocuments -count=1
 	UPDATE_GOLDEN=1 go test ./internal/state/settings/ -run TestDocument -count=1
 	UPDATE_GOLDEN=1 go test ./pkg/kubectl/ -run TestTheReferenceShowsRealOutput -count=1
-	UPDATE_GOLDEN=1 go test ./internal/plugin/explain/ ./internal/state/oldnames/ ./test/docs/reference/ -count=1
+	UPDATE_GOLDEN=1 go test ./internal/plugin/explain/ ./test/docs/reference/ -count=1
 	go test ./test/cases/ -count=1 -args -update
 	go test -p 1 ./test/bench/ ./test/chaos/ledger/ ./test/e2e/cmd/footprint/ ./test/mutations/ ./test/scale/cmd/scale/ ./test/sim/story/ -run TestTheDocument -count=1 -args -update
 	cp config/network-policy/policies.yaml deploy/charts/etcdroll/files/network-policy.yaml
