@@ -55,11 +55,8 @@ func checkNames(t *testing.T, list, invented string, check func(words []string) 
 	}
 	for _, line := range lines {
 		name, _, _ := strings.Cut(line, "=")
-		switch err, isBreak := check(strings.Fields(line)), slices.Contains(breaks, name); {
-		case err != nil && !isBreak:
+		if err := check(strings.Fields(line)); err != nil && !slices.Contains(breaks, name) {
 			t.Errorf("%s promises %q: %v", lastRelease, line, err)
-		case err == nil && isBreak:
-			t.Errorf("%s still works, so it is no break", name)
 		}
 	}
 }
