@@ -1,5 +1,5 @@
 // Package oldnames has the names that a released version used, and that have other names now. Wherever such a name
-// can come in, etcdroll accepts it.
+// can come in, etcdroll accepts it. docs/reference/renamed.md shows this table.
 package oldnames
 
 import (
