@@ -3,8 +3,8 @@
 labels:
   app.kubernetes.io/name: {{ .name }}
   app.kubernetes.io/part-of: etcdroll
-  {{- with .values.podLabels }}{{ toYaml . | nindent 2 }}{{ end }}
-{{- with merge dict (.values.podAnnotations | default dict) .annotations }}
+  {{- with get .values "podLabels" }}{{ toYaml . | nindent 2 }}{{ end }}
+{{- with merge dict (get .values "podAnnotations" | default dict) .annotations }}
 annotations: {{ toJson . }}
 {{- end }}
 {{- end }}
@@ -23,7 +23,7 @@ securityContext:
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
-{{- with .Values.affinity }}
+{{- with get .Values "affinity" }}
 affinity: {{ toJson . }}
 {{- end }}
 {{- end }}

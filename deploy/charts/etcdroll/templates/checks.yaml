@@ -33,7 +33,7 @@
 {{- end }}
 
 {{- range list "app.kubernetes.io/name" "app.kubernetes.io/part-of" }}
-{{- if hasKey ($.Values.podLabels | default dict) . }}
+{{- if hasKey (get $.Values "podLabels" | default dict) . }}
 {{- fail (printf "podLabels cannot set %s, because Services and NetworkPolicies select the pods of etcdroll by it" .) }}
 {{- end }}
 {{- end }}

@@ -23,7 +23,7 @@ spec:
       {{- /* The class system-cluster-critical is for the trigger, and must not need a flag. */}}
       {{- $class := ternary "" .Values.priorityClassName (eq .Values.priorityClassName "system-cluster-critical") }}
       {{- range $field, $value := dict "priorityClassName" $class "nodeSelector" .Values.nodeSelector "tolerations" .Values.tolerations
-        "affinity" .Values.affinity "imagePullSecrets" .Values.imagePullSecrets }}
+        "affinity" (get .Values "affinity") "imagePullSecrets" .Values.imagePullSecrets }}
       {{- if $value }}
       {{ $field }}: {{ toJson $value }}
       {{- end }}
