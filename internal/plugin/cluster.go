@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -27,25 +28,18 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// API has all that the rules may ask for.
-type API interface {
-	observe.API
-	observe.ServiceAccountReader
-	observe.ServiceReader
-}
-
 // Cluster is a Kubernetes cluster as the commands use it.
 type Cluster struct {
 	Namespace string       // of the command line or the kubeconfig
 	Flags     ClusterFlags // repeated in each printed command
 	Client    kubernetes.Interface
-	Dynamic   dynamic.Interface                  // for the objects of Knative
-	API       API                                // reads as roll-fn does
-	Members   func(guard.Limits) observe.EtcdAPI // connects to etcd as the flag --via says
+	Dynamic   dynamic.Interface              // for the objects of Knative
+	API       observe.API                    // reads as roll-fn does
+	Members   func(guard.Limits) members.API // connects to etcd as the flag --via says
 	Evict     func(ctx context.Context, pod *corev1.Pod, dryRun bool) (warnings []string, err error)
 	Clock     func() time.Time // the local time
 
-	membersIn func(namespace string) func(guard.Limits) observe.EtcdAPI
+	membersIn func(namespace string) func(guard.Limits) members.API
 }
 
 // newCluster prepares the connections to the API server and to etcd. via is the flag --via, one of ViaChoices.
@@ -60,7 +54,7 @@ func newCluster(config *rest.Config, flags ClusterFlags, namespace, via string) 
 	if err := cmp.Or(clientErr, dynamicErr, apiErr); err != nil {
 		return nil, err
 	}
-	membersIn := func(namespace string) func(guard.Limits) observe.EtcdAPI {
+	membersIn := func(namespace string) func(guard.Limits) members.API {
 		return reach.NewConnector(via, reach.PortForwarder{Config: config, Client: client, Namespace: namespace}.Dial).Members
 	}
 	return &Cluster{Namespace: namespace, Flags: flags, Client: client, Dynamic: dynamicClient, API: api, Members: membersIn(namespace),
@@ -104,7 +98,7 @@ func ConfigMapsOf(set *appsv1.StatefulSet, read func(namespace, name string) (*c
 }
 
 // ServicesIn returns none if it cannot read all.
-func ServicesIn(ctx context.Context, api API, namespace string) map[string]*corev1.Service {
+func ServicesIn(ctx context.Context, api observe.API, namespace string) map[string]*corev1.Service {
 	byName := map[string]*corev1.Service{}
 	if api.EachService(ctx, namespace, func(s *corev1.Service) { byName[s.Name] = s.DeepCopy() }) != nil {
 		return nil

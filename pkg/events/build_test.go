@@ -39,8 +39,8 @@ func TestARepeatedDeliveryGetsAnswersWithTheSameID(t *testing.T) {
 // A traceparent has the form 00-<trace id>-<span id>-<flags>. The answer has the same trace id, but a span id of its own.
 func TestAnAnswerContinuesTheTraceOfItsParent(t *testing.T) {
 	parent := NewDiverged(etcd, diverged(), noon)
-	parent.SetExtension(ExtTraceParent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-00")
-	parent.SetExtension(ExtTraceState, "vendor=1")
+	parent.SetExtension("traceparent", "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-00")
+	parent.SetExtension("tracestate", "vendor=1")
 	child := NewContinue(etcd, 8, noon, noon, &parent)
 	got := TraceOf(&child)
 	if !strings.HasPrefix(got.Parent, "00-0af7651916cd43dd8448eb211c80319c-") || !strings.HasSuffix(got.Parent, "-00") {
@@ -49,7 +49,7 @@ func TestAnAnswerContinuesTheTraceOfItsParent(t *testing.T) {
 	if strings.Contains(got.Parent, "b7ad6b7169203331") || got.State != "vendor=1" {
 		t.Errorf("the span id is the old one, or the state is lost: %+v", got)
 	}
-	parent.SetExtension(ExtTraceParent, "garbage")
+	parent.SetExtension("traceparent", "garbage")
 	orphan := NewContinue(etcd, 8, noon, noon, &parent)
 	if got := TraceOf(&orphan); got.Parent == "" || got.State != "" {
 		t.Errorf("a broken trace should be replaced by a new one: %+v", got)

@@ -138,9 +138,6 @@ const (
 	ExtNotBefore = "notbefore"
 	// ExtExpiryTime is an RFC 3339 time in UTC after which a busy function may skip the check, because the trigger repeats it.
 	ExtExpiryTime = "expirytime"
-	// ExtTraceParent and ExtTraceState carry the W3C trace context.
-	ExtTraceParent = "traceparent"
-	ExtTraceState  = "tracestate"
 )
 
 // Values of the CloudEvents source attribute.

@@ -77,11 +77,6 @@ func (a *Actor) Act(ctx context.Context, observed *observe.Observation, decision
 	if decision.Write != nil {
 		var err error
 		result, err = a.write(ctx, observed, decision.Write)
-		hasNewerKey := decision.Write.Record.Refused != "" || decision.Write.ClearWindowWaiver
-		if apierrors.IsForbidden(err) && hasNewerKey { // an older policy function-changes lacks these keys
-			result, err = a.write(ctx, observed, decision.Write,
-				events.AnnotationRefusedRevision, events.AnnotationRefusedDespite, events.AnnotationWindowWaived)
-		}
 		if result == WriteUnknown { // no error for the sender: the next event shows whether the write was accepted
 			return Execution{Result: WriteUnknown, CallErr: err}, nil
 		}
@@ -137,8 +132,8 @@ func (a *Actor) podChangedSinceRead(ctx context.Context, observed *observe.Obser
 
 // write patches the StatefulSet. It never repeats the request, because the first one may have
 // arrived.
-func (a *Actor) write(ctx context.Context, observed *observe.Observation, w *roll.Write, leaveOut ...string) (Result, error) {
-	body, err := patch.ForWrite(observed.Object, w, leaveOut...)
+func (a *Actor) write(ctx context.Context, observed *observe.Observation, w *roll.Write) (Result, error) {
+	body, err := patch.ForWrite(observed.Object, w)
 	if err != nil {
 		return Nothing, err
 	}

@@ -21,6 +21,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
@@ -56,7 +57,7 @@ func newBlindWorldOf(t *testing.T, replicas int, broker bool) *blindWorld {
 	w.handler = newHandler(w.fakeCluster)
 	sendEvent(t, w.handler, divergedEvent()) // the last check that has reached the members
 	w.handler.Observer.API, w.handler.Actor.API, w.handler.Observer.Clock = w, w, time.Now
-	w.handler.Observer.NewEtcdAPI = func(guard.Limits) observe.EtcdAPI { return w }
+	w.handler.Observer.NewEtcdAPI = func(guard.Limits) members.API { return w }
 	if broker {
 		w.handler.MaxWait = 20 * time.Second
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// toCheck returns the intent of an event that asks for a check of the StatefulSet. Every released trigger names the
+// toCheck returns the intent of an event that asks for a check of the StatefulSet. The trigger names the
 // state of the StatefulSet that it has seen. An event without a UID, as from a script, names none, even if it has a
 // sequence number of 0.
 func toCheck(e *event.Event, r events.Request) roll.Intent {
@@ -22,9 +22,6 @@ func toCheck(e *event.Event, r events.Request) roll.Intent {
 	}
 	if json.Unmarshal(e.Data(), &data) != nil {
 		return check
-	}
-	if _, given := events.Extension(*e, events.ExtSequence); given && data.Seq == nil {
-		data.Seq = &r.Seq
 	}
 	if data.UID != "" {
 		check.Seen = roll.Seen{UID: data.UID, Generation: data.Generation, Revision: data.TargetRevision, Seq: data.Seq}

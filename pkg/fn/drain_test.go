@@ -15,14 +15,14 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // seesMembers lets the function reach the healthy members of the fake cluster.
 func seesMembers(w *blindWorld) {
-	w.handler.Observer.NewEtcdAPI = func(guard.Limits) observe.EtcdAPI { return w.fakeCluster }
+	w.handler.Observer.NewEtcdAPI = func(guard.Limits) members.API { return w.fakeCluster }
 }
 
 func dropsPackets(w *blindWorld) { w.checkTime = 3500 * time.Millisecond }

@@ -26,9 +26,6 @@ import (
 // kubeEventsTimeout limits the writing of all Kubernetes Events of one step.
 const kubeEventsTimeout = time.Second
 
-// ReportingController is the name of etcdroll in its Kubernetes Events.
-const ReportingController = events.ReportingController
-
 // maxNoteLength is a little less than the API server accepts (1 KiB).
 const maxNoteLength = 1000
 
@@ -173,7 +170,7 @@ func (v *Reconciliation) kubeEvent(text kubeEventText, at time.Time, instance st
 			Name:      v.eventName(text.reason, at),
 		},
 		EventTime:           metav1.NewMicroTime(at),
-		ReportingController: ReportingController,
+		ReportingController: events.ReportingController,
 		ReportingInstance:   instance,
 		Action:              text.action,
 		Reason:              text.reason,

@@ -113,7 +113,7 @@ func TestWhatAnEventLeavesOutDoesNotMakeItOutdated(t *testing.T) {
 		cluster.withNewTemplate()
 		e := divergedEvent()
 		e.DataEncoded = []byte(data)
-		sendEvent(t, newHandler(cluster), e, func(r *http.Request) { r.Header.Del("Ce-Sequence") })
+		sendEvent(t, newHandler(cluster), e)
 		if started := partition(cluster.StatefulSet) == mayReplaceEtcd2; started != starts {
 			t.Errorf("with the data %s, started is %t", data, started)
 		}

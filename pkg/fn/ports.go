@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cloudevents/sdk-go/v2/event"
+	batchv1 "k8s.io/api/batch/v1"
 	eventsv1 "k8s.io/api/events/v1"
 
 	"github.com/etcdroll/etcdroll/internal/state/patch"
@@ -17,6 +18,9 @@ type API interface {
 
 	PatchSet(ctx context.Context, namespace, name string, patch patch.Patch) error
 	DeletePod(ctx context.Context, namespace, name string, expected PodIdentity) error
+	CreateJob(ctx context.Context, job *batchv1.Job) error
+	// DeleteJob deletes the Job with this UID, and its pods.
+	DeleteJob(ctx context.Context, namespace, name, uid string) error
 	RecordEvent(ctx context.Context, e *eventsv1.Event) error
 }
 

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
 func withMovedData(t *testing.T) *jobCluster {
@@ -35,18 +34,6 @@ func TestARefusalNamesItsRevisionAndTheOverrideThatDidNotHelp(t *testing.T) {
 	c.wantRefusal(revision, override("NameChanges"))
 	override("DataMoves")
 	c.wantRefusal("", "")
-}
-
-func TestABlockIsReportedOnceUnderAPolicyThatKnowsNoRefusals(t *testing.T) {
-	c := withMovedData(t)
-	c.Fails["patch statefulset"] = []error{forbidden("statefulsets")}
-	c.send(divergedEvent())
-	c.send(divergedEvent())
-	c.wantStatus(roll.PhaseBlocked, roll.ReasonGatesFailed, "would move", 0)
-	c.wantRefusal("", "")
-	if len(c.patches) != 1 {
-		t.Errorf("%d writes", len(c.patches))
-	}
 }
 
 func TestAFlagThatARehearsalFindsIsARefusalUntilARetryPasses(t *testing.T) {

@@ -20,8 +20,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
@@ -325,7 +325,7 @@ func TestPasswordsAreNotLogged(t *testing.T) {
 	cluster := newFakeCluster(3).withNewTemplate()
 	cluster.Secrets["user"] = observetest.OwnSecret(map[string][]byte{"username": []byte("root"), "password": []byte("s3cr3t-value")})
 	cluster.StatefulSet.Annotations[events.AnnotationConfig] = "roll"
-	cluster.ConfigMaps["roll"] = &corev1.ConfigMap{Data: map[string]string{observe.ConfigKey: "auth: {secretName: user}"}}
+	cluster.ConfigMaps["roll"] = &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: "auth: {secretName: user}"}}
 	if log := logOf(t, cluster, slog.LevelDebug); log == "" || strings.Contains(log, "s3cr3t-value") {
 		t.Errorf("log %s", log)
 	}

@@ -12,11 +12,11 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/server/webhook"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // slowMembers answers only after the read of a member without peers has timed out.
@@ -34,7 +34,7 @@ func (m slowMembers) Probe(ctx context.Context, endpoints []etcd.Endpoint, who e
 func newWorldWithSickMember(t *testing.T, replicas int, broker bool) *blindWorld {
 	t.Helper()
 	w := newBlindWorldOf(t, replicas, broker)
-	w.handler.Observer.NewEtcdAPI = func(guard.Limits) observe.EtcdAPI { return slowMembers{w.fakeCluster} }
+	w.handler.Observer.NewEtcdAPI = func(guard.Limits) members.API { return slowMembers{w.fakeCluster} }
 	w.Members[replicas-1].Read = guard.No
 	return w
 }

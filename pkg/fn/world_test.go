@@ -3,18 +3,21 @@ package fn
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -136,7 +139,7 @@ func (c *fakeCluster) RecordEvent(ctx context.Context, e *eventsv1.Event) error 
 // newObserver returns an observer of the fake cluster. Its clock stands still.
 func newObserver(cluster *fakeCluster) *observe.Observer {
 	now := time.Now()
-	return &observe.Observer{API: cluster, NewEtcdAPI: func(guard.Limits) observe.EtcdAPI { return cluster }, Clock: func() time.Time { return now }, Log: slog.New(slog.DiscardHandler)}
+	return &observe.Observer{API: cluster, NewEtcdAPI: func(guard.Limits) members.API { return cluster }, Clock: func() time.Time { return now }, Log: slog.New(slog.DiscardHandler)}
 }
 
 // The partitions of a StatefulSet with three replicas.
@@ -147,3 +150,11 @@ const (
 
 // partition returns the partition of the update strategy.
 func partition(set *appsv1.StatefulSet) int { return observe.Read(set, nil, noon).Set.Partition }
+
+func (*fakeCluster) CreateJob(context.Context, *batchv1.Job) error {
+	return errors.New("this cluster runs no Jobs")
+}
+
+func (*fakeCluster) DeleteJob(context.Context, string, string, string) error {
+	return errors.New("this cluster runs no Jobs")
+}

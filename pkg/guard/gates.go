@@ -74,14 +74,13 @@ type GateInfo struct {
 	Kind   GateKind // NoAlarms is Hard, but a user can override it for the alarm NOSPACE
 	test   func(Snapshot, Plan) Finding
 	Passes string // completes "passes when ..."
-	Remedy string // Advice as text, with its placeholders
 	Advice Advice // what to do if the gate does not pass
 	Reads  Source
 	Sets   Purpose
 }
 
 func gate(name Gate, kind GateKind, test func(Snapshot, Plan) Finding, reads Source, sets Purpose, passes string, advice Advice) GateInfo {
-	return GateInfo{name, kind, test, passes, advice.String(), advice, reads, sets}
+	return GateInfo{name, kind, test, passes, advice, reads, sets}
 }
 
 const statusCommand = "kubectl etcdroll status NAME"
@@ -164,6 +163,3 @@ func (p Purpose) Gates(available Source) (gates []Gate) {
 	}
 	return gates
 }
-
-// HealthGates are the gates of the set ForHealth.
-var HealthGates = ForHealth.Gates(ReadsMembers)

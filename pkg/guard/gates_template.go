@@ -61,12 +61,8 @@ func TemplateFindings(s Snapshot) (causes Verdict) {
 
 // riskFindings leaves out the unreadable scripts that the owner has accepted.
 func riskFindings(s Snapshot) (causes Verdict) {
-	risks := s.Template.Risks
-	if len(risks) == 0 && s.Template.RestartRisk != "" {
-		risks = []Risk{{What: cmp.Or(s.Template.Risk.What, s.Template.RestartRisk), Remedy: s.Template.Risk.Remedy}}
-	}
 	accepted := strings.FieldsFunc(s.Limits.AcceptedScripts, func(r rune) bool { return r == ',' })
-	for _, r := range risks {
+	for _, r := range s.Template.Risks {
 		f := Finding{Gate: TemplateSafe, Code: cmp.Or(r.Code, CodeRestartRisk), Measured: r.What, Advice: Say(r.Remedy), ChartValue: r.ChartValue}
 		if r.Script != "" {
 			if slices.Contains(accepted, r.Script) {
@@ -96,7 +92,4 @@ func (t *Template) SetRisk(r Risk) {
 		return
 	}
 	t.Risks = append(slices.Clone(t.Risks), r)
-	if t.RestartRisk == "" {
-		t.Risk, t.RestartRisk = r, r.What+"; "+r.Remedy
-	}
 }

@@ -103,7 +103,7 @@ func TestEachFaultFailsItsGate(t *testing.T) {
 		}, []Gate{DisruptionAllowed}},
 		{"ET-06", "data on an empty directory", func(s *Snapshot) { s.Template.Data = Ephemeral }, []Gate{TemplateSafe}},
 		{"ET-22", "a short grace period", func(s *Snapshot) { s.Template.Grace = time.Second }, []Gate{TemplateSafe}},
-		{"", "preStop removes the member", func(s *Snapshot) { s.Template.RestartRisk = "preStop removes the member" }, []Gate{TemplateSafe}},
+		{"", "preStop removes the member", func(s *Snapshot) { s.Template.Risks = []Risk{{What: "preStop removes the member"}} }, []Gate{TemplateSafe}},
 		{"ET-26", "a flag that the target version removed", func(s *Snapshot) { s.Template.Version, s.Template.Flags = "3.7.3", []string{"experimental-x"} }, []Gate{TemplateSafe}},
 	}
 	for _, c := range cases {
@@ -128,7 +128,7 @@ func TestEachFaultFailsItsGate(t *testing.T) {
 // What could not be read has the zero value. So nothing is known about this cluster.
 func TestNoHardGatePassesWithoutData(t *testing.T) {
 	v := Judge(Snapshot{}, Plan{})
-	for _, g := range append(slices.Clone(HealthGates), StatusCurrent, StatefulSetSupported, QuorumRemains, UpgradeSupported, TemplateSafe) {
+	for _, g := range append(ForHealth.Gates(ReadsMembers), StatusCurrent, StatefulSetSupported, QuorumRemains, UpgradeSupported, TemplateSafe) {
 		if v.Get(g).Passed {
 			t.Errorf("%s passes on an empty snapshot", g)
 		}

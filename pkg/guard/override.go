@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"time"
-
-	"github.com/etcdroll/etcdroll/internal/state/oldnames"
 )
 
 // ValidFor says that the override counts now. It needs a reason, and is valid for one revision until it expires.
@@ -15,7 +13,8 @@ func (o Override) ValidFor(s Snapshot) bool {
 
 // names says that the override is for this finding, or for its whole gate.
 func (o Override) names(f Finding) bool {
-	return o.Gate == f.Gate && (o.Finding == "" || oldnames.NamesFinding(o.Finding, cmp.Or(f.Key, string(f.Gate))))
+	key := cmp.Or(f.Key, string(f.Gate))
+	return o.Gate == f.Gate && (o.Finding == "" || o.Finding == key || o.Doubt == key)
 }
 
 // overrideReason is the user's reason for ignoring a finding; "" when there is no valid override. Only soft gates

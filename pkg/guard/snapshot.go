@@ -206,19 +206,17 @@ const (
 
 // Template is what etcdroll reads from the pod template before it replaces any pod.
 type Template struct {
-	Data        Storage
-	DataDetail  string        // where the data directory is, or why that is not known, for messages
-	Grace       time.Duration // terminationGracePeriodSeconds
-	Risks       []Risk
-	Risk        Risk     // the first of Risks
-	RestartRisk string   // Risk as one text; "" if there is none. SetRisk sets all three
-	Flags       []string // names of etcd flags, without dashes
-	Version     string   // parsed from the image tag; "" when it does not parse
-	Rehearsed   Version  // without its patch; zero unless a rehearsal has found it, because the tag names none
-	QuotaBytes  int64    // 0 when not set
-	Placement   string   // digest of the fields that say on which nodes the pod can run
-	Editable    bool     // a fault may lie in a ConfigMap, where it can be corrected without a new revision
-	OwnFlags    []string // if Editable: those of Flags that are in the template itself
+	Data       Storage
+	DataDetail string        // where the data directory is, or why that is not known, for messages
+	Grace      time.Duration // terminationGracePeriodSeconds
+	Risks      []Risk
+	Flags      []string // names of etcd flags, without dashes
+	Version    string   // parsed from the image tag; "" when it does not parse
+	Rehearsed  Version  // without its patch; zero unless a rehearsal has found it, because the tag names none
+	QuotaBytes int64    // 0 when not set
+	Placement  string   // digest of the fields that say on which nodes the pod can run
+	Editable   bool     // a fault may lie in a ConfigMap, where it can be corrected without a new revision
+	OwnFlags   []string // if Editable: those of Flags that are in the template itself
 
 	DataWasPersistent bool // pods of an earlier revision have their data on a volume; only set if the template has a flaw
 }
@@ -238,6 +236,7 @@ type Baseline struct {
 type Override struct {
 	Gate     Gate
 	Finding  string // the Key of one finding; "" for all findings of the gate
+	Doubt    string // a second Key that it covers, which says that the fault in Finding cannot be ruled out; mostly ""
 	Revision string
 	Until    time.Time
 	Reason   string

@@ -87,7 +87,7 @@ func TestAdoptRefusesAWaveThatIsNoNumberInTheCluster(t *testing.T) {
 
 func TestAConfigFileMayBeUTF16(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "config.yaml")
-	if err := os.WriteFile(path, []byte(strings.Join(strings.Split("allowDowntime: true", ""), "\x00")+"\x00"), 0o644); err != nil {
+	if err := os.WriteFile(path, []byte("\xff\xfe"+strings.Join(strings.Split("allowDowntime: true", ""), "\x00")+"\x00"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	cluster := newTestCluster()

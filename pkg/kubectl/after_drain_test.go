@@ -50,10 +50,9 @@ func TestADrainIsNoRollout(t *testing.T) {
 	}
 }
 
-func TestTheJSONOfTheHistoryHasARunningDrain(t *testing.T) {
+func TestTheJSONOfTheHistoryListsNoDrainAsARollout(t *testing.T) {
 	history := jsonOf(t, newStatefulSet(drained), "history", "etcd")
-	current, _ := history["current"].(map[string]any)
-	if current["started"] != "2026-11-30T11:59:30Z" || len(history["rollouts"].([]any)) != 2 {
+	if len(history["rollouts"].([]any)) != 1 {
 		t.Errorf("%v", history)
 	}
 }

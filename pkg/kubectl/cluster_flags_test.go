@@ -8,7 +8,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/fn"
 )
 
 var kubectlCommand = regexp.MustCompile(`kubectl( etcdroll)? `)
@@ -22,7 +21,7 @@ func TestPrintedCommandsHaveTheFlagsOfTheCluster(t *testing.T) {
 		markHalted(s)
 		s.Annotations[events.AnnotationMessage] = "a hook has failed; run: kubectl -n db logs job/backup"
 	}
-	event := testEvent("a", "Halted", fn.ReportingController, uid, "Warning")
+	event := testEvent("a", "Halted", events.ReportingController, uid, "Warning")
 	event.Message = "Halted: run: kubectl -n db logs job/backup"
 	for _, c := range []struct {
 		set  *appsv1.StatefulSet

@@ -21,11 +21,11 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // disk is what a volume really holds. The zero value is empty.
@@ -367,7 +367,7 @@ func (w *dataWorld) types(line string) (int, string) {
 	w.out.Reset()
 	cli := w.cli()
 	cluster, _ := cli.Connect()
-	cluster.Members = func(guard.Limits) observe.EtcdAPI { return w }
+	cluster.Members = func(guard.Limits) members.API { return w }
 	cli.Connect = func() (*plugin.Cluster, error) { return cluster, nil }
 	ctx, cancel := context.WithTimeout(w.t.Context(), 15500*time.Millisecond) // between two looks of replace-member
 	defer cancel()

@@ -75,7 +75,7 @@ func TestStatusAndDoctorSayThatTheFunctionIsBlind(t *testing.T) {
 	for age, exit := range map[time.Duration]int{time.Minute: plugin.ExitStop, 24 * time.Hour: plugin.ExitDone} {
 		cluster := doctorCluster(func(installed *installedObjects) {
 			annotations := installed.set.Annotations
-			record, _ := stored.ParseRecord(annotations[events.AnnotationRollout])
+			record := stored.Read(annotations).Record
 			record.UID, record.Blind.Checked = string(installed.set.UID), noon.Add(-age)
 			annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
 		})
@@ -92,7 +92,7 @@ func TestStatusAndDoctorSayThatTheFunctionIsBlind(t *testing.T) {
 // A member that starts without a quorum answers nobody, although its pod can be Ready.
 func TestStatusDoesNotBlameTheFunctionForAnEtcdWithoutAQuorum(t *testing.T) {
 	noteBlindness := func(set *appsv1.StatefulSet) {
-		record, _ := stored.ParseRecord(set.Annotations[events.AnnotationRollout])
+		record := stored.Read(set.Annotations).Record
 		record.UID, record.Blind.Checked = string(set.UID), noon.Add(-time.Minute)
 		set.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
 	}

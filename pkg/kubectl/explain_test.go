@@ -26,7 +26,7 @@ func TestEveryReasonAndGateIsExplained(t *testing.T) {
 	}
 	for _, g := range guard.Gates() {
 		out, _ := runExplain(t, string(g.Gate))
-		if !strings.Contains(out, g.Passes) || !strings.Contains(out, g.Remedy) {
+		if !strings.Contains(out, g.Passes) || !strings.Contains(out, g.Advice.String()) {
 			t.Errorf("%s: %s", g.Gate, out)
 		}
 	}

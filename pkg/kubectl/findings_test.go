@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -48,7 +49,7 @@ func decideWithoutSecrets(t *testing.T, c *testCluster) (hasWritten bool) {
 	t.Helper()
 	api := testAPI{testCluster: c}
 	observer := observe.Observer{
-		API: forbidsSecrets{api}, NewEtcdAPI: func(guard.Limits) observe.EtcdAPI { return testMembers{c} },
+		API: forbidsSecrets{api}, NewEtcdAPI: func(guard.Limits) members.API { return testMembers{c} },
 		Clock: func() time.Time { return noon }, Log: slog.New(slog.DiscardHandler),
 	}
 	observed, d, err := observer.Decide(t.Context(), events.Target{Namespace: "db", Name: "etcd"}, roll.Intent{})

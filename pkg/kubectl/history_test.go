@@ -13,7 +13,6 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -53,10 +52,10 @@ func TestHistoryShowsTheRolloutsAndTheLatestEvents(t *testing.T) {
 		s.Annotations[events.AnnotationHistory] = twoRollouts
 	})
 	out := showHistory(t, set,
-		testEvent("a", "Replacing: Kubernetes may now replace etcd-0", fn.ReportingController, uid, "Normal"),
-		testEvent("b", "NotReady: etcd-0 is not Ready 5m0s after its replacement began", fn.ReportingController, uid, "Warning"),
+		testEvent("a", "Replacing: Kubernetes may now replace etcd-0", events.ReportingController, uid, "Normal"),
+		testEvent("b", "NotReady: etcd-0 is not Ready 5m0s after its replacement began", events.ReportingController, uid, "Warning"),
 		testEvent("c", "SuccessfulDelete: delete Pod etcd-0", "statefulset-controller", uid, "Normal"),
-		testEvent("d", "Converged: every pod runs the new revision", fn.ReportingController, "uid-of-an-earlier-set", "Normal"))
+		testEvent("d", "Converged: every pod runs the new revision", events.ReportingController, "uid-of-an-earlier-set", "Normal"))
 	wantOutput(t, "history", out)
 	for _, other := range []string{"SuccessfulDelete", "Converged"} {
 		if strings.Contains(out, other) {
@@ -122,7 +121,7 @@ func TestHistoryLeavesOutTheEventsThatItHasTold(t *testing.T) {
 		{"Evicting: etcd-2 may be evicted now", "Normal", inSecond, true},
 		{"LeaderMoved: leadership moved", "Normal", noon, true},
 	} {
-		event := testEvent("a", test.text, fn.ReportingController, uid, test.kind)
+		event := testEvent("a", test.text, events.ReportingController, uid, test.kind)
 		event.EventTime.Time = test.at
 		if out := showHistory(t, set, event); strings.Contains(out, test.text) != test.isShown {
 			t.Errorf("%s:\n%s", test.text, out)

@@ -20,25 +20,23 @@ func jsonOf(t *testing.T, set *appsv1.StatefulSet, args ...string) (fields map[s
 	return fields
 }
 
-func TestTheJSONHasTheKeysOfFormatVersion1(t *testing.T) {
+func TestTheJSONHasThePhaseTheNameAndTheRollouts(t *testing.T) {
 	halted := newStatefulSet(markConverged, changeTemplate, markHalted)
 	halted.Annotations[events.AnnotationHistory] = twoRollouts
 	for _, command := range []string{"status", "plan"} {
-		if got := jsonOf(t, halted, command, "etcd")["standing"]; got != "Halted" {
-			t.Errorf("%s: standing is %v", command, got)
+		if got := jsonOf(t, halted, command, "etcd")["phase"]; got != "Halted" {
+			t.Errorf("%s: the phase is %v", command, got)
 		}
 	}
-	if got := jsonOf(t, newStatefulSet(), "status", "etcd")["standing"]; got != "Unmarked" {
-		t.Errorf("standing without a phase is %v", got)
+	if got := jsonOf(t, newStatefulSet(), "status", "etcd")["phase"]; got != "New" {
+		t.Errorf("the phase before the first write is %v", got)
 	}
-	if got := jsonOf(t, halted, "explain", "NoQuorum")["items"].([]any)[0].(map[string]any)["word"]; got != "NoQuorum" {
-		t.Errorf("word is %v", got)
+	if got := jsonOf(t, halted, "explain", "NoQuorum")["items"].([]any)[0].(map[string]any)["name"]; got != "NoQuorum" {
+		t.Errorf("the name is %v", got)
 	}
-	history := jsonOf(t, halted, "history", "etcd")
-	for key, target := range map[string]string{"last": oldRevision, "current": newRevision} {
-		if rollout, _ := history[key].(map[string]any); rollout["target"] != target {
-			t.Errorf("%s is %v, want the rollout to %s", key, rollout, target)
-		}
+	rollouts := jsonOf(t, halted, "history", "etcd")["rollouts"].([]any)
+	if len(rollouts) != 3 || rollouts[2].(map[string]any)["target"] != newRevision {
+		t.Errorf("want two earlier rollouts, and then the one to %s: %v", newRevision, rollouts)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	dynamicfake "k8s.io/client-go/dynamic/fake"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
@@ -90,7 +91,7 @@ func (w *pasteWorld) check() {
 	const stepsAtOnce, leastPause, longestPause = 6, 30 * time.Second, 2 * time.Minute
 	api, ctx := pasteAPI{w, true}, context.Background()
 	observer := observe.Observer{
-		API: api, NewEtcdAPI: func(guard.Limits) observe.EtcdAPI { return api },
+		API: api, NewEtcdAPI: func(guard.Limits) members.API { return api },
 		Clock: func() time.Time { return w.now }, Log: slog.New(slog.DiscardHandler),
 	}
 	w.tellChange("truth", w.String(), w.String())
@@ -137,7 +138,7 @@ func (w *pasteWorld) plugin(answer string, args ...string) string {
 		return &plugin.Cluster{
 			Namespace: "db", Flags: cli.ClusterFlags(), Client: api.client(), API: api,
 			Dynamic: dynamicfake.NewSimpleDynamicClient(runtime.NewScheme()),
-			Members: func(guard.Limits) observe.EtcdAPI { return api }, Clock: func() time.Time { return w.now },
+			Members: func(guard.Limits) members.API { return api }, Clock: func() time.Time { return w.now },
 		}, nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -138,7 +139,7 @@ func refusalsOfFunction(t *testing.T, old, next *appsv1.StatefulSet, others stri
 		cluster.Services = append(cluster.Services, *service)
 	}
 	observer := observe.Observer{
-		API: cluster, NewEtcdAPI: func(guard.Limits) observe.EtcdAPI { return cluster }, Clock: time.Now, Log: slog.New(slog.DiscardHandler),
+		API: cluster, NewEtcdAPI: func(guard.Limits) members.API { return cluster }, Clock: time.Now, Log: slog.New(slog.DiscardHandler),
 	}
 	observed, _, err := observer.Measure(t.Context(), events.Target{Namespace: "db", Name: "etcd"})
 	if err != nil {

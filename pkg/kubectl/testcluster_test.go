@@ -25,6 +25,7 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -86,7 +87,7 @@ func (c *testCluster) cli() *plugin.CLI {
 	cli.Connect = func() (*plugin.Cluster, error) {
 		return &plugin.Cluster{
 			Namespace: "db", Flags: cli.ClusterFlags(), Client: c.client, Dynamic: c.knative, Evict: c.evict, API: testAPI{testCluster: c}, Clock: func() time.Time { return noon },
-			Members: func(guard.Limits) observe.EtcdAPI { return testMembers{c} },
+			Members: func(guard.Limits) members.API { return testMembers{c} },
 		}, nil
 	}
 	return cli

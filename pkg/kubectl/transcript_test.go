@@ -10,7 +10,6 @@ import (
 
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
-	"github.com/etcdroll/etcdroll/pkg/events"
 )
 
 // wantTranscript compares all that the person has seen with a file in testdata/transcripts.
@@ -25,7 +24,8 @@ func wantTranscript(t *testing.T, name, settings string, person func(*shell)) {
 
 // wantSummary keeps the last rollout, from which the tests of the package for Pulumi must tell the same story.
 func (s *shell) wantSummary(name string) {
-	history, err := stored.ParseHistory(s.annotations[events.AnnotationHistory])
+	state := stored.Read(s.annotations)
+	history, err := state.Record.History, state.HistoryErr
 	if err != nil {
 		s.t.Fatal(err)
 	}

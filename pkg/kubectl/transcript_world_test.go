@@ -17,6 +17,7 @@ import (
 	dynamicfake "k8s.io/client-go/dynamic/fake"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -85,7 +86,7 @@ func (s *shell) show() {
 func (s *shell) act() {
 	api := withSettings{pasteAPI{s.pasteWorld, true}, s.settings}
 	observer := observe.Observer{
-		API: api, NewEtcdAPI: func(guard.Limits) observe.EtcdAPI { return api },
+		API: api, NewEtcdAPI: func(guard.Limits) members.API { return api },
 		Clock: func() time.Time { return s.now }, Log: slog.New(slog.DiscardHandler),
 	}
 	for range 10 {
@@ -119,7 +120,7 @@ func (s *shell) cli() *plugin.CLI {
 	cli.Connect = func() (*plugin.Cluster, error) {
 		return &plugin.Cluster{
 			Namespace: "db", Client: client, API: api, Dynamic: dynamicfake.NewSimpleDynamicClient(runtime.NewScheme()),
-			Members: func(guard.Limits) observe.EtcdAPI { return shownMembers{api, &s.clock} },
+			Members: func(guard.Limits) members.API { return shownMembers{api, &s.clock} },
 			Clock:   func() time.Time { return *s.clock.Load() },
 		}, nil
 	}

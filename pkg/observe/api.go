@@ -19,6 +19,9 @@ type API interface {
 	Pod(ctx context.Context, namespace, name string) (*corev1.Pod, error)
 	ConfigMap(ctx context.Context, namespace, name string) (*corev1.ConfigMap, error)
 	Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error)
+	ServiceAccount(ctx context.Context, namespace, name string) (*corev1.ServiceAccount, error)
+	// EachService visits the Services of a namespace, which may have more than fit into the function's memory.
+	EachService(ctx context.Context, namespace string, visit func(*corev1.Service)) error
 	Budgets(ctx context.Context, namespace string) ([]policyv1.PodDisruptionBudget, error)
 	Node(ctx context.Context, name string) (*corev1.Node, error)
 	Events(ctx context.Context, namespace, fieldSelector string) ([]corev1.Event, error)

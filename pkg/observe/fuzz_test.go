@@ -23,7 +23,7 @@ func FuzzRecord(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		r, err := stored.ParseRecord(text)
+		r, err := readRecord(text)
 		if err != nil {
 			if r.Seq != 0 || r.Step != nil {
 				t.Fatal("an unreadable record is not empty")
@@ -31,7 +31,7 @@ func FuzzRecord(f *testing.F) {
 			return
 		}
 		if again, err := stored.EncodeRecord(r); err == nil {
-			if _, err := stored.ParseRecord(again); err != nil {
+			if _, err := readRecord(again); err != nil {
 				t.Fatalf("%q cannot be read again: %v", again, err)
 			}
 		}

@@ -125,7 +125,7 @@ func TestAFileOfADeletedConfigMapCountsAsMissing(t *testing.T) {
 		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "mode", MountPath: "/mode"})
 		setPreStop(c, "sh", "-c", "[ -f /mode/keep ] && exit 0; etcdctl member remove $ID")
 	})
-	if podspec.Template(set, podspec.ConfigMaps{}).RestartRisk == "" {
+	if len(podspec.Template(set, podspec.ConfigMaps{}).Risks) == 0 {
 		t.Error("the removal of the member is not found")
 	}
 }
@@ -145,8 +145,8 @@ func TestAHarmlessHookOfAnOlderTemplateBlocksNothing(t *testing.T) {
 	for _, pod := range cluster.Pods {
 		addHook(&pod.Spec, "scripts-old")
 	}
-	if s, _, err := newObserver(cluster).Measure(t.Context(), events.Target{Namespace: "db", Name: "etcd"}); err != nil || s.Template.RestartRisk != "" {
-		t.Errorf("%v, %s", err, s.Template.RestartRisk)
+	if s, _, err := newObserver(cluster).Measure(t.Context(), events.Target{Namespace: "db", Name: "etcd"}); err != nil || len(s.Template.Risks) > 0 {
+		t.Errorf("%v, %v", err, s.Template.Risks)
 	}
 }
 

@@ -81,7 +81,7 @@ func (o *Observer) judgeJob(ctx context.Context, api JobReader, s *Observation, 
 		return nil
 	}
 	evidence := rehearsal.Evidence{Job: job, Pods: pods, Events: warnings, Now: s.Now,
-		Earlier: s.jobs().Trial, PodUID: recorded.PodUID, Editable: s.Template.Editable}
+		Earlier: s.jobs().Trial, Editable: s.Template.Editable}
 	if i := recorded.Index; i >= 0 && i < len(s.PodObjects) { // the StatefulSet may have been scaled down
 		evidence.Member = s.PodObjects[i]
 		evidence.Origins = rehearsal.OriginsOf(s.Object, i, evidence.Member, s.configMaps)

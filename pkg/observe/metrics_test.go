@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
@@ -35,10 +36,10 @@ func (m *metricsOnDemand) Probe(ctx context.Context, endpoints []etcd.Endpoint, 
 	return r
 }
 
-func decideThrough(t *testing.T, api EtcdAPI, cluster *fakeCluster, intent roll.Intent) roll.Decision {
+func decideThrough(t *testing.T, api members.API, cluster *fakeCluster, intent roll.Intent) roll.Decision {
 	t.Helper()
 	o := newObserver(cluster)
-	o.NewEtcdAPI = func(guard.Limits) EtcdAPI { return api }
+	o.NewEtcdAPI = func(guard.Limits) members.API { return api }
 	_, d, err := o.Decide(t.Context(), target, intent)
 	if err != nil {
 		t.Fatal(err)

@@ -14,11 +14,6 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// ServiceAccountReader is an API that can also read ServiceAccounts. Without it, they are not checked.
-type ServiceAccountReader interface {
-	ServiceAccount(ctx context.Context, namespace, name string) (*corev1.ServiceAccount, error)
-}
-
 // objectCache reads each object of one observation once, however many pods use it.
 type objectCache struct {
 	api        API
@@ -68,13 +63,13 @@ func (c *objectCache) finder(ctx context.Context, namespace string) func(kind, n
 	return func(kind, name string) successor.Object {
 		data := map[string][]byte{}
 		var err error
-		switch accounts, readsAccounts := c.api.(ServiceAccountReader); {
-		case kind == "Secret":
+		switch kind {
+		case "Secret":
 			var secret *corev1.Secret
 			if secret, err = c.Secret(ctx, namespace, name); err == nil {
 				data = secret.Data
 			}
-		case kind == "ConfigMap":
+		case "ConfigMap":
 			var m *corev1.ConfigMap
 			if m, err = c.ConfigMap(ctx, namespace, name); err == nil {
 				maps.Copy(data, m.BinaryData)
@@ -82,8 +77,8 @@ func (c *objectCache) finder(ctx context.Context, namespace string) func(kind, n
 					data[key] = []byte(text)
 				}
 			}
-		case kind == "ServiceAccount" && readsAccounts:
-			_, err = once(c.accounts, name, func() (*corev1.ServiceAccount, error) { return accounts.ServiceAccount(ctx, namespace, name) })
+		case "ServiceAccount":
+			_, err = once(c.accounts, name, func() (*corev1.ServiceAccount, error) { return c.api.ServiceAccount(ctx, namespace, name) })
 		default:
 			return successor.Object{}
 		}

@@ -164,17 +164,12 @@ func (o *Observer) readSetAndPods(ctx context.Context, target events.Target, int
 // and the names of the field managers that own the partition.
 func (o *Observer) copyMetadata(s *Observation) {
 	annotations := s.Object.Annotations
-	s.Status = stored.Status(annotations)
-	var err error
-	if s.Record, err = stored.ParseRecord(annotations[events.AnnotationRollout]); err != nil {
+	state := stored.Read(annotations)
+	s.Status, s.Record = state.Status, state.Record
+	if err := state.RecordErr; err != nil {
 		o.Log.Warn("the rollout record is unreadable and counts as none", "set", s.Target.String(), "error", safetext.OneLine(err.Error(), 300))
 	}
-	history, err := stored.ParseHistory(annotations[events.AnnotationHistory])
-	if len(history) > 0 { // otherwise a record of format version 1 may have brought its last rollout
-		s.Record.History = history
-	}
-	stored.CompleteFromHistory(&s.Record)
-	if err != nil {
+	if err := state.HistoryErr; err != nil {
 		o.Log.Warn("the history of rollouts is unreadable; the next step replaces it", "set", s.Target.String(), "error", safetext.OneLine(err.Error(), 300))
 	}
 	s.Paused, s.Approved = events.IsPaused(annotations), annotations[events.AnnotationApproved]

@@ -183,12 +183,12 @@ func TestEveryValueExceptFalseAndEmptyPauses(t *testing.T) {
 
 func TestAnUnreadableRecordIsEmptyAndAnError(t *testing.T) {
 	for _, text := range []string{"{", `{"seq":"x"}`, `[]`, `{"seq":-1}`, `{"cluster":"zz"}`} {
-		got, err := stored.ParseRecord(text)
+		got, err := readRecord(text)
 		if err == nil || got.Seq != 0 || got.Step != nil {
 			t.Errorf("%s: record %+v, error %v", text, got, err)
 		}
 	}
-	if _, err := stored.ParseRecord(""); err != nil {
+	if _, err := readRecord(""); err != nil {
 		t.Errorf("no record at all: %v", err)
 	}
 }
@@ -201,4 +201,9 @@ func TestAPodWithARiskyOldHookIsNotReplaced(t *testing.T) {
 	if _, d := decide(t, cluster); d.Disruption() > 0 || !golden.Matches(t, "", d.Message) {
 		t.Errorf("%s: %s", d.Outcome, d.Message)
 	}
+}
+
+func readRecord(text string) (roll.Record, error) {
+	state := stored.Read(map[string]string{events.AnnotationRollout: text})
+	return state.Record, state.RecordErr
 }

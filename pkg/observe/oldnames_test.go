@@ -61,3 +61,16 @@ func TestEachOldNameHasANewOneThatExists(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOverrideWithAnOldKeyGetsTodaysKeys(t *testing.T) {
+	for written, want := range map[string][2]string{
+		"NameChanges":                   {"NameChanges", "ValueUnknown/NameChanges"},
+		"FlagsInvalid/snapshot-count 5": {"FlagsInvalid/snapshot-count", ""},
+		"DataMoves":                     {"DataMoves", ""},
+	} {
+		list, _, problem := stored.Overrides("gate=ChangeSafe,finding=" + written + ",revision=b,until=2026-12-01T00:00:00Z,reason=r")
+		if problem != nil || len(list) != 1 || [2]string{list[0].Finding, list[0].Doubt} != want {
+			t.Errorf("%s: %+v, %v", written, list, problem)
+		}
+	}
+}

@@ -31,7 +31,7 @@ func (o *Observer) draftRehearsal(ctx context.Context, api JobReader, s *Observa
 	facts.Early = wanted.Early
 	err = s.tryRehearsal(ctx, api, facts, wanted)
 	if isRefusal(err) && rehearsal.HasTrial(&s.NewJob.Spec.Template) {
-		why := "admission refuses it, as the policy of an older installation does (" + refusalWords(err, wanted) + ")"
+		why := "admission refuses it (" + refusalWords(err, wanted) + ")"
 		facts = facts.WithoutTrial(why)
 		err = s.tryRehearsal(ctx, api, facts, wanted)
 	}

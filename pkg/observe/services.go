@@ -13,12 +13,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/template/successor"
 )
 
-// ServiceReader is an API that can also list Services. Without it, they are not checked.
-type ServiceReader interface {
-	// EachService visits the Services of a namespace, which may have more than fit into the function's memory.
-	EachService(ctx context.Context, namespace string, visit func(*corev1.Service)) error
-}
-
 // readServices keeps only the Services that select a running pod.
 func (o *Observer) readServices(ctx context.Context, s *Observation, present, future *objectCache) (list []successor.Service, isComplete bool) {
 	if o.MayListServices != nil && !o.MayListServices(ctx) {
@@ -45,11 +39,7 @@ func (o *Observer) readServices(ctx context.Context, s *Observation, present, fu
 }
 
 func (c *objectCache) eachService(ctx context.Context, namespace string, visit func(*corev1.Service)) (isComplete bool) {
-	api, readsServices := c.api.(ServiceReader)
-	if !readsServices {
-		return false
-	}
-	err := api.EachService(ctx, namespace, visit)
+	err := c.api.EachService(ctx, namespace, visit)
 	if err != nil && !apierrors.IsForbidden(err) {
 		c.err = cmp.Or(c.err, fmt.Errorf("list services in %s: %w", namespace, err))
 	}

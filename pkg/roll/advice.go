@@ -12,7 +12,7 @@ func (o Observed) Advice(r Reason) guard.Advice {
 	pod := noPod
 	if about := o.Record.About; len(about) > 0 {
 		pod = about[0]
-	} else if o.Halted() { // an older version has not recorded the pod
+	} else if o.Halted() { // the halt names no pod, or no longer does
 		pod = o.lowestUnusable()
 	}
 	if pod >= 0 && pod < o.Set.PodCount() {

@@ -17,8 +17,6 @@ import (
 
 // Blindness says that the function was blind at its last check. The plugin shows this to people.
 type Blindness struct {
-	// Seconds is no longer written or read. Earlier releases have counted in it how long the blindness had lasted.
-	Seconds int       `json:"seconds,omitempty"`
 	Checked time.Time `json:"checked"`
 }
 

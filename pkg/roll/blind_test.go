@@ -65,7 +65,7 @@ func TestABlindFunctionHoldsNoDrain(t *testing.T) {
 		"the password is rejected":          with(converged(3), cutOffFromAll(guard.Unauthenticated)),
 		"only Status needs no password":     with(converged(3), rejectsLogin),
 		"the same, beside a member of 3.6":  with(converged(3), rejectsLogin, func(o *Observed) { o.Members[2] = guard.Member{Problem: guard.Unauthenticated} }),
-		"the Secret is not listed":          with(converged(3), cannotAsk(ConfigProblem{Forbidden: true})),
+		"the Secret is not listed":          with(converged(3), cannotAsk(ConfigProblem{})),
 		"the Secret is missing":             with(converged(3), cannotAsk(ConfigProblem{})),
 		"the pod itself is down":            with(converged(3), crashing(0), blind),
 		"two of five pods are down":         with(converged(5), crashing(0), crashing(3), blind),
@@ -211,7 +211,7 @@ func TestABlindnessThatBeginsDuringAStepBlamesNoMember(t *testing.T) {
 // The template selects a new pool, and the old one is drained. Plain Kubernetes would create each pod in the new pool.
 // Case SS-52 in test/cases.
 func TestABlindDrainStrandsNoMember(t *testing.T) {
-	for name, cause := range map[string]func(*Observed){"the network": blind, "a permission": cannotAsk(ConfigProblem{Forbidden: true})} {
+	for name, cause := range map[string]func(*Observed){"the network": blind, "a permission": cannotAsk(ConfigProblem{})} {
 		unseen := func(o *Observed) { o.Members = make([]guard.Member, 3); cause(o) }
 		o := afterStep(newPool("old pool", unseen))
 		for _, i := range []int{1, 2, 0} {

@@ -106,7 +106,7 @@ func gatesTable() string {
 			overridden = "only NOSPACE"
 		}
 		holdsADrain := map[bool]string{true: "yes", false: "no"}[g.Sets&guard.ForDrain != 0]
-		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", g.Gate, g.Passes, asMarkdown(g.Remedy), overridden, cmp.Or(holdsADrainInPart[g.Gate], holdsADrain))
+		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", g.Gate, g.Passes, asMarkdown(g.Advice.String()), overridden, cmp.Or(holdsADrainInPart[g.Gate], holdsADrain))
 	}
 	b.WriteString("\n## Findings\n\nTwo gates can fail for several causes. Each one is a finding with its own code.\n\n")
 	b.WriteString("| finding | gate | what it means | the safe way |\n|---|---|---|---|\n")

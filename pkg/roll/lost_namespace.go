@@ -3,8 +3,7 @@ package roll
 import "strings"
 
 // unseenSet is the name in Hold.WaitsFor that stands for the StatefulSets of a namespace which the trigger may not
-// read. It is a valid name, and no new field, so that an older function also keeps the hold, and shows what to do.
-// No real StatefulSet has it, because Kubernetes creates no pods for one whose name has more than 52 characters.
+// read. No real StatefulSet has it, because Kubernetes creates no pods for one whose name has more than 52 characters.
 const unseenSet = "unreadable-namespace-restore-it-or-remove-it-from-the-list"
 
 // UnseenSetsIn returns the value of Hold.WaitsFor for a namespace that the trigger may not read.

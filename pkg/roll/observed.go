@@ -79,8 +79,6 @@ type ConfigProblem struct {
 
 	// HidesOverrides says that the overrides cannot be read, so it is not known which findings a person has waived.
 	HidesOverrides bool
-	// Forbidden says that the function may not read or use the credentials. Nothing is known to be wrong with them.
-	Forbidden bool
 	// Expired says that a certificate which the pods themselves use, or its CA, is out of date.
 	Expired bool
 }

@@ -69,13 +69,13 @@ func TestABlockedRolloutAcceptsANewMemberWithoutItsRecord(t *testing.T) {
 // first step, by a dangerous preStop hook, and a person replaces a member meanwhile.
 func TestMembersMayBeReplacedBeforeTheFirstStep(t *testing.T) {
 	o := outdated(3)
-	o.Template.RestartRisk = "preStop removes the member"
+	o.Template.Risks = []guard.Risk{{What: "preStop removes the member"}}
 	blocked := Next(o)
 	if blocked.Outcome != Blocked {
 		t.Fatalf("setup: %s", blocked)
 	}
 	o = with(o, written(blocked), later(time.Hour), memberReplaced)
-	o.Template.RestartRisk = ""
+	o.Template.Risks = nil
 	if d := Next(o); d.Outcome != Stepped {
 		t.Errorf("%s", d)
 	}

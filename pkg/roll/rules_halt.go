@@ -148,7 +148,7 @@ func (v *view) podOfHaltRecovered() bool {
 	switch reason := v.o.Status.Reason; {
 	case reason == ReasonPodStuckTerminating, reason == ReasonDeleteNeeded:
 		return true
-	case len(v.rec.About) == 0: // an older version has not recorded the pod
+	case len(v.rec.About) == 0: // the halt names no pod, or no longer does
 		return len(v.o.Outdated()) < v.o.Set.PodCount()
 	}
 	return !v.o.OutdatedAt(v.rec.About[0])

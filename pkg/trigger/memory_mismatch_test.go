@@ -23,7 +23,10 @@ func TestADifferenceThatAToolDropsReturnsToTheRecord(t *testing.T) {
 		s := f.sets[0]
 		f.runFor(5 * time.Second)
 		s.Members[2].First.Applied, s.Members[2].Last.Applied = 99, 99
-		record, _ := stored.ParseRecord(s.annotation(events.AnnotationRollout))
+		read := func() stored.State {
+			return stored.Read(map[string]string{events.AnnotationRollout: s.annotation(events.AnnotationRollout)})
+		}
+		record := read().Record
 		record.Mismatch = roll.Mismatch{
 			Pods: [2]int{0, 2}, Members: [2]guard.ID{s.Members[0].ID, s.Members[2].ID}, Applied: 90, Seq: 3, Confirmed: true,
 		}
@@ -34,8 +37,8 @@ func TestADifferenceThatAToolDropsReturnsToTheRecord(t *testing.T) {
 		s.StatefulSet.Annotations = map[string]string{events.AnnotationConfig: s.annotation(events.AnnotationConfig)}
 		s.Touch()
 		f.runFor(time.Minute)
-		if after, err := stored.ParseRecord(s.annotation(events.AnnotationRollout)); after.Mismatch != record.Mismatch {
-			t.Errorf("%+v, %v", after.Mismatch, err)
+		if after := read(); after.Record.Mismatch != record.Mismatch {
+			t.Errorf("%+v, %v", after.Record.Mismatch, after.RecordErr)
 		}
 	})
 }

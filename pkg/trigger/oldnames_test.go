@@ -7,12 +7,6 @@ import (
 	"time"
 )
 
-func TestAFlagWithoutEffectIsAcceptedWithANote(t *testing.T) {
-	if options, err := parseOptions(nil, "--resync-relist", "5m"); err != nil || len(options.Notes) != 1 {
-		t.Errorf("%q, %v", options.Notes, err)
-	}
-}
-
 func TestEachStatefulSetHasAStateAndASequenceNumber(t *testing.T) {
 	inSimulation(t, Limits{}, func(t *testing.T, sim *simulation) {
 		sim.addConverged(etcdSet)

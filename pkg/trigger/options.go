@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
-	"github.com/etcdroll/etcdroll/internal/state/oldnames"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/server"
 )
@@ -38,29 +36,16 @@ type Options struct {
 	// Version is the version of this process. Spans receives a span for each event sent; nil: no tracing.
 	Version string
 	Spans   events.Spans
-	// Notes are about flags with old names, for the log.
-	Notes []string
 }
 
-// ErrHelp says that help was asked for and has been written.
-var ErrHelp = flag.ErrHelp
-
 // ParseOptions reads the flags. If a flag is missing, its environment variable counts. Every error is one line that names
-// the flag or the variable. With --help, ParseOptions writes the help to stdout and returns ErrHelp.
+// the flag or the variable. With --help, ParseOptions writes the help to stdout and returns flag.ErrHelp.
 func ParseOptions(args []string, getenv func(string) string, stdout io.Writer) (Options, error) {
 	o := Options{Sink: events.SinkFromEnv(getenv)}
 	flags := commandline.NewFlags("trigger", helpHead)
 	flags.Env["sink"] = []string{"K_SINK", "ETCDROLL_SINK"} // the manifests set the second, and a SinkBinding the first
 	flags.Env["lease-namespace"] = []string{"POD_NAMESPACE"}
 	o.addFlags(flags.FlagSet)
-	for _, old := range oldnames.All {
-		if old.Kind == oldnames.Flag {
-			flags.Func(strings.TrimPrefix(old.Old, "--"), "has no effect any more", func(string) error {
-				o.Notes = append(o.Notes, old.Note())
-				return nil
-			})
-		}
-	}
 	if err := flags.Read(args, getenv, stdout); err != nil {
 		return o, err
 	}

@@ -3,6 +3,7 @@ package trigger
 import (
 	"bytes"
 	"errors"
+	"flag"
 	"io"
 	"log/slog"
 	"slices"
@@ -83,7 +84,7 @@ func TestWrongOptionsGiveOneLineThatNamesThem(t *testing.T) {
 
 func TestHelpExplainsEveryFlagAndItsVariable(t *testing.T) {
 	var out bytes.Buffer
-	if _, err := ParseOptions([]string{"--help"}, func(string) string { return "" }, &out); !errors.Is(err, ErrHelp) {
+	if _, err := ParseOptions([]string{"--help"}, func(string) string { return "" }, &out); !errors.Is(err, flag.ErrHelp) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{

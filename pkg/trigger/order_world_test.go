@@ -10,12 +10,14 @@ import (
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
@@ -60,7 +62,7 @@ func newFleetSet(f *fleet, namespace string, wave int) *fleetSet {
 	quiet := slog.New(slog.DiscardHandler)
 	s.handler = &fn.Handler{
 		Observer: observe.Observer{
-			API: s, NewEtcdAPI: func(guard.Limits) observe.EtcdAPI { return s }, Clock: time.Now, Log: quiet,
+			API: s, NewEtcdAPI: func(guard.Limits) members.API { return s }, Clock: time.Now, Log: quiet,
 		},
 		Actor: fn.Actor{API: s}, Namespaces: fn.Namespaces{All: true}, Senders: fn.AllowedSenders{Anyone: true},
 		MaxWait: 400 * time.Millisecond, Clock: time.Now, Log: quiet,
@@ -189,4 +191,12 @@ func (s *fleetSet) RecordEvent(_ context.Context, e *eventsv1.Event) error {
 		s.warnings = append(s.warnings, e.Note)
 	}
 	return nil
+}
+
+func (*fleetSet) CreateJob(context.Context, *batchv1.Job) error {
+	return errors.New("this cluster runs no Jobs")
+}
+
+func (*fleetSet) DeleteJob(context.Context, string, string, string) error {
+	return errors.New("this cluster runs no Jobs")
 }

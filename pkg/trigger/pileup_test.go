@@ -16,10 +16,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/measure"
 	"github.com/etcdroll/etcdroll/test/scale/fakebroker"
@@ -119,7 +119,7 @@ func newCrowd(t *testing.T, seed uint64, sets int, slowestCheck time.Duration) *
 		c.sets[s.target.String()], c.API = s, s
 	}
 	quiet := slog.New(slog.DiscardHandler)
-	c.broker = fakebroker.WithFunction(c, func(set string) observe.EtcdAPI { return c.sets[set] }, quiet)
+	c.broker = fakebroker.WithFunction(c, func(set string) members.API { return c.sets[set] }, quiet)
 	c.trigger = New(c, c, Options{Authentication: events.AuthenticationServiceAccount}, &Health{}, NewMetrics(), quiet)
 	return c
 }

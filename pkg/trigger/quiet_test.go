@@ -8,8 +8,8 @@ import (
 	"github.com/cloudevents/sdk-go/v2/event"
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -35,7 +35,7 @@ func TestAStartingPodCostsFewEventsAndDelaysNoOtherChange(t *testing.T) {
 				sim.changeByUser(etcdSet, func(set *appsv1.StatefulSet) {
 					changeTemplate(set)
 					set.Status.ReadyReplicas, sim.pods[etcdSet+"-2"] = 2, "template2"
-					record, _ := observe.EncodeRecord(roll.Record{
+					record, _ := stored.EncodeRecord(roll.Record{
 						UID: etcdSet, Seq: 1, Target: "template2", Pods: map[int]roll.PodRecord{2: {Began: time.Now()}},
 						Step: &roll.Step{Kind: roll.StepReplace, Index: 2, PodUID: set.Name + "-2template1", Target: "template2", Partition: 2, Started: time.Now()},
 					})

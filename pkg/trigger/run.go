@@ -40,9 +40,6 @@ func Run(ctx context.Context, options Options, log *slog.Logger) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	for _, note := range options.Notes {
-		log.Warn(note)
-	}
 	health, metrics := &Health{}, NewMetrics()
 	stopServer, err := listen(options.Listen, health, metrics, log)
 	if err != nil {

@@ -20,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -121,8 +122,8 @@ func (sim *simulation) writeHold(r events.Request) {
 	sim.mu.Unlock()
 	if write := roll.Next(observed).Write; write != nil {
 		sim.changeByRollFn(key, func(set *appsv1.StatefulSet) {
-			maps.Copy(set.Annotations, observe.StatusAnnotations(write.Status))
-			set.Annotations[events.AnnotationRollout], _ = observe.EncodeRecord(write.Record)
+			maps.Copy(set.Annotations, stored.StatusAnnotations(write.Status))
+			set.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(write.Record)
 		})
 	}
 }

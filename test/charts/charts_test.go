@@ -155,7 +155,8 @@ func (s *testbed) rollOut(answer answer) {
 
 // checkRehearsals returns what docs/reference/charts.md says about them.
 func (s *testbed) checkRehearsals() string {
-	history, err := stored.ParseHistory(s.observer.Set().Annotations[events.AnnotationHistory])
+	state := stored.Read(s.observer.Set().Annotations)
+	history, err := state.Record.History, state.HistoryErr
 	must(s.T, err)
 	jobs := history[len(history)-1].Jobs
 	served := jobs.Trial.Stage == rehearsal.StageServed

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"knative.dev/pkg/signals"
 	"sigs.k8s.io/yaml"
 
 	"github.com/etcdroll/etcdroll/pkg/fn/serve"
@@ -21,7 +22,7 @@ const asFunction = "COMPAT_RUN_AS_FUNCTION"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asFunction) != "" {
-		os.Exit(serve.Main(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, nil))
+		os.Exit(serve.Run(signals.NewContext(), os.Args[1:], os.Getenv, os.Stdout, os.Stderr, nil))
 	}
 	os.Exit(m.Run())
 }

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -121,17 +121,17 @@ func decide(o roll.Observed) decision {
 	return decision{d.Outcome, d.Reason}
 }
 
-func checkNothingIsLost(t *testing.T, stored map[string]string, o roll.Observed) {
+func checkNothingIsLost(t *testing.T, annotations map[string]string, o roll.Observed) {
 	t.Helper()
-	for key, value := range observe.StatusAnnotations(o.Status) {
-		if value != stored[key] {
-			t.Errorf("%s is %q, want %q", key, value, stored[key])
+	for key, value := range stored.StatusAnnotations(o.Status) {
+		if value != annotations[key] {
+			t.Errorf("%s is %q, want %q", key, value, annotations[key])
 		}
 	}
-	record, err := observe.EncodeRecord(o.Record)
+	record, err := stored.EncodeRecord(o.Record)
 	must(t, err)
-	checkContains(t, "rollout", decode[any](t, record), decode[any](t, stored[events.AnnotationRollout]))
-	checkContains(t, "history", decode[any](t, observe.EncodeHistory(o.Record.History)), decode[any](t, stored[events.AnnotationHistory]))
+	checkContains(t, "rollout", decode[any](t, record), decode[any](t, annotations[events.AnnotationRollout]))
+	checkContains(t, "history", decode[any](t, stored.EncodeHistory(o.Record.History)), decode[any](t, annotations[events.AnnotationHistory]))
 }
 
 // checkContains compares two JSON values. An object may have gained fields.

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/state/settings"
+	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -23,7 +24,7 @@ func TestEverySettingIsStillAccepted(t *testing.T) {
 		for _, key := range slices.Backward(strings.Split(path, ".")) {
 			config = "{" + key + ": " + config + "}"
 		}
-		if _, problem := observe.Configure(observetest.StatefulSet(3), config, nil); problem != nil {
+		if _, problem := settings.Configure(observetest.StatefulSet(3), config, nil); problem != nil {
 			return problem
 		}
 		return nil
@@ -38,7 +39,7 @@ func TestAnnotationsAndLabelsKeepTheirNames(t *testing.T) {
 		events.AnnotationOnlyReviewed, events.AnnotationLastMemberApproved, events.LabelJob, events.LabelCronJob,
 		events.AnnotationRevision, events.AnnotationPod, events.AnnotationRefusedRevision, events.AnnotationRefusedDespite,
 		events.AnnotationReplacing, events.AnnotationWindowWaived,
-	}, maps.Keys(observe.StatusAnnotations(roll.Status{})))
+	}, maps.Keys(stored.StatusAnnotations(roll.Status{})))
 	checkNames(t, "annotationsAndLabels", "etcdroll.dev/invented", isAmong(names...))
 }
 

@@ -131,9 +131,9 @@ func (s *trialSet) state() (state trialState) {
 			state.stopped++
 		}
 	}
-	status := stored.Status(set.Annotations)
-	record, err := stored.ParseRecord(set.Annotations[events.AnnotationRollout])
-	must(s.T, err)
+	read := stored.Read(set.Annotations)
+	must(s.T, read.RecordErr)
+	status, record := read.Status, read.Record
 	state.text = fmt.Sprintf("%s/%s %v: %s", status.Phase, status.Reason, record.Findings, status.Message)
 	if set.Status.ObservedGeneration != set.Generation || record.Target != set.Status.UpdateRevision {
 		return state

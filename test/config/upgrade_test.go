@@ -13,8 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdroll/etcdroll/internal/state/settings"
+	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/test/e2e/etcdset"
 	"github.com/etcdroll/etcdroll/test/e2e/observer"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
@@ -169,7 +170,7 @@ func configure(u *user, watch *observer.Observer, ns string, config map[string]a
 	must(u.T, err)
 	_, err = shared.Client.CoreV1().ConfigMaps(ns).Update(u.ctx, &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Name: watch.Set().Annotations[events.AnnotationConfig]},
-		Data:       map[string]string{observe.ConfigKey: string(text)},
+		Data:       map[string]string{settings.ConfigKey: string(text)},
 	}, metav1.UpdateOptions{})
 	must(u.T, err)
 }
@@ -192,7 +193,8 @@ func checkOneRollout(t *testing.T, report observer.Report) {
 	for _, problem := range report.Problems() {
 		t.Error(problem)
 	}
-	history, err := observe.ParseHistory(report.Final.Set.Annotations[events.AnnotationHistory])
+	state := stored.Read(report.Final.Set.Annotations)
+	history, err := state.Record.History, state.HistoryErr
 	must(t, err)
 	if len(history) == 0 {
 		t.Fatal("the history is empty")

@@ -40,7 +40,7 @@ func TestARestartIsOfferedOnlyIfItCostsNothing(t *testing.T) {
 		"its vote may be needed":     {func(f *Facts) { f.Members[1].Read = guard.No }, false},
 		"its data would go":          {func(f *Facts) { f.Template.Data = guard.Ephemeral }, false},
 		"its claim is being deleted": {func(f *Facts) { f.Snapshot.Claims.Deleted = []guard.DeletedClaim{2: {Name: "data"}} }, false},
-		"a hook removes the member":  {func(f *Facts) { f.Template.RestartRisk = "preStop" }, false},
+		"a hook removes the member":  {func(f *Facts) { f.Template.Risks = []guard.Risk{{What: "preStop"}} }, false},
 		"it defragments":             {func(f *Facts) { f.Members[2].Defragments = true }, false},
 		"it would get a refused template": {func(f *Facts) {
 			f.Set.Strategy, f.Set.UpdateRevision, f.Template.Flags, f.Template.Version = guard.OnDelete, "new", []string{"enable-v2"}, "3.6.16"

@@ -22,6 +22,11 @@ var errTooDeep = fmt.Errorf("it is nested deeper than the limit of %d levels", M
 // CheckLimits refuses a document that is nested too deeply, or that its aliases make too large. aliased counts what the
 // aliases of the whole input stand for.
 func CheckLimits(document *yamlv3.Node, aliased *int) error {
+	return checkLimits(document, aliased, maxAliased)
+}
+
+// checkLimits lets the aliases of this document stand for at most limit bytes.
+func checkLimits(document *yamlv3.Node, aliased *int, limit int) error {
 	before := *aliased
 	var walk func(n *yamlv3.Node, depth int, inAlias bool) error
 	walk = func(n *yamlv3.Node, depth int, inAlias bool) error {
@@ -31,8 +36,8 @@ func CheckLimits(document *yamlv3.Node, aliased *int) error {
 		switch {
 		case inAlias && *aliased > maxAliasedInAll:
 			return fmt.Errorf("the aliases (*) of the whole input stand for more than the limit of %d MiB", maxAliasedInAll>>20)
-		case *aliased-before > maxAliased:
-			return fmt.Errorf("its aliases (*) stand for more than the limit of %d MiB", maxAliased>>20)
+		case *aliased-before > limit:
+			return fmt.Errorf("its aliases (*) stand for more than the limit of %s", inBinaryUnits(limit))
 		case n.Kind == yamlv3.AliasNode:
 			return walk(n.Alias, depth, true)
 		case depth > MaxDepth && n.Kind != yamlv3.ScalarNode:
@@ -46,6 +51,13 @@ func CheckLimits(document *yamlv3.Node, aliased *int) error {
 		return nil
 	}
 	return walk(document, 0, false)
+}
+
+func inBinaryUnits(bytes int) string {
+	if bytes < 1<<20 {
+		return fmt.Sprintf("%d KiB", bytes>>10)
+	}
+	return fmt.Sprintf("%d MiB", bytes>>20)
 }
 
 // KeyTwice is a key that one mapping has more than once.

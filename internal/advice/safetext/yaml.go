@@ -55,8 +55,8 @@ func hasAlias(n *yamlv3.Node) bool {
 }
 
 // ParseStrictly also refuses YAML that is valid but hardly intended, such as a key that is there
-// twice. Its errors are for the person who wrote the text.
-func ParseStrictly(text string, into *any) error {
+// twice. Its errors are for the person who wrote the text. Aliases may stand for at most aliasLimit bytes.
+func ParseStrictly(text string, aliasLimit int, into *any) error {
 	documents := yamlv3.NewDecoder(strings.NewReader(text))
 	for first := true; ; first = false {
 		var document yamlv3.Node
@@ -71,10 +71,8 @@ func ParseStrictly(text string, into *any) error {
 			return ExplainSyntax(text, 0, err)
 		case !first && (err != nil || document.Content[0].Tag != "!!null"): // wrong indentation can also start one
 			return errors.New("it has a second document, which would be ignored: remove the line --- or correct the indentation")
-		case hasAlias(&document):
-			return errAlias
 		}
-		if err := CheckLimits(&document, new(int)); err != nil {
+		if err := checkLimits(&document, new(int), aliasLimit); err != nil {
 			return err
 		}
 		if twice := KeysTwice(&document); len(twice) > 0 {

@@ -356,9 +356,7 @@ func (r objectReader) getAll(ref podspec.KeyRef) (map[string][]byte, error) {
 	case apierrors.IsNotFound(err):
 		return nil, Invalid("%s %s (wanted for key %s) does not exist in namespace %s", ref.Kind, ref.Name, ref.Key, r.set.Namespace)
 	case apierrors.IsForbidden(err):
-		problem := Invalid("no permission to get %s %s (wanted for key %s) in namespace %s: name it in the function's Role (for a Secret, with the chart value secrets)", ref.Kind, ref.Name, ref.Key, r.set.Namespace)
-		problem.Forbidden = true
-		return nil, problem
+		return nil, Invalid("no permission to get %s %s (wanted for key %s) in namespace %s: name it in the function's Role (for a Secret, with the chart value secrets)", ref.Kind, ref.Name, ref.Key, r.set.Namespace)
 	case err != nil:
 		return nil, fmt.Errorf("get %s %s: %w", ref.Kind, ref.Name, err)
 	}

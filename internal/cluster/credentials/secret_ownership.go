@@ -44,7 +44,7 @@ func ForeignSecret(secret *corev1.Secret, set *appsv1.StatefulSet) *roll.ConfigP
 		return nil
 	}
 	command := allowCommand("secret", secret, set)
-	return &roll.ConfigProblem{Reason: roll.ReasonForeignSecret, Command: command, Forbidden: true, Message: fmt.Sprintf(
+	return &roll.ConfigProblem{Reason: roll.ReasonForeignSecret, Command: command, Message: fmt.Sprintf(
 		"Secret %s does not belong to StatefulSet %s: the pod template does not use the Secret, and the Secret does not name the StatefulSet; to allow it, run: %s",
 		secret.Name, set.Name, command)}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/safetext"
 	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
-	"github.com/etcdroll/etcdroll/pkg/observe"
+	"github.com/etcdroll/etcdroll/internal/state/settings"
 )
 
 // checkMemberCertificate reports a certificate of the members that etcdroll would refuse. Without -f, the connection
@@ -33,14 +33,14 @@ func checkMemberCertificate(facts adoptFacts) []check.Finding {
 		}
 		if len(names) > 0 {
 			forEachPod := strings.NewReplacer("*", "{pod}", facts.observed.Set.PodName(0), "{pod}").Replace(names[0])
-			remedy += fmt.Sprintf(". Or write tls: {serverName: %q} into %s", forEachPod, observe.ConfigKey)
+			remedy += fmt.Sprintf(". Or write tls: {serverName: %q} into %s", forEachPod, settings.ConfigKey)
 		}
 		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateName", What: refused + err.Error(), Remedy: remedy}}
 	}
 	if err := credentials.VerifyChain(chain, config.RootCAs, time.Now(), x509.ExtKeyUsageServerAuth); err != nil {
 		return []check.Finding{{Severity: check.Stop, Code: "MemberCertificateInvalid",
 			What:   refused + safetext.Verification(err, time.Now()),
-			Remedy: "issue a new certificate. If only its authority is unknown, put the CA into ca.crt of the Secret in tls.secretName. Without that setting, set tls.caFile in " + observe.ConfigKey}}
+			Remedy: "issue a new certificate. If only its authority is unknown, put the CA into ca.crt of the Secret in tls.secretName. Without that setting, set tls.caFile in " + settings.ConfigKey}}
 	}
 	return nil
 }
@@ -55,7 +55,7 @@ func checkClientCertificate(facts adoptFacts) []check.Finding {
 	}
 	client := o.TLSConfig().Certificates[0]
 	refused := fmt.Sprintf("etcd would refuse the client certificate of etcdroll (%s), because ", o.Certificates().Certificate)
-	const useAnother = "set tls.secretName in " + observe.ConfigKey + " to the name of a Secret with a client certificate"
+	const useAnother = "set tls.secretName in " + settings.ConfigKey + " to the name of a Secret with a client certificate"
 	usages := client.Leaf.ExtKeyUsage // if there are none, every usage is allowed
 	if len(usages) > 0 && !slices.Contains(usages, x509.ExtKeyUsageClientAuth) && !slices.Contains(usages, x509.ExtKeyUsageAny) {
 		return []check.Finding{{Severity: check.Stop, Code: "ClientCertificateUsage", What: refused + "it is only for servers", Remedy: `issue the certificate with the usage "client auth" as well. Or ` + useAnother}}

@@ -20,7 +20,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // adoptChange is what adopt writes to adopt a StatefulSet. It never lowers the partition.
@@ -59,9 +58,9 @@ func (o *adoptOptions) newChange(set *appsv1.StatefulSet) (*adoptChange, error) 
 		c.configName = cmp.Or(o.configMap, defaultConfigName(set))
 		c.configMap = &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: c.configName},
-			Data:       map[string]string{observe.ConfigKey: text},
+			Data:       map[string]string{settings.ConfigKey: text},
 		}
-		describe("ConfigMap %s with key %s", c.configName, observe.ConfigKey)
+		describe("ConfigMap %s with key %s", c.configName, settings.ConfigKey)
 	}
 	if !events.IsManaged(set.Labels) {
 		describe("label %s: %q -> \"true\"", events.LabelManaged, set.Labels[events.LabelManaged])
@@ -125,8 +124,8 @@ func (c *adoptChange) createConfigMap(ctx context.Context, cluster *plugin.Clust
 	if err != nil {
 		return plugin.WithRemedy("get configmap "+name, err)
 	}
-	if existing.Data[observe.ConfigKey] != c.configMap.Data[observe.ConfigKey] {
-		return fmt.Errorf("--config-file: ConfigMap %[1]s exists, and its %[2]s is different: to use it, run the command with --config=%[1]s and without --config-file; to create another ConfigMap, add --config=NEW-NAME", name, observe.ConfigKey)
+	if existing.Data[settings.ConfigKey] != c.configMap.Data[settings.ConfigKey] {
+		return fmt.Errorf("--config-file: ConfigMap %[1]s exists, and its %[2]s is different: to use it, run the command with --config=%[1]s and without --config-file; to create another ConfigMap, add --config=NEW-NAME", name, settings.ConfigKey)
 	}
 	return nil
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
+	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
@@ -30,14 +30,14 @@ func checkDowntime(facts adoptFacts) []check.Finding {
 	}
 	const grow = "run three members (" + runbook.Address + "add-members). "
 	found := check.Finding{Severity: check.Stop, Code: "TooFewMembers", Setting: guard.Setting{Key: "allowDowntime", Value: "true"}, What: what,
-		Remedy: grow + "Or accept the interruption, and write allowDowntime: true into the " + observe.ConfigKey + " of etcdroll"}
+		Remedy: grow + "Or accept the interruption, and write allowDowntime: true into the " + settings.ConfigKey + " of etcdroll"}
 	if !facts.configNeedsPerson() {
 		found.Commands = facts.allowDowntimeCommands()
 	}
 	if facts.fromManifest {
 		configMap := cmp.Or(facts.configMap, defaultConfigName(facts.set))
 		found.Remedy = grow + fmt.Sprintf("Or accept the interruption: write allowDowntime: true into the key %[2]s of ConfigMap %[1]s, and give the StatefulSet the annotation %[3]s: %[4]s",
-			configMap, observe.ConfigKey, events.AnnotationConfig, configMap)
+			configMap, settings.ConfigKey, events.AnnotationConfig, configMap)
 	}
 	return []check.Finding{found}
 }
@@ -63,10 +63,10 @@ func (f adoptFacts) allowDowntimeCommands() []string {
 	case file != "":
 		return []string{fmt.Sprintf(`printf '%%s' %s > %s`, plugin.ShellQuoted(text), plugin.ShellQuoted(file))}
 	case configMap != "":
-		patch, _ := json.Marshal(map[string]any{"data": map[string]string{observe.ConfigKey: text}}) // strings always encode
+		patch, _ := json.Marshal(map[string]any{"data": map[string]string{settings.ConfigKey: text}}) // strings always encode
 		return []string{f.kubectlPatch("configmap", configMap, string(patch))}
 	}
-	return []string{f.kubectl("create configmap %s --from-literal=%s=%s", defaultConfigName(f.set), observe.ConfigKey, plugin.ShellQuoted(allowDowntime))}
+	return []string{f.kubectl("create configmap %s --from-literal=%s=%s", defaultConfigName(f.set), settings.ConfigKey, plugin.ShellQuoted(allowDowntime))}
 }
 
 // withDowntime adds allowDowntime to the text of config.yaml. It appends a line if this

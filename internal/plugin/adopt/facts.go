@@ -11,9 +11,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/credentials"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -80,7 +82,7 @@ func (o *adoptOptions) gatherFacts(ctx context.Context, c *plugin.Cluster, set *
 	configMap, configText := change.preview(set).Annotations[events.AnnotationConfig], ""
 	if configMap != "" {
 		if m, err := api.ConfigMap(ctx, set.Namespace, configMap); err == nil { // observed.ConfigProblem has the error, if there is one
-			configText = m.Data[observe.ConfigKey]
+			configText = m.Data[settings.ConfigKey]
 		}
 	}
 	return adoptFacts{
@@ -174,7 +176,7 @@ func (a *adoptedAPI) Secret(ctx context.Context, namespace, name string) (*corev
 	}
 	// Without --config-file, another person may have chosen this Secret. Then it must stay forbidden.
 	chosenByUser := a.change.configMap != nil
-	if problem := observe.ForeignSecret(secret, a.set); problem != nil && chosenByUser {
+	if problem := credentials.ForeignSecret(secret, a.set); problem != nil && chosenByUser {
 		a.foreignSecretProblems = append(a.foreignSecretProblems, problem)
 		// With this annotation on a copy, adopt can check the members before the user sets it in the cluster.
 		secret = secret.DeepCopy()

@@ -37,7 +37,7 @@ func checkTemplate(facts adoptFacts) (list []check.Finding) {
 			list = append(list, found)
 		}
 	}
-	if risk := facts.observed.ConditionalRisk(); risk != "" && snapshot.Template.RestartRisk == "" {
+	if risk := facts.observed.ConditionalRisk(); risk != "" && len(snapshot.Template.Risks) == 0 {
 		list = append(list, check.Finding{Severity: check.Warn, Code: "ConditionalRestartRisk", What: risk,
 			Remedy: "before each rollout, make sure that the script will not run this command. For example, move a snapshot away after you have restored it"})
 	}
@@ -111,7 +111,7 @@ func checkImages(facts adoptFacts) []check.Finding {
 		newImage := parts[1] + "legacy/" + parts[2]
 		remedy := "copy the image into your own registry. Or use the old image, which gets no updates. After etcdroll has adopted the StatefulSet, run: " +
 			facts.kubectl("set image statefulset/%s %s", facts.set.Name, plugin.ShellQuoted(c.Name+"="+newImage))
-		if t := facts.observed.Template; t.Data != guard.Persistent || t.RestartRisk != "" {
+		if t := facts.observed.Template; t.Data != guard.Persistent || len(t.Risks) > 0 {
 			remedy = "solve the other problems first, because a new image restarts all pods. Then use a copy of the image, such as " + newImage
 		}
 		list = append(list, check.Finding{Severity: check.Warn, Code: "ImageRemoved", Remedy: remedy,

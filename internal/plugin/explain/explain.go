@@ -12,7 +12,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/advice/runbook"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/internal/plugin"
-	"github.com/etcdroll/etcdroll/internal/state/oldnames"
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -28,7 +27,6 @@ var glossary string
 // explanation explains one reason or gate.
 type explanation struct {
 	Name    string `json:"name"`
-	Word    string `json:"word"` // Name as format version 1 has it
 	Kind    string `json:"kind"` // one of groups
 	Meaning string `json:"meaning"`
 	Remedy  string `json:"remedy,omitempty"`
@@ -39,7 +37,7 @@ type explanation struct {
 }
 
 func newExplanation(kind, name, meaning string, advice guard.Advice) explanation {
-	return explanation{Name: name, Word: name, Kind: kind, Meaning: meaning, Remedy: advice.String(), advice: advice}
+	return explanation{Name: name, Kind: kind, Meaning: meaning, Remedy: advice.String(), advice: advice}
 }
 
 func Command(c *plugin.CLI) *cobra.Command {
@@ -62,12 +60,6 @@ func explain(c *plugin.CLI, args []string) error {
 	list := explanations()
 	if len(args) > 0 {
 		name, _, _ := strings.Cut(args[0], "/") // a finding may name its flag or object
-		for _, old := range oldnames.All {
-			if (old.Kind == oldnames.Gate || old.Kind == oldnames.Reason) && strings.EqualFold(old.Old, name) {
-				_, _ = fmt.Fprintln(c.ErrOut, "note: "+old.Note())
-				name = old.New
-			}
-		}
 		list = slices.DeleteFunc(list, func(e explanation) bool { return !strings.EqualFold(e.Name, name) })
 		if len(list) == 0 {
 			return unknownName(args[0])

@@ -36,20 +36,7 @@ type history struct {
 	Changes   [][]string          `json:"changes,omitempty"` // for each of Rollouts
 	Notes     []string            `json:"notes,omitempty"`
 
-	// Two of Rollouts, as format version 1 has them.
-	Last    *roll.Summary   `json:"last,omitempty"`
-	Current *currentRollout `json:"current,omitempty"`
-
 	observed roll.Observed
-}
-
-type currentRollout struct {
-	Target    string              `json:"target"`
-	Started   time.Time           `json:"started"`
-	Steps     int64               `json:"steps"`
-	Moves     int                 `json:"leaderMoves"`
-	Unplanned int                 `json:"unplannedElections"`
-	Targets   []roll.SeenRevision `json:"targetsOfTheLastHour,omitempty"`
 }
 
 // rolloutEvent is a Kubernetes Event of roll-fn.
@@ -88,18 +75,11 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 	}
 	observed := observe.Read(set, nil, cluster.Clock())
 	h := history{Namespace: set.Namespace, Name: set.Name, Rollouts: append([]roll.Summary{}, observed.Record.History...), observed: observed}
-	for _, rollout := range h.Rollouts {
-		if !rollout.Superseded {
-			h.Last = &rollout
-		}
-	}
-	// To people, a running drain is no rollout. Programs have always found it here, and may wait until it is gone.
-	if r := observed.Record; report.HasRollout(observed) || c.Structured() && report.IsRolling(observed) {
+	if r := observed.Record; report.HasRollout(observed) {
 		h.Rollouts = append(h.Rollouts, r.Summary())
 		if len(r.RecentRevisions) > 1 {
 			h.Targets = r.RecentRevisions
 		}
-		h.Current = &currentRollout{r.Target, r.Started, r.Summary().Steps, r.LeaderMoves, r.UnplannedElections, h.Targets}
 	}
 	templates, _ := revisions.Read(ctx, cluster, set) // without them, only the changes are missing
 	base := ""
@@ -115,8 +95,7 @@ func printHistory(ctx context.Context, c *plugin.CLI, name string, maxEvents int
 		}
 	}
 	// observe.Read does not report an annotation that it cannot read.
-	_, err = stored.ParseHistory(set.Annotations[events.AnnotationHistory])
-	if err != nil {
+	if err := stored.Read(set.Annotations).HistoryErr; err != nil {
 		h.Notes = append(h.Notes, "earlier rollouts cannot be shown, because their annotation is damaged: "+terminal.OneLine(err.Error()))
 	}
 	found, err := readEvents(ctx, cluster, observed.Set)

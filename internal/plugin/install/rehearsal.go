@@ -32,7 +32,7 @@ func (in *Installation) RehearsalNotes(ctx context.Context, c *plugin.Cluster, s
 	optional := !s.IsConfigured("rehearse")
 	rehearses := s.Limits.Rehearse || optional && in.rehearses()
 	// A Job that runs takes the very room in question. A record that is unreadable shows none.
-	record, _ := stored.ParseRecord(set.Annotations[events.AnnotationRollout])
+	record := stored.Read(set.Annotations).Record
 	members := plugin.ReadSet(set)
 	if !rehearses || record.Jobs.Current != nil || members.Replicas == 0 {
 		return nil

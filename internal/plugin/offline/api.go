@@ -11,11 +11,11 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // API replaces the API server for one StatefulSet. It has the objects of the files.
@@ -34,7 +34,7 @@ type API struct {
 
 // Cluster returns a cluster that has only this API, and in which no member answers.
 func (a *API) Cluster() *plugin.Cluster {
-	members := func(guard.Limits) observe.EtcdAPI { return noMembers{} }
+	members := func(guard.Limits) members.API { return noMembers{} }
 	return &plugin.Cluster{Namespace: a.Set.Namespace, API: a, Clock: time.Now, Members: members}
 }
 
@@ -105,7 +105,7 @@ func (*API) Events(context.Context, string, string) ([]corev1.Event, error) { re
 func (*API) MayDeletePods(context.Context, string) (bool, error) { return false, nil }
 
 // noMembers replaces the connection to etcd.
-type noMembers struct{ observe.EtcdAPI }
+type noMembers struct{ members.API }
 
 func (noMembers) Probe(context.Context, []etcd.Endpoint, etcd.Credentials) etcd.Reading {
 	return etcd.Reading{}

@@ -11,8 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // gaps are the objects that were asked for, and whose content the files do not show.
@@ -41,7 +41,7 @@ func (g *gaps) has(kind string) bool {
 
 // withGaps answers that an object cannot be read if the files lack it, because the cluster may well have it.
 type withGaps struct {
-	plugin.API
+	observe.API
 	*gaps
 
 	// A ConfigMap of the new template that cannot be read would be a problem of its own, and hide every other one. For

@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/findings"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
@@ -30,7 +29,7 @@ type Observation struct {
 
 // Observe reads the cluster of a as the function would. after shows that cluster once the files are applied, and set
 // is the StatefulSet that it has. Observe may change set.
-func (a *API) Observe(ctx context.Context, after plugin.API, set *appsv1.StatefulSet, files manifest.Objects) (Observation, error) {
+func (a *API) Observe(ctx context.Context, after observe.API, set *appsv1.StatefulSet, files manifest.Objects) (Observation, error) {
 	isGenerated := func(secret string) bool { return hasGeneratedCertificates(a.Objects, files, set.Namespace, secret) }
 	o := Observation{gaps: &gaps{isGenerated: isGenerated, missing: sets.New[string](), generated: sets.New[string]()}}
 	if name := set.Annotations[events.AnnotationConfig]; len(validation.IsDNS1123Subdomain(name)) == 0 {

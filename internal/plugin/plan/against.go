@@ -16,7 +16,6 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/offline"
-	"github.com/etcdroll/etcdroll/internal/state/oldnames"
 	"github.com/etcdroll/etcdroll/internal/template/podspec"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -256,7 +255,7 @@ func waive(proposals []proposal, codes []string) (unused []string) {
 	for i := range proposals {
 		p := &proposals[i]
 		p.Findings = slices.DeleteFunc(p.Findings, func(f finding) bool {
-			names := func(code string) bool { return code == string(f.Code) || oldnames.NamesFinding(code, f.Key) }
+			names := func(code string) bool { return code == string(f.Code) || code == f.Key }
 			isWaived := slices.ContainsFunc(codes, names)
 			if isWaived {
 				p.Waived, unused = append(p.Waived, f), slices.DeleteFunc(unused, names)

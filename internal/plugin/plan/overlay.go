@@ -16,11 +16,11 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/etcdroll/etcdroll/internal/lookup"
-	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/manifest"
 	"github.com/etcdroll/etcdroll/internal/plugin/revisions"
 	"github.com/etcdroll/etcdroll/internal/template/differences"
 	"github.com/etcdroll/etcdroll/pkg/events"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // unappliedRevision stands for the name that Kubernetes will give to a new template.
@@ -66,7 +66,7 @@ func earlierRevision(list revisions.List, proposed *appsv1.StatefulSet) string {
 
 // overlay shows the cluster with the objects of the files in place of its own.
 type overlay struct {
-	plugin.API
+	observe.API
 	set   *appsv1.StatefulSet
 	files manifest.Objects
 }

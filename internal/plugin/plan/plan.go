@@ -19,6 +19,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin/reach"
 	"github.com/etcdroll/etcdroll/internal/plugin/report"
 	"github.com/etcdroll/etcdroll/internal/plugin/terminal"
+	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -30,7 +31,6 @@ type Plan struct {
 	Namespace string     `json:"namespace"`
 	Name      string     `json:"name"`
 	Phase     roll.Phase `json:"phase"`
-	Standing  roll.Phase `json:"standing"` // Phase as format version 1 has it
 	Updated   int        `json:"updated"`
 	Replicas  int        `json:"replicas"`
 
@@ -56,12 +56,12 @@ type Plan struct {
 	Jobs       []string `json:"jobs,omitempty"`       // the rehearsal and the hooks that the settings ask for
 	NotChecked []string `json:"notChecked,omitempty"` // by the rehearsal
 
-	GatesFor      string                     `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
-	Gates         []gateResult               `json:"gates"`
-	Findings      []findings.Finding         `json:"findings,omitempty"` // each cause of the gates that fail
-	Configuration []observe.ExplainedSetting `json:"configuration"`
-	Warnings      []string                   `json:"warnings,omitempty"`
-	Notes         []string                   `json:"notes,omitempty"`
+	GatesFor      string                      `json:"gatesFor,omitempty"` // the next pod to take down; empty if no pod is outdated
+	Gates         []gateResult                `json:"gates"`
+	Findings      []findings.Finding          `json:"findings,omitempty"` // each cause of the gates that fail
+	Configuration []settings.ExplainedSetting `json:"configuration"`
+	Warnings      []string                    `json:"warnings,omitempty"`
+	Notes         []string                    `json:"notes,omitempty"`
 
 	answer   answer
 	progress string
@@ -223,9 +223,9 @@ func (p Plan) restsOnSilence() bool {
 // newPlan describes the decision that roll-fn would make now, and the rest of the rollout.
 func newPlan(observed *observe.Observation, decision roll.Decision, s report.Status, wide bool) Plan {
 	p := Plan{
-		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Standing: s.Standing, Updated: s.Updated, Replicas: s.Replicas,
+		Namespace: s.Namespace, Name: s.Name, Phase: s.Phase, Updated: s.Updated, Replicas: s.Replicas,
 		progress: s.Progress(), WaitsFor: s.WaitsFor, Health: s.Health, Cause: s.Cause, Advice: s.Advice, LastResort: s.LastResort,
-		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []observe.ExplainedSetting{},
+		CurrentRevision: s.CurrentRevision, UpdateRevision: s.UpdateRevision, Next: newNextStep(observed, decision), PodsToReplace: []string{}, Gates: []gateResult{}, Configuration: []settings.ExplainedSetting{},
 	}
 	p.unreached, p.functionIsBlind = reach.WhyNone(observed.Snapshot), functionIsBlind(observed.Observed)
 	record := cmp.Or(decision.Write, &roll.Write{Record: observed.Record}).Record

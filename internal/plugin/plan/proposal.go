@@ -132,7 +132,7 @@ func printNotes(c *plugin.CLI, notes []string, proposals []proposal) {
 
 // change is an apply of the files to one StatefulSet.
 type change struct {
-	present plugin.API // the cluster before it
+	present observe.API // the cluster before it
 	files   manifest.Objects
 	// proposed is the manifest, with all that the apply leaves as it is.
 	live, proposed *appsv1.StatefulSet
@@ -147,7 +147,7 @@ type change struct {
 	hasLockPolicy func() bool
 }
 
-func newChange(present plugin.API, files manifest.Objects, live, written *appsv1.StatefulSet) change {
+func newChange(present observe.API, files manifest.Objects, live, written *appsv1.StatefulSet) change {
 	proposed, fates := withKeptFields(live, withFieldsOfOthers(live, written))
 	differences.AddDerivedDefaults(&proposed.Spec.Template.Spec, lastApplied(live).Spec.Template.Spec)
 	return change{present: present, files: files, live: live, proposed: proposed, fates: fates, hasLockPolicy: func() bool { return false }}

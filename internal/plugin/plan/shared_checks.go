@@ -9,6 +9,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/plugin"
 	"github.com/etcdroll/etcdroll/internal/plugin/check"
 	"github.com/etcdroll/etcdroll/internal/plugin/install"
+	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/observe"
 )
@@ -72,5 +73,5 @@ func (c change) changesSettings(ctx context.Context, name string) bool {
 		return false
 	}
 	present, err := c.present.ConfigMap(ctx, c.live.Namespace, name)
-	return err != nil || present.Data[observe.ConfigKey] != proposed.Data[observe.ConfigKey]
+	return err != nil || present.Data[settings.ConfigKey] != proposed.Data[settings.ConfigKey]
 }

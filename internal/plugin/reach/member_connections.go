@@ -10,11 +10,11 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/lookup"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
 // The choices of the flag --via: how the command connects to the members of etcd.
@@ -49,7 +49,7 @@ type memberClient struct {
 }
 
 // Members returns a client for all members.
-func (c *connector) Members(limits guard.Limits) observe.EtcdAPI {
+func (c *connector) Members(limits guard.Limits) members.API {
 	return memberClient{probe.New(limits), c}
 }
 

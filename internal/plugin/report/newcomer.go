@@ -119,8 +119,8 @@ func (e *Evidence) isAboutTemplate(c diagnosis.Cluster, r diagnosis.Row, moves b
 
 // objectionsTo leaves out the stop hooks of the running pods. The others do not stop, and this one has nothing to lose.
 func objectionsTo(next podspec.Member, s guard.Snapshot, index int) guard.Verdict {
-	if s.Template.RestartRisk != "" {
-		s.Template.Risks, s.Template.RestartRisk = next.Risks(), ""
+	if len(s.Template.Risks) > 0 {
+		s.Template.Risks = next.Risks()
 	}
 	return guard.Judge(s, guard.HealthOnly.Despite(index)).Only(guard.TemplateSafe, guard.ChangeSafe, guard.UpgradeSupported).Causes()
 }

@@ -32,7 +32,6 @@ type Status struct {
 	Namespace string     `json:"namespace"`
 	Name      string     `json:"name"`
 	Phase     roll.Phase `json:"phase"`
-	Standing  roll.Phase `json:"standing"` // Phase as format version 1 has it
 	Paused    bool       `json:"paused,omitempty"`
 	// Unauthenticated means that everyone who can reach roll-fn may send it events.
 	Unauthenticated bool        `json:"unauthenticated,omitempty"`
@@ -159,9 +158,6 @@ func New(flags plugin.ClusterFlags, set *appsv1.StatefulSet, observed roll.Obser
 		Sequence: observed.Record.Seq, Notes: notes, noteParts: map[string]guard.Advice{},
 		Updated: int(set.Status.UpdatedReplicas), Ready: int(set.Status.ReadyReplicas),
 		set: set, observed: observed, now: observed.Now, Flags: flags, DrainRefused: plugin.RefusedDrain(set, observed.Now),
-	}
-	if s.Standing = s.Phase; s.Phase == phaseNew {
-		s.Standing = "Unmarked"
 	}
 	switch {
 	case observed.Set.Strategy != guard.RollingUpdate:

@@ -1,5 +1,5 @@
-// Package oldnames has the names that a released version used, and that have other names now. Wherever such a name
-// can come in, etcdroll accepts it. docs/reference/renamed.md shows this table.
+// Package oldnames has the names that a released version used, and that have other names now. They can stand in
+// config.yaml and in annotations, so the code that reads these turns them into today's names.
 package oldnames
 
 import (
@@ -16,7 +16,6 @@ const (
 	Gate    Kind = "gate"
 	Reason  Kind = "reason"
 	Step    Kind = "step"
-	Flag    Kind = "flag"
 )
 
 // Name is one old name. Without New, it has no effect any more.
@@ -68,8 +67,6 @@ var All = []Name{
 	{Step, "release", "replace"},
 	{Step, "adopt", "await-missing-pod"},
 	{Step, "handback", "release-partition"},
-
-	{Flag, "--resync-relist", ""},
 }
 
 // Find looks for an old name.
@@ -97,18 +94,16 @@ func (n Name) Note() string {
 	return "the " + string(n.Kind) + " " + n.Old + " is now called " + n.New + "; the old name still works"
 }
 
-// NamesFinding says that the key in an override or a waiver is that of a finding, or was so in a released version.
-func NamesFinding(written, key string) bool {
+// FindingKeys returns today's keys for the key of a finding in an override. doubt is "" for most keys.
+func FindingKeys(written string) (key, doubt string) {
 	code, kind, _ := strings.Cut(written, "/")
 	switch words := strings.Fields(kind); {
-	case written == key:
-		return true
 	case written == "NameChanges", written == "PeerURLMismatch", written == "QuotaTooSmall":
 		// These were also reported for a setting that etcdroll cannot see.
-		return key == "ValueUnknown/"+written
+		return written, "ValueUnknown/" + written
 	case code == "FlagsInvalid" && len(words) > 0:
 		// The key had all that stood in one argument with the name of the flag.
-		return key == code+"/"+words[0]
+		return code + "/" + words[0], ""
 	}
-	return false
+	return written, ""
 }

@@ -20,7 +20,8 @@ func TestAnEarlierKeyNamesOnlyItsOwnFinding(t *testing.T) {
 		{"FlagsInvalid/snapshot-cuont", "FlagsInvalid", false},
 		{"FlagsInvalid", "FlagsInvalid/name", false},
 	} {
-		if got := NamesFinding(test.written, test.key); got != test.want {
+		key, doubt := FindingKeys(test.written)
+		if got := test.key == key || test.key == doubt; got != test.want {
 			t.Errorf("%q names %q: %t", test.written, test.key, got)
 		}
 	}

@@ -15,11 +15,11 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// ForWrite turns the write of a decision into one request. The annotations in leaveOut stay as they are.
+// ForWrite turns the write of a decision into one request.
 //
 // Invariant: the patch contains the UID and the resourceVersion of the observed
 // StatefulSet. So the API server refuses it if the StatefulSet has changed since.
-func ForWrite(set *appsv1.StatefulSet, w *roll.Write, leaveOut ...string) (Patch, error) {
+func ForWrite(set *appsv1.StatefulSet, w *roll.Write) (Patch, error) {
 	annotations, err := AnnotationsFor(w)
 	if err != nil {
 		return Patch{}, err
@@ -29,9 +29,6 @@ func ForWrite(set *appsv1.StatefulSet, w *roll.Write, leaveOut ...string) (Patch
 		if override := set.Annotations[events.AnnotationOverride]; override != "" {
 			annotations[events.AnnotationRefusedDespite] = override
 		}
-	}
-	for _, key := range leaveOut {
-		delete(annotations, key)
 	}
 	lastEviction := cmp.Or(w.Record.Eviction, &roll.Eviction{}).At
 	if !w.Record.Done && stored.RefusalWithin(0, set.Annotations, lastEviction) != nil { // no eviction has followed it

@@ -28,7 +28,7 @@ func parseConfig(text string) (map[string]any, error) {
 		return nil, err
 	}
 	var document any
-	if err := safetext.ParseStrictly(text, &document); err != nil {
+	if err := safetext.ParseStrictly(text, maxSettingsBytes, &document); err != nil {
 		return nil, err
 	}
 	mapping, isMapping := document.(map[string]any)

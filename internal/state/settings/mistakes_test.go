@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -36,11 +37,35 @@ func TestAMistakeInConfigYAMLIsNamed(t *testing.T) {
 		"too many comments":       strings.Repeat("#\n", MaxConfigBytes),
 		"too deep":                "a: " + strings.Repeat("[", 200) + strings.Repeat("]", 200),
 		"too deep for the parser": "a: " + strings.Repeat("[", 20000),
-		"an alias":                "a: &a [*a]",
+		"an alias of itself":      "a: &a [*a]",
+		"a long text repeated":    "a: &a " + strings.Repeat("x", 1000) + "\nb: [" + strings.Repeat("*a,", 100) + "]",
+		"aliases of aliases":      aliasBomb(),
 	} {
 		_, problem := readConfig(text)
 		if problem == nil || problem.Reason != roll.ReasonConfigInvalid || !golden.Matches(t, name, problem.Message) {
 			t.Errorf("%s: %+v", name, problem)
+		}
+	}
+}
+
+// aliasBomb stands for 10^20 values.
+func aliasBomb() string {
+	text := "a0: &a0 []\n"
+	for i := range 20 {
+		text += fmt.Sprintf("a%d: &a%[1]d [%s]\n", i+1, strings.Repeat(fmt.Sprintf("*a%d,", i), 10))
+	}
+	return text
+}
+
+func TestAnAliasInConfigYAMLMeansItsValue(t *testing.T) {
+	for aliased, plain := range map[string]string{
+		"cooldownSeconds: &t 61\nhealthTimeoutSeconds: *t":                                            "cooldownSeconds: 61\nhealthTimeoutSeconds: 61",
+		"gates: {databaseBelowQuota: &q {stop: 0.99}}\ngates.databaseBelowQuota: {<<: *q, note: 0.1}": "gates.databaseBelowQuota: {stop: 0.99, note: 0.1}",
+	} {
+		got, problem := readConfig(aliased)
+		want, _ := readConfig(plain)
+		if problem != nil || got.Limits != want.Limits || got.Limits == Defaults().Limits {
+			t.Errorf("%q: %+v, %v", aliased, got.Limits, problem)
 		}
 	}
 }

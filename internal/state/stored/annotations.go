@@ -14,8 +14,28 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
 
-// Status reads the status of the rollout that etcdroll has written into the annotations of
-// the StatefulSet.
+// State is what etcdroll has written into the annotations of a StatefulSet, in today's format.
+type State struct {
+	Status roll.Status
+	Record roll.Record // with its History
+
+	// An annotation that cannot be read counts as missing, and its error is for the log.
+	RecordErr, HistoryErr error
+}
+
+// Read reads the status, the record and the history, whichever release has written them.
+func Read(annotations map[string]string) State {
+	s := State{Status: Status(annotations)}
+	s.Record, s.RecordErr = parseRecord(annotations[events.AnnotationRollout])
+	history, err := parseHistory(annotations[events.AnnotationHistory])
+	if s.HistoryErr = err; len(history) > 0 { // otherwise a record of format version 1 may have brought its last rollout
+		s.Record.History = history
+	}
+	completeFromHistory(&s.Record)
+	return s
+}
+
+// Status is the part of Read that decodes no JSON, for callers that look at many StatefulSets.
 func Status(annotations map[string]string) roll.Status {
 	return roll.Status{
 		Phase:             roll.Phase(annotations[events.AnnotationPhase]),
@@ -29,10 +49,10 @@ func Status(annotations map[string]string) roll.Status {
 	}
 }
 
-// ParseRecord reads the record of the rollout from its annotation. Without the annotation,
+// parseRecord reads the record of the rollout from its annotation. Without the annotation,
 // the record is empty. An unreadable annotation also gives an empty record, and an error for
 // the log. This is safe, because a halt is stored in other annotations.
-func ParseRecord(text string) (roll.Record, error) {
+func parseRecord(text string) (roll.Record, error) {
 	if text == "" {
 		return roll.Record{}, nil
 	}
@@ -47,10 +67,10 @@ func ParseRecord(text string) (roll.Record, error) {
 	return r, nil
 }
 
-// ParseHistory reads the history of rollouts from its annotation. No decision depends on the
+// parseHistory reads the history of rollouts from its annotation. No decision depends on the
 // history, so the caller only logs the error of an unreadable annotation. The next write
 // replaces the annotation.
-func ParseHistory(text string) ([]roll.Summary, error) {
+func parseHistory(text string) ([]roll.Summary, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -205,9 +225,9 @@ func ReleaseProblem(name string) *roll.ConfigProblem {
 		events.AnnotationRelease, safetext.Quoted(name), maxLength)
 }
 
-// CompleteFromHistory gives its Base to the record of a rollout that an earlier version has begun. That version looked
+// completeFromHistory gives its Base to the record of a rollout that an earlier version has begun. That version looked
 // the revision up in the history.
-func CompleteFromHistory(r *roll.Record) {
+func completeFromHistory(r *roll.Record) {
 	for _, earlier := range slices.Backward(r.History) {
 		if r.Base == "" && r.UID != "" && !r.Done && !earlier.Superseded {
 			r.Base = earlier.Target

@@ -40,7 +40,7 @@ func TestTheRecordIsTheSameAfterWritingAndReading(t *testing.T) {
 	if !strings.Contains(text, `"ffffffffffffffff"`) {
 		t.Errorf("ids are not hex text: %s", text)
 	}
-	got, err := ParseRecord(text)
+	got, err := parseRecord(text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestAShortenedRecordKeepsWhatDecisionsNeed(t *testing.T) {
 	if err != nil || len(text) > maxRecord {
 		t.Fatalf("%d bytes, %v", len(text), err)
 	}
-	got, err := ParseRecord(text)
+	got, err := parseRecord(text)
 	if err != nil || got.Seq != 12 || got.Term != 3 || got.Attempts[1] != 2 || len(got.RecentRevisions) <= settings.MaxRevisionsPerHour {
 		t.Errorf("the record has lost data that decisions need: %+v, %v", got, err)
 	}
@@ -88,7 +88,7 @@ func tenRollouts(message string) []roll.Summary {
 func TestTheHistoryKeepsTheReasonsOfTenRollouts(t *testing.T) {
 	older := roll.Summary{Target: "older"}
 	text := EncodeHistory(append([]roll.Summary{older}, tenRollouts("etcd-2 is not Ready 5m0s after its replacement began: exit code 2")...))
-	history, err := ParseHistory(text)
+	history, err := parseHistory(text)
 	if err != nil || len(history) != 10 || len(text) > maxRecord {
 		t.Fatalf("%d rollouts in %d bytes, %v", len(history), len(text), err)
 	}
@@ -172,7 +172,7 @@ func TestTheGateForAlarmsCanBeOverriddenAlthoughItIsHard(t *testing.T) {
 func TestTheMessageOfAHaltCannotMakeTheRecordTooLong(t *testing.T) {
 	recovery := &roll.Recovery{HaltMessage: strings.Repeat("<", messageLength), CauseGone: true}
 	text, err := EncodeRecord(roll.Record{Recovery: recovery})
-	if r, _ := ParseRecord(text); err != nil || !r.Recovery.CauseGone || len(recovery.HaltMessage) != messageLength {
+	if r, _ := parseRecord(text); err != nil || !r.Recovery.CauseGone || len(recovery.HaltMessage) != messageLength {
 		t.Errorf("error %v, record %.100s", err, text)
 	}
 }

@@ -18,7 +18,7 @@ func TestAnOlderRecordGetsItsBaseFromTheHistory(t *testing.T) {
 		"a finished rollout": {roll.Record{UID: "set", Done: true, History: history}, ""},
 		"no history":         {roll.Record{UID: "set"}, ""},
 	} {
-		if CompleteFromHistory(&c.record); c.record.Base != c.want {
+		if completeFromHistory(&c.record); c.record.Base != c.want {
 			t.Errorf("%s: %q", name, c.record.Base)
 		}
 	}

@@ -16,7 +16,7 @@ func TestRefusedTemplatesDoNotPushRealRolloutsOutOfTheHistory(t *testing.T) {
 			next.Pods = map[int]roll.PodRecord{0: {}}
 		}
 		var err error
-		if history, err = ParseHistory(EncodeHistory(append(history, next))); err != nil {
+		if history, err = parseHistory(EncodeHistory(append(history, next))); err != nil {
 			t.Fatal(err)
 		}
 	}

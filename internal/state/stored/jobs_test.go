@@ -19,7 +19,7 @@ func TestTheWordsOfAJobCannotMakeTheRecordTooLong(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	read, err := ParseRecord(text)
+	read, err := parseRecord(text)
 	if jobs := read.Jobs; err != nil || jobs.Current.Name != "etcd-before-1" || jobs.Current.Failure == "" || jobs.Rehearsal.Failure == "" {
 		t.Errorf("%s: %v", text, err)
 	}

@@ -116,7 +116,11 @@ func (o overrideFields) toOverride() (guard.Override, error) {
 	if err != nil {
 		return guard.Override{}, fmt.Errorf("until %s is no RFC 3339 time", safetext.Quoted(o.Until))
 	}
-	return guard.Override{Gate: guard.Gate(o.Gate), Finding: o.Finding, Revision: o.Revision, Until: until, Reason: safetext.OneLine(o.Reason, 200)}, nil
+	finding, doubt := oldnames.FindingKeys(o.Finding)
+	return guard.Override{
+		Gate: guard.Gate(o.Gate), Finding: finding, Doubt: doubt,
+		Revision: o.Revision, Until: until, Reason: safetext.OneLine(o.Reason, 200),
+	}, nil
 }
 
 // isFindingOf checks the code with which the key of a finding begins, as in RestartRisk/stop.

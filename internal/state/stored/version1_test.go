@@ -10,7 +10,7 @@ import (
 
 // test/compat has recorded states of that version. These names are in none of them.
 func TestTheRareNamesOfVersion1AreRead(t *testing.T) {
-	r, err := ParseRecord(`{"seq":1,"step":{"kind":"adopt"},"overrides":["Headroom: Soaked: no"],"last":{"overrides":["Soaked: hurry"]}}`)
+	r, err := parseRecord(`{"seq":1,"step":{"kind":"adopt"},"overrides":["Headroom: Soaked: no"],"last":{"overrides":["Soaked: hurry"]}}`)
 	if err != nil || r.Step.Kind != roll.StepAwaitMissingPod || !slices.Equal(r.Overrides, []string{"DatabaseBelowQuota: Soaked: no"}) ||
 		!slices.Equal(r.Last().Overrides, []string{"ReadyLongEnough: hurry"}) {
 		t.Errorf("%+v, %v", r, err)

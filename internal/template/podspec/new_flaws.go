@@ -38,7 +38,7 @@ func BlameChange(t *guard.Template, set *appsv1.StatefulSet, pods []*corev1.Pod,
 		t.DataWasPersistent = t.DataWasPersistent || other.Data == guard.Persistent
 	}
 	risks := t.Risks
-	t.Risks, t.Risk, t.RestartRisk = nil, guard.Risk{}, ""
+	t.Risks = nil
 	for _, r := range risks {
 		if !slices.ContainsFunc(present, func(other guard.Risk) bool { return isLike(r, other) }) {
 			r.Remedy = remedyOfNewRisk(r)

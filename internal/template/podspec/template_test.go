@@ -184,7 +184,7 @@ func TestRiskAtStopIsFound(t *testing.T) {
 		etcd := &spec.Containers[0]
 		etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: "hooks", MountPath: "/hooks"})
 		etcd.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: c.preStop}}}
-		got := Template(set, ConfigMaps{"hooks": {"pre-stop.sh": remove}}).RestartRisk
+		got := firstRisk(Template(set, ConfigMaps{"hooks": {"pre-stop.sh": remove}}))
 		if (got != "") != c.isRisk || !golden.Matches(t, name, got) {
 			t.Errorf("%s: got %q", name, got)
 		}
@@ -198,19 +198,19 @@ func TestRiskAtStopIsFound(t *testing.T) {
 	} {
 		set := etcdSet(3)
 		set.Spec.Template.Spec.Containers[0].Command = []string{"sh", "-c", script}
-		if got := Template(set, NoConfigMaps).RestartRisk; !golden.Matches(t, name, got) {
+		if got := firstRisk(Template(set, NoConfigMaps)); !golden.Matches(t, name, got) {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}
 	hook := &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{"etcdctl", "member", "remove", "1"}}}}
 	set := etcdSet(3)
 	set.Spec.Template.Spec.InitContainers = []corev1.Container{{Name: "agent", RestartPolicy: new(corev1.ContainerRestartPolicyAlways), Lifecycle: hook}}
-	if got := Template(set, NoConfigMaps).RestartRisk; !golden.Matches(t, "an init container", got) {
+	if got := firstRisk(Template(set, NoConfigMaps)); !golden.Matches(t, "an init container", got) {
 		t.Errorf("an init container that keeps running: got %q", got)
 	}
 	set = etcdSet(3)
 	set.Spec.Template.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{HTTPGet: &corev1.HTTPGetAction{Path: "/leave"}}}
-	if got := Template(set, NoConfigMaps).RestartRisk; !strings.Contains(got, "sends a request") {
+	if got := firstRisk(Template(set, NoConfigMaps)); !strings.Contains(got, "sends a request") {
 		t.Errorf("a request: got %q", got)
 	}
 }
@@ -221,7 +221,7 @@ func TestRiskAtStopIsFound(t *testing.T) {
 func riskOfInitContainer(script string) string {
 	set := etcdSet(3)
 	set.Spec.Template.Spec.InitContainers = []corev1.Container{{Name: "prepare", Command: []string{"sh", "-c", script}, WorkingDir: "/vol", VolumeMounts: []corev1.VolumeMount{{Name: "data", MountPath: "/vol"}}}}
-	return Template(set, NoConfigMaps).RestartRisk
+	return firstRisk(Template(set, NoConfigMaps))
 }
 
 // The scripts start in the directory /vol. The data directory of etcd is /vol/data.
@@ -299,12 +299,12 @@ func TestRiskAtStartIsFoundInEveryContainer(t *testing.T) {
 	remove := []string{"etcdctl", "member", "remove", "1"}
 	set := etcdSet(3)
 	set.Spec.Template.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PostStart: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: remove}}}
-	if got := Template(set, NoConfigMaps).RestartRisk; !golden.Matches(t, "a postStart hook", got) {
+	if got := firstRisk(Template(set, NoConfigMaps)); !golden.Matches(t, "a postStart hook", got) {
 		t.Errorf("a postStart hook: got %q", got)
 	}
 	set = etcdSet(3)
 	set.Spec.Template.Spec.Containers = append(set.Spec.Template.Spec.Containers, corev1.Container{Name: "join", Command: remove})
-	if got := Template(set, NoConfigMaps).RestartRisk; !golden.Matches(t, "another container", got) {
+	if got := firstRisk(Template(set, NoConfigMaps)); !golden.Matches(t, "another container", got) {
 		t.Errorf("another container: got %q", got)
 	}
 }
@@ -314,7 +314,7 @@ func TestForceNewClusterIsARiskIfThereAreOtherMembers(t *testing.T) {
 	for replicas, want := range map[int]bool{1: false, 3: true} {
 		set := etcdSet(replicas)
 		set.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "ETCD_FORCE_NEW_CLUSTER", Value: "true"}}
-		if got := Template(set, NoConfigMaps).RestartRisk; strings.Contains(got, "ETCD_FORCE_NEW_CLUSTER") != want {
+		if got := firstRisk(Template(set, NoConfigMaps)); strings.Contains(got, "ETCD_FORCE_NEW_CLUSTER") != want {
 			t.Errorf("%d members: got %q", replicas, got)
 		}
 	}
@@ -340,7 +340,7 @@ func TestAPeerAddressThatChangesIsARisk(t *testing.T) {
 		etcd := &set.Spec.Template.Spec.Containers[0]
 		etcd.Command, etcd.Args = []string{"sh", "-c", c.script}, nil
 		etcd.Env = []corev1.EnvVar{{Name: "IP", ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: "status.podIP"}}}}
-		if got := Template(set, NoConfigMaps).RestartRisk; (got != "") != c.isRisk || !golden.Matches(t, name, got) {
+		if got := firstRisk(Template(set, NoConfigMaps)); (got != "") != c.isRisk || !golden.Matches(t, name, got) {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}
@@ -380,8 +380,16 @@ func TestAnArgumentThatTheShellTakesForAProgramIsNotNamed(t *testing.T) {
 		set := etcdSet(3)
 		hook := &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{"sh", "-c", script}}}
 		set.Spec.Template.Spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: hook}
-		if got := Template(set, NoConfigMaps).RestartRisk; strings.Contains(got, "sesame") || !strings.Contains(got, says) {
+		if got := firstRisk(Template(set, NoConfigMaps)); strings.Contains(got, "sesame") || !strings.Contains(got, says) {
 			t.Errorf("%q: %s", script, got)
 		}
 	}
+}
+
+// firstRisk is "" for a template without a risk.
+func firstRisk(t guard.Template) string {
+	if len(t.Risks) == 0 {
+		return ""
+	}
+	return t.Risks[0].What + "; " + t.Risks[0].Remedy
 }

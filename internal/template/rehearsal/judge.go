@@ -45,7 +45,6 @@ type Evidence struct {
 	Events   []corev1.Event // the Warnings about the Job or its pod
 	Now      time.Time
 	Earlier  roll.Trial // as in Facts
-	PodUID   string     // of the member, for a Job of an earlier version, which does not name it
 	Editable bool       // etcd's settings can change without a new template
 	Origins  Origins
 

@@ -92,7 +92,7 @@ func TestAJobWaitsForANodeOnlyWhileItsPlaceFitsTheMember(t *testing.T) {
 
 func TestWhatTheOldNodeHasAnsweredDoesNotCountForTheNextPod(t *testing.T) {
 	f := inZoneA(t)
-	e := Evidence{Job: jobOf(f), Pods: unschedulable(t, "1 Too many pods"), Earlier: f.Earlier, PodUID: "second"}
+	e := Evidence{Job: jobOf(f), Pods: unschedulable(t, "1 Too many pods"), Earlier: f.Earlier}
 	f.Earlier = Judge(e).Trial
 	isReplaced(&f)
 	if nodes := fmt.Sprint(nodesFor(t, &jobOf(f).Spec.Template.Spec)); nodes != "[own]" {

@@ -50,9 +50,6 @@ func (r *reading) judgeUnscheduled() Result {
 	if c.Reason != corev1.PodReasonUnschedulable {
 		return Result{State: Running, Words: cmp.Or(c.Message, "the pod is not scheduled yet")}
 	}
-	if r.template().Annotations["etcdroll.dev/stays-on"] != "" { // an earlier version has created the Job
-		place = placeStays
-	}
 	words := obstacle(r.template(), c.Message)
 	lacksSlot, lacksResources := strings.Contains(words, "Too many pods"), strings.Contains(words, "Insufficient ")
 	onOwnNode := place == placeStays || place == placeMayStay

@@ -142,7 +142,7 @@ func (r *reading) conclude(result Result) Result {
 	}
 	switch next := &result.Trial; {
 	case result.place != "":
-		next.Place, next.PodUID = result.place, cmp.Or(r.template().Annotations[annotationPlacedFor], r.PodUID)
+		next.Place, next.PodUID = result.place, r.template().Annotations[annotationPlacedFor]
 	case result.State == Failed && next.Stage == stageLeftOut: // what has kept the trial out may be repaired too
 		next.Stage, next.Place, next.PodUID = stageDue, "", ""
 	case result.State != Undecided:

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
 	"github.com/etcdroll/etcdroll/pkg/observe"
@@ -137,7 +138,7 @@ func TestServicesAreListedOnceAndOnlyIfThePodLosesSomething(t *testing.T) {
 	c.expectNote("chart value services")
 
 	c.Fails["list services"] = []error{errors.New("timeout")}
-	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(guard.Limits) observe.EtcdAPI { return c.Cluster }, Clock: time.Now}
+	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(guard.Limits) members.API { return c.Cluster }, Clock: time.Now}
 	if _, d, err := observer.Decide(t.Context(), events.Target{Namespace: "db", Name: "etcd"}, roll.Intent{}); err == nil {
 		t.Errorf("after a timeout: %s", d)
 	}

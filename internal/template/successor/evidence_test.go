@@ -121,7 +121,7 @@ func TestATemplateThatCannotBeUsedHoldsTheRolloutAndNoDrain(t *testing.T) {
 func TestTheGatesUseTheVersionThatARehearsalHasFound(t *testing.T) {
 	c := newChange(t, nil, nil)
 	found := func(target, version string) {
-		record, _ := stored.ParseRecord(c.StatefulSet.Annotations[events.AnnotationRollout])
+		record := stored.Read(c.StatefulSet.Annotations).Record
 		record.Target, record.Done, record.Jobs.Version = target, false, version
 		c.StatefulSet.Annotations[events.AnnotationRollout], _ = stored.EncodeRecord(record)
 	}

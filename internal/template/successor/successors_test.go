@@ -10,6 +10,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
+	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/internal/state/stored"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -127,7 +129,7 @@ func inScript(lines string) edit {
 
 func (c change) decide(intent roll.Intent) (*observe.Observation, roll.Decision) {
 	c.t.Helper()
-	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(guard.Limits) observe.EtcdAPI { return c.Cluster }, Clock: func() time.Time { return c.Now }, Log: slog.New(slog.DiscardHandler)}
+	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(guard.Limits) members.API { return c.Cluster }, Clock: func() time.Time { return c.Now }, Log: slog.New(slog.DiscardHandler)}
 	s, d, err := observer.Decide(c.t.Context(), events.Target{Namespace: "db", Name: "etcd"}, intent)
 	if err != nil {
 		c.t.Fatal(err)
@@ -416,7 +418,7 @@ func TestWhatCannotBeReadAndDoesNotChangeIsANote(t *testing.T) {
 		t.Errorf("note %q, requests %q", note, c.Calls)
 	}
 	c.Fails["get serviceaccount etcd"] = []error{fmt.Errorf("timeout")}
-	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(guard.Limits) observe.EtcdAPI { return c.Cluster }, Clock: time.Now}
+	observer := observe.Observer{API: c.Cluster, NewEtcdAPI: func(guard.Limits) members.API { return c.Cluster }, Clock: time.Now}
 	if _, d, err := observer.Decide(t.Context(), events.Target{Namespace: "db", Name: "etcd"}, roll.Intent{}); err == nil {
 		t.Errorf("after a timeout: %s", d)
 	}
@@ -435,7 +437,7 @@ func TestAnUnreadableScriptBlocksUntilExactlyThatScriptIsAccepted(t *testing.T) 
 	if d.Outcome != roll.Blocked || f.Code != guard.CodeScriptUnreadable {
 		t.Fatal(d)
 	}
-	c.StatefulSet.Annotations[events.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{observe.ConfigKey: f.Setting.YAML()}}
+	c.StatefulSet.Annotations[events.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: f.Setting.YAML()}}
 	c.expect()
 	sidecar("if  then")(&c.StatefulSet.Spec.Template.Spec)
 	if _, d := c.decide(roll.Intent{}); d.Outcome != roll.Blocked {

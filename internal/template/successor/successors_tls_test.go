@@ -15,9 +15,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 )
@@ -172,7 +172,7 @@ func TestEachMemberIsAskedAsItsOwnPodSays(t *testing.T) {
 			c := newChange(t, test.before, test.after)
 			c.Secrets["a"], c.Secrets["b"] = a.secret(nil, a), b.secret(nil, b)
 			c.Secrets["password"] = observetest.OwnSecret(map[string][]byte{"password": []byte("x")})
-			c.StatefulSet.Annotations[events.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{observe.ConfigKey: test.config}}
+			c.StatefulSet.Annotations[events.AnnotationConfig], c.ConfigMaps["roll"] = "roll", &corev1.ConfigMap{Data: map[string]string{settings.ConfigKey: test.config}}
 			c.Pods["etcd-2"].Spec, c.Pods["etcd-2"].Labels[events.PodRevisionLabel] = c.StatefulSet.Spec.Template.Spec, observetest.NewRevision
 			s, d := c.decide(roll.Intent{})
 			var got []string

@@ -24,6 +24,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 )
@@ -182,7 +183,7 @@ func (c *Client) may(ctx context.Context, request *authorizationv1.ResourceAttri
 
 // PatchSet changes a StatefulSet. It never tries again, because the first request may have
 // been accepted although its answer was lost.
-func (c *Client) PatchSet(ctx context.Context, namespace, name string, patch fn.Patch) error {
+func (c *Client) PatchSet(ctx context.Context, namespace, name string, patch patch.Patch) error {
 	err := c.apps.Patch(patch.Type).Namespace(namespace).Resource("statefulsets").Name(name).SubResource(strings.Fields(patch.Subresource)...).
 		Param("fieldManager", events.FieldManager).MaxRetries(0).Body(patch.Body).Do(ctx).Error()
 	return addMissingPermission(err, "patch", path.Join("statefulsets", patch.Subresource))

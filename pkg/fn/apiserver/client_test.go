@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 )
 
@@ -128,7 +129,7 @@ func TestWithoutADateHeaderTheServersTimeIsZero(t *testing.T) {
 
 func TestPatchHasOurFieldManagerAndDoesNotForce(t *testing.T) {
 	server, client := startFake(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, statefulSetJSON) })
-	if err := client.PatchSet(t.Context(), "db", "etcd", fn.Patch{Type: types.MergePatchType, Body: []byte(`{"a":1}`)}); err != nil {
+	if err := client.PatchSet(t.Context(), "db", "etcd", patch.Patch{Type: types.MergePatchType, Body: []byte(`{"a":1}`)}); err != nil {
 		t.Fatal(err)
 	}
 	r := server.requests[0]
@@ -144,7 +145,7 @@ func TestPatchHasOurFieldManagerAndDoesNotForce(t *testing.T) {
 func TestChangesAreNeverRetried(t *testing.T) {
 	server, client := startFake(t, failWith(http.StatusServiceUnavailable, metav1.StatusReasonServiceUnavailable, "1"))
 	errs := []error{
-		client.PatchSet(t.Context(), "db", "etcd", fn.Patch{Type: types.MergePatchType, Body: []byte(`{}`)}),
+		client.PatchSet(t.Context(), "db", "etcd", patch.Patch{Type: types.MergePatchType, Body: []byte(`{}`)}),
 		client.DeletePod(t.Context(), "db", "etcd-2", fn.PodIdentity{UID: "u", ResourceVersion: "7"}),
 		client.RecordEvent(t.Context(), &eventsv1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "x"}}),
 	}
@@ -228,7 +229,7 @@ func TestDeadlineOfTheCallerIsKept(t *testing.T) {
 	_, client := startFake(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if err := client.PatchSet(ctx, "db", "etcd", fn.Patch{Type: types.MergePatchType, Body: []byte(`{}`)}); err == nil {
+	if err := client.PatchSet(ctx, "db", "etcd", patch.Patch{Type: types.MergePatchType, Body: []byte(`{}`)}); err == nil {
 		t.Error("no error although the API server did not answer in time")
 	}
 }

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/etcdroll/etcdroll/pkg/fn"
+	"github.com/etcdroll/etcdroll/internal/state/patch"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
@@ -27,12 +27,12 @@ func forbidWith(message string) func(http.ResponseWriter, *http.Request) {
 // Admission webhooks also answer "forbidden", but then no permission is missing.
 func TestMissingPermissionIsNamedButAdmissionErrorsStay(t *testing.T) {
 	_, client := startFake(t, forbidWith(`statefulsets.apps "etcd" is forbidden: User "u" cannot patch resource "statefulsets" in API group "apps" in the namespace "db"`))
-	err := client.PatchSet(t.Context(), "db", "etcd", fn.Patch{Type: types.MergePatchType, Body: []byte(`{}`)})
+	err := client.PatchSet(t.Context(), "db", "etcd", patch.Patch{Type: types.MergePatchType, Body: []byte(`{}`)})
 	if err == nil || !golden.Matches(t, "denied", err.Error()) || !apierrors.IsForbidden(err) {
 		t.Errorf("%v", err)
 	}
 	_, client = startFake(t, forbidWith(`statefulsets.apps "etcd" is forbidden: etcdroll changes neither template nor replicas`))
-	err = client.PatchSet(t.Context(), "db", "etcd", fn.Patch{Type: types.MergePatchType, Body: []byte(`{}`)})
+	err = client.PatchSet(t.Context(), "db", "etcd", patch.Patch{Type: types.MergePatchType, Body: []byte(`{}`)})
 	if err == nil || !golden.Matches(t, "refused by admission", err.Error()) || !strings.Contains(err.Error(), "neither template") {
 		t.Errorf("%v", err)
 	}

@@ -9,10 +9,10 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/etcdroll/etcdroll/pkg/events"
-	"github.com/etcdroll/etcdroll/pkg/fn"
+	"github.com/etcdroll/etcdroll/pkg/observe"
 )
 
-var _ fn.JobAPI = (*Client)(nil)
+var _ observe.JobReader = (*Client)(nil)
 
 // Job reads a Job.
 func (c *Client) Job(ctx context.Context, namespace, name string) (*batchv1.Job, error) {

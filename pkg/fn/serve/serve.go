@@ -10,15 +10,14 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/signal"
 	"runtime/debug"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"knative.dev/pkg/network/handlers"
 
 	"github.com/etcdroll/etcdroll/internal/cluster/clusterdns"
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/internal/server/commandline"
 	"github.com/etcdroll/etcdroll/pkg/etcd/probe"
 	"github.com/etcdroll/etcdroll/pkg/events"
@@ -43,13 +42,6 @@ const (
 
 // Version is the version of this process. main sets it.
 var Version = "dev"
-
-// Main is Run until SIGTERM or SIGINT. It does not use Knative's signals, which panics at its second use in a process.
-func Main(args []string, getenv func(string) string, stdout, stderr io.Writer, checkpoint fn.Checkpoint) int {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
-	defer stop()
-	return Run(ctx, args, getenv, stdout, stderr, checkpoint)
-}
 
 // Run runs roll-fn until ctx ends, and returns the exit code. checkpoint is nil except in tests.
 func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer, checkpoint fn.Checkpoint) int {
@@ -148,7 +140,7 @@ func newHandler(options Options, api fn.API, log *slog.Logger, checkpoint fn.Che
 	h := &fn.Handler{
 		Observer: observe.Observer{
 			API: api, Clock: time.Now, Log: log, Unauthenticated: options.Senders.Anyone, Rehearse: options.Rehearse,
-			NewEtcdAPI: func(l guard.Limits) observe.EtcdAPI { return probe.Prober{MaxLag: l.MaxLag, MetricsOnDemand: true} },
+			NewEtcdAPI: func(l guard.Limits) members.API { return probe.Prober{MaxLag: l.MaxLag, MetricsOnDemand: true} },
 			Resolve:    clusterdns.OfThisPod().Resolve,
 		},
 		Actor:      fn.Actor{API: api, Checkpoint: checkpoint, Home: server.PodNamespace()},

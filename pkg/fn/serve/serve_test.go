@@ -79,12 +79,12 @@ func TestWrongSettingsGiveOneLineAndANonZeroExitCode(t *testing.T) {
 		"invalid address":          {[]string{"--namespaces=a", "--listen=256.0.0.1:x", "--authentication=none", "--kubeconfig=" + kubeconfig(t, "http://127.0.0.1:1")}, "--listen"},
 	} {
 		var stderr bytes.Buffer
-		code := Main(c.args, noEnv, io.Discard, &stderr, nil)
+		code := Run(t.Context(), c.args, noEnv, io.Discard, &stderr, nil)
 		if code == 0 || strings.Count(stderr.String(), "\n") != 1 || !strings.Contains(stderr.String(), c.want) {
 			t.Errorf("%s: exit code %d, stderr %q", name, code, stderr.String())
 		}
 	}
-	if code := Main([]string{"-h"}, noEnv, io.Discard, io.Discard, nil); code != 0 {
+	if code := Run(t.Context(), []string{"-h"}, noEnv, io.Discard, io.Discard, nil); code != 0 {
 		t.Errorf("-h: exit code %d", code)
 	}
 }

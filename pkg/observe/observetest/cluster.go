@@ -19,7 +19,7 @@ import (
 )
 
 // Cluster is a fake API server with one StatefulSet, and the fake etcd cluster that runs in
-// its pods. It implements observe.API and observe.EtcdAPI.
+// its pods. It implements observe.API and members.API.
 type Cluster struct {
 	Mu                   sync.Mutex
 	Now                  time.Time

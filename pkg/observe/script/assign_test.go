@@ -11,7 +11,7 @@ func TestAnAssignmentChangesOnlyWhatItDoesInAShell(t *testing.T) {
 		`A=1; A=; run "$A"`:                           "run ",
 		`A=1; f() { B=$A; }; A=2 C=3 f; run "$A$B$C"`: "run 12",
 	} {
-		calls, _ := Simulate(Host{}, []string{"sh", "-c", text})
+		calls := readUncached(Host{}, []string{"sh", "-c", text}).Calls
 		if got := strings.Join(calls[len(calls)-1].Words, " "); got != want {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}

@@ -26,7 +26,11 @@ type cacheEntry struct {
 	result  Result
 }
 
-// Read is like the function Read, but the caller must not change the result.
+// Read lists the programs that the command line would start, in order, and the files that it would write. From this,
+// etcdroll learns the settings of etcd. If a script starts etcd in several places, the last call is the one for the
+// normal case, because scripts handle special cases first.
+//
+// allowed is at most Limits. The caller must not change the result.
 func (c *Cache) Read(h Host, line []string, allowed Work) Result {
 	key := cacheKey(h, line, allowed)
 	c.mutex.Lock()

@@ -23,7 +23,7 @@ func TestTheCacheAnswersAsASimulationWould(t *testing.T) {
 		h := host()
 		change(&h)
 		first, second := cache.Read(h, line, Limits()), cache.Read(h, line, Limits())
-		if diff := cmp.Diff(Read(h, line, Limits()), first); diff != "" {
+		if diff := cmp.Diff(readUncached(h, line), first); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}
 		if &first.Calls[0] != &second.Calls[0] {

@@ -40,7 +40,7 @@ func init() {
 	for _, name := range []string{"ulimit", "umask", "mkdir", "ln", "chmod", "chown", "touch", "install", "sync"} {
 		commands[name] = succeed
 	}
-	// Simulate also reports these commands. rm and mv may delete the data of etcd. A script uses wait until etcd has
+	// Read also reports these commands. rm and mv may delete the data of etcd. A script uses wait until etcd has
 	// stopped, and may then remove the member from its cluster.
 	for _, name := range []string{"rm", "mv", "wait"} {
 		commands[name] = func(sim *simulation, s *shell, args []string) exitStatus {

@@ -11,7 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/test/golden"
 )
 
-func readScript(text string) Result { return Read(host(), []string{"sh", "-c", text}, Limits()) }
+func readScript(text string) Result { return readUncached(host(), []string{"sh", "-c", text}) }
 
 // whyUnread returns the first cause because of which a part of the script was not read.
 func whyUnread(r Result) string {
@@ -61,7 +61,7 @@ func TestAScriptThatCannotBeReadSaysWhy(t *testing.T) {
 
 func TestAPanicIsNoSafeScript(t *testing.T) {
 	h := Host{File: func(string) (string, bool) { panic("broken") }}
-	if whyUnread(Read(h, []string{"sh", "-c", ". /lib"}, Limits())) == "" {
+	if whyUnread(readUncached(h, []string{"sh", "-c", ". /lib"})) == "" {
 		t.Error("the script counts as read")
 	}
 }

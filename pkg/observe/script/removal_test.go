@@ -30,7 +30,7 @@ func TestAScriptThatMayRemoveTheMemberIsNotOverlooked(t *testing.T) {
 		"curl removes the member":                                      `curl -XDELETE http://localhost:2379/v2/members/$ID`,
 	} {
 		found := false
-		calls, _ := Simulate(Host{Name: "etcd-0", Env: map[string]string{"SECRET": UnknownValue("SECRET")}}, []string{"bash", "-c", script})
+		calls := readUncached(Host{Name: "etcd-0", Env: map[string]string{"SECRET": UnknownValue("SECRET")}}, []string{"bash", "-c", script}).Calls
 		for _, c := range calls {
 			found = found || c.RemovesMember() || c.UnreadProgram() != ""
 		}

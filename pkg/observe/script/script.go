@@ -64,20 +64,6 @@ type Result struct {
 	StrayFlags []string
 }
 
-// Simulate lists the programs that the command line would start, in order, and the files that it would
-// write. From this, etcdroll learns the settings of etcd. If a script starts etcd in several places, the
-// last call is the one for the normal case, because scripts handle special cases first.
-func Simulate(h Host, line []string) (calls []Call, files map[string]string) {
-	result := Read(h, line, Limits())
-	return result.Calls, result.Files
-}
-
-// Read is Simulate with all that it finds out. allowed is at most Limits.
-func Read(h Host, line []string, allowed Work) Result {
-	result, _ := simulate(h, line, allowed)
-	return result
-}
-
 func simulate(h Host, line []string, allowed Work) (Result, map[question]answer) {
 	sim := &simulation{
 		host: h, allowed: allowed,

@@ -26,7 +26,7 @@ func host() Host {
 
 // calls returns the programs that the command line starts.
 func calls(line ...string) []Call {
-	list, _ := Simulate(host(), line)
+	list := readUncached(host(), line).Calls
 	return list
 }
 
@@ -246,4 +246,9 @@ func TestAnUnreadableScriptIsNamed(t *testing.T) {
 			t.Errorf("%q: got %q, want %q", line, got, want)
 		}
 	}
+}
+
+func readUncached(h Host, line []string) Result {
+	result, _ := simulate(h, line, Limits())
+	return result
 }

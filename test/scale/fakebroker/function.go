@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/pkg/etcd"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/guard"
@@ -13,8 +14,8 @@ import (
 
 // WithFunction returns a broker for etcdroll's real handler. membersOf returns the simulated members of a StatefulSet,
 // which is given as "namespace/name".
-func WithFunction(api fn.API, membersOf func(set string) observe.EtcdAPI, log *slog.Logger) *Broker {
-	members := func(guard.Limits) observe.EtcdAPI { return bySubject(membersOf) }
+func WithFunction(api fn.API, membersOf func(set string) members.API, log *slog.Logger) *Broker {
+	members := func(guard.Limits) members.API { return bySubject(membersOf) }
 	return &Broker{slots: make(chan struct{}, slots), function: &fn.Handler{
 		Observer: observe.Observer{API: api, NewEtcdAPI: members, Clock: time.Now, Log: log},
 		Actor:    fn.Actor{API: api}, Namespaces: fn.Namespaces{All: true}, Senders: fn.AllowedSenders{Anyone: true},
@@ -26,9 +27,9 @@ func WithFunction(api fn.API, membersOf func(set string) observe.EtcdAPI, log *s
 type subjectKey struct{}
 
 // bySubject sends each call to the members that the event is about. Simulated pods have no addresses that tell them apart.
-type bySubject func(set string) observe.EtcdAPI
+type bySubject func(set string) members.API
 
-func (f bySubject) of(ctx context.Context) observe.EtcdAPI {
+func (f bySubject) of(ctx context.Context) members.API {
 	return f(ctx.Value(subjectKey{}).(string))
 }
 

@@ -82,7 +82,7 @@ func (w *world) askInVain(o *roll.Observed) {
 	o.Auth = guard.Unknown
 	if w.barred == byPermission {
 		o.Members = nil
-		o.ConfigProblem = &roll.ConfigProblem{Reason: roll.ReasonCredentialsInvalid, Message: "a Secret is forbidden", Forbidden: true}
+		o.ConfigProblem = &roll.ConfigProblem{Reason: roll.ReasonCredentialsInvalid, Message: "a Secret is forbidden"}
 		return
 	}
 	allReject := w.barred == byCredentials

@@ -13,13 +13,15 @@ import (
 	"sync"
 	"syscall"
 
+	"knative.dev/pkg/signals"
+
 	"github.com/etcdroll/etcdroll/pkg/fn/serve"
 )
 
 func main() {
 	c := passCounter{checkpoint: os.Getenv("ETCDROLL_CHAOS_AT"), file: os.Getenv("ETCDROLL_CHAOS_FILE"), odd: os.Getenv("ETCDROLL_CHAOS_EVERY") != "even"}
 	requests := os.Getenv("ETCDROLL_CHAOS_ARMED")
-	os.Exit(serve.Main(os.Args[1:], os.Getenv, os.Stdout, os.Stderr, func(name string) {
+	os.Exit(serve.Run(signals.NewContext(), os.Args[1:], os.Getenv, os.Stdout, os.Stderr, func(name string) {
 		if requests != "" {
 			crashIfRequested(requests, name)
 		}

@@ -18,10 +18,10 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"github.com/etcdroll/etcdroll/internal/cluster/members"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/fn"
 	"github.com/etcdroll/etcdroll/pkg/fn/apiserver"
-	"github.com/etcdroll/etcdroll/pkg/observe"
 	"github.com/etcdroll/etcdroll/test/e2e/cluster"
 	"github.com/etcdroll/etcdroll/test/e2e/product"
 	"github.com/etcdroll/etcdroll/test/measure"
@@ -109,7 +109,7 @@ func newBench(ctx context.Context, c *cluster.Cluster) (*bench, error) {
 // measure changes the template of count StatefulSets, and waits until they have converged.
 func (b *bench) measure(ctx context.Context, first, count int) (result, error) {
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
-	broker := fakebroker.WithFunction(b.api, func(set string) observe.EtcdAPI { return b.members[path.Base(set)] }, log)
+	broker := fakebroker.WithFunction(b.api, func(set string) members.API { return b.members[path.Base(set)] }, log)
 	server := httptest.NewServer(broker)
 	defer server.Close()
 	trigger, err := b.fleet.Installation.StartTrigger(server.URL, "--log-level=info")
