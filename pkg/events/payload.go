@@ -70,9 +70,6 @@ type Eviction struct {
 	OnlyReviewed bool `json:"onlyReviewed,omitempty"`
 }
 
-// Refusal is the value of AnnotationEvictionRefused if the function refuses this request.
-func (e Eviction) Refusal(why string) string { return e.Request + ": " + why }
-
 // Continue is the payload of the event with which the function asks itself for the next step. It is only for people,
 // because the function reads the sequence number from the CloudEvents attribute named sequence.
 type Continue struct {

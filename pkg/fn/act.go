@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -164,11 +163,11 @@ func (a *Actor) writeRefusal(ctx context.Context, observed *observe.Observation,
 		return nil
 	}
 	annotations := observed.Object.Annotations
-	if strings.HasPrefix(annotations[events.AnnotationEvictionRefused], e.Refusal("")) ||
+	if stored.WhyRefused(e.Request, annotations) != "" ||
 		!e.NoResponse && stored.RefusalWithin(refusalEvery, annotations, observed.Now) != nil {
 		return nil
 	}
-	refusal := stored.FormatRefusal(e, stored.Refusal{At: observed.Now, Why: stored.SaidBy(a.Home, why)})
+	refusal := stored.FormatRefusal(e.Request, stored.Refusal{At: observed.Now, Why: stored.SaidBy(a.Home, why)})
 	body, err := patch.Merge(observed.Object, map[string]any{events.AnnotationEvictionRefused: refusal}, nil)
 	if err != nil {
 		return err

@@ -22,7 +22,7 @@ func memberProblems(s Snapshot, p Plan, problem func(i int, m Member) string) []
 	}
 	var problems []fault
 	for i := range s.Set.PodCount() {
-		if p.mayBeDown(i) || p.ignoreUnreachable && !s.Member(i).Reached {
+		if p.mayBeDown(i) || p.IgnoreUnreachable && !s.Member(i).Reached {
 			continue
 		}
 		if text := problem(i, s.Member(i)); text != "" {

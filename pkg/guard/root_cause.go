@@ -14,6 +14,7 @@ import (
 // rootOf returns the failed gate that explains the failed finding f, or "".
 func (v Verdict) rootOf(f Finding, s Snapshot, p Plan) Gate {
 	isUnready := func(i int) bool { return v.Get(PodsReady).Pods.has(i) }
+	isExplained := func(i int) bool { return s.podExplainsSilence(i) }
 	areSilent := f.Pods.all(func(i int) bool { return !s.Member(i).Reached })
 	areLeaderless := f.Pods.all(func(i int) bool { return s.Member(i).Leader == 0 })
 	haveNoList := f.Pods.all(func(i int) bool { return s.Member(i).Peers == nil })
@@ -23,7 +24,7 @@ func (v Verdict) rootOf(f Finding, s Snapshot, p Plan) Gate {
 		return MembersReachable
 	case f.Gate == ReadyLongEnough && f.Pods.all(isUnready):
 		return PodsReady
-	case f.Gate == MembersReachable && f.Pods.all(isUnready) && f.Pods.all(s.podExplainsSilence):
+	case f.Gate == MembersReachable && f.Pods.all(isUnready) && f.Pods.all(isExplained):
 		return PodsReady
 	case f.Gate == DisruptionAllowed && p.Evicts && len(s.Budget.Overlap) == 0: // only its count depends on the pods
 		return v.firstFailed(PodsReady)

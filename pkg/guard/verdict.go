@@ -14,7 +14,7 @@ type Plan struct {
 	Evicts    bool // another program evicts the pod, so an object that is merely unreadable is no objection
 
 	alsoDown          PodSet
-	ignoreUnreachable bool // only for messages, to find out whether a gate fails only because members do not answer
+	IgnoreUnreachable bool // only for messages, to find out whether a gate fails only because members do not answer
 }
 
 // HealthOnly is the plan to replace no pod. The gates then say only whether the cluster is
@@ -105,7 +105,7 @@ func Judge(s Snapshot, p Plan) Verdict {
 	}
 	if !v.Get(MembersReachable).Passed {
 		// Messages leave out the gates that fail only because a member does not answer. MembersReachable already reports it.
-		p.ignoreUnreachable = true
+		p.IgnoreUnreachable = true
 		for i, c := range checks {
 			v[i].BecauseUnreachable = !v[i].Passed && c.Gate != MembersReachable && c.judge(s, p).Passed
 		}

@@ -52,13 +52,16 @@ func (o *Observer) compareSuccessors(ctx context.Context, s *Observation, presen
 		s.addMetrics(ctx)
 	}
 	s.Successors, s.Starts, s.OldEntries = make([]guard.Successor, len(s.Pods)), c.Starts(), c.Exposed()
+	allServe := guard.JudgeGate(guard.LinearizableRead, c.Snapshot, guard.HealthOnly).Passed
 	for i, pod := range s.Pods {
 		isEvicted := pod.UID == s.Intent.PodUID || s.Record.Eviction != nil && pod.UID == s.Record.Eviction.PodUID
 		if isEvicted && c.Running[i] != nil && !s.RecreatesWithNewTemplate() {
 			s.Returning = s.returning(&c, i)
 		}
 		s.Successors[i] = c.Compare(i, s.Object, s.Set.UpdateRevision)
-		s.Successors[i].HigherMinor, s.Successors[i].MayChangeMinor = c.CompareMinor(i)
+		if !allServe { // only a repair and a blind function ask for this
+			s.Successors[i].HigherMinor, s.Successors[i].MayChangeMinor = c.CompareMinor(i)
+		}
 		if edited := c.EditedConfigMap(i); edited != "" && i < len(s.Members) && !s.Members[i].Reached { // it may now name another port
 			s.Members[i].Detail += "; " + edited
 		}

@@ -46,8 +46,8 @@ const (
 // lifetime is the declaration of some fields.
 type lifetime struct {
 	resetBy occasion
-	traits  trait
-	fields  []any // pointers into the record
+	Traits  trait
+	Fields  []any // pointers into the record
 }
 
 // lifetimes names each field of r once.
@@ -126,7 +126,7 @@ func (r *Record) reset(now occasion) {
 
 // clone returns a record that a decision can edit without changing the observation. Its edited maps are never nil.
 func (r Record) clone() Record {
-	r.eachField(func(l lifetime) bool { return l.traits&edited != 0 }, unshare)
+	r.eachField(func(l lifetime) bool { return l.Traits&edited != 0 }, unshare)
 	return r
 }
 
@@ -136,7 +136,7 @@ func (r *Record) eachField(matches func(lifetime) bool, change func(field reflec
 		if !matches(l) {
 			continue
 		}
-		for _, pointer := range l.fields {
+		for _, pointer := range l.Fields {
 			change(reflect.ValueOf(pointer).Elem())
 		}
 	}

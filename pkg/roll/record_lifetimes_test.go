@@ -23,7 +23,7 @@ func TestEachStoredFieldDeclaresItsLifetimeOnce(t *testing.T) {
 	var r Record
 	declared := map[any]int{}
 	for _, l := range r.lifetimes() {
-		for _, pointer := range l.fields {
+		for _, pointer := range l.Fields {
 			declared[pointer]++
 		}
 	}
@@ -47,7 +47,7 @@ func TestEachFieldThatIsDangerousToLoseIsAtStake(t *testing.T) {
 	var r Record
 	for name, field := range storedFields(&r) {
 		isDeclared := slices.ContainsFunc(r.lifetimes(), func(l lifetime) bool {
-			return l.traits&atStake != 0 && slices.Contains(l.fields, field.Addr().Interface())
+			return l.Traits&atStake != 0 && slices.Contains(l.Fields, field.Addr().Interface())
 		})
 		isMissed := slices.ContainsFunc(examples, func(example Record) bool {
 			o := Observed{Record: example, Status: halted}

@@ -176,7 +176,7 @@ func TestBehindABrokerARefusalIsNoOutage(t *testing.T) {
 		sim.answer = func(r events.Request, _ event.Event) (events.Response, error) {
 			if works && r.Eviction.NoResponse {
 				sim.changeByRollFn("prod/etcd", func(set *appsv1.StatefulSet) {
-					set.Annotations[events.AnnotationEvictionRefused] = r.Eviction.Refusal("etcd-1 is starting")
+					set.Annotations[events.AnnotationEvictionRefused] = r.Eviction.Request + ": etcd-1 is starting"
 				})
 			}
 			return events.Response{Status: http.StatusAccepted}, nil

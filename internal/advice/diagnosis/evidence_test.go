@@ -125,7 +125,7 @@ func TestAPolicyIsTheCauseOnlyIfNoPacketArrives(t *testing.T) {
 func TestNoRestartIsAdvisedForACAThatRefusesThePeers(t *testing.T) {
 	f := withSilentMember()
 	f.Signs = map[string]Signs{"etcd-0": {NewCA: NewCA{Source: "Secret tls", Refusal: "unknown authority"}}}
-	if note := Join(f).newCANote(); note.Command != "" || !strings.Contains(note.Text, "unknown authority") {
+	if note := Join(f).Notes()[0]; note.Command != "" || !strings.Contains(note.Text, "unknown authority") {
 		t.Error(note)
 	}
 }

@@ -202,7 +202,7 @@ func (v *Reviewer) answer(observed roll.Observed, eviction events.Eviction) (per
 	if permission != nil && permission.PodUID == eviction.PodUID && permission.AllowedRequest == eviction.Request {
 		return true, ""
 	}
-	return false, stored.WhyRefused(eviction, set.Annotations)
+	return false, stored.WhyRefused(eviction.Request, set.Annotations)
 }
 
 // ask asks roll-fn to permit the eviction. It returns why roll-fn does not permit it yet, or lastReason if there is no

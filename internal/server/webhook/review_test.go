@@ -40,7 +40,7 @@ func (silentFunction) Evicted(string) {}
 
 func TestARefusedEvictionNamesItsInstallationOnce(t *testing.T) {
 	const speaker = "etcdroll in namespace ops: "
-	for _, stored := range []string{"", events.Eviction{PodUID: "uid-0", Request: "r"}.Refusal(speaker + "etcd-1 is down")} {
+	for _, stored := range []string{"", "r: " + speaker + "etcd-1 is down"} {
 		synctest.Test(t, func(t *testing.T) {
 			f := silentFunction{stored}
 			v := Reviewer{Store: f, Sink: f, Metrics: f, Log: slog.New(slog.DiscardHandler), Outage: &Outage{}, home: "ops"}
@@ -101,7 +101,7 @@ func TestASilentFunctionHoldsNoDrainThatAsksOnceAMinute(t *testing.T) {
 
 func TestTheAnswerToADrainHasNoTimeOfTheAnnotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := silentFunction{events.Eviction{Request: "r"}.Refusal("etcd-1 is down (PodsReady) (2026-03-01T12:00:00Z)")}
+		f := silentFunction{"r: etcd-1 is down (PodsReady) (2026-03-01T12:00:00Z)"}
 		v := Reviewer{Store: f, Sink: f, Metrics: f, Log: slog.New(slog.DiscardHandler), Outage: &Outage{}}
 		ctx, cancel := context.WithTimeout(t.Context(), Wait)
 		defer cancel()
@@ -114,7 +114,7 @@ func TestTheAnswerToADrainHasNoTimeOfTheAnnotation(t *testing.T) {
 // Behind a broker, no event gets a response, and the function stores its refusal of a request only once.
 func TestARequestThatWasRefusedBeginsNoOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, outage := silentFunction{events.Eviction{Request: "first"}.Refusal("etcd-1 is down")}, &Outage{}
+		f, outage := silentFunction{"first: etcd-1 is down"}, &Outage{}
 		for _, request := range []types.UID{"first", "to a function that starts slowly"} {
 			v := Reviewer{Store: f, Sink: f, Metrics: f, Log: slog.New(slog.DiscardHandler), Outage: outage}
 			ctx, cancel := context.WithTimeout(t.Context(), Wait)

@@ -11,6 +11,7 @@ import (
 	"github.com/etcdroll/etcdroll/internal/state/settings"
 	"github.com/etcdroll/etcdroll/pkg/events"
 	"github.com/etcdroll/etcdroll/pkg/guard"
+	"github.com/etcdroll/etcdroll/pkg/observe/observetest"
 	"github.com/etcdroll/etcdroll/pkg/roll"
 	"github.com/etcdroll/etcdroll/test/golden"
 )
@@ -126,7 +127,7 @@ func TestTheNameOfAReleaseMustWorkWithKubectlWait(t *testing.T) {
 // An override switches off a safety check. So etcdroll accepts no text with a mistake.
 func TestOverridesAreReadStrictly(t *testing.T) {
 	until := "2026-12-01T00:00:00Z"
-	want := guard.Override{Gate: guard.ReadyLongEnough, Revision: "etcd-b", Until: noon.Add(12 * time.Hour), Reason: "known, see ticket = 7"}
+	want := guard.Override{Gate: guard.ReadyLongEnough, Revision: "etcd-b", Until: observetest.Noon.Add(12 * time.Hour), Reason: "known, see ticket = 7"}
 	for _, text := range []string{
 		"gate=ReadyLongEnough,revision=etcd-b,until=" + until + ",reason=known, see ticket = 7",
 		`[{"gate":"ReadyLongEnough","revision":"etcd-b","until":"` + until + `","reason":"known, see ticket = 7"}]`,

@@ -26,16 +26,16 @@ func SaidBy(home, why string) string {
 }
 
 // FormatRefusal returns the value of the annotation. The time comes last, because the trigger reads the beginning.
-func FormatRefusal(e events.Eviction, r Refusal) string {
-	return e.Refusal(safetext.EachCause(r.Why, 600) + " (" + r.At.UTC().Format(time.RFC3339) + ")")
+func FormatRefusal(request string, r Refusal) string {
+	return request + ": " + safetext.EachCause(r.Why, 600) + " (" + r.At.UTC().Format(time.RFC3339) + ")"
 }
 
 var refusalParts = regexp.MustCompile(`^.*?: (.*) \((\S+)\)$`)
 
 // WhyRefused returns the words of the refusal, if it is about this request; otherwise "".
-func WhyRefused(e events.Eviction, annotations map[string]string) string {
+func WhyRefused(request string, annotations map[string]string) string {
 	refusal := annotations[events.AnnotationEvictionRefused]
-	why, isThis := strings.CutPrefix(refusal, e.Refusal(""))
+	why, isThis := strings.CutPrefix(refusal, request+": ")
 	if !isThis {
 		return ""
 	}

@@ -11,12 +11,8 @@ import (
 	"github.com/etcdroll/etcdroll/pkg/guard"
 )
 
-// CompareMinor compares the image of the template with that of the pod at this index. Only a repair and a blind function ask
-// for it, so it says nothing while all members serve.
+// CompareMinor compares the image of the template with that of the pod at this index.
 func (c *Cluster) CompareMinor(index int) (isHigher guard.Answer, mayChange bool) {
-	if guard.JudgeGate(guard.LinearizableRead, c.Snapshot, guard.HealthOnly).Passed {
-		return guard.Unknown, false
-	}
 	if c.Running[index] == nil {
 		return guard.Unknown, true
 	}
